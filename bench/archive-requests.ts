@@ -132,7 +132,7 @@ async function runMaintenance(runMs: number): Promise<void> {
         report: () => {},
       });
   };
-  // The requests of the first round are not counted.
+  // Run archive maintenance once before counting its storage requests, so that only later runs are measured.
   await round(archive);
   for (let ms = 0; ms < runMs; ms += maintenanceMs) await round(withRequestCounting(archive, runMs));
 }

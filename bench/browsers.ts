@@ -174,7 +174,8 @@ function newBuyer(): Buyer {
 }
 
 /**
- * Sends each buyer's polls when they are due. About every millisecond, it yields the seconds since the previous yield.
+ * Sends each buyer's polls when they are due. The generator yields about every millisecond, and its value is the time
+ * since the previous yield, in seconds.
  */
 async function* sendDuePolls(durationSeconds: number): AsyncGenerator<number> {
   let nowMs = performance.now();

@@ -26,7 +26,10 @@ const { values } = parseArgs({
 const initialOrders = Number(values.orders);
 const seconds = Number(values.seconds);
 const customerCount = 10_000;
-/** Small enough that a front-end submits a batch without splitting it, with or without customer names. */
+/**
+ * The batch size. It is small enough that a front-end submits a batch without splitting it, with or without customer
+ * names.
+ */
 const ordersPerBatch = 500;
 const fillSeconds = 5;
 const rounds = 5;

@@ -21,22 +21,26 @@ export interface HeadlineRow {
   readonly name: string;
   readonly title: string;
   /**
-   * The workload's name. Exactly one benchmark group must define it, and that group must contain `system` and `peer`.
+   * The name of the workload to measure. Exactly one group of benchmarks must define it. That group must also contain
+   * the two systems to compare, `system` and `peer`.
    */
   readonly work: string;
   readonly system: string;
   readonly peer?: string;
-  /** The peer's workload, if it differs from `work`. */
+  /** The workload of the baseline system (`peer`), if it differs from Bazaar's workload `work`. */
   readonly peerWork?: string;
   readonly shows: keyof typeof displayedMetrics;
 }
 
-/** A row of the headline table with its measured results. `ratios` is empty if the row has no peer to compare with. */
+/**
+ * A row of the main benchmark table, with its measured results. `ratios` is empty if the row has no baseline system
+ * (`peer`) to compare with.
+ */
 export interface RowComparison {
   readonly row: HeadlineRow;
   readonly own: BenchmarkResult;
   readonly peer: BenchmarkResult | undefined;
-  /** For each round, the system's result divided by the peer's. */
+  /** For each round of the benchmark, Bazaar's result divided by the baseline system's. */
   readonly ratios: readonly number[];
 }
 
@@ -54,7 +58,10 @@ const displayedMetrics = {
   },
 } as const;
 
-/** Lists the pairs of workload and system that must be measured for a table row: first Bazaar's, then the peer's. */
+/**
+ * Lists the pairs of workload and system that must be measured for a table row: first Bazaar's, then the baseline
+ * system's.
+ */
 export const listRequiredMeasurements = ({
   work,
   system,

@@ -21,7 +21,10 @@ const browserHeaders = [
 
 export const preflightRequest = `OPTIONS ${queuePath} HTTP/1.1\r\n${browserHeaders}\r\nAccess-Control-Request-Method: POST\r\nAccess-Control-Request-Headers: authorization,content-type\r\n\r\n`;
 
-/** Builds a browser's poll request or, without a token, the shorter request of a shop's server. */
+/**
+ * Builds the HTTP request with which a queued buyer's browser polls the waiting room. Without a `token`, it builds the
+ * shorter request that a shop's server would send.
+ */
 export function pollRequest(token: string | undefined, body: string, length = `${body.length}`): string {
   const fields =
     token === undefined ? "Host: localhost" : `Authorization: Bearer ${token}\r\n${browserHeaders}`;

@@ -12,9 +12,11 @@ export function readProcessorTimes(parts: ReadonlyMap<string, readonly number[]>
 }
 
 /**
- * Sums the processor time between two readings by role. A process counts under its latest role, because a follower may
- * have become the leader. Linux adds an exited process's time to its parent's, so the split by role is only right if
- * parent and child have the same role, as in PostgreSQL. The total is always right.
+ * Returns the processor time used between two readings, summed by role. Each process counts under its role at the
+ * second reading, because a follower may have become the leader.
+ *
+ * Linux adds an exited process's time to its parent's. The total is still right, but the split by role is right only if
+ * both have the same role, as in PostgreSQL.
  */
 export function sumProcessorTimeByRole(
   before: readonly ProcessReading[],

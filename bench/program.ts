@@ -20,7 +20,7 @@ export function startProgram(file: string, words: readonly string[] = []): Progr
   child.stderr?.setEncoding("utf8").on("data", (text: string) => {
     errors = (errors + text).slice(-4_000);
   });
-  // A child does not emit "close" after `disconnect`.
+  // Wait for "exit", because a child process does not emit "close" after `disconnect`.
   const exited = once(child, "exit");
   const reply = async (): Promise<unknown> => {
     const ended = exited.then(async (): Promise<never> => {

@@ -131,8 +131,8 @@ end`;
 
 /**
  * Runs one checkout, and resolves to the latencies of its two requests in milliseconds. A buyer places a hold over a
- * new connection, then the shop confirms it over a keep-alive connection. The buyer uses the shop's IP address, which
- * the front-end recognises just as it would an admitted buyer's.
+ * new connection, and the shop confirms it over a keep-alive connection. Both use the same IP address, so the front-end
+ * recognises the buyer's address, as it would for a buyer admitted from the queue.
  */
 async function timeCheckout(server: Server, secret: string): Promise<readonly number[]> {
   const token = createBuyerToken(secret, randomUUID(), Date.now() + tokenLifetimeMs);

@@ -70,7 +70,7 @@ test("a workload that measures a duration is shown in seconds, not as a rate", (
   assert.equal(row[6], "0.054 s (0.036–0.072)");
 });
 
-test("the processor time of an operation is listed by kind of process", () => {
+test("the benchmark report lists the processor time per operation for each kind of process", () => {
   const { rows } = buildProcessorTable("Time", results, runInfo);
   assert.deepEqual(rows.slice(0, 3), [
     ["ours", "node", "10.0", "5.00", "50.0"],

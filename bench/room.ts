@@ -9,8 +9,8 @@ const presenceTable = new PresenceTable(0x9e37_79b9);
 const initialResidentBytes = process.memoryUsage.rss();
 
 /**
- * Runs one census, and returns its processor time in milliseconds. Unlike wall time, this hardly depends on other
- * programs.
+ * Counts the waiting room's present buyers once (a census), and returns the processor time that this took, in
+ * milliseconds. Unlike wall time, processor time hardly depends on other programs.
  */
 function timeCensus(nowMs: number): number {
   const before = process.threadCpuUsage();
@@ -28,8 +28,8 @@ for (const buyers of [200_000, 500_000, 1_000_000]) {
   while (presenceTable.size < buyers) {
     const lot = Math.floor(Math.random() * 2 ** 48);
     presenceTable.set(lot, { rank: Math.floor(lot / 2 ** 20), dueMs: 0, untilMs: 1 });
-    // Each census builds on the previous one, so take one per 10,000 new buyers. A real front-end does so at least as
-    // often.
+    // Count the buyers after every 10,000 new ones, because each count (census) builds on the previous one. A real
+    // front-end counts at least this often.
     if (presenceTable.size % 10_000 === 0) timeCensus(0);
   }
   const bytes = Math.round((process.memoryUsage.rss() - initialResidentBytes) / buyers);

@@ -120,7 +120,8 @@ if (values.json !== undefined) {
   writeFileSync(values.json, `${JSON.stringify(report, undefined, 1)}\n`);
 }
 if (values.markdown !== undefined) {
-  // The table's caption names one date and commit, so the page is updated only if this run measured every row.
+  // Update the documentation's headline table only if this run measured every row, because the table's caption names a
+  // single date and commit.
   if (comparisons.length === headline.length)
     writePages(values.markdown, { table: summaryTable, plot: ratioPlot(comparisons) });
   else console.error("The page keeps its headline: this run has only some of the rows.");

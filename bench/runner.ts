@@ -9,7 +9,7 @@ import type { Workload } from "./works.ts";
 
 export interface RunOptions {
   readonly rounds: number;
-  /** The duration of most workloads, in seconds. A workload with `times` runs that many times as long. */
+  /** How long a workload runs, in seconds. A workload can multiply this duration with its `times` field. */
   readonly seconds: number;
   /** Called with each line of progress. */
   readonly log: (line: string) => void;
@@ -31,7 +31,8 @@ async function measureSample(
   round: number,
 ): Promise<RoundSample> {
   const before = work.sinceStart ? [] : readProcessorTimes(await server.parts());
-  // This process's time includes the load generators, which are its children and exit before `measure` resolves.
+  // Measure the load generators' processor time. They are children of this process and exit before `measure` resolves,
+  // so Linux adds their time to this process's.
   const clientBefore = totalProcessorSeconds(processorTime([process.pid]));
   const machineBefore = readMachineProcessorTime();
   const measured: Measurement = await work.measure(server, seconds);

@@ -55,7 +55,7 @@ function applyOrders(): void {
   const [market, stored, random] = [emptyMarket(), new StoredRowCache(schema), seededRandom(1)];
   const unsummed: OrderRow[] = [];
   let [sequence, allMs, sumsMs] = [0, 0, 0];
-  // Time the revenue totals for a whole batch, because a single order is too quick to measure.
+  // Time the update of the revenue totals for a whole batch of orders, because a single order is too quick to measure.
   const sumGroup = (): void => {
     sumsMs += measureProcessorMs(() => {
       for (const order of unsummed.splice(0)) revenueTotalsWriter.add(order);

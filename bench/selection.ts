@@ -13,8 +13,8 @@ export function listBenchmarkNames(
 }
 
 /**
- * Narrows the benchmark groups to what `names` selects. A name can select a group, a workload, or the systems that one
- * row of the results table compares. Warm-ups are always included.
+ * Returns only the benchmarks that `names` selects, and all warm-ups. A name can refer to a group of benchmarks, to one
+ * workload, or to a row of the results table.
  */
 export function selectBenchmarks(
   groups: readonly BenchmarkGroup[],

@@ -34,8 +34,9 @@ export class TemporaryDirectory {
   }
 
   /**
-   * Registers a server's pid, so that the clean-up shell stops it with SIGINT. The server must shut down gracefully on
-   * that signal. If the server exits by itself, this process must exit too.
+   * Registers a server that runs in this directory. When this process exits, a background shell stops the server with
+   * SIGINT before it removes the directory. The server must shut down gracefully on that signal. If the server exits by
+   * itself, this process must exit too.
    */
   addServer(pid: number): void {
     this.#cleanupShell.stdin?.write(`${pid}\n`);

@@ -23,8 +23,8 @@ export const shopOrigin = "https://shop.example";
 export const unitsPerItem = 1_000_000_000;
 
 /**
- * Returns `length` distinct numbers below `count`, of which consecutive ones are far apart. `count` must not be
- * divisible by 7,919.
+ * Returns `length` distinct numbers below `count`, in an order in which neighbours are far apart. `count` must not be a
+ * multiple of the step, the prime 7,919.
  */
 const scatteredIndexes = (count: number, length = count): number[] =>
   Array.from({ length }, (_, i) => (i * 7_919) % count);
@@ -40,8 +40,8 @@ const orderRequest = (id: number): BenchmarkRequest => ({
 export const oneItemOrders: readonly BenchmarkRequest[] = [orderRequest(1)];
 
 /**
- * Builds ten batch requests of `orders` orders each. The orders cycle through the items, so consecutive batches share
- * no item if there are enough items for both.
+ * Builds ten batch requests of `orders` orders each. Each order takes the next item in turn, so that consecutive
+ * batches do not compete for the same items, provided that there are enough items.
  */
 export function buildBatchRequests(orders: number, itemsMax = itemCount): readonly BenchmarkRequest[] {
   const items = scatteredIndexes(Math.min(itemCount, itemsMax));

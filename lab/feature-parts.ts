@@ -36,8 +36,8 @@ export const featureFolders: ReadonlyMap<string, string> = new Map(
 );
 
 /**
- * Imports `file` from each feature's folder that has it, in the sequence of `features`, and returns the export named
- * after the file: `model` from `model.ts`, and so on.
+ * Imports the module `file` from every feature folder that has one, in the order of `features`. From each module it
+ * returns the export that is named after the file, such as `model` from `model.ts`.
  */
 export async function loadFeatureParts<Part>(
   file: string,

@@ -31,17 +31,23 @@ interface ClientOverrides {
    * Fields with custom parsing code. Each value is a TypeScript expression, in which `from` is the reply's JSON object.
    */
   readonly computed?: Readonly<Record<string, string>>;
-  /** Whether the reply contains totals that may exceed the safe integer range, and must be parsed as plain numbers. */
+  /**
+   * Whether the reply contains totals that may exceed the safe integer range. They are parsed as numbers, without the
+   * check for safe integers.
+   */
   readonly hasSums?: boolean;
 }
 
-/** The client omits these fields: the decimal amounts are inexact, and the other fields repeat an order's only line. */
+/**
+ * The client omits these fields of a reply. `price` and `total` are inexact decimal copies of integer amounts. `name`
+ * and `quantity` repeat the line of a one-line order.
+ */
 const redundantFields = ["price", "total", "name", "quantity"];
 const secretFieldExpression = `f.optionalText(from, "secret")`;
 
 /**
- * The reply schemas to generate parsers for. The change feed's schemas, and all schemas that are referenced, get
- * parsers too.
+ * The reply schemas that get a generated parser, each with its differences from the API's schema. Parsers are also
+ * generated for the change feed's schemas, and for every schema that these refer to.
  */
 const overridesByReplySchema: Readonly<Record<string, ClientOverrides>> = {
   Item: {
@@ -119,8 +125,8 @@ export function generateParsers(schemas: Readonly<Record<string, Schema>>): stri
   const named = (name: string): Schema => present(schemas[name], `the schema ${name}`);
 
   /**
-   * Returns the source code of a parser for one field, built from src/client/fields.ts. `name` names the parser of an
-   * inline object schema.
+   * Returns the source code of a parser for one field, built from the helpers in src/client/fields.ts. If the field is
+   * an inline object, its parser function is named after `name`.
    */
   function fieldParser(schema: Schema, name: string, hasSums = false): string {
     const words = enumValuesOf(schema);

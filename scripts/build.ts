@@ -58,8 +58,8 @@ runScript("scripts/bundle.ts", join(newDirectory, "bundles/market"));
 const [status] = await once(playground, "exit");
 if (status !== 0) process.exit(1);
 
-// The swap takes two renames, and a process that starts between them finds no files. So skip the swap if nothing has
-// changed.
+// Replace the old build only if the new one differs. Replacing takes two renames, and a process that starts between
+// them finds no files.
 if (
   existsSync(directory) &&
   !isDeepStrictEqual(readFilesRecursively(newDirectory), readFilesRecursively(directory))

@@ -35,7 +35,7 @@ const runtimeAssets = [
   "src/ui/manual/manual.css",
 ];
 
-/** The `up` subcommand is the only part of the CLI bundle that runs for long. It never loads the other subcommands. */
+/** The `up` subcommand is the only long-running part of the CLI bundle. It never loads the other subcommands. */
 const supervisorModule = "src/cli/subcommands/up.ts";
 
 /**
@@ -107,8 +107,8 @@ async function bundle(program: string, directory: string): Promise<readonly stri
 }
 
 /**
- * Returns code that preloads a program's remaining chunks soon after startup, even if nothing needs them yet.
- * Installing a new version while the program runs deletes the old chunk files.
+ * Returns code that loads a program's remaining chunk files soon after startup, even if nothing needs them yet. Loading
+ * them later could fail, because installing a new version deletes the old chunk files.
  */
 function generatePreloadCode(parts: readonly string[]): string {
   const imports = parts.map((part) => `import("./${part}").catch(() => {});`);

@@ -32,7 +32,8 @@ const checks: readonly Check[] = [
   { name: "layers", command: "node", arguments: ["scripts/layers.ts"], isLong: true },
   { name: "promises", command: "oxlint", arguments: ["--deny-warnings"], isLong: true },
   { name: "format and lint", command: "biome", arguments: ["check", "--error-on-warnings", "."] },
-  // Importing this module registers all features, which throws if two of them use the same code or flag.
+  // This check merely imports the module. That registers all features, and throws if two of them use the same code or
+  // flag bit in their binary encodings.
   { name: "features", command: "node", arguments: ["src/protocol/reads/read-request.ts"] },
   { ...defineTypeCheck("page types", "src/ui/console"), isLong: true },
   defineTypeCheck("example types", "examples/drop/page"),

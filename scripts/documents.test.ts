@@ -101,7 +101,8 @@ test("the folder tree in ARCHITECTURE.md shows only existing folders, and either
   });
   assert(shown.includes("src/lib"));
   for (const [parent, folders] of Map.groupBy(shown, dirname)) {
-    // The root also has folders that are not in the repository, such as a market's data.
+    // At the root, check only that the listed folders exist. It also has folders that are not in the repository, such
+    // as a market's data.
     const existing = globSync(parent === "." ? folders : `${parent}/*/`, { cwd: root });
     assert.deepEqual(folders.toSorted(), existing.toSorted());
   }

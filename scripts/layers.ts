@@ -133,8 +133,8 @@ function createImportClosure(imports: readonly Import[]): (starts: readonly stri
 }
 
 /**
- * Maps an import between two files to the two sibling folders where their paths diverge. Files directly in a folder
- * count as its subfolder `*`.
+ * Returns the two sibling folders at which the paths of an import's two files diverge. For example, an import from
+ * src/a/x/f.ts to src/b/g.ts gives src/a and src/b. Files directly in a folder count as its subfolder `*`.
  */
 function crossedFolders({ from, to }: Import): Import | undefined {
   const [source = [], target = []] = [from, to].map((file) => file.split("/").with(-1, "*"));

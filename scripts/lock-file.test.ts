@@ -14,7 +14,7 @@ const readJson = (path: string): unknown => JSON.parse(readFileSync(join(root, p
  * npm compiles every package with a `binding.gyp`, unless its package.json has `"gypfile": false`. But `npm ci` reads
  * that field from the lock file, where npm itself does not write it (npm issue 9837).
  */
-test("the lock file marks every package with prebuilt binaries, so that `npm ci` needs no compiler", () => {
+test('the lock file has `"gypfile": false` for every package with prebuilt binaries, so that `npm ci` needs no compiler', () => {
   const { packages } = readJson("package-lock.json") as {
     readonly packages: Readonly<Record<string, PackageEntry>>;
   };

@@ -82,7 +82,8 @@ export async function buildPageHtml(page: PageDefinition): Promise<string> {
   const { worker } = page;
   const script = await bundleForInlining(page.script);
   const style = (await Promise.all(page.styles.map(bundleForInlining))).join("");
-  // The policy blocks all external resources, and keeps text from the market's data from running as a script.
+  // The content security policy blocks all external resources, and prevents text in the market's data from running as a
+  // script.
   const policy = [
     "default-src 'none'",
     // A worker inherits this policy, and needs 'unsafe-eval' because src/lib/codec.ts generates code at run time.

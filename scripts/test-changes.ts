@@ -57,8 +57,8 @@ export function affectedByChanges(root: string): (file: string) => boolean {
   const usesOf = Map.groupBy(uses, ({ used }) => used);
   const affected = new Set(changed);
   for (const file of affected) for (const { user } of usesOf.get(file) ?? []) affected.add(user);
-  // Assume that a changed data file that no module mentions, such as a scenario, affects the tests in its folder and in
-  // the parent folder.
+  // A changed data file that no module mentions, such as a scenario, has no known users. Assume that it affects the
+  // tests in its folder and in the parent folder.
   const data = changed.filter((file) => !usesOf.has(file) && !modules.includes(file));
   const folders = new Set(data.flatMap((file) => [dirname(file), dirname(dirname(file))]));
   return (file) => affected.has(file) || folders.has(dirname(file));

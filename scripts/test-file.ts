@@ -25,8 +25,8 @@ export interface FileTally {
 export const isCi = process.env.CI === "true";
 
 /**
- * The skip reasons that are acceptable with CI=true, because installing packages cannot fix them. Any other skip counts
- * as a failure.
+ * With CI=true, a skipped test counts as a failure unless its reason matches this pattern. These reasons, such as not
+ * running as root, cannot be fixed by installing packages.
  */
 const acceptableSkipPattern = /\b(root|Linux|git does not have)\b/;
 

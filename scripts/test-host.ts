@@ -17,6 +17,6 @@ for (const file of process.argv.splice(2)) {
   suite(file, () => import(pathToFileURL(file).href));
   // Wait for this file's suite before loading the next file. A suite cannot be awaited, so await an empty test after
   // it.
-  await test("end of file", () => {});
+  await test("marks the end of the previous test file, so that the next one is loaded afterwards", () => {});
 }
 clearInterval(keepAlive);

@@ -60,9 +60,10 @@ export const testGroups: readonly TestGroup[] = [
     limitMs: 600_000,
   },
   groupByPattern("cluster", /^(src\/replication\/raft|test\/cluster)\//, 600_000),
-  // Only `npm run prove` runs this group, because cheaper tests cover the same ground. readers.test.ts also erases a
-  // customer, unit tests show that orders take priority over list queries, and office.test.ts visits the same screens
-  // as record-label.test.ts.
+  // Only `npm run prove` runs these three tests, because cheaper tests cover the same behaviour:
+  // - forget-customer: readers.test.ts also erases a customer.
+  // - orders-first: unit tests show that orders take priority over list queries.
+  // - record-label: office.test.ts visits the same screens.
   groupByPattern("variants", /^test\/processes\/(forget-customer|orders-first|record-label)\./, 600_000),
   groupByPattern("unit", /^(src|lab|scripts|bench|test\/frozen)\//, 300_000),
   groupByPattern("histories", /^test\/sim\/histories\./, 1_200_000),

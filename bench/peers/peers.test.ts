@@ -37,7 +37,7 @@ for (const { name, isInstalled } of peers) {
       assert.equal(statuses.filter((status) => status === 409).length, 10);
       assert.equal(await quantityOf(1), 0);
 
-      // Send two concurrent batches that lock the same items in opposite order.
+      // Send two concurrent batches that lock the same items in opposite order, to check that they do not deadlock.
       const orders = Array.from({ length: 30 }, (_, i) => orderBody(2 + (i % 2)));
       const batches = [orders, orders.toReversed()].map(async (some) => {
         const reply = await post("/orders/batch", { orders: some });
@@ -62,7 +62,7 @@ for (const { name, isInstalled } of peers) {
 
   test(`${name} leaves neither processes nor files when it is killed`, { skip: !isInstalled }, async (t) => {
     const directory = mkdtempSync(join(tmpdir(), "bazaar-peers-"));
-    // PostgreSQL may run as another user.
+    // Let other users enter the directory, because PostgreSQL may run as another user.
     chmodSync(directory, 0o755);
     const { TMPDIR } = process.env;
     process.env.TMPDIR = directory;

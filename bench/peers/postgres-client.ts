@@ -43,7 +43,7 @@ function encodeStatementCall({ statement, values }: StatementCall): Buffer {
   // Zero result format codes: all result columns are text.
   at += 2;
   at += buffer.write("E", at, "latin1");
-  // Execute's body stays zeroed, which means the unnamed portal and no row limit.
+  // Write the length of the Execute message. Its body is left as zeros, which mean the unnamed portal and no row limit.
   buffer.writeInt32BE(9, at);
   return buffer;
 }

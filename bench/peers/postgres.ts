@@ -103,7 +103,8 @@ serveShop(
       const [result] = await pool.run([placeOrderCall(line, at)]);
       return placedOrderJson(line, result, at);
     },
-    // The whole batch is one pipelined transaction. Its lines are sorted by item id, so that batches cannot deadlock.
+    // The whole batch is one pipelined transaction. Its lines are sorted by item id, so that concurrent batches lock
+    // items in the same order and cannot deadlock.
     orders: async (lines) => {
       const at = new Date().toISOString();
       const sorted = [...lines.entries()].sort(([, a], [, b]) => a.id - b.id);

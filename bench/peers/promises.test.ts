@@ -170,6 +170,6 @@ describe("the PostgreSQL baseline with a synchronous standby", { skip: !hasPostg
     assert(operations > 0 && operations <= (await taken(1)));
   });
 
-  // These tests run last, because their load takes units of every item.
+  // These tests run last, because they buy units of every item and so would disturb the tests above.
   testKeyedOrders(postgres);
 });

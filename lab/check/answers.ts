@@ -61,7 +61,8 @@ function checkTrade(operation: Operation, { maxPerOrder }: MarketLimits, finding
     }
     const other = prices.get(item) ?? priceMinor;
     prices.set(item, other);
-    // A hold whose lines were edited may list one item at two prices, and so may the order that confirms that hold.
+    // Two prices for one item are a violation only in a new order or hold. An edited hold may list an item at two
+    // prices, and so may the order that confirms it.
     if (other === priceMinor || (op !== "order" && op !== "hold")) continue;
     findings.add("value", `${which} has two prices of ${item}: ${other} and ${priceMinor}`, [operation]);
   }

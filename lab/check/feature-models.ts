@@ -1,4 +1,4 @@
-/** Applies the models of all features to a history. */
+/** Runs each feature's part of the history checker (its model.ts) on a recorded history, and merges their findings. */
 import { loadFeatureParts } from "../feature-parts.ts";
 import type { FeatureInferences, FeatureModel } from "./feature-model.ts";
 import type { Recording } from "./history.ts";

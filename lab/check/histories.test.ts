@@ -84,7 +84,7 @@ const verifyAndMinimize = ({ header, operations }: Recording) =>
     smallest: true,
   });
 
-test("after an illegal history is minimized, it still violates the same checker rule, and starts from a stock that was recorded", () => {
+test("a minimized illegal history still violates the same checker rule, and its initial stock is one that the original history recorded", () => {
   for (const { name, history, rejectedBy: broken } of badHistories) {
     for (const rule of broken as readonly CheckerRule[]) {
       const small = minimizeViolation(history, { rule, message: "", operations: [] });
@@ -98,7 +98,7 @@ test("after an illegal history is minimized, it still violates the same checker 
   }
 });
 
-test("the report on a minimized illegal history mentions every initial quantity, limit and refusal reason that the history contains", async () => {
+test("the report on a minimized illegal history mentions all of its initial quantities, limits and refusal reasons", async () => {
   for (const { name, history } of badHistories) {
     const result = await verifyAndMinimize(history);
     assert(result.kind === "illegal" && result.smallest !== undefined, name);

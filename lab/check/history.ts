@@ -233,7 +233,8 @@ export function splitIntoItemShares({
   const shares = new Map<string, ItemShare>();
   for (const line of lines) {
     if (item !== undefined && item !== line.item) continue;
-    // If a cancellation was refused, the prices in its lines are those of the original order, so they are ignored.
+    // Ignore the line's price if the operation was refused: a refused cancellation shows the original order's prices,
+    // not the current ones.
     const priceMinor = (reason === undefined ? line.priceMinor : undefined) ?? value?.priceMinor;
     const known = shares.get(line.item) ?? { item: line.item, quantity: 0, priceMinor };
     shares.set(line.item, { ...known, quantity: (known.quantity ?? 0) + line.quantity });

@@ -22,7 +22,10 @@ import { type MergedRequests, orderPosition } from "./requests.ts";
 export interface ItemEffect {
   readonly operation: Operation;
   readonly share: ItemShare;
-  /** The log position of the effect. If the outcome is unknown, this is an exclusive lower bound. */
+  /**
+   * The log position at which the operation took effect. If its outcome is unknown, it can only have taken effect after
+   * this position.
+   */
   readonly position: number;
 }
 
@@ -34,8 +37,8 @@ export interface ItemHistory {
   /** Effects of writes with unknown outcome. */
   readonly unknown: ItemEffect[];
   /**
-   * Operations that observed the item: reads, rows of lists, and changes. In a complete history, also refusals that
-   * were caused by the item's stock or price.
+   * The operations whose answers showed the item's state: reads, rows of lists, and changes to the item. If the history
+   * records every client's requests, this also includes refusals caused by the item's stock or price.
    */
   readonly shown: Operation[];
 }
@@ -48,8 +51,8 @@ const itemRefusalReasons: readonly unknown[] = [
 ];
 
 /**
- * Whether the effect is an order, and so adds to the item's traded volume. A query counts too, because it may be the
- * only evidence of an order. Cancellations and item changes do not count.
+ * Whether the effect is an order, and so adds to the item's traded volume. A look-up of an order (`query`) counts too,
+ * because it may be the only evidence of that order. Cancellations and item changes do not count.
  */
 export const isTrade = ({ operation }: ItemEffect): boolean =>
   placesOrder(operation) || operation.op === "query";

@@ -10,18 +10,24 @@ import { unreachable } from "../../src/lib/assert.ts";
 import { arePresentAndDiffer, type ItemValue } from "./history.ts";
 
 export interface ItemState {
-  /** The available units, or NaN if unrecorded clients may change them. */
+  /** The available units. NaN means unknown, because clients that the history does not record may change the stock. */
   readonly quantity: number;
   /** Units in holds. */
   readonly held: number;
-  /** The units traded so far. If unrecorded clients may order, this is a lower bound. */
+  /**
+   * The units traded so far. It is only a lower bound if clients that the history does not record may also place
+   * orders.
+   */
   readonly volume: number;
   /** `undefined` until a price is known. */
   readonly price: number | undefined;
   /** `placed` counts the acknowledged orders that have taken effect so far. `lastNumber` is the latest one's number. */
   readonly placed: number;
   readonly lastNumber: number;
-  /** How many orders with unknown outcome have taken effect, for each shape (a group of interchangeable orders). */
+  /**
+   * How many orders with unknown outcome are assumed to have taken effect. Such orders are grouped if they are
+   * interchangeable, and there is one count for each group.
+   */
   readonly used: readonly number[];
 }
 
@@ -143,8 +149,8 @@ export function isActionNoLongerPossible(state: ItemState, act: ItemAction): boo
     case "shown": {
       const { quantity = state.quantity, volume } = act.value;
       if (volume === undefined) return false;
-      // A trade changes the volume and the quantity by the same number of units. So if only trades change the item, the
-      // growth of the volume must account for the change of the quantity.
+      // Each traded unit raises `volume` by one, and raises or lowers `quantity` by one. So if only trades change the
+      // item, `volume` must have grown by at least as much as `quantity` has changed.
       const spare = volume - state.volume - (act.tradesOnly ? Math.abs(quantity - state.quantity) : 0);
       return spare < 0 || (act.tradesOnly && act.value.quantity !== undefined && spare % 2 !== 0);
     }

@@ -29,7 +29,10 @@ const impossibleAction: ItemAction = { kind: "impossible" };
 /** Collects the operations of one item that the linearizability search must put in sequence. */
 class ItemTasksBuilder {
   readonly name: string;
-  /** The initial state. It is known if the history contains every change of the item, and then values are checked exactly. */
+  /**
+   * The item's initial state. It is set only if the history contains every change of the item. In that case, the values
+   * in replies are checked exactly.
+   */
   readonly initialState: InitialItem | undefined;
   /** Whether the item is changed by orders alone, and by no cancellation, hold or adjustment. */
   readonly #isChangedOnlyByOrders: boolean;
@@ -79,8 +82,8 @@ class ItemTasksBuilder {
     const shapes = [...(isExact ? this.#unknownOrdersByUnits : [])].map(([units, orders]) => {
       return { units, orders: orders.sort(byStart) };
     });
-    // An order that a query found, but that was never acknowledged, must be one of the orders with unknown outcome that
-    // trade the same units.
+    // If a look-up found an order that was never acknowledged, then one of the requests with unknown outcome must have
+    // placed it. Match them by the number of units.
     for (const [units, found] of isExact ? Map.groupBy(this.#ordersFoundByQuery, (one) => one.units) : []) {
       const shape = shapes.findIndex((one) => one.units === units);
       const queries = found.map(({ query }) => query).sort((a, b) => Number(a.number) - Number(b.number));
@@ -201,8 +204,8 @@ function actionOfSuccess(
   if (op === "change")
     return isExact ? { kind: "amended", units, quantityMax, newPrice, value } : item.observationAction(value);
   if (!isExact) return isKnown ? { kind: "query", number, isFound: true } : undefined;
-  // A cancellation returns its units even above the maximum stock, and reports the order's price, not the item's
-  // current price. So neither is checked.
+  // For a cancellation, check neither the maximum stock nor the price. It may raise the stock above the maximum, and
+  // its reply shows the order's price instead of the item's current price.
   const shown = { quantity: value.quantity, volume: value.volume };
   return { kind: "amended", after: isKnown ? number : undefined, units, value: shown };
 }

@@ -77,12 +77,12 @@ test("each item is checked separately, so one violation does not hide another", 
   );
 });
 
-test("the checker rejects an order that gets a lower number than an earlier order of another item", () => {
+test("the checker rejects a history in which a later order gets a lower order number, even for a different item", () => {
   const verdict = checkOperations([purchaseOperation("A", 0, 1, 4), purchaseOperation("B", 2, 3, 3)]);
   assert.match(verdict.contradictions[0]?.violation.message ?? "", /began after order 4 .* got the number 3/);
 });
 
-test("the linearizability search accepts a list whose rows for two items come from different moments, because it checks items separately", () => {
+test("the linearizability search checks each item separately, so it accepts a list that shows two items as of different moments", () => {
   const rows = [
     { item: "A", quantity: 9, volume: 1 },
     { item: "B", quantity: 10, volume: 0 },
@@ -181,7 +181,7 @@ test("a failed linearizability search reports the longest valid sequence, its st
   assert.match(picture, /^client 2 .*\|-*[A-E]-*\|/m);
 });
 
-test("when a search fails, its explanation places an order with unknown outcome just before the read that reveals it", () => {
+test("the explanation of a failed linearizability search puts an order with unknown outcome just before the first read that shows its effect", () => {
   const lost: Operation = { ...purchaseOperation("A", 0, 1, 0), end: null, status: null };
   const { number: _, ...unknown } = lost;
   const operations = [

@@ -45,11 +45,14 @@ import type { Violation } from "./verdict.ts";
 /** The most configurations (search states) to explore for one item. Each takes a few hundred bytes of memory. */
 const defaultMaxConfigurations = 1_000_000;
 
-/** One item's verdict. */
+/** The result of checking one item's operations for linearizability. */
 export interface ItemVerdict {
   readonly item: string;
   readonly kind: SearchResult["kind"];
-  /** Whether the item's quantity and price were checked too, and not only that its volume rises. */
+  /**
+   * True if the item's quantity and price were checked. If false, the only check was that its traded volume never
+   * falls.
+   */
   readonly exact: boolean;
   /** The number of operations that the search had to put in sequence. */
   readonly operations: number;
@@ -126,9 +129,11 @@ interface TimedBound {
 }
 
 /**
- * Finds evidence that a value which may only rise has fallen: one operation saw a value, and another one that began
- * strictly later requires a lower value. `atLeast` has lower bounds, which hold at the ends of their operations.
- * `atMost` has upper bounds, which hold at the starts.
+ * Finds places where a value that must never decrease has decreased: one operation saw a value, and an operation that
+ * began after it ended saw a lower one.
+ *
+ * `atLeast` has the value's lower bounds, each valid when its operation ends. `atMost` has its upper bounds, each valid
+ * when its operation starts.
  */
 function findDecreases(
   atLeast: TimedBound[],

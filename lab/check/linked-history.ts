@@ -3,9 +3,11 @@
  * product's purchase limits, and items with stock at several locations. One request may change any of them, so they are
  * checked together, as one object.
  *
- * The header's "linked" field has their initial state. It asserts that only the recorded operations change them, that
- * purchase limits count from the start of the recording, and that a product with limits keeps its variants. An
- * operation's "linked" field has the request, and the answer if there was one.
+ * The header's "linked" field has their initial state. An operation's "linked" field has the request, and the answer if
+ * there was one.
+ *
+ * A history with these fields must meet three conditions: only the recorded operations change the linked items,
+ * purchase limits count from the start of the recording, and a product with limits keeps its variants.
  */
 import * as v from "valibot";
 
@@ -24,8 +26,8 @@ const location = { location: text, sells: v.boolean() };
 const requestedLines = list(v.object({ item: text, quantity: units }));
 
 /**
- * A line of a hold or an order. `takes` maps each item whose stock the line consumes to the location of every unit
- * taken, in the sequence of taking.
+ * A line of a hold or an order. `takes` lists, for each item whose stock the line consumes, the location of each
+ * consumed unit, in the order in which the units were taken.
  */
 const line = v.object({
   item: text,
@@ -109,7 +111,7 @@ const answerSchema = v.partial(
     /** The lines of a hold or a new order. */
     lines: list(line),
     items: list(observedItemSchema),
-    /** How many holds were released, or are listed. */
+    /** The number of holds that the request released or listed. */
     holds: integer,
   }),
 );

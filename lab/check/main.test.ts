@@ -151,7 +151,7 @@ test("verifyHistory rejects with ENOENT if the history file does not exist", asy
   await assert.rejects(verifyHistory("/nonexistent/history.jsonl"), { code: "ENOENT" });
 });
 
-test("a history whose header declares no positions is checked only by the linearizability search", async () => {
+test("a history without log positions is checked only by the linearizability search", async () => {
   const header = {
     complete: true,
     positions: false,
@@ -167,7 +167,7 @@ test("a history whose header declares no positions is checked only by the linear
   assert.equal(await judged({ ...header, positions: true }, order, read(6)), "unreadable");
 });
 
-test("a history that passes the position-based checker but fails the linearizability search is illegal, and the report shows the longest valid sequence", async () => {
+test("a history that fails only the linearizability search is reported as illegal, with its longest valid sequence of operations", async () => {
   const gone = readLine.replace(`"status":200,"position":5`, `"status":404`).replace(/,"value".*/, "}");
   const result = await verifyLines(headerLine, orderLine, gone);
   assert(result.kind === "illegal");
@@ -191,7 +191,7 @@ test("the minimized history that is returned for the first violation is itself r
   assert.equal(again.kind, "illegal");
 });
 
-test("with minimizing on, the report draws a timeline only for the minimized first violation, and lists the others as text", async () => {
+test("with minimization on, the report draws a timeline only for the first violation, and lists the others as text", async () => {
   const twice = [staleReadLine, staleReadLine.replace(`"client":2`, `"client":3`)];
   const result = await verifyHistory(Readable.from([[orderLine, ...twice].join("\n")]), { smallest: true });
   const [, head, violation = "", others = ""] = formatVerdict(result).split("\n\n");
@@ -225,7 +225,7 @@ async function minimizedReportOperations(
 test("the minimized history for a wrong read keeps the last correct read and the orders placed since then", async () => {
   const missed = ["quantity 99", "buy 2", "quantity 99"];
   assert.deepEqual(await minimizedReportOperations([100, -1, 99, -2, 99, -3, 99]), missed);
-  // The last read is stale, although the read before it (97) already reflected the order.
+  // The final read of 99 is stale: the preceding read of 97 had already seen the order of 2 units.
   assert.deepEqual(await minimizedReportOperations([100, -1, 99, -2, 97, 99]), missed);
   // The order of 2 units is applied twice, so every later read is wrong too.
   assert.deepEqual(await minimizedReportOperations([-1, 99, -2, -3, 92, -4, 88]), [
@@ -240,7 +240,7 @@ test("the minimized history for a wrong read keeps the last correct read and the
   ]);
 });
 
-test("the minimized history for overselling keeps the orders that used up the stock, and shows an inferred restock", async () => {
+test("the minimized history of an oversold item keeps the orders that used up the stock, and shows a restock that the checker inferred", async () => {
   assert.deepEqual(await minimizedReportOperations([-90, 10, -6, -5]), ["quantity 10", "buy 6", "buy 5"]);
   const restock = { when: 0, to: 100 };
   assert.deepEqual(await minimizedReportOperations([-100, -5, 100], { restock }), [
@@ -251,14 +251,14 @@ test("the minimized history for overselling keeps the orders that used up the st
   ]);
 });
 
-test("after an incomplete history is minimized, the report still states the maxPerOrder limit that was exceeded", async () => {
+test("the report of a minimized history still states the maxPerOrder limit that was exceeded", async () => {
   const source = Readable.from([`{"complete":false,"rules":{"maxPerOrder":1}}\n${orderLine}\n${readLine}`]);
   const text = formatVerdict(await verifyHistory(source, { smallest: true }));
   assert.match(text, /reduced to 1 operation:\n {2}The market's rules: maxPerOrder 1\n\nquantity-limit/);
 });
 
 longTest(
-  "a linearizability search that gives up causes exit code 1 if the user requested the search, and otherwise only a note",
+  "if the linearizability search gives up, the exit code is 1 only if the user explicitly requested the search",
   async () => {
     const result = await verifyHistory(Readable.from([orderLine]), { linearizable: true });
     assert(result.kind === "ok" && result.linearizable !== undefined);

@@ -35,7 +35,7 @@ export interface BadLine {
 /** The result of the linearizability search, overall and for each item. */
 export interface SearchReport {
   readonly kind: LinearizableVerdict["kind"];
-  /** Whether the user requested the search. Small histories are searched without a request. */
+  /** Whether the user requested the linearizability search. Small histories are searched without a request. */
   readonly asked: boolean;
   readonly items: readonly ItemVerdict[];
 }
@@ -52,7 +52,10 @@ export type VerifyResult =
       readonly pictures: readonly string[];
       /** The result of the linearizability search. Absent if the history is large and the search was not requested. */
       readonly linearizable?: SearchReport;
-      /** Items of a complete history whose values were not checked exactly, because they may have been restocked. */
+      /**
+       * Items whose stock could not be checked exactly, because they may have been restocked automatically. Set only if
+       * the history records all clients.
+       */
       readonly inexact?: readonly string[];
       /**
        * The history, minimized to the operations that show its first violation. Absent unless the option `smallest` is

@@ -56,8 +56,8 @@ const maxCandidateHistories = 4_000;
 const maxSearchConfigurations = 20_000;
 
 /**
- * The most writes that `restoreCausingWrites` puts back into a minimized history while looking for a read that confirms its
- * initial state.
+ * The minimizer puts removed writes back, to show what caused a violation. It puts back at most this many while it
+ * looks for a read that confirms the history's initial state.
  */
 const restoredWritesMax = 20;
 
@@ -90,7 +90,8 @@ export function minimizeHistory(
   const { initial: _, linked, ...claims } = recording.header;
   const header = { ...claims, complete: false };
   let best = recording;
-  // A header with "linked" asserts, like a complete one, that the history has all changes of those items.
+  // First try to treat the history as incomplete, because then any operation can be removed. If the header claimed to
+  // have all writes (`complete`, or `linked` for some items), the violation must also show without that claim.
   if ((!claims.complete && linked === undefined) || judge({ header, operations: recording.operations })) {
     const units = groupOperations(recording.operations);
     best = {
@@ -241,7 +242,7 @@ function restoreCausingWrites(small: Recording, whole: Recording, faulty: Violat
     kept.add(next);
   }
   if (unconfirmed !== undefined) return unconfirmed;
-  // The writes overlap in time, so the history cannot be cut between them. Put all of them back.
+  // No shorter selection of the earlier writes is valid, because they overlap in time. Put all of them back.
   for (const unit of missing) kept.add(unit);
   return keptWith() ?? small;
 }
@@ -271,7 +272,8 @@ function withoutWrites(
     for (const share of splitIntoItemShares(write)) {
       const span = spans.get(share.item);
       if (span === undefined || unit.start > span.last) continue;
-      // A hold cannot be folded into the initial state, because the time of its expiry is unknown.
+      // A removed write is applied to the history's initial state instead. That is impossible for a hold, because the
+      // time of its expiry is unknown.
       const isOfHold = unit.lines.some(({ op }) => op.endsWith("hold"));
       if (unit.kind === "unknown" || isOfHold || unit.end >= span.first) return undefined;
       const before = initial.get(share.item);

@@ -35,7 +35,10 @@ export function checkOrderNumbers(
 const writePosition = ({ operation }: MergedWrite): number => operation.position ?? -1;
 const writeOrderNumber = ({ operation }: MergedWrite): number => operation.number ?? -1;
 
-/** Whether the write is an order, including one that only a query reports. */
+/**
+ * Whether the write is an order. That includes an order that is known only because a client looked it up (a `query`
+ * operation).
+ */
 const isOrder = ({ operation }: MergedWrite): boolean => placesOrder(operation) || operation.op === "query";
 
 function checkNumbersRiseWithPositions(inOrder: readonly MergedWrite[], findings: ViolationCollector): void {
@@ -64,8 +67,8 @@ function checkNumbersRiseWithPositions(inOrder: readonly MergedWrite[], findings
 }
 
 /**
- * Checks gaps in the order numbers. Each missing number must belong to an order with unknown outcome that began before
- * the next higher number was reported.
+ * Checks that every gap in the order numbers can be explained. A missing number must belong to a request whose outcome
+ * is unknown, and that request must have begun before the next higher number was reported.
  */
 function checkOrderNumberGaps(
   orders: readonly MergedWrite[],

@@ -1,9 +1,11 @@
 /**
- * Checks a sequential object (a group of items with one model) by replaying its calls in the sequence of their log
- * positions. A read must match the state at its own position. It must also match the state at the highest position that
- * any answer had reported when the read began; otherwise it is stale.
+ * Checks the recorded calls on a *sequential object*: a group of items that one reference model describes. The calls
+ * are replayed on the model, ordered by their log positions.
  *
- * Events without a request, such as expiries, have no known position, so the replay keeps every state that they may
+ * A read must match the model's state at the read's own position. To rule out stale reads, it must also match the state
+ * at the highest position that any answer had reported before the read began.
+ *
+ * Events without a request, such as expiries, have no known position. So the replay keeps every state that they may
  * have led to.
  */
 import { Cursor } from "./cursor.ts";
@@ -23,7 +25,10 @@ const maxPossibleStates = 1_024;
 interface CallAtPosition {
   readonly call: ObjectCall;
   readonly position: number;
-  /** If `position` is not the call's own, the earlier answer that reported it. */
+  /**
+   * Set if a read is checked at a position other than its own: the operation whose answer had reported `position`
+   * before the read began.
+   */
   readonly seen?: Operation | undefined;
 }
 
@@ -88,7 +93,7 @@ function addStatesAfterUnrequestedEvents(
 ): readonly unknown[] {
   if (states.length === 1 && object.unrequested(states[0], time).length === 0) return states;
   const found = new Map(states.map((state) => [object.keyOf(state), state]));
-  // The loop also visits the states that it adds.
+  // A `Map` iterator also visits entries that are added during the loop, so this finds all reachable states.
   for (const state of found.values()) {
     if (found.size > maxPossibleStates) break;
     for (const next of object.unrequested(state, time)) found.set(object.keyOf(next), next);

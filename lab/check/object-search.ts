@@ -1,7 +1,7 @@
 /**
- * The linearizability search for a sequential object (a group of items with one model). It uses no log positions. As in
- * search.ts, the search is depth first, a read that matches the state is linearized at once, and each configuration is
- * visited only once.
+ * The linearizability search for a *sequential object*: a group of items that one reference model describes. It uses no
+ * log positions. As in search.ts, the search is depth first, and a read that matches the model's state is linearized at
+ * once. Each combination of a state and a set of linearized calls is visited only once.
  */
 import type { Operation } from "./history.ts";
 import { plural } from "./plural.ts";
@@ -28,8 +28,8 @@ export type ObjectSearchResult = { readonly operations: number; readonly configu
 );
 
 /**
- * A configuration of this search holds the state of several items, so it counts as this many single-item configurations
- * against the memory limit.
+ * The search's memory limit is given as a number of search states for a single item. A search state here covers several
+ * items, so it counts as this many.
  */
 const configurationWeight = 20;
 
@@ -59,7 +59,7 @@ export function searchObject(
     if (linearizedCount(one) > linearizedCount(furthest) || furthest.open.length === 0) furthest = one;
     for (const after of object.unrequested(state, earliestEndTime(open)))
       stack.push({ ...one, state: after });
-    // The write that was answered first is tried first.
+    // Push the writes on the stack latest first, so that the write that was answered earliest is tried first.
     for (const call of open.filter((each) => !isObservation(each)).sort((a, b) => b.end - a.end)) {
       const step = object.step(state, call);
       const left = open.filter((other) => other !== call);
@@ -73,7 +73,10 @@ export function searchObject(
   return { kind: "illegal", message, culprits, ...counts() };
 }
 
-/** Opens the calls that may now come next, and at once linearizes every read that matches the state. */
+/**
+ * Extends `open`, the list of calls that may be linearized next. Every read among them that matches the current state
+ * is linearized at once, and so left out of the list.
+ */
 function linearizeObservations(
   object: SequentialObject,
   calls: readonly ObjectCall[],

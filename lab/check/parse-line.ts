@@ -20,7 +20,10 @@ function isObject(value: unknown): value is Fields {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-/** Integers above 2^53 are accepted too: nanosecond times can be that large, and rounding keeps their sequence. */
+/**
+ * Integers above 2^53 are accepted too, because times in nanoseconds can be that large. Rounding never reverses their
+ * order.
+ */
 function isNonNegativeInteger(value: unknown): value is number {
   return typeof value === "number" && Number.isInteger(value) && value >= 0;
 }
@@ -143,7 +146,7 @@ const operationNames = new Map<unknown, string>([
   ["read-linked", "a read of linked items"],
 ] satisfies [Operation["op"], string][]);
 
-/** The refusal reasons that blame one item, which the history line must then name. */
+/** The refusal reasons that concern one specific item. A history line with such a reason must name that item. */
 const singleItemReasons: readonly unknown[] = [
   insufficientStockReason,
   quantityExceededReason,

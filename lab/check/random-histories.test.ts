@@ -107,7 +107,8 @@ for (const complete of [true, false]) {
     const seen = { explained: 0, impossible: 0 };
     for (let seed = 0; seed < 4_000; seed++) {
       const { header, operations } = generateNearlyLegalHistory(seededRandom(seed), complete);
-      // A query for an order that nobody placed belongs to no item and is not checked here.
+      // Leave out look-ups of order numbers that nobody placed. They belong to no item, and this test checks one item's
+      // history.
       const numbers = new Set(operations.flatMap(({ op, number }) => (op === "order" ? [number] : [])));
       const judged = operations.filter(({ op, number }) => op !== "query" || numbers.has(number));
       const expected = isLinearizableByBruteForce(header, judged);
@@ -259,9 +260,10 @@ const wrongValueRules: readonly CheckerRule[] = ["value", "value-changed", "nega
 const staleReadRules: readonly CheckerRule[] = ["real-time-read", "backward-read"];
 
 /**
- * Ways to falsify a history. The position-based checker must report one of `rules`. `bySearch` is the minimum fraction
- * of the falsified histories that the linearizability search must reject. It may be below 1, since a concurrent change
- * can make a falsified answer valid.
+ * Ways to make a valid history invalid. For each one:
+ * - `rules`: the checker that uses log positions must report one of these.
+ * - `bySearch`: the minimum fraction of the altered histories that the linearizability search must reject. It may be
+ *   below 1, because a concurrent change can make an altered answer valid.
  */
 const falsifications: Record<
   string,

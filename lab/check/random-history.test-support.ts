@@ -30,8 +30,8 @@ export interface RandomHistoryPlan {
    */
   readonly unrecorded: number;
   /**
-   * The maximum time between an operation's linearization point and its start or end. The points are 100 time units
-   * apart.
+   * The maximum time between an operation's linearization point and its start or end. For scale, consecutive
+   * operations' linearization points are 100 time units apart.
    */
   readonly spread?: number;
   readonly items?: readonly string[];
@@ -288,8 +288,8 @@ class RandomMarket implements RandomTrading {
   }
 
   /**
-   * Adds the units of all lines to the stock (`sign` 1) or removes them (`sign` -1). If any item refuses, nothing
-   * changes. `most` is the limit of units per item, or "cancel" for a cancellation.
+   * Adds the units of all lines to the stock (`sign` 1) or removes them (`sign` -1). If that is refused for any item,
+   * nothing changes. `most` is the maximum number of units per item. A cancellation passes "cancel" instead.
    */
   #moveStock(
     lines: readonly OrderedLine[],
@@ -304,7 +304,7 @@ class RandomMarket implements RandomTrading {
     }
     for (const [item, asked] of units) {
       const refused = this.#findStockRefusal(item, asked, sign, most);
-      // The refusal names the item that caused it. For a single-item request, this repeats the request's own `item`.
+      // Record which item caused the refusal. For a single-item request, that is simply the requested item.
       if (refused !== undefined) return { item: item.name, position, ...refused };
     }
     for (const [item, asked] of units) {

@@ -1,6 +1,6 @@
 /**
- * The interface through which a feature's generator of random operations, such as holds, uses the model market in
- * random-history.test-support.ts.
+ * The interface to the model market of random-history.test-support.ts. Features such as holds use it to generate their
+ * random operations.
  */
 import type { Operation, OrderedLine } from "./history.ts";
 
@@ -22,8 +22,8 @@ export type WriteDecision = Pick<Operation, "item" | "status" | "reason" | "valu
 export type ClientInterval = Pick<Operation, "client" | "start" | "end">;
 
 /**
- * Randomly drawn order lines (`drawn`), which may repeat an item, and their form in a history: either `item` and
- * `quantity`, or `lines`.
+ * Random order lines. `drawn` has the lines as generated, and may repeat an item. The other fields have the same lines
+ * as a history records them: either `item` and `quantity`, or `lines`.
  */
 export type DrawnLines = Pick<Operation, "item" | "quantity" | "lines"> & {
   readonly drawn: readonly OrderedLine[];

@@ -1,10 +1,9 @@
 /**
- * Checks that the positions in a history agree with real time. One sweep over all starts and ends tracks what the
- * completed operations had seen when an operation begins. The new operation must not show anything older.
+ * Checks that the log positions in a history agree with real time: an operation must not show a state older than what
+ * completed operations had seen when it began. The check is one pass over all start and end times.
  *
- * Every answer shows a state at least as new as its position. So a read must include every change of its item up to the
- * highest position in *any* completed answer, even if that answer concerned another item, came from another front-end,
- * or came before the change itself was acknowledged.
+ * A read must include every change of its item up to the highest position in *any* completed answer. This holds even if
+ * that answer concerned another item, came from another front-end, or arrived before the change was acknowledged.
  *
  * An operation precedes another one only if it ended strictly before the other began; equal times are concurrent.
  */
@@ -75,8 +74,8 @@ class RealTimeSweep {
   /** For each order number, the first completed operation that reported its cancellation. */
   readonly #seenCancellationByNumber = new Map<number | undefined, Operation>();
   /**
-   * All operations that report a change of an item, sorted by log position. Those up to the highest position seen so
-   * far have been consumed into `#lastChangeByItem`.
+   * A cursor over all operations that changed an item, sorted by log position. As `highestSeenPosition` advances, they
+   * are moved to `#lastChangeByItem`.
    */
   readonly #remainingChanges: Cursor<Operation>;
   /** For each hold, the confirmation or release that took effect. */
@@ -84,13 +83,13 @@ class RealTimeSweep {
   /** For each hold, the highest log position at which it is known not to have expired yet. */
   readonly #lastUnexpiredPositionByHold = new Map<string | undefined, number>();
   /**
-   * For each item, an answer (`told`) that showed a hold on it as expired, and a log position (`after`) that precedes
-   * the expiry.
+   * For each item with an expired hold: the operation whose answer showed the expiry (`told`), and a log position at
+   * which the hold had not yet expired (`after`).
    */
   readonly #seenExpiryByItem = new Map<string, { readonly after: number; readonly told: Operation }>();
   /**
-   * For each item, the operation that reports its last change up to the highest position seen so far, whether or not
-   * that operation has completed.
+   * For each item, the operation that made its latest change at or before `highestSeenPosition`. That operation may not
+   * have completed yet.
    */
   readonly #lastChangeByItem = new Map<string, Operation>();
 
@@ -136,8 +135,8 @@ class RealTimeSweep {
   }
 
   /**
-   * Called when the sweep reaches a hold's earliest expiry time. Records the highest position seen so far, which must
-   * precede the expiry.
+   * Called when the check, which walks through the history in time order, reaches the earliest time at which a hold may
+   * expire. Records the highest log position seen so far: the hold's expiry must come after it.
    */
   recordEarliestExpiry({ operation, end }: MergedWrite): void {
     if (Number.isFinite(end)) this.#lastUnexpiredPositionByHold.set(operation.hold, this.highestSeenPosition);
@@ -193,8 +192,8 @@ class RealTimeSweep {
   }
 
   /**
-   * Checks that a read, or a row of a list, includes every change of its item up to the highest position seen before it
-   * began.
+   * Checks that a read of an item is not stale. It must reflect every change of the item up to the highest log position
+   * that any client had seen before the read began. Also applies to each row of a list.
    */
   #checkReadIsFresh(operation: Operation): void {
     const { op, item = "", status, position } = operation;
@@ -218,8 +217,8 @@ class RealTimeSweep {
   }
 
   /**
-   * Checks that a query does not show a hold as active once any answer has reached the position of its confirmation or
-   * release.
+   * Checks that a query does not show a hold as active after it is known to have ended: an earlier answer has reported
+   * a log position at or after its confirmation or release.
    */
   #checkActiveHoldQuery(query: Operation): void {
     const end = this.#holdEnds.get(query.hold);

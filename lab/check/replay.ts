@@ -1,14 +1,13 @@
 /**
- * Replays one item of a complete history in the sequence of log positions. A read must show the initial value plus all
- * known orders, cancellations and changes up to its position. Any difference must come from writes with unknown
- * outcome.
- *
- * For those writes only necessary conditions are checked, so a valid history is never rejected. The units that orders
- * with unknown outcome bought and sold must be subset sums of their quantities, and must never fall. Cancellations and
- * changes do not show in the volume, so after one with unknown outcome only bounds of the stock are known.
- *
- * A hold may expire at any position after its expiry time. The units that expiries returned must be a subset sum of
- * those holds' units, and must never fall.
+ * Replays one item of a complete history in the order of log positions. A read must show the initial value plus all
+ * known orders, cancellations and changes up to its position. Any difference must be explained by writes with unknown
+ * outcome, or by expired holds. For these, only necessary conditions are checked, so a valid history is never rejected:
+ * - Orders with unknown outcome: the units bought and sold must each be the sum of some of these orders' quantities,
+ *   and must never decrease.
+ * - Cancellations and changes with unknown outcome: they do not show in the traded volume, so afterwards only bounds of
+ *   the stock are checked.
+ * - Holds: one may expire at any position after its expiry time. The returned units must be the sum of some of these
+ *   holds' units, and must never decrease.
  */
 import { isRefusedByMaxPerOrder, refusedStockDelta } from "./answers.ts";
 import { Cursor } from "./cursor.ts";
@@ -47,7 +46,8 @@ export function replayItem(item: ItemHistory, rules: MarketLimits, findings: Vio
   const applyUpTo = (here: number): boolean => {
     for (const effect of effects.takeWhile(({ position }) => position <= here)) {
       const { operation, share, position } = effect;
-      // If the order is known only from a query that lacks its side or quantity, the stock is unknown from here on.
+      // Stop the replay if an order is known only from a query that omits its side or quantity: the stock is unknown
+      // from here on.
       const isVague = share.quantity === undefined || operation.side === undefined;
       if (operation.op === "query" && isVague) return false;
       admitBelow(position);
@@ -101,8 +101,8 @@ class ItemReplay {
   #volume: number;
   #price: number | undefined;
   /**
-   * The log position of the item's last known change. Before the first change, it is the position that the first read
-   * reports.
+   * The log position of the item's last known change. Until the replay reaches a change, it is taken from the first
+   * read of the item.
    */
   #lastChangePosition: number | undefined;
   /** The operation that made the item's last known change. */
@@ -110,16 +110,16 @@ class ItemReplay {
   /** Whether any write with unknown outcome may have taken effect by now. */
   #hasUnknownWrites = false;
   /**
-   * Of the orders with unknown outcome: the totals that they may have bought and sold. `#provenBoughtUnits` and `#provenSoldUnits` are the
-   * totals that answers have proved.
+   * The unit totals that the orders with unknown outcome may have bought and sold. `#provenBoughtUnits` and
+   * `#provenSoldUnits` are the totals that later answers show they did buy and sell.
    */
   readonly #possibleBoughtUnits = new PossibleSums();
   readonly #possibleSoldUnits = new PossibleSums();
   #provenBoughtUnits = 0;
   #provenSoldUnits = 0;
   /**
-   * Whether a cancellation, change or confirmation with unknown outcome may have taken effect. `#maxAddedUnits`, `#maxRemovedUnits` and
-   * `#possibleNewPrices` record what such writes may have done.
+   * Whether a cancellation, an item change or a hold's confirmation may have taken effect without its client learning
+   * the outcome. `#maxAddedUnits`, `#maxRemovedUnits` and `#possibleNewPrices` record the possible effects.
    */
   #hasUnknownNonTrade = false;
   /**
@@ -131,8 +131,10 @@ class ItemReplay {
   #maxRemovedUnits = 0;
   readonly #possibleNewPrices = new Set<number | undefined>();
   /**
-   * The holds that may have expired by now. `#possibleExpiredUnits` has the subset sums of their units. The units that must be back
-   * in stock are inferred from reads (`#inferredExpiredUnits`), or reported by answers about the holds (`#reportedExpiredUnits`).
+   * The holds that may have expired by now. The next three fields describe their units:
+   * - `#possibleExpiredUnits`: the totals that any subset of these holds could return to the stock.
+   * - `#inferredExpiredUnits`: the units that must be back in stock, judging by reads of the item.
+   * - `#reportedExpiredUnits`: the units of the holds that an answer showed as expired.
    */
   readonly #possiblyExpiredHolds = new Set<ItemEffect>();
   #possibleExpiredUnits = new PossibleSums();
@@ -161,8 +163,8 @@ class ItemReplay {
         share.quantity ?? 0,
       );
       if (operation.op !== "confirm-hold") return;
-      // If a query finds the confirmed order, the replay subtracts it like a purchase, although the hold had already
-      // taken the units. Allow for the difference.
+      // The confirmation's units may be subtracted twice: once for the hold, and again if a query later reveals the
+      // order. Raise the stock's upper bound to allow for that.
       this.#hasUnknownNonTrade = true;
       this.#hasUnknownConfirmation = true;
       this.#maxAddedUnits += share.quantity ?? 0;
@@ -190,8 +192,8 @@ class ItemReplay {
     this.#lastChangePosition = position;
     this.lastChange = operation;
     if (isTrade(effect)) this.#volume += share.quantity ?? 0;
-    // An order from a confirmed hold has the hold's price, not the current one. An order that is known only from a
-    // query may be such an order.
+    // Skip the price check for an order made from a hold, which has the hold's price instead of the current one. An
+    // order that is known only from a query may also have come from a hold.
     const isOfHold =
       operation.op === "confirm-hold" || (operation.op === "query" && this.#hasUnknownConfirmation);
     if (operation.op === "hold" || (isTrade(effect) && !isOfHold)) {
@@ -262,7 +264,7 @@ class ItemReplay {
   #findRemainingRoomError(operation: Operation): string | undefined {
     const room = operation.value?.quantity;
     const { maxQuantity } = this.#rules;
-    // If the refusal reports no room at all, the stock may even exceed the maximum.
+    // A reported room of 0 cannot be checked, because the stock may then be anywhere at or above the maximum.
     if (maxQuantity === undefined || !room || isRefusedByMaxPerOrder(operation, this.#rules))
       return undefined;
     const { most, least } = this.#totalUnitsBounds();
@@ -296,8 +298,8 @@ class ItemReplay {
   }
 
   /**
-   * Extends `#findStockErrorWithUnknownOrders` to items whose holds may have expired: some possible sum of the holds' units must explain
-   * the stock.
+   * Checks the stock that an answer shows, for an item whose holds may have expired. Some combination of expired holds
+   * and orders with unknown outcome must explain it. Returns an error message if none does.
    */
   #findStockErrorWithExpiries(operation: Operation): string | undefined {
     const { quantity, volume } = operation.value ?? {};
@@ -323,7 +325,8 @@ class ItemReplay {
       return `quantity ${quantity} and volume ${volume ?? "unknown"}, but the orders and holds imply ${this.#quantity} and ${this.#volume}, plus ${before} to ${this.#possibleExpiredUnits.total} units of expired holds`;
     const isSame = last.returned === this.#inferredExpiredUnits;
     const fault = isSame ? this.#findPositionError(operation) : undefined;
-    // The expiry changed the item. A read reports the position of that change; other answers leave it unknown.
+    // If more units have returned, a hold has expired, and that is now the item's last change. Only a read reports the
+    // position of that change; after any other answer the position is unknown.
     if (!isSame) this.#lastChangePosition = operation.op === "read" ? positionOf(operation) : undefined;
     this.#inferredExpiredUnits = first.returned;
     this.#provenBoughtUnits = Math.min(...solutions.map(({ bought }) => bought));
@@ -342,7 +345,10 @@ class ItemReplay {
     this.#reportedExpiredUnits = 0;
   }
 
-  /** Unless an order with unknown outcome took effect, a read shows the position of the last known change. */
+  /**
+   * Checks that a read reports the log position of the item's last known change, and returns an error message if not.
+   * The check is skipped if an order with unknown outcome has taken effect.
+   */
   #findPositionError(operation: Operation): string | undefined {
     if (operation.op !== "read" || (this.#hasUnknownWrites && operation.value?.volume !== this.#volume))
       return undefined;

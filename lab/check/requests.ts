@@ -1,6 +1,7 @@
 /**
- * Merges the retries of each order, cancellation or change in a history into one write, and finds answers that
- * contradict each other whatever the sequence of events. Both checkers start from the result.
+ * Prepares a recorded history for the two consistency checkers (by log position, and by linearizability search). It
+ * merges all retries of one request into a single write. It also finds answers that contradict each other under any
+ * ordering of the operations.
  */
 import { isDeepStrictEqual } from "node:util";
 import {
@@ -31,7 +32,7 @@ export interface MergedWrite {
 
 /** A violation that exists in every possible ordering of the events. */
 export interface Contradiction extends Violation {
-  /** Whether the contradiction is visible only in the log positions. */
+  /** Whether the contradiction can be seen only by comparing the log positions that the answers report. */
   readonly ofPositions: boolean;
 }
 
@@ -39,7 +40,10 @@ export interface MergedRequests {
   readonly writes: readonly MergedWrite[];
   /** The placed orders, keyed by number. For an order that only queries report, `operation` is the first such query. */
   readonly orders: ReadonlyMap<number, MergedWrite>;
-  /** For each order number: the cancellation that took effect, or else the first query that reports its position. */
+  /**
+   * The cancellations that took effect, keyed by order number. If the history lacks the cancellation itself, the value
+   * is the first query that reports the cancellation's log position.
+   */
   readonly cancellations: ReadonlyMap<number, Operation>;
   readonly contradictions: readonly Contradiction[];
 }

@@ -76,7 +76,7 @@ test("if restocks cannot be inferred from the orders, the verdict lists the item
     assert.match(formatVerdict(await verifySteps(steps, rule)), /^ok: .*values exact except .*: tux\n/);
 });
 
-test('a malformed "restock" field in a history\'s header is reported as an error in line 1', async () => {
+test('a malformed "restock" field in the header of a history file is reported as an error in line 1', async () => {
   for (const rule of [null, 7, { when: 0 }, { when: 5, to: 5 }])
     assert.match(formatVerdict(await verifySteps(["buy 1"], rule)), /^line 1: "restock" needs/m);
 });

@@ -27,7 +27,10 @@ interface RestockingHeader extends HistoryHeader {
   readonly rules?: MarketLimits & { readonly restock?: RestockRule };
 }
 
-/** The history as prepared for each of the two checkers, without the restock rule. */
+/**
+ * Two versions of a history, without the restock rule in their header: one for the checker that uses log positions, and
+ * one for the linearizability search.
+ */
 interface HistoriesPerChecker {
   readonly byPosition: Recording;
   readonly searched: Recording;
@@ -35,7 +38,7 @@ interface HistoriesPerChecker {
    * Items whose restocks could not be inferred, so that the linearizability search cannot check their values exactly.
    */
   readonly unexplained: readonly string[];
-  /** Items that may have been restocked, so that the position-based checker cannot check their values exactly. */
+  /** Items that may have been restocked. The checker that uses log positions cannot predict their exact stock. */
   readonly restocked: readonly string[];
 }
 
@@ -71,7 +74,8 @@ export function accountForRestocks(history: Recording): HistoriesPerChecker {
     );
     if (least > restock.when) continue;
     restocked.push(item);
-    // Restocks can be inferred only at a threshold of 0. Above 0, a restock may come before or after the next order.
+    // The rule restocks when the stock falls to `when`. Restock times can be inferred only if `when` is 0, because
+    // otherwise a restock may come before or after the next order.
     if (restock.when > 0 || !writes.every(isPurchase)) unexplained.push(item);
     else {
       for (const [start, end = last] of soldOutIntervals(beginning, writes, restock.to))

@@ -57,8 +57,9 @@ interface LinearizedStep {
 interface StateBeforeOptionalStep {
   readonly state: ItemState;
   /**
-   * The latest time at which the optional step (an expiry, or an order with unknown outcome) can have happened. An
-   * operation that begins later may follow that step even if it is also possible without it.
+   * The latest time at which the optional step (a hold's expiry, or an order with unknown outcome) can have happened.
+   * Normally the search tries only operations that need the optional step right after it. Operations that begin after
+   * this time are exempt from that rule.
    */
   readonly until: number;
 }
@@ -73,8 +74,8 @@ interface SearchConfiguration {
   /** The state before the last step, if that step was an order with unknown outcome or an expiry. */
   readonly unaided: StateBeforeOptionalStep | undefined;
   /**
-   * Whether the search has already expanded this configuration by its open tasks, so that only orders with unknown
-   * outcome and expiries remain to be tried.
+   * Whether the search has already tried each of the `open` operations as the next step. If so, only orders with
+   * unknown outcome and hold expiries remain to be tried.
    */
   readonly isTried: boolean;
 }
@@ -88,7 +89,7 @@ export interface DeadEnd {
   readonly state: ItemState;
   /** The operation that must be linearized next, but is impossible in `state`. */
   readonly stuck: Operation;
-  /** The other operations that could have come next by their times. */
+  /** The other operations whose start and end times allow them to be linearized next. */
   readonly open: readonly Operation[];
 }
 
@@ -100,8 +101,8 @@ export type SearchResult =
 /** The maximum number of linearized operations that an explanation lists. */
 const maxListedSteps = 6;
 /**
- * For the memory limit: a configuration holds one counter per `UnknownOrderGroup`, and this many counters take as much memory as
- * all its other fields.
+ * Used to estimate the search's memory. Each search state (configuration) has one counter per `UnknownOrderGroup`. This
+ * many counters take as much memory as the rest of the state.
  */
 const countersPerConfigurationSize = 16;
 
@@ -141,8 +142,8 @@ function configurationCacheKey({ state, open, next }: SearchConfiguration): stri
 const isExpiry = ({ act }: SearchTask): boolean => act.kind === "expired";
 
 /**
- * Returns one successor configuration for each open task that is possible in the current state. Expiries are left to
- * `successorsByExpiry`.
+ * Returns one successor search state for each operation that may come next and is possible in the current state.
+ * Expiries of holds are left to `successorsByExpiry`.
  */
 function successorsByTask({ tasks }: ItemTasks, one: SearchConfiguration): SearchConfiguration[] {
   const { state, open, unaided, last: previous } = one;
@@ -162,7 +163,9 @@ function successorsByTask({ tasks }: ItemTasks, one: SearchConfiguration): Searc
   });
 }
 
-/** Returns one successor configuration for each open expiry whose hold has already been linearized. */
+/**
+ * Returns one successor search state for each hold expiry that may come next, if its hold has already been linearized.
+ */
 function successorsByExpiry({ tasks }: ItemTasks, one: SearchConfiguration): SearchConfiguration[] {
   const { state, open, last: previous } = one;
   return open.filter(isExpiry).flatMap((task) => {
@@ -219,7 +222,10 @@ function successorsByUnknownOrder(
 
 const linearizedCount = ({ next, open }: SearchConfiguration): number => next - open.length;
 
-/** Opens the tasks that may now come next, and at once linearizes every observation that matches the state. */
+/**
+ * Adds the operations that may now come next to `open`. Each read-only operation whose answer matches the current state
+ * is linearized at once.
+ */
 function linearizeObservations(
   tasks: readonly SearchTask[],
   configuration: SearchConfiguration,

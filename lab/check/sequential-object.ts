@@ -1,6 +1,7 @@
 /**
- * A *sequential object* is a group of items that one request can change together, so that their history cannot be
- * checked item by item. It has a model of its own, and both checkers check it as a whole.
+ * A *sequential object* is a group of items that one request can change together, such as a bundle and its components.
+ * Their history cannot be checked item by item. So the consistency checkers check the group as a whole, against its own
+ * sequential model.
  */
 import { endTimeOf, isWrite, type Operation } from "./history.ts";
 import type { MergedRequests } from "./requests.ts";
@@ -20,7 +21,10 @@ export interface SequentialObject<State = unknown> {
   has(operation: Operation): boolean;
   /** The state after the call, or why its answer is impossible. */
   step(state: State, call: ObjectCall): { readonly state: State } | { readonly fault: string };
-  /** Returns every state that can result from one event without a request, such as a hold's expiry, by `time`. */
+  /**
+   * Returns the states that can follow from one spontaneous event up to `time`. Such an event needs no request; an
+   * example is a hold's expiry.
+   */
   unrequested(state: State, time: number): readonly State[];
   /**
    * Returns a string that identifies the state for deduplication: states with the same string allow the same answers.

@@ -61,8 +61,8 @@ export function drawTimeline(
 }
 
 /**
- * Returns operations on the same items that overlap the contradicting ones in time, by descending end time. Unanswered
- * operations come last.
+ * Returns the operations that overlap the `culprits` in time and concern the same items. They are sorted by descending
+ * end time, with unanswered operations last.
  */
 function findConcurrentOperations(
   { operations }: Recording,
@@ -70,7 +70,7 @@ function findConcurrentOperations(
   from: number,
   to: number,
 ): readonly Operation[] {
-  // Operations without an item, such as a query that found nothing, count as neighbours of each other.
+  // Operations without an item, such as a query that found nothing, are treated as if they all concerned the same item.
   const itemsOf = ({ item, lines }: Operation) => lines?.map((line) => line.item) ?? [item];
   const items = new Set(culprits.flatMap(itemsOf));
   const marks = new Set(culprits.map(({ client, start }) => `${client} ${start}`));

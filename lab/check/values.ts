@@ -51,8 +51,8 @@ function checkValuesAtSamePosition(
   isComplete: boolean,
   findings: ViolationCollector,
 ): void {
-  // An order that is known only from a query may come from an unrecorded or unanswered confirmation of a hold, and then
-  // has the hold's price.
+  // Whether an order that only a look-up revealed may come from confirming a hold, by a request that was unrecorded or
+  // unanswered. Such an order has the hold's price, not the item's current price.
   const isConfirmed = !isComplete || unknown.some(({ operation }) => operation.op === "confirm-hold");
   let previous: Operation | undefined;
   let read: Operation | undefined;
@@ -68,7 +68,8 @@ function checkValuesAtSamePosition(
     if (isChanged)
       findings.add("value-changed", `${name} has two values at position ${here}`, [previous, operation]);
     previous = operation;
-    // A row's position is that of the whole list, whose last change may concern another item.
+    // Apply the checks below only to reads of a single item. An item in a list carries the position of the whole list,
+    // whose last change may concern another item.
     if (operation.op !== "read" || read?.position === here) continue;
     read = operation;
     while ((effects[next]?.position ?? here) < here) next++;

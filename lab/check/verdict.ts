@@ -114,7 +114,7 @@ export function countOperations({ header, operations }: Recording) {
     cancellations: count("cancel"),
     /** The number of item changes plus the number of returns of ordered units. */
     changes: count("change") + count("return"),
-    /** The number of operations on holds, including queries. */
+    /** The number of operations on holds, including reads of holds. */
     holds: operations.filter(({ op }) => op.endsWith("hold")).length,
     items: items.size,
     complete: header.complete,

@@ -145,7 +145,7 @@ test("with a mapping file, `shop` can use a server that takes forms, sends numbe
 });
 
 for (const fault of ["stale cache", "false refusal", "overselling"] as const) {
-  test(`\`verify\` detects ${fault} in a server described by a mapping file, even if the server has no order queries`, async (t) => {
+  test(`\`verify\` detects ${fault} in a third-party server, even if that server cannot look up orders`, async (t) => {
     const { report, verdict } = await shopAndVerify(
       t,
       { ...toyStoreMapping, query: undefined },
@@ -162,7 +162,7 @@ test("`shop` fails if the mapping file lists an item for which the server answer
   );
 });
 
-test("a mapping file in UTF-16 is accepted, and its request template is filled in with the configured values and JSON types", async () => {
+test("a dialect's mapping file may be in UTF-16, and its request template is filled in correctly", async () => {
   const order = {
     request: "POST /{type}?s={name}",
     json: { a: ["{quantity}", "{quantity:text}"], s: "{name}" },

@@ -41,7 +41,8 @@ export async function loseDisk(
   if (row === undefined || row.role !== "order" || others.length > 0)
     throw new Error("Choose one order replica.");
   const { replicas, connected } = quorumStatusOf(cluster);
-  // If another replica were down as well, the cluster could not recover by itself, and orders could be lost.
+  // Refuse unless all replicas work. With a lost disk and another replica down, the cluster could not recover by
+  // itself, and orders could be lost.
   if (replicas < 3 || connected < replicas)
     throw new Error("Heal everything first: a disk can be lost safely only while all replicas work.");
   await ask(directory, { verb: "kill", name: row.name, stayDown: true });

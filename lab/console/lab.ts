@@ -9,7 +9,10 @@ import { runLessonScript } from "./lesson-attacks.ts";
 import { lessonProgress } from "./lesson-progress.ts";
 import { type ShopperOptions, Shoppers } from "./shoppers.ts";
 
-/** The most shopping iterations per second that the console lets a user request. It is not meant for benchmarks. */
+/**
+ * The most shopping iterations per second that a user can request in the console. The console is not meant for
+ * benchmarks.
+ */
 const maxShopperRate = 200;
 
 export interface ConsoleLab {

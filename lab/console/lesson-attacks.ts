@@ -135,7 +135,7 @@ const lessonScripts: readonly ((attacker: LessonDriver) => Promise<unknown>)[] =
     await attacker.injectFault({ verb: "heal" });
     await attacker.order(key);
     await attacker.injectFault(killRequest("followers", true));
-    // The first order may still find the old leader, and end in 504.
+    // Repeat the order until it gets a 503. The first attempt may still reach the old leader, and get a 504.
     await eventually("a 503", async () => (await attacker.order()).status === 503, 40_000);
     await attacker.injectFault({ verb: "heal-all" });
   },

@@ -41,7 +41,7 @@ export interface ShopperOptions {
 }
 
 const roundSeconds = 6;
-/** The number of recent rounds that are checked together. */
+/** The number of recent shopping rounds whose histories are verified together. */
 const roundsCheckedTogether = 8;
 const clientCount = 6;
 /** How many orders per round are sent twice with the same idempotency key, to test that they apply only once. */
@@ -73,7 +73,7 @@ function describeMismatch({ client, message, expected, got }: ShopReport["mismat
   return `${message}\nshopper ${client + 1} was told  ${shown(expected)}\nand later found     ${shown(got)}`;
 }
 
-/** The orders of a history that took longest, and when they were sent by the wall clock. */
+/** Returns the slowest orders among these operations, each with the wall-clock time at which it was sent. */
 function slowestOrders(operations: readonly Operation[]): readonly TimedOrder[] {
   const offsetMs = Date.now() - monotonicNs() / 1e6;
   const orders = operations.flatMap(({ op, status, number, end, start, item, quantity, client }) => {
@@ -102,7 +102,7 @@ export class Shoppers {
   #violations: ShopperFindings["violations"] = [];
   #stateHashSightings: ReplicaHash[] = [];
   #replicaNames: readonly string[] = [];
-  /** The last time at which a fault could have caused client errors. */
+  /** The latest time at which a fault was active, so that errors seen by the shoppers were to be expected. */
   #errorsLastExpectedAt = 0;
   #ordersInFinishedRounds = 0;
   #seed = 1;

@@ -23,7 +23,7 @@ const brokenGuarantees = (changes: Partial<ShopperFindings>): readonly string[] 
     verdict === "broken" ? [name] : [],
   );
 
-test("without violations no guarantee is broken, and a guarantee for which nothing was observed is marked as not judged", () => {
+test("if there are no violations, the console shows no guarantee as broken, and marks unobserved ones as not judged", () => {
   const verdicts = Object.fromEntries(
     judgePromises(cleanFindings).map(({ name, verdict }) => [name, verdict]),
   );
@@ -32,7 +32,7 @@ test("without violations no guarantee is broken, and a guarantee for which nothi
   assert.deepEqual(brokenGuarantees({}), []);
 });
 
-test("each kind of violation marks only its own guarantee as broken, and the verdict includes the violating history", () => {
+test("each kind of violation marks only its own guarantee as broken, and comes with the history that shows it", () => {
   const violations = [{ rule: "lost-order", history: "order 3 …" }] as const;
   assert.deepEqual(brokenGuarantees({ violations }), ["durable"]);
   assert.equal(judgePromises({ ...cleanFindings, violations })[0]?.history, "order 3 …");
@@ -46,7 +46,7 @@ test("each kind of violation marks only its own guarantee as broken, and the ver
   assert.deepEqual(brokenGuarantees({ states: { kind: "different", position: 7, hashes } }), ["identical"]);
 });
 
-test("the console expects client errors only if a majority of replicas is down, or a front-end is paused or cut off", () => {
+test("the console expects client errors only if most replicas are down, or a front-end is paused or cut off", () => {
   assert.equal(areClientErrorsExpected(makeClusterStatus()), false);
   assert.equal(areClientErrorsExpected(makeClusterStatus({ "order-1": { life: "down" } })), false);
   assert.equal(

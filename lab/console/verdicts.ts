@@ -59,7 +59,7 @@ export interface ShopperFindings {
   readonly failed: number;
   /** The number of errors that clients saw while the cluster was healthy enough to answer (see `areClientErrorsExpected`). */
   readonly errors: number;
-  /** The longest time between two orders. */
+  /** The longest time between two consecutive orders. */
   readonly gapMs: number;
   readonly states: StateComparison;
   readonly violations: readonly { readonly rule: CheckerRule; readonly history: string }[];

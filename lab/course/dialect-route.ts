@@ -21,7 +21,10 @@ import {
   toHttpReply,
 } from "./rendering.ts";
 
-/** Requests that do not belong to the dialect, such as all under `/api`, go to the API unchanged. */
+/**
+ * Returns a route that serves the API of the published system `name`. Other requests, such as all under `/api`, go to
+ * Bazaar's API unchanged.
+ */
 export function dialectRoute(
   name: DialectName,
   api: CourseApi,
@@ -34,7 +37,7 @@ export function dialectRoute(
 
   const execute = async (action: DialectAction): Promise<HttpReply> => {
     if ("reply" in action) {
-      // Lists of items are never cached here.
+      // Evict only single items: the published protocol's front-end never caches lists.
       return action.reply(
         (read) =>
           read.kind !== "page" && api.evictFromCache(read.kind === "id" ? String(read.id) : read.name),

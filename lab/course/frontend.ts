@@ -72,8 +72,9 @@ export class FrontEnd {
   }
 
   /**
-   * Chooses as leader the replica with the highest id that answers a ping. The front-end notifies all replicas before
-   * it sends the new leader a request; a paused replica gets the notice too late. Concurrent callers share one choice.
+   * Chooses as leader the replica with the highest id that answers a ping. The choice is announced to all replicas
+   * before the new leader gets a request, but a paused replica learns of it too late. Concurrent callers share one
+   * choice.
    */
   chooseLeader(): Promise<void> {
     this.#pendingLeaderChoice ??= this.#pingAndAnnounceLeader().finally(() => {
@@ -159,8 +160,8 @@ export class FrontEnd {
         return await link.ask(request);
       } catch (error) {
         if (!(error instanceof NoAnswer) || attempt === attemptsMax) throw error;
-        // The old leader may have carried out the request, or still be doing so. The front-end resends it without
-        // checking.
+        // Choose a new leader, and resend the request. This is the published protocol's flaw: the old leader may have
+        // executed the request already, or still be doing so.
         if (this.leader === leader) await this.chooseLeader();
       }
     }

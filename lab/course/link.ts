@@ -1,6 +1,6 @@
 /**
- * Requests and replies over our framed wire protocol: each frame holds a request number and JSON. Both ends can send
- * requests.
+ * Requests and replies between the processes of the course protocol, over Bazaar's framed connections. Each frame holds
+ * a request number and JSON. Both ends can send requests.
  */
 import { type ByteReader, type ByteWriter, DecodeError } from "../../src/lib/bytes.ts";
 import type { Address } from "../../src/lib/net/address.ts";
@@ -121,8 +121,9 @@ function parseFrameJson(text: string): unknown {
 }
 
 /**
- * The client end of a link to a listening process. It reconnects whenever the connection is lost. A request to send
- * triggers an immediate attempt, so a process that is running is always reached, and a dead one is detected.
+ * The client end of a link to a listening process. It reconnects whenever the connection is lost. Sending a request
+ * while disconnected triggers a connection attempt at once, so a running process is always reached, and a dead one is
+ * detected.
  */
 export class DialledLink implements Link {
   readonly #address: DialedAddress;

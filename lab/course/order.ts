@@ -69,7 +69,7 @@ export class OrderReplica {
     for (const order of lines) this.#addOrderIfNew(order);
     if (torn > 0) {
       this.#parts.emit({ kind: "warning", message: `${torn} lines of ${orderFile} are torn` });
-      // The next order must not continue a torn line.
+      // End the incomplete line, so that the next order is written on a line of its own.
       await this.#parts.files.append(orderFile, "");
     }
     await this.#catchUp();
@@ -87,7 +87,8 @@ export class OrderReplica {
         this.#setLeader(request.id);
         return { kind: "done" };
       case "trade":
-        // A leader that restarted before the front-end noticed is still the leader.
+        // The front-end sends trades only to the leader. So a replica that has restarted and knows no leader takes
+        // itself to be the leader.
         this.#setLeader(this.#leader ?? this.#parts.id);
         return await this.#trade(request.wish).finally(() => this.executing.delete(request.wish));
       case "record":
@@ -124,7 +125,8 @@ export class OrderReplica {
     this.executing.set(wish, undefined);
     const traded = await tryToAsk(this.#parts.catalog, { kind: "trade", wish }, tradeTimeoutMs);
     if (traded?.kind !== "item") return traded ?? { kind: "none" };
-    // Until the append completes, the stock is taken but no order exists.
+    // The catalog has now deducted the stock, but the order does not exist until it is appended to this replica's file
+    // below.
     const { id, priceMinor } = traded.item;
     const order = { number: this.#lastOrderNumber + 1, id, ...wish, priceMinor };
     this.executing.set(wish, order.number);

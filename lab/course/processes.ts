@@ -24,7 +24,7 @@ export async function startCourseCatalog(
   config: CourseCatalogConfig,
   onTrade?: Catalog["onTrade"],
 ): Promise<RunningProcess> {
-  // The supervisor has validated the market.
+  // The cast is safe, because the supervisor has validated the market's definition.
   const rules = config.market as MarketDefinition;
   const catalog = new Catalog(rules, openDiskFiles(config.directory));
   catalog.onTrade = onTrade;
@@ -85,8 +85,8 @@ export async function startCourseOrder(
 }
 
 /**
- * How long a starting front-end waits for the order replicas. It has to wait because our supervisor starts all
- * processes at once, whereas asterix's script starts the replicas first.
+ * How long a starting front-end waits for the order replicas. The published "Asterix" system starts its replicas first,
+ * but Bazaar's supervisor starts all processes at once.
  */
 const replicaStartupTimeoutMs = 5_000;
 
@@ -100,7 +100,7 @@ export async function startCourseFrontend(
 ): Promise<RunningProcess & Pick<FrontEnd, "cached">> {
   const { cluster, name, id, cache, dialect } = config;
   const hello = { cluster, role: "frontend", name, id } as const;
-  // The supervisor has validated the market.
+  // The cast is safe, because the supervisor has validated the market's definition.
   const market = config.market as MarketDefinition;
   const catalog = new DialledLink(config.catalog, hello, (request) => frontEnd.handle(request));
   const orders = new Map(config.orders.map((order) => [order.id, new DialledLink(order, hello)]));

@@ -1,4 +1,7 @@
-/** Parses requests and renders replies like our public API, as far as this protocol supports it. */
+/**
+ * Parses requests and renders replies for the course's teaching protocol. It follows Bazaar's public API as far as that
+ * protocol can support it.
+ */
 
 import { fromMinor } from "../../src/market/definition/currency.ts";
 import type { MarketDefinition } from "../../src/market/definition/definition.ts";

@@ -1,4 +1,7 @@
-/** The processes of the published protocol over TCP and files, without faults except for clean stops. */
+/**
+ * Tests the published course protocol with real TCP connections and files. The only faults are clean stops of
+ * processes.
+ */
 import assert from "node:assert/strict";
 import { appendFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -88,7 +91,7 @@ test("the replica with the next highest id replaces a stopped leader, and a rest
   assert.equal(system.status("order-3")?.stateHash, system.status("order-2")?.stateHash);
 });
 
-test("the catalog keeps its stock across a restart, and a restarted replica skips a torn line of its order log with a warning", async (t) => {
+test("in the course system, the catalog keeps its stock across a restart, and a replica skips a half-written order with a warning", async (t) => {
   const system = await CourseSystem.start(t, market);
   await system.httpRequest("/orders", { name: "BoarCo", quantity: 3 });
   await system.stop("catalog-1");

@@ -24,8 +24,8 @@ import {
 import type { Transcript } from "./transcript.ts";
 
 /**
- * The demo's scenes, in sequence. The periodic restock comes late, so that most of its ten-second period has already
- * passed.
+ * The demo's scenes, in sequence. The scene with the periodic restock comes late, so that it need not wait long for the
+ * restock, which happens every ten seconds.
  */
 const scenes = [
   missThenHitScene,

@@ -100,7 +100,8 @@ export class TracedMarket {
       traced.events.push(reply.event);
       traced.#traces.add(reply.event, performance.now());
     };
-    // A connection that ends later needs no handling here: the next wait for a trace then times out.
+    // Wait only until the subscription has started. If its connection is lost later, the next wait for a trace times
+    // out, which reports the problem.
     await new Promise((resolve, reject) => {
       watchSupervisor(market.data, receive, { level: "requests", onStarted: resolve }).then(resolve, reject);
     });

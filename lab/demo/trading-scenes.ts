@@ -5,16 +5,16 @@ import { present } from "../../src/lib/assert.ts";
 import { demoCacheCapacity, formatList, type Scene, type SceneContext } from "./scene.ts";
 
 /**
- * How often the "Fresh after a trade" scene may repeat its order. A book in Pygmy has only five copies, and a later
- * scene buys one.
+ * The maximum number of orders that the "Fresh after a trade" scene may place when it retries. In the Pygmy book store,
+ * a book has only five copies, and a later scene needs one of them.
  */
 const maxTradeAttempts = 4;
 const retryPauseMs = 1_000;
 
 /**
- * Runs `reads`, and repeats it if the front-end's cache was emptied or bypassed meanwhile, which happens when its lease
- * expires on a busy machine. Returns the last result. The result itself never causes a repetition, so a real failure is
- * not hidden.
+ * Runs `reads`, and repeats it if the front-end's cache was emptied or bypassed meanwhile. That happens when the
+ * front-end's lease expires on a busy machine. Returns the last result. A wrong result alone never causes a repetition,
+ * so a real failure is not hidden.
  */
 async function retryIfCacheDisturbed<T>(
   { traced, transcript }: SceneContext,

@@ -8,7 +8,9 @@ export class Transcript {
   readonly coloured: boolean;
   readonly #write: (line: string) => void;
   readonly #shownScenes = new Set<string>();
-  /** While a condensed scene runs, its full output, which is printed only if the scene fails. */
+  /**
+   * Collects the output of a scene that is being summarised in one line. The output is printed only if the scene fails.
+   */
   #bufferedLines: string[] | undefined;
   #heading = "";
   #lastLine = "";

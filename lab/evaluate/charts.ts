@@ -134,7 +134,7 @@ function drawLines({
   const yMax = yTicks.at(-1) ?? 1;
   const low = xTicks === "scale" ? 0 : (x[0] ?? 0);
   const high = x.at(-1) ?? low;
-  // A single x value is drawn in the middle.
+  // Maps an x value to its horizontal position. If the chart has only one x value, it goes in the middle.
   const across = (value: number): number =>
     high === low
       ? (box.left + box.right) / 2

@@ -32,7 +32,10 @@ const readKinds = ["search", "lookup"] as const;
 export interface CoherenceResult {
   readonly buys: number;
   readonly buy: Readonly<Record<keyof MarketPair, TierTimes>>;
-  /** The client's latency for a read that came from the cache, and for the first read after a buy. */
+  /**
+   * The client's latency for a read that was answered from the cache. `firstRead` is that of the first read after a
+   * purchase.
+   */
   readonly hit: Readonly<Record<(typeof readKinds)[number], number | undefined>>;
   readonly firstRead: Readonly<Record<(typeof readKinds)[number], number | undefined>>;
   /** The percentage of first reads after a purchase that the cache answered. */
@@ -46,8 +49,8 @@ const [item = { name: "", topic: "" }] = experimentItems(1);
 const readPaths = { search: topicPath(item.topic), lookup: itemPath(item.name) } as const;
 
 /**
- * The read paths for the market without a cache. Reads with `consistency=stale` take no lease, so the leader sends that
- * front-end no invalidations.
+ * The URLs read from the market that runs without a cache. With `consistency=stale`, its front-end takes no cache
+ * lease, so the measurement includes no invalidations.
  */
 const staleReadPaths = {
   search: `${readPaths.search}&consistency=stale`,
@@ -55,8 +58,9 @@ const staleReadPaths = {
 } as const;
 
 /**
- * Measures what cache invalidation adds to a purchase and to the next read. The uncached market of `pair` must not have
- * served a read yet, or its front-end would hold a lease and receive invalidations.
+ * Measures how much latency cache invalidation adds to a purchase and to the next read. `pair` is one market with a
+ * cache and one without. The latter must not have served a read yet, or its front-end would hold a lease and receive
+ * invalidations.
  */
 export async function measureCoherence(pair: MarketPair, trial: EvaluationOptions): Promise<CoherenceResult> {
   // Warm up, because the first requests of a process are slow.
@@ -86,7 +90,8 @@ async function buyAndRead(pair: MarketPair, { quick, signal }: EvaluationOptions
           // The first read has filled the cache, so this one measures a hit, and the next purchase has an entry to
           // invalidate.
           const second = await client.send(path);
-          // Skip i = 0: that read follows the switch from the other market, not a purchase.
+          // Skip the first iteration. Its read follows a turn on the other market under test, so it does not measure a
+          // read directly after a purchase.
           if (cache === "cached" && i > 0) {
             firstReads[kind].push(first.times.client);
             firstReadHits[kind].push(first.cache === "hit" ? 100 : 0);

@@ -16,8 +16,8 @@ import { killByRole, type Victim } from "./victims.ts";
 
 const clientCount = 5;
 /**
- * Look-up-and-order iterations per second, over all clients. This is far below the market's capacity, so only a fault
- * can cause a gap between orders.
+ * How many times a second the clients, all together, look up an item and order it. This is far below the market's
+ * capacity, so only a fault can cause a gap between orders.
  */
 const iterationsPerSecond = (quick: boolean): number => (quick ? 20 : 100);
 const warmUpRounds = { full: 200, quick: 5 } as const;
@@ -29,8 +29,8 @@ const sampleIntervalMs = 250;
 const phaseSeconds = { full: [3, 6, 4], quick: [0.3, 0.5, 0.3] } as const;
 
 /**
- * The kinds of process to kill, in sequence. The leader is killed last, because it takes the leadership back some time
- * after its restart.
+ * The kinds of process to kill, one after another. The leader is killed last, because some time after its restart it
+ * takes the leadership back, which would disturb later measurements.
  */
 const faultKinds = ["none", "replica", "catalog", "leader"] as const;
 const faultNames = {
@@ -42,10 +42,16 @@ const faultNames = {
 
 type Fault = (typeof faultKinds)[number];
 
-/** The result of one fault. The fields of `Victim` are empty if nothing was killed. */
+/**
+ * The measurements from injecting one fault. The fields inherited from `Victim` describe the killed process, and are
+ * empty if none was killed.
+ */
 export interface FaultRun extends Victim {
   readonly fault: Fault;
-  /** The leader's name and term, just before the killed process was restarted. */
+  /**
+   * Which replica was the leader, and in which term, at the end of the outage: just before the killed process was
+   * restarted.
+   */
   readonly leaderAfter: string | undefined;
   /** Look-ups that missed the cache. */
   readonly misses: number;
@@ -102,7 +108,8 @@ async function runFault(
   const samples = [shop.snapshot()];
   const startNs = samples[0]?.atNs ?? 0;
   const timer = setInterval(() => samples.push(shop.snapshot()), sampleIntervalMs);
-  // Each phase ends with a new order, so that an outage is measured between two orders even on a slow machine.
+  // Waits for the phase's duration, and then for one more confirmed order. So an outage always lies between two orders
+  // and can be measured, even on a slow machine.
   const pause = async (seconds: number): Promise<void> => {
     await sleep(seconds * 1_000, undefined, { signal });
     const { placed } = shop.snapshot();
@@ -129,8 +136,8 @@ async function runFault(
   } finally {
     clearInterval(timer);
     shop.stop();
-    // Wait for the clients before the market is closed. Their error is ignored here, so that it cannot mask an earlier
-    // one.
+    // Wait for the clients to finish before the market is closed. Ignore their error here, so that it cannot mask an
+    // earlier error.
     await shop.done.catch(() => undefined);
   }
   const report = await shop.done;

@@ -18,9 +18,9 @@ export interface Evaluation extends RunMetadata {
 }
 
 /**
- * Runs all five experiments. `tell` receives progress lines. `compared` overrides options of the cached and the
- * uncached market in the first three experiments; tests use it to make them smaller. If the trial's signal is aborted,
- * this rejects with the signal's reason.
+ * Runs all five experiments, and passes progress lines to `tell`. The first three experiments compare a market that has
+ * a cache with one that has none. `compared` overrides the options of both markets, so that tests can make them
+ * smaller. Rejects with the abort reason if `trial.signal` is aborted.
  */
 export async function evaluate(
   trial: EvaluationOptions,

@@ -39,8 +39,8 @@ export const publishedAsterixTimes = {
 export const toyStoreLeaderKilled = {
   failedOrders: 1,
   /**
-   * The time from the failed order to the first look-up after the election, which is an upper bound for the election.
-   * The toy store's log has only whole seconds.
+   * The seconds from the failed order to the first look-up after the election. This is an upper bound for the
+   * election's duration. The toy store's log has only whole seconds.
    */
   seconds: 3,
 } as const;

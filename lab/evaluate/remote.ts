@@ -51,13 +51,13 @@ export interface RemoteEvaluation extends RunMetadata {
 
 interface RemoteMarket extends Omit<MeasuredMarket, "cache"> {
   readonly url: string;
-  /** The most iterations per client and plot point that the market's stock allows. */
+  /** How many look-ups and orders each client can make per measurement before this market's stock runs too low. */
   readonly rounds: number;
 }
 
 /**
- * Validates a `--url` and strips a trailing `/api`. The client library appends `/api` itself, which also bypasses a
- * published system's API served at `/`.
+ * Validates a `--url`, and strips a trailing `/api`, because the client library appends `/api` itself. Under that path
+ * a market always serves Bazaar's own API, even if it emulates a course system at `/`.
  */
 function parseBaseUrl(address: string): string {
   const url = URL.parse(address);

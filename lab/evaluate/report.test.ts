@@ -68,8 +68,8 @@ test("text is HTML-escaped in every part of the evaluation report", () => {
     },
   });
   assert.doesNotMatch(html, /<img|<b>|onerror="/);
-  // The text appears in the title, heading, introduction, a fact, a link, four section texts, and a figure's chart,
-  // legend and table.
+  // The injected text must appear, escaped, wherever the report shows it: in the title, heading, introduction, a fact,
+  // a link, four section texts, and a figure's chart, legend and table.
   assert.ok(
     html.split("&lt;img src=x onerror=&quot;alert(&#39;x&#39;)&quot;&gt; &amp; &lt;b&gt;").length > 20,
   );

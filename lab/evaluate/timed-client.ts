@@ -35,15 +35,18 @@ export const tierNames = {
 export const tierCells = (times: TierTimes): readonly (number | undefined)[] =>
   tiers.map((tier) => times[tier]);
 
-/** Like `tierCells`, but as strings, so that the report shows published figures without rounding them. */
+/**
+ * Like `tierCells`, but returns strings, so that the report does not round figures quoted from the published systems.
+ */
 export const exactTierCells = (times: TierTimes): readonly (string | undefined)[] =>
   tierCells(times).map((value) => value?.toString());
 
 const replyTimeoutMs = 30_000;
 
 /**
- * Parses a `Server-Timing` header. The header gives the front-end's time without its waits for the catalog and the
- * order replica, so those are added to it. `client` is the latency that the client measured.
+ * Parses a `Server-Timing` header into the time spent in each process. The returned `frontend` time includes the waits
+ * for the catalog and the order replica, which the header lists separately. `client` is the latency that the client
+ * measured.
  */
 export function parseTierTimes(serverTiming: string, client: number): TierTimes {
   const own = new Map(

@@ -31,7 +31,9 @@ export interface WorkloadResult {
   readonly hits: number;
   readonly errors: number;
   readonly firstError: string | undefined;
-  /** Stale look-ups, and orders that a query did not show as they were confirmed. */
+  /**
+   * The number of wrong answers: stale look-ups, and orders that read back differently from how they were confirmed.
+   */
   readonly mismatches: number;
 }
 

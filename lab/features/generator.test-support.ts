@@ -1,6 +1,6 @@
 /**
- * The type of a feature's random command generator, and the fast-check arbitraries that all generators share. They draw
- * from few items, few ids and small stocks, so that the generated commands affect each other.
+ * The type of a feature's random command generator, and the fast-check arbitraries that all generators share. The
+ * arbitraries use few items, few ids and small stocks, so that the generated commands affect each other.
  */
 import fc from "fast-check";
 import { idempotencyKeyId, inSession } from "../../src/app/fixture.test-support.ts";

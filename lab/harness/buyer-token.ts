@@ -1,6 +1,6 @@
 /**
- * Signs and verifies buyers' tokens (docs/access.md): load generators sign them, and a system that Bazaar is compared
- * with verifies them. Both use `node:crypto` directly, which is several times as fast as a library on Web Crypto.
+ * Signs and verifies buyers' tokens (docs/access.md). Load generators sign them, and the benchmark's comparison servers
+ * verify them. This uses `node:crypto` directly, which is several times as fast as a library based on Web Crypto.
  */
 import { createHmac, timingSafeEqual } from "node:crypto";
 

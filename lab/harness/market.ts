@@ -65,14 +65,14 @@ export interface MarketOptions {
   /** Additional environment variables for the market's processes. */
   readonly environment?: Readonly<Record<string, string>>;
   /**
-   * For a market that will never become ready: the start is complete when the output of `up` matches this. The market
-   * then has no `url`.
+   * For a market that will never become ready: stop waiting for its start when the output of `bazaar up` matches this
+   * pattern. The market then has no `url`.
    */
   readonly isReadyWhen?: RegExp;
   /**
-   * How long `Market.status` retries while a local, unpaused process is too busy to report. For such a process the
-   * supervisor returns an outdated status. The default is 0, because waiting would delay injected faults and
-   * measurements.
+   * If a process is too busy to report its status, the supervisor returns an outdated one. This is how long
+   * `Market.status` then retries, unless the process is paused or on another host. The default is 0, because waiting
+   * would delay injected faults and measurements.
    */
   readonly freshStatusWithinMs?: number;
 }
@@ -87,8 +87,8 @@ const replicaCheckTimeoutMs = 60_000;
 const leaderTransferTimeoutMs = 15_000;
 const logLinesShown = 25;
 /**
- * Reserves ports for test markets. The calling process holds the reservations: if `up` held them, they would end with
- * `stop`, and another market could take the port before a restart.
+ * Reserves ports for test markets. The reservations belong to this process and not to `bazaar up`, so that no other
+ * market can take a port while its market is stopped for a restart.
  */
 const publicPorts = new PortBlocks(Math.random);
 

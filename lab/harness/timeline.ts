@@ -95,8 +95,8 @@ export function unexpectedExits(events: readonly TimelineEvent[], ended: Readonl
     // The pid is unknown if the start event was missed, or the process never started.
     const pid = pids.get(name) ?? Number.NaN;
     if (event.kind === "process-started") pids.set(name, event.pid);
-    // A replica exits on purpose if its peers have seen a newer incarnation of it. It then restarts with a higher
-    // incarnation number.
+    // These exits are expected: the test killed the process, or a replica exited because its peers had seen a newer
+    // incarnation of it. Such a replica restarts with a higher incarnation number.
     if (event.kind === "process-killed" || event.kind === "life-outlived") excused.add(pid);
     if (event.kind === "process-failed") found.push(`${name} is not restarted any more: ${event.message}`);
     if (event.kind !== "process-exited") continue;

@@ -21,8 +21,8 @@ export class EventHistory {
   }
 
   /**
-   * Returns all events of this kind after `atMs`. Returns none if `atMs` is `undefined`, which callers pass when the
-   * preceding step has not happened.
+   * Returns all events of this kind after `atMs`. If `atMs` is `undefined`, because the lesson's preceding step has not
+   * happened, it returns none.
    */
   allAfter<Kind extends Event["kind"]>(atMs: number | undefined, kind: Kind): readonly EventOf<Kind>[] {
     if (atMs === undefined) return [];

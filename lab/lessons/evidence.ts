@@ -32,8 +32,8 @@ function toLessonRequest(
 }
 
 /**
- * Reads the order requests that name a lesson from a replica's log. Returns `undefined` if the log has been compacted,
- * because the requests' results can only be computed by replaying it from the start.
+ * Reads a replica's log, and returns the order requests whose `reference` names a lesson. Returns `undefined` if the
+ * log has been compacted, because the requests' results can only be computed by replaying it from the start.
  */
 async function readLessonRequests(
   files: ReplicaFiles,

@@ -1,8 +1,8 @@
 /**
- * Defines the lessons of docs/course, and how to detect that a reader has completed one. Each lesson begins with an
- * order that names it in its `reference`. The other steps are events around that order, found in the market's events
- * and its log. So steps of one lesson never count for another, and neither the reader's pace nor other activity
- * matters. This module is pure; evidence.ts collects the data.
+ * Defines the lessons of docs/course, and how to detect that a reader has completed one. The reader begins a lesson by
+ * placing an order whose `reference` names the lesson. The other steps are looked up in the market's events and log,
+ * relative to that order. So steps of one lesson never count for another, and the reader's pace and other activity do
+ * not matter. This module does no I/O; evidence.ts collects the data.
  */
 import type { ClusterStatus } from "../../src/protocol/process.ts";
 import type { EventHistory } from "./event-history.ts";
@@ -48,7 +48,10 @@ export interface Lesson {
   readonly title: string;
   /** The lesson's page in docs/course. */
   readonly page: string;
-  /** Returns the lesson's steps that must follow its first order, `order`, each marked as seen or missing. */
+  /**
+   * Returns the steps that complete the lesson, each marked as seen or missing. `order` is the order with which the
+   * reader began the lesson.
+   */
   steps(order: PlacedOrder, evidence: LessonEvidence): readonly LessonStep[];
 }
 

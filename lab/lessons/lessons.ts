@@ -8,14 +8,14 @@ import { formatEntryRange } from "../../src/protocol/process-events.ts";
 import { type Lesson, marketStep, readerStep, replicaNames, requestsAfter } from "./lesson.ts";
 
 /**
- * Kills within this time count as simultaneous, as those of `kill all` are. With one command per replica, the first
- * would have restarted before the last is killed.
+ * Kills within this time of each other count as simultaneous. `kill all` meets this limit. Killing the replicas with
+ * separate commands does not, and the first would restart before the last is killed.
  */
 const simultaneousKillMs = 1_000;
 
 /**
- * How far before a lesson's order to look for its 504. If the first attempt never reached the log, the order appears
- * there only at its retry, after the 504.
+ * In one lesson, the reader's order gets a 504 and is retried. This is how far before the order's log entry to look for
+ * that 504. The 504 comes first if only the retry reached the log.
  */
 const retryLookBackMs = 10 * 60_000;
 

@@ -97,7 +97,7 @@ for (const lesson of lessons) {
   });
 }
 
-test("`bazaar lesson` tells the reader to send the lesson's order if there is none, and says so if that order was refused", () => {
+test("`bazaar lesson` asks for the lesson's order if none was sent, and reports if the order was refused", () => {
   const [lesson] = lessons;
   assert.ok(lesson);
   const refused: LessonRequest = {
@@ -114,7 +114,7 @@ test("`bazaar lesson` tells the reader to send the lesson's order if there is no
   assert.match(missing([refused]) ?? "", /was refused/);
 });
 
-test("a cut link, paused process or dead process that remains after a lesson produces a hint with the subcommand that repairs it", () => {
+test("after a lesson, each remaining fault produces a hint that names the subcommand to repair it", () => {
   const repairHint = (changed: object): string | undefined =>
     repairSteps({ ...cluster, ...changed }).find(isStepMissing)?.missing;
   assert.equal(repairHint({}), undefined);

@@ -20,8 +20,9 @@ function completedStepCount(steps: readonly LessonStep[]): number {
 const isPlacedOrder = (request: LessonRequest): request is PlacedOrder => request.outcome.kind === "placed";
 
 /**
- * Returns a lesson's steps up to and including the first missing one. Each placed order that names the lesson starts an
- * attempt; the attempt that got furthest is used, or the latest of several.
+ * Returns the reader's progress in a lesson: its steps up to and including the first one that is not done. Each order
+ * with the lesson's `reference` starts a new attempt. The attempt that got furthest is reported, and the latest one if
+ * there is a tie.
  */
 export function evaluateLessonSteps(
   lesson: Lesson,

@@ -9,9 +9,9 @@ import type { FormattedEvent } from "../../src/ui/model/frames.ts";
 export const processNames = ["frontend-1", "catalog-1", "order-1", "order-2", "order-3"] as const;
 export type ProcessName = (typeof processNames)[number];
 /**
- * The process that a fault or repair applies to. `leader` means each system's current leader. For `restart` and
- * `resume`, it means the replicas that are down or paused, if there are any, because a killed or paused leader is soon
- * replaced.
+ * The process that a fault or repair applies to. `leader` normally means the current leader of each simulated system.
+ * But a killed or paused leader is soon replaced, so for the actions `restart` and `resume`, `leader` means the
+ * replicas that are down or paused, if there are any.
  */
 export type ProcessTarget = ProcessName | "leader";
 
@@ -71,7 +71,9 @@ export interface PlaygroundView {
   readonly elapsedMs: number;
   /** The URL fragment, without `#`, that replays the run up to now. `undefined`: the run is too long for a link. */
   readonly link: string | undefined;
-  /** Present while the run is replaying the actions of a link. Any action of the user ends the replay. */
+  /**
+   * Present while the playground replays the actions stored in a shared URL. Any action of the user ends the replay.
+   */
   readonly replay: { readonly untilMs: number } | undefined;
   readonly buyers: number;
   readonly story: StoryView | undefined;
@@ -85,28 +87,29 @@ export interface StoryView {
   readonly name: StoryName;
   readonly introduction: string;
   /**
-   * Whether the course project's documents rule out this story's fault by assumption, and a summary of what they
-   * assume.
+   * What the published course system assumes about faults. `text` summarises the assumption from its documents.
+   * `isExcluded` is true if the assumption rules out the fault in this scenario.
    */
   readonly assumption: { readonly isExcluded: boolean; readonly text: string };
   /**
-   * While `waiting`, simulated time stands still until a `next-step` action. Once `ended`, the user may perform any
-   * action.
+   * The state of the story, which is a scripted fault scenario. While it is `waiting`, simulated time stands still
+   * until the user asks for the next step. Once it has `ended`, the user may perform any action.
    */
   readonly state: "waiting" | "running" | "ended";
-  /** The number of steps that have begun. */
+  /** How many steps of the story (a scripted fault scenario) have started so far. */
   readonly begun: number;
   /**
-   * Each step's title, with a caption per system that says what has happened there. A caption grows while its step
-   * runs.
+   * Each step's title, and for each simulated system a caption that says what happened in it during the step. A caption
+   * grows while its step runs.
    */
   readonly steps: readonly ({ readonly title: string } & Readonly<Record<SystemName, string | undefined>>)[];
 }
 
 export interface SystemView {
   /**
-   * This system's simulated time since the run began; all times in this view use that origin. The two systems' times
-   * can differ, because in a story one may wait for the other.
+   * This system's simulated time since the run began. All other times in this view are measured from the same start.
+   * The clocks of Bazaar and the course system can differ, because a scripted scenario may make one system wait for the
+   * other.
    */
   readonly nowMs: number;
   /** The hash of all events so far. A replay has the same hash. */
@@ -159,8 +162,8 @@ export interface CacheView {
 export interface LogView {
   readonly process: ProcessName;
   /**
-   * The last entries on the replica's disk. Consecutive entries without orders, such as clock ticks, are merged into
-   * one that has the last index.
+   * The last log entries on the replica's disk. Consecutive entries without orders, such as clock ticks, are shown as a
+   * single entry with the index of the last one.
    */
   readonly entries: readonly EntryView[];
   /**
@@ -174,8 +177,8 @@ export interface EntryView {
   /** The entry's log index or, in the course protocol, its line number in the log file. */
   readonly index: number;
   /**
-   * Present if this view merges several consecutive entries without orders: the first one's index. `index` is the last
-   * one's.
+   * Set if this view stands for several consecutive log entries without orders. They range from `firstIndex` to
+   * `index`.
    */
   readonly firstIndex?: number;
   readonly term: number | undefined;
@@ -183,7 +186,7 @@ export interface EntryView {
   readonly kind: "order" | "repeat" | "other";
   /** The short text shown for the entry, such as `1 Lamp`. */
   readonly label: string;
-  /** The ids of the `RequestView`s that the entry contains. */
+  /** The ids of the requests (see `RequestView`) that this log entry contains. */
   readonly requests: readonly number[];
 }
 
@@ -202,12 +205,15 @@ export interface RequestView {
 }
 
 export interface VerdictView {
-  /** `undecided`: the checker gave up, because too many orders have no answer. */
+  /** `undecided` means that the checker gave up, because too many orders have no answer. */
   readonly kind: "holds" | "broken" | "undecided";
   /** The verdict in one or two sentences for the user. */
   readonly text: string;
   /** The checker's own report of a violation, as preformatted text. */
   readonly proof: string | undefined;
-  /** The ids of the requests that show the violation. These remain in `SystemView.requests` however old they get. */
+  /**
+   * The ids of the requests that show the violation. Unlike other old requests, these are never dropped from
+   * `SystemView.requests`.
+   */
   readonly requests: readonly number[];
 }

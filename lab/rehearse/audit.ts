@@ -10,8 +10,8 @@ export interface Payment {
   readonly hold: string;
   readonly amountMinor: number;
   /**
-   * For each delivery of this payment's callback, what the simulated shop decided: that it paid for an order, or must
-   * be refunded.
+   * The payment provider may report one payment several times. This lists what the simulated shop concluded each time:
+   * the payment became an order, or must be refunded.
    */
   readonly conclusions: ("ordered" | "refund")[];
 }

@@ -36,7 +36,10 @@ export interface BuyerContext {
  */
 export interface GreedyTricks {
   onArrival(): Promise<Hold | undefined>;
-  /** Replaces the buyer's sleep of `ms` between two polls of the queue. */
+  /**
+   * Called in place of the buyer's sleep of `ms` between two polls of the queue, so that a greedy buyer can use the
+   * time to cheat.
+   */
   wait(ms: number): Promise<void>;
   readonly afterHold: () => Promise<void>;
 }
@@ -132,7 +135,7 @@ export class Buyer {
     for (let tried = 0; tried < items.length; tried++) {
       const reply = await this.#holdWantedUnits(ticket, Math.floor(taste * items.length) + tried);
       if (reply.error === undefined) return reply.data;
-      // The admission has just expired. Go back to polling the queue, which will report that.
+      // The buyer's admission has just expired. Go back to polling the queue, which will report the expiry.
       if (reply.error.reason === "not-admitted") return undefined;
       if (reply.error.reason === "insufficient-stock") isOnlyRefused = false;
     }

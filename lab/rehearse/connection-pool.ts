@@ -48,8 +48,8 @@ export class ConnectionPool {
    */
   readonly #idleByClient = new Map<string, Connection>();
   /**
-   * Requests that wait to be sent, oldest first, with polls kept apart from the others. Each buyer has at most a few
-   * here.
+   * Requests that wait to be sent, oldest first. Polls of the waiting room have their own queue. Each buyer has at most
+   * a few waiting requests.
    */
   readonly #backlog = { polls: new Set<PendingRequest>(), others: new Set<PendingRequest>() };
 

@@ -37,8 +37,8 @@ export function greedyTricks(buyer: Buyer, { api, tally, frontends, opensMs }: B
       await tryHold("no-ticket", undefined);
       const reply = await buyer.requestHold(firstTicket());
       const hold = reply.error === undefined ? reply.data : undefined;
-      // The hold counts as a cheat only if it predates the opening. On a slow machine, the request may arrive after a
-      // legitimate admission.
+      // Getting the hold counts as a successful cheat only if it was made before the sale opened. On a slow machine,
+      // the request may arrive after the buyer was properly admitted.
       tally.recordCheat("before-admission", hold !== undefined && Date.parse(hold.at) < opensMs);
       return hold;
     },
@@ -46,7 +46,7 @@ export function greedyTricks(buyer: Buyer, { api, tally, frontends, opensMs }: B
       const dueMs = Date.now() + ms;
       for (let asked = 0; asked < extraPolls; asked++) {
         await api.sleep((dueMs - Date.now()) / (extraPolls + 1 - asked));
-        // Alternate between requesting another ticket and polling with a collected one.
+        // Alternate between requesting another waiting-room ticket and polling with one of the tickets obtained so far.
         const collected = [...buyer.tickets.keys()];
         const ticket = asked % 2 === 0 ? undefined : collected[questions % collected.length];
         await buyer.pollQueue(ticket, questions++);

@@ -30,8 +30,8 @@ export async function fetchItemsWithComponents(
 export async function addShopKey(client: BazaarClient): Promise<string> {
   let result = await client.addKey({ name: "rehearsal", scopes: ["checkout", "read"] });
   if (result.kind === "refused") {
-    // The market already has the maximum number of API keys. This is only a copy, which needs none of them, so revoke
-    // one.
+    // The market already has the maximum number of API keys, so revoke one. That is harmless, because this market is a
+    // temporary copy that needs none of them.
     const old = (await client.keys()).find(({ status }) => status !== "revoked");
     await client.revokeKey(present(old, "one of too many keys").id);
     result = await client.addKey({ name: "rehearsal", scopes: ["checkout", "read"] });

@@ -58,8 +58,8 @@ export interface RehearsalOptions {
 }
 
 /**
- * The default duration of an admission, for this many buyers. Buyers far from the front of the queue poll four times in
- * that period, so it is chosen to keep them at about 3,300 polls a second in total.
+ * How long an admission lasts by default, for this many buyers. Buyers far from the front of the queue poll four times
+ * in that time. The duration is chosen so that all buyers together send about 3,300 polls a second.
  */
 export const defaultAdmissionSeconds = (buyers: number): number =>
   Math.min(120, Math.max(10, Math.ceil((4 * buyers) / 3_300)));

@@ -21,8 +21,8 @@ export interface FileBudget {
   /** How many connections the buyers may have to each front-end. */
   readonly connections: number;
   /**
-   * A reduced `ulimit -n` for the rehearsed market, set if its front-ends could otherwise accept more connections than
-   * the simulated buyers can open.
+   * A lower open-file limit (`ulimit -n`) for the market under rehearsal. It is set only if the simulated buyers cannot
+   * open as many connections as the front-ends would otherwise accept.
    */
   readonly copyFilesMax: number | undefined;
 }

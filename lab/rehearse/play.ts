@@ -38,7 +38,7 @@ export interface SaleRehearsalResult {
   readonly queueSeconds: number;
   /** The time from the sale's creation to the end of the rehearsal. */
   readonly seconds: number;
-  /** The time of the last order before any was cancelled, in Unix milliseconds. */
+  /** When the last order was placed before the rehearsal began to cancel orders, in Unix milliseconds. */
   readonly lastOrderMs: number | undefined;
   readonly cancelled: number;
   readonly killed: string | undefined;

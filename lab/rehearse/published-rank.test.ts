@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isRankConsistentWithSeed } from "./published-rank.ts";
 
-test("a queue ticket issued before the opening has the buyer's lottery number as its rank, and later tickets rank behind all early ones", () => {
+test("tickets issued before a sale opens are ranked by lottery number, ahead of all later tickets", () => {
   // RFC 4231, test case 2: the HMAC begins with 5bdcc14.
   const [seed, customer, lot] = ["Jefe", "what do ya want for nothing?", 0x5bdcc14];
   const cases = [

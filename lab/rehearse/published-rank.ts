@@ -18,8 +18,9 @@ export interface ReportedRank {
 export const matchesSeedHash = (seed: string, seedHash: string): boolean => hash("sha256", seed) === seedHash;
 
 /**
- * Whether a reported rank follows from the seed. For a ticket issued before the opening, the rank is the buyer's
- * lottery number. Later tickets rank by their second of arrival, then by that number.
+ * Checks a buyer's reported rank in the queue against the sale's published random seed. The seed gives each buyer a
+ * lottery number. For a ticket issued before the sale opened, the rank must equal that number. Later tickets rank by
+ * their second of arrival, and then by the lottery number.
  */
 export function isRankConsistentWithSeed(seed: string, { customer, rank, isEarly }: ReportedRank): boolean {
   const digits = createHmac("sha256", seed).update(customer).digest("hex").slice(0, lotteryNumberHexDigits);

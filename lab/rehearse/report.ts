@@ -1,4 +1,7 @@
-/** The result of a rehearsal, as `--json` prints it, and its verdict. */
+/**
+ * Builds the report of `bazaar rehearse`, which simulates a sale. The report is what `--json` prints, and it determines
+ * whether the rehearsal passed.
+ */
 
 import type { Order, Sale } from "../../src/client/types.ts";
 import { type ExitCode, exitCodes } from "../../src/lib/command-line/command-failure.ts";
@@ -13,11 +16,11 @@ import type { WaitingRoomLogCost } from "./room-cost.ts";
 import { type BuyerOutcome, type BuyerRecord, buyerOutcomes, type Tally } from "./tally.ts";
 
 export interface RankCheck {
-  /** The number of buyers to whom the waiting room reported a rank. */
+  /** The number of buyers whom the waiting room told their place in the queue (rank). */
   readonly buyers: number;
   /** How many of the ranked buyers have a ticket from before the opening. */
   readonly early: number;
-  /** The number of buyers with any rank that does not follow from the published seed. */
+  /** The number of buyers who were given a place in the queue that does not match the published lottery seed. */
   readonly wrong: number;
 }
 
@@ -33,13 +36,16 @@ export interface RehearsalReport {
   /** The units in orders that are not cancelled. */
   readonly sold: number;
   readonly killedLeader: string | null;
-  /** `lastOrder` and `lastAnswer` count from the opening, `all` from the sale's creation. */
+  /**
+   * Durations in seconds: from the sale's opening to the last order (`lastOrder`) and to the last answer
+   * (`lastAnswer`), and from its creation to the end (`all`).
+   */
   readonly seconds: { readonly lastOrder: number | null; readonly lastAnswer: number; readonly all: number };
   readonly outcomes: Readonly<Record<BuyerKind, Readonly<Record<BuyerOutcome, number>>>>;
   readonly times: Readonly<Record<"untilAdmitted" | "untilSoldOut" | "holds" | "polls", LatencySummary>>;
   /**
-   * Waiting-room counts: the buyers admitted (as the market counts them), those who were admitted but found no units
-   * left, and missed admissions.
+   * Waiting-room counts: buyers whom the market admitted (`admitted`), admitted buyers who found no units left
+   * (`foundNothing`), and admissions that buyers missed (`missed`).
    */
   readonly room: { readonly admitted: number; readonly foundNothing: number; readonly missed: number };
   readonly ranks: Readonly<Record<"greedy" | "others", RankCheck>>;
@@ -59,7 +65,10 @@ export interface RehearsalReport {
     readonly refusals: Tally["refusals"];
   };
   readonly connections: ConnectionCounts;
-  /** Signs that the process which simulates the buyers, and not the market, was the bottleneck (own-limits.ts). */
+  /**
+   * Signs that the bottleneck was the load generator (the process that simulates the buyers) instead of the market. See
+   * own-limits.ts.
+   */
   readonly ownLimits: { readonly saturatedSeconds: number; readonly copyFilesMax: number | null };
   readonly accounts: Omit<Audit, "problems">;
   /** The orders, with the customer who placed each. */

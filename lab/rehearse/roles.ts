@@ -8,7 +8,7 @@ export type BuyerKind = (typeof buyerKinds)[number];
 export interface BuyerRole {
   readonly customer: string;
   readonly kind: BuyerKind;
-  /** The arrival time relative to the opening, in multiples of the lead time: -1 is the sale's creation, and 0 its opening. */
+  /** When the buyer arrives, on a scale where -1 is the sale's creation and 0 is its opening. */
   readonly arrives: number;
   /**
    * When the buyer gives up and leaves the queue, on the same scale as `arrives`. If this is `undefined` for a buyer of
@@ -25,9 +25,15 @@ export interface BuyerRole {
   readonly number: number;
 }
 
-/** The fraction of the non-greedy buyers that arrives after the sale has opened. */
+/**
+ * The fraction of buyers that arrives after the sale has opened. It does not apply to buyers of kind "greedy", who
+ * always come early.
+ */
 const afterOpeningShare = 0.1;
-/** The fraction of the "leaving" buyers that stays in the queue, but leaves without buying when admitted. */
+/**
+ * Buyers of kind "leaving" never buy. This fraction of them leaves only when admitted, and the rest while still in the
+ * queue.
+ */
 const leavesWhenAdmittedShare = 0.25;
 
 /** Makes a weighted choice: returns the first option whose cumulative share exceeds `draw`. */

@@ -7,12 +7,12 @@ export interface WaitingRoomLogCost {
   /** The number of log entries with a waiting-room command. */
   readonly entries: number;
   /**
-   * How many log entries contain only waiting-room commands, and so would not exist otherwise. Entries shared with the
-   * leader's once-a-second tick do not count.
+   * How many log entries contain only waiting-room commands, and so exist only because of the waiting room. An entry
+   * that also contains the leader's once-a-second tick does not count.
    */
   readonly ownEntries: number;
   readonly commands: number;
-  /** The highest number of waiting-room commands between two ticks. */
+  /** The highest number of waiting-room commands between two of the leader's once-a-second ticks. */
   readonly commandsPerTickMax: number;
   /** The number of all commands during the rehearsal, by kind. */
   readonly allCommands: Readonly<Record<string, number>>;

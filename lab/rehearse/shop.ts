@@ -20,7 +20,7 @@ export class Shop {
   readonly payments: Payment[] = [];
   /** All entries of the market's change feed since the rehearsal began. */
   readonly changes: Change[] = [];
-  /** For each customer on a waiting list: the item, and a callback that takes the hold when the market offers one. */
+  /** For each customer on a waiting list: the item, and a callback to call when the market offers them a hold on it. */
   readonly awaitedOffers = new Map<string, { readonly item: string; readonly take: (offer: Hold) => void }>();
   readonly #client: BazaarClient;
   readonly #sleep: Sleep;

@@ -18,7 +18,7 @@ export interface BuyerRecord {
   outcome: BuyerOutcome;
   /** Every distinct rank that the queue reported to the buyer. */
   readonly ranks: ReportedRank[];
-  /** The rank of the buyer's last ticket. */
+  /** The buyer's rank in the queue, as reported for their most recent ticket. */
   rank: number | undefined;
   /**
    * Whether the buyer was admitted, but had a hold refused because no units were left. The buyer may still have bought

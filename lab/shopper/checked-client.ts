@@ -207,8 +207,8 @@ export class CheckedClient {
     tally.unknownOutcomeCount++;
     tally.firstUnknown ??= failureText(failure);
     await recorder?.add({ client: this.#clientNumber, ...asked, start, end: clock(), status: null });
-    // A service without idempotency keys cannot retry an order safely, so an unknown outcome does not count as its
-    // error.
+    // An unknown outcome is not counted as an error if the service has no idempotency keys, because the client then
+    // cannot retry the order safely.
     return service.keyed || failure.code !== "outcome-unknown";
   }
 
@@ -258,8 +258,8 @@ function itemValues({ quantity, volume, priceMinor }: ReportedItem) {
 }
 
 /**
- * Extracts a reply's log position as an optional field. All replies about one order report the same position until it
- * is cancelled.
+ * Returns a reply's log position as an optional field for the recorded history. All replies about one order report the
+ * same position, until the order is cancelled.
  */
 function positionField({ position }: ReplyFacts): { readonly position?: number } {
   return position === undefined ? {} : { position };

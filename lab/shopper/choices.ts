@@ -9,7 +9,7 @@ export interface RandomChoices {
   readonly item: () => string;
   readonly quantity: () => number;
   readonly side: () => Side;
-  /** True with the given probability. */
+  /** Returns true with the given probability. */
   readonly chance: (probability: number) => boolean;
   readonly below: (count: number) => number;
 }

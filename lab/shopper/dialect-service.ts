@@ -24,14 +24,14 @@ import {
 import { describeRequestAndReply } from "./reply-text.ts";
 
 /**
- * For one kind of request: whether it may be retried (`effect`), and which replies count as a refusal or "not found"
- * even though the dialect does not describe them.
+ * How to treat one kind of request. `effect` says whether it may be retried. `isDenial` recognises replies that mean
+ * "refused" or "not found", but match none of the dialect's error formats.
  */
 interface RequestPolicy {
   readonly effect: Effect;
   /**
-   * Whether the reply means "refused" or "not found". `isPathKnown` is true if the server has answered this kind of
-   * request properly before.
+   * Whether the reply means "refused" or "not found". `isPathKnown` is true if an earlier request of this kind got a
+   * valid reply, which shows that its URL path exists.
    */
   readonly isDenial: (answer: Answered, isPathKnown: boolean) => boolean;
 }

@@ -139,7 +139,8 @@ async function runRounds(
       await shopper.runIteration();
     }
   } catch (error) {
-    // `Pacer.waitForSlot` rejects when the run is stopped. Any other error ends the whole run.
+    // Ignore the abort error with which `Pacer.waitForSlot` rejects when the run is stopped. Any other error ends the
+    // whole run.
     if (signal.aborted && error instanceof Error && error.name === "AbortError") return;
     stopping.abort();
     throw error;

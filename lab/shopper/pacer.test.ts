@@ -8,7 +8,7 @@ test("the rate limiter hands out evenly spaced time slots, even when several are
   assert.deepEqual(reserved, [0, 1e7, 2e7, 3e7]);
 });
 
-test("after a stall, the rate limiter grants at most one extra slot instead of a burst", () => {
+test("after an idle period, the rate limiter lets at most one extra request through at once, not a burst", () => {
   const pacer = new Pacer(100, () => 0);
   const now = 5e9;
   const reserved = Array.from({ length: 20 }, () => pacer.reserve(now));

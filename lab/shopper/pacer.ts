@@ -32,5 +32,8 @@ export class Pacer {
   }
 }
 
-/** The longest lateness that the rate limiter makes up for by granting slots early, unless one interval is longer. */
+/**
+ * If a timer fires late, the rate limiter catches up by granting the next slots early. It makes up for at most this
+ * much lost time, or one slot interval if that is longer.
+ */
 const maxCatchUpNs = 5e6;

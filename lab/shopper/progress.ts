@@ -1,4 +1,4 @@
-/** The progress line of `shop`. */
+/** Shows the progress of `bazaar shop` in one line of the terminal. */
 import type { RequestKind, ShopTally } from "./tally.ts";
 import { requestKinds } from "./tally.ts";
 

@@ -1,6 +1,6 @@
 /**
- * Lets `bazaar shop` use Bazaar's own API, through the typed client. All scalar fields of its orders are compared
- * between answers.
+ * The adapter through which `bazaar shop` uses Bazaar's own API, by way of the typed client. It reports all scalar
+ * fields of an order, so that `shop` can check that different replies about that order agree.
  */
 
 import { BazaarClient } from "../../src/client/client.ts";
@@ -46,8 +46,8 @@ function searchFilterForItem({
 }
 
 /**
- * Returns a failure whose message quotes the server's reply. At a server with a different API, the typed client tries
- * several paths and reports none of the replies, so this sends its first request again.
+ * Returns a failure whose message quotes the server's reply, to help a user whose server has a different API. The typed
+ * client does not expose the replies that it got, so this function repeats the client's first request.
  */
 async function failureQuotingReply(cause: ClientFailure, options: ClientOptions): Promise<ClientFailure> {
   const requester = new Requester(options);

@@ -31,7 +31,7 @@ export interface ShopReport {
    * Whether at least one order was placed, and every placed order was later queried and compared with its confirmation.
    */
   readonly everyOrderQueried: boolean;
-  /** Confirmations that were compared with their request. */
+  /** The number of order confirmations that were checked against their requests. */
   readonly confirmationsCompared: number;
   /**
    * The number of item reads that were checked for staleness, by comparing their log position with that of an earlier
@@ -39,8 +39,10 @@ export interface ShopReport {
    */
   readonly positionsCompared: number;
   /**
-   * What `bazaar verify` can do with this run. It checks quantities only in a `complete` recording (`--record` with
-   * `--alone`). A recording is `impossible` if the API has no order numbers.
+   * How much `bazaar verify` can check from this run:
+   * - `complete` (`--record` with `--alone`): everything, including stock quantities.
+   * - `incomplete`: everything but stock quantities.
+   * - `impossible`: nothing, because the API has no order numbers.
    */
   readonly recording: "complete" | "incomplete" | "impossible";
   /** With another system's API: the first refused order's request and reply, as text. */

@@ -25,14 +25,17 @@ export function openService(options: ShopOptions, deadlineMs = options.deadlineM
   return dialect === undefined ? createPublicApiService(access) : createDialectService(dialect, access);
 }
 
-/** Rejects with a `RangeError` if the options do not fit the service. */
+/**
+ * Connects to the service under test, and selects the items for a run of simulated shoppers. Rejects with a
+ * `RangeError` if the options do not fit the service.
+ */
 export async function prepareShopRun(options: ShopOptions): Promise<ShopSetup> {
   const service = openService(options, Math.min(options.deadlineMs, connectTimeoutMs));
   try {
     const fault = findUnsupportedOption(options, service);
     if (fault !== undefined) throw new RangeError(fault);
-    // Only a mapping file's items must all exist. A built-in dialect lists candidates, of which a server may have only
-    // some.
+    // If the user described the server's API in a mapping file, all items listed there must exist. A built-in API
+    // description (a dialect) only lists possible items, so those are not required.
     const mapped = typeof options.dialect === "object" ? options.dialect.items : undefined;
     const requested = typeof options.items === "string" ? mapped : options.items;
     const listing = await service.list(requested);
@@ -111,7 +114,8 @@ function buildHistoryHeader(
       );
     return { item: name, quantity, volume, ...(priceMinor !== undefined && { priceMinor }) };
   });
-  // The restock rule goes into the history's header, where lab/check/restocks.ts reads it.
+  // Put the market's rule for automatic restocking into the history's header, so that the checker
+  // (lab/check/restocks.ts) can allow for restocks.
   const rules: object | undefined = restock && { restock };
   return { complete: true, ...told, ...(rules && { rules }), initial };
 }

@@ -18,8 +18,8 @@ export interface Mismatch {
 const mismatchesMax = 100;
 const errorMessagesMax = 20;
 /**
- * How many recent order numbers are remembered. A duplicate number is detected only if the numbers have advanced by
- * less than this since its first use.
+ * How many recent order numbers are remembered in order to detect duplicates. A duplicate of an older number goes
+ * unnoticed.
  */
 const recentNumbersMax = 2 ** 16;
 
@@ -40,7 +40,10 @@ export class ShopTally {
   replayedCount = 0;
   unknownOutcomeCount = 0;
   verified = 0;
-  /** The number of confirmations that echoed some field of their request, and so could be compared with it. */
+  /**
+   * The number of order confirmations that were compared with their request. That is possible only if a confirmation
+   * repeats some field of the request.
+   */
   confirmationsCompared = 0;
   /**
    * The number of item reads that were checked for staleness, by comparing their log position with that of an earlier

@@ -48,8 +48,8 @@ test("the unsafe course protocol loses orders or stock only under crashes that i
   const options = { from: 1, seeds: 30, seconds: 5, faults: true, workers: 1 };
   const assumed = await searchViolations({ ...options, model: "assumed" });
   assert.equal(assumed.histories, options.seeds);
-  // "doubled" and "refused but placed" both occur when the front-end resends an order whose leader died just before
-  // answering.
+  // When a leader dies just before answering, the front-end resends the order. That can cause either of two violations:
+  // "doubled" or "refused but placed".
   assert.deepEqual(
     Object.keys(assumed.counts).filter((kind) => kind !== "refused but placed"),
     ["doubled"],
@@ -80,7 +80,7 @@ test("simulating the course protocol with the same seed gives the same result in
   assert.deepEqual(await once(), await once(), `seeds from ${from}`);
 });
 
-test("without faults and concurrency, the published protocol's histories are accepted", async () => {
+test("the checker accepts runs of the course protocol that have no faults and no concurrency", async () => {
   const options = { from: firstSeed(), seeds: 10, seconds: simulatedSeconds, faults: false, workers: 1 };
   const result = await searchViolations(options);
   const { histories, rejected, operations, missing } = result;
@@ -89,7 +89,7 @@ test("without faults and concurrency, the published protocol's histories are acc
   assert.ok(isExpectedSearchResult(result, options));
 });
 
-test("the search for the course protocol's violations fails if it misses an expected kind, or if it rejects a run without faults", () => {
+test("the search for bugs in the course protocol reports failure if it misses a known kind of violation, or finds one in a run without faults", () => {
   const none = { histories: 1, rejected: 1, operations: 1, counts: {}, proofs: [], realSeconds: 1 };
   const options = { from: 1, seeds: 1, seconds: simulatedSeconds };
   const underFaults = { ...options, faults: true };

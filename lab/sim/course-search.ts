@@ -9,25 +9,28 @@ import { formatViolation, type ViolationKind, violationDescriptions } from "./wo
 import { type FaultModel, faultModels, type Task, type TaskResult } from "./world/task.ts";
 
 export interface ViolationSearchOptions {
-  /** The first seed. */
+  /** The first random seed to simulate. */
   readonly from: number;
-  /** The maximum number of histories. */
+  /** The maximum number of seeds to try. Each seed produces one simulated history. */
   readonly seeds: number;
   /** How long each simulated run injects faults, in virtual seconds. */
   readonly seconds: number;
-  /** Whether to inject faults. If not, all seeds are run, and the checkers must accept every history. */
+  /** Whether to inject faults. Without faults, the search runs all seeds and expects to find no violation. */
   readonly faults: boolean;
-  /** If set, the search injects only this model's faults, runs all seeds, and expects no particular violation. */
+  /**
+   * Restricts the injected faults to those of this fault model. The search then runs all seeds, and expects no
+   * particular violation.
+   */
   readonly model?: FaultModel | undefined;
   readonly workers?: number;
 }
 
-/** A violation that a history proves. */
+/** A kind of violation, with a simulated history that proves that it can happen. */
 export interface ViolationProof {
   readonly kind: ViolationKind;
-  /** The first seed that proves the violation. */
+  /** The lowest seed whose simulated history shows the violation. */
   readonly seed: number;
-  /** The number of histories that were run up to that seed. */
+  /** The number of histories that were simulated until this violation was found. */
   readonly histories: number;
   /** The command that replays the history. */
   readonly replay: string;
@@ -45,7 +48,7 @@ export interface ViolationSearch {
    */
   readonly counts: Readonly<Partial<Record<ViolationKind | "other", number>>>;
   readonly proofs: readonly ViolationProof[];
-  /** Expected kinds that were not found. */
+  /** The kinds of violation that the search was required to find, but did not. */
   readonly missing: readonly ViolationKind[];
   readonly realSeconds: number;
 }

@@ -17,8 +17,8 @@ import {
 
 const mutantName = process.env.BAZAAR_SIM_MUTANT;
 /**
- * Inserts the selected deliberate bug into source text. mutants.ts is imported only if needed, because the installed
- * package does not contain it.
+ * A function that inserts the deliberate bug selected by `BAZAAR_SIM_MUTANT` into a file's source text. mutants.ts is
+ * imported only if a bug is selected, because the installed package does not contain that file.
  */
 const applyMutant =
   mutantName === undefined ? undefined : (await import("./mutants.ts")).mutatorFor(mutantName);

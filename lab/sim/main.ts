@@ -20,11 +20,11 @@ export interface SimulateOptions {
   readonly seconds: number;
   readonly faults: boolean;
   /**
-   * Whether the replicas keep their log in a simulated external engine, such as etcd, instead of using the built-in
+   * Whether the replicas keep their log in a simulated external store, such as etcd, instead of using the built-in
    * Raft.
    */
   readonly hasEngine?: boolean;
-  /** The number of processes that run histories. Default: one for each processor. */
+  /** The number of processes that run simulations in parallel. Default: one for each processor. */
   readonly workers?: number;
   readonly json: boolean;
 }
@@ -48,21 +48,24 @@ export interface SimReport {
   /** The number of seeds that were run twice to check determinism. Both runs must give the same trace hash. */
   readonly replayed: number;
   readonly failures: readonly SeedFailure[];
-  /** How often each fault was injected and each state was reached. */
+  /** For each kind of injected fault and each situation that the simulation should cover, how often it occurred. */
   readonly situations: Readonly<Record<string, number>>;
-  /** Faults and states that never occurred. After many histories with faults, any entry here fails the run. */
+  /**
+   * The faults and situations that should be covered but never occurred. If many runs were simulated with faults, any
+   * entry here is a failure.
+   */
   readonly missing: readonly string[];
   readonly realSeconds: number;
 }
 
 /**
- * If at least this many histories are simulated with faults, every fault and state in the coverage list must occur at
- * least once.
+ * With at least this many runs that inject faults, every fault and situation in the coverage list must occur at least
+ * once.
  */
 const historiesForFullCoverage = 200;
 /**
- * The wall-clock time limit for one history. A history of two virtual minutes takes less than a tenth of it, even on a
- * busy machine.
+ * The real-time limit for one simulated run. A run of two virtual minutes needs less than a tenth of this limit, even
+ * on a busy machine.
  */
 const historyLimitMs = 600_000;
 /** One history in this many is run twice, and must give exactly the same result. */

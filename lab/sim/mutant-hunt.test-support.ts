@@ -71,7 +71,7 @@ export async function huntMutant(mutant: string | undefined, options: HuntOption
   const answered = (answer: TaskResult): boolean => {
     done++;
     cpuMs += answer.cpuMs;
-    // Workers finish out of order: the lowest seed counts, not the first answer.
+    // Report the lowest failing seed. Workers finish out of order, so that need not be the first failure to arrive.
     if (answer.kind === "broken" && (caught === undefined || answer.seed < caught.seed)) {
       caught = { seed: answer.seed, by: firstInformativeLine(answer.message) };
     }
@@ -87,7 +87,7 @@ export async function huntMutant(mutant: string | undefined, options: HuntOption
       ...(workers !== undefined && { workers }),
     });
   } catch (error) {
-    // A mutant may also crash its worker.
+    // A deliberate bug (mutant) that crashes the worker process also counts as caught.
     caught ??= { seed: options.from + done, by: firstInformativeLine(String(error)) };
   }
   // A ReferenceError means that the mutant's text uses a name that the code no longer has. That must not count as

@@ -8,8 +8,8 @@ import { huntMutant } from "./mutant-hunt.test-support.ts";
  * tries all bugs.
  */
 const quicklyCaughtMutants = [
-  // This bug can also show as a DecodeError: a negative stock fails to decode in a copied state, so that the replica
-  // never recovers.
+  // This bug can also cause a DecodeError: a replica that copies another's state cannot decode the negative stock, and
+  // so never recovers.
   [
     "oversold-by-one",
     /is oversold: order-\d has -\d+ of it|all have applied the same|at least \d+ after order \d+, but the maximum is \d+|DecodeError/,

@@ -14,17 +14,20 @@ export interface Mutant extends SourceEdit {
   /** The rule that the mutant breaks. */
   readonly rule: string;
   /**
-   * An extra edit that disables one of the production `assertions`, which would otherwise stop the process first. The
-   * simulator's own checks must then find the bug.
+   * An extra edit that disables an assertion in the production code (see `assertions`). Otherwise that assertion would
+   * catch the bug first, and the simulator's own checks would go untested.
    */
   readonly without?: SourceEdit;
-  /** Set if only simulated runs with an external log engine can find this bug. */
+  /** Set if only simulated runs with an external log (such as etcd) can find this bug. */
   readonly needsEngine?: true;
   /** Set if only simulated runs that sell scarce goods can find this bug. Other seeds are then skipped. */
   readonly needsScarceGoods?: true;
-  /** Set if only simulated runs with the scenario of market/overtaken-orders.ts can find this bug. */
+  /**
+   * Set if this bug shows only in simulated runs where a client sees an order before the front-end that sent it does
+   * (market/overtaken-orders.ts).
+   */
   readonly needsOvertakenOrders?: true;
-  /** Set if only simulated runs with the mail-order shop can find this bug. */
+  /** Set if this bug shows only in simulated runs that include a shop that ships its orders. */
   readonly needsShipping?: true;
 }
 
@@ -40,7 +43,10 @@ export const requiringScarceGoods = (table: MutantTable): MutantTable =>
 export const assertions = {
   /** Disables the ledger's assertion that no stock goes below zero. */
   stock: { file: "market/stock/ledger.ts", from: "left.quantity >= 0 && left.held >= 0", to: "true" },
-  /** Disables the leader's assertion that a log entry changed only the items predicted in its write set. */
+  /**
+   * Disables the leader's assertion that a log entry changed only the items that it was predicted to change (its write
+   * set).
+   */
   writeSet: { file: "processes/replica/leader-term.ts", from: "writeSet.all ? [] : changed", to: "[]" },
 } as const satisfies Readonly<Record<string, SourceEdit>>;
 

@@ -23,8 +23,8 @@ export const engineMutants: MutantTable = {
     from: "this.#leases.acknowledgedThrough(this.#durableIndex, now);",
     to: "this.#durableIndex;",
   },
-  // There is no mutant for the opposite mistake, because it violates no guarantee: a leader that treats an unanswered
-  // write as failed merely steps down.
+  // This bug treats an unanswered write as successful. Treating it as failed is not listed as a bug, because that
+  // violates no guarantee: the leader merely steps down.
   "unknown-write-taken-for-a-success": {
     rule: "a write without an answer may not have happened",
     file: "replication/external/record-writer.ts",

@@ -12,7 +12,7 @@ const workerFile = fileURLToPath(moduleUrl("./worker.ts", import.meta.url));
 
 export interface RunOptions {
   readonly tasks: Iterable<Task>;
-  /** The mutant to load, if any. */
+  /** The name of a deliberate bug (mutant) to inject into the simulated code, if any. */
   readonly mutant?: string;
   readonly workers?: number;
   /** The wall-clock time limit: a worker that takes longer for one history is killed. */
@@ -26,8 +26,8 @@ class WorkerProcess {
   #pendingResult: PromiseWithResolvers<TaskResult> | undefined;
 
   constructor(mutant: string | undefined) {
-    // Give the workers their own compile cache. The hooks rewrite the modules' source, which would evict the unchanged
-    // modules from a shared cache.
+    // Give the workers their own compile cache. Their module loader hooks rewrite source code, and the rewritten
+    // modules would evict the unchanged ones from a shared cache.
     const cache = getCompileCacheDir();
     this.#child = fork(workerFile, [], {
       execArgv: ["--disable-warning=ExperimentalWarning", "--max-semi-space-size=64", "--import", hooksUrl],

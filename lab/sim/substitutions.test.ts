@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { withSimulatedClock } from "./substitutions.ts";
 
-test("dynamic imports of modules that the simulator replaces become static imports, so that load timing cannot change a simulated run", () => {
+test("the simulator turns dynamic imports of the modules that it replaces into static ones, to keep runs deterministic", () => {
   const file = "api/routes/access/credentials.ts";
   for (const specifier of ["./verify-token.ts", "../access/verify-token.js", "node:fs/promises"]) {
     const text = withSimulatedClock(file, `await import("${specifier}");`);

@@ -69,8 +69,9 @@ export function productionPathOf(url: string | undefined): string | undefined {
 }
 
 /**
- * Makes dynamic imports of replaced modules static. Node's loader and a bundle need different numbers of microtasks for
- * `import()`. That would reorder the promises within an event, and give a seed another history in a browser.
+ * Rewrites `await import()` of a simulated module as a static import, so that a seed gives the same run in Node and in
+ * a browser. A dynamic import takes a different number of microtasks in Node than in a bundle, which would reorder
+ * promises.
  */
 function withStaticImports(file: string, text: string): string {
   const imports: string[] = [];

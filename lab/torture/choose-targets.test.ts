@@ -58,7 +58,7 @@ test("a fault never hits a process that is down or under another fault, and is s
   );
 });
 
-test("every fault target can be resolved in a healthy market, and link, disk-space and clock faults do not reserve processes", () => {
+test("every fault target resolves to a process, and link, disk and clock faults occupy their own resource instead of that target", () => {
   for (const target of Object.keys(rolesByTarget) as FaultTarget[]) {
     assert.ok(possibleTargetNames(target, clusterStatus("order-3")).size > 0, target);
   }

@@ -34,7 +34,7 @@ export interface InjectedFault {
    */
   readonly from: number;
   readonly to: number;
-  /** Whether the fault affected the leader of that moment. */
+  /** Whether the fault hit the replica that was the leader when the fault began. */
   readonly leader: boolean;
 }
 
@@ -50,7 +50,7 @@ const newLeaderTimeoutMs = 10_000;
 const downMsMax = 1_500;
 const pauseMsMax = 1_500;
 const stutterMsMax = 350;
-/** For `kill-unseen`: how long the front-end is paused before the leader is killed. */
+/** How long a front-end is paused before the leader is killed, in the fault `kill-unseen`. */
 const pauseBeforeKillMs = 20;
 const maxFreeBytesLeft = 256 * 1024;
 
@@ -117,7 +117,10 @@ export class FaultInjector {
     this.#tools = tools;
   }
 
-  /** Resolves when the fault is over or was skipped. Its consequences may continue. */
+  /**
+   * Injects one planned fault. Resolves when the fault has been undone or was skipped, although the market may still be
+   * recovering from it.
+   */
   async inject({ kind, target, lastsMs, seed }: PlannedFault): Promise<InjectedFault | SkippedFault> {
     const { action, description, affects } = faultKinds[kind];
     const random = seededRandom(seed);
@@ -126,7 +129,8 @@ export class FaultInjector {
       const cluster = await this.#market.status();
       const rows = chooseTargets(target, cluster, this.#busyProcesses, random);
       const names = rows.map(({ name }) => name);
-      // A rolling restart is exempt here, because it marks each process as busy only during that process's own restart.
+      // A rolling restart does not reserve its targets here. It marks each process as busy only while it restarts that
+      // process.
       if (affects === undefined && action !== "restart") reserved = names;
       for (const name of reserved) this.#busyProcesses.add(name);
       const from = monotonicNs();
@@ -176,7 +180,7 @@ export class FaultInjector {
   }
 
   /**
-   * Repeatedly pauses a random one of the target processes, each time for up to about the length of a lease or an
+   * Repeatedly pauses a randomly chosen target process. The longest pauses last about as long as a cache lease or an
    * election.
    */
   async #pauseRepeatedly({ rows, random, lastsMs }: FaultContext): Promise<string> {

@@ -52,8 +52,8 @@ interface FaultDefinition {
    */
   readonly lasts?: readonly [low: number, high: number];
   /**
-   * If set, the fault occupies this shared resource instead of its target's roles, when deciding which faults may
-   * overlap.
+   * Two faults may overlap only if they affect different things. By default, a fault affects the roles that it targets.
+   * If this field is set, it affects this resource instead.
    */
   readonly affects?: AffectedResource;
 }
@@ -83,8 +83,8 @@ export const faultKinds = {
     "all catalogs",
     "all replicas",
   ]),
-  // The pause lasts about as long as a lease, so the front-end resumes with a lease from the dead leader, and with
-  // requests waiting.
+  // The front-end is paused for about as long as a cache lease lasts. So it resumes with requests waiting, and with a
+  // lease that the dead leader granted.
   "kill-unseen": defineFault(
     "kill-while-paused",
     "the leader killed while a front-end is paused",

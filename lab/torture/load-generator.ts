@@ -1,13 +1,12 @@
 /**
- * Generates load from many clients at several front-ends until it is stopped:
- *
- * - *writers* place orders of one or more items, cancel some of them, and sometimes read their order or item at
- *   another front-end;
- * - *readers* read hot and cold items, lists and orders, first at one front-end and then at another;
- * - *cross readers* read an item at one front-end until it changes, which can be before the order is answered, and at
- *   once read the same item and a list with it at another front-end. They do the same with the next order number;
- * - *pipelined readers* send reads without waiting for answers (pipelined-reader.ts), so that a front-end that was
- *   paused finds reads of every age, some of them ahead of newer messages from the leader.
+ * Generates load at several front-ends until it is stopped. There are four kinds of client:
+ * - *Writers* place orders of one or more items, and cancel some of them. They sometimes read their order or item at
+ *   another front-end.
+ * - *Readers* read hot and cold items, lists and orders, first at one front-end and then at another.
+ * - *Cross readers* look for disagreement between front-ends. They poll one front-end until an item changes or the next
+ *   order appears. Then they at once read that order, or that item and a list with it, at another front-end.
+ * - *Pipelined readers* send reads without waiting for answers, to catch stale reads from a front-end that was paused
+ *   (pipelined-reader.ts).
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { monotonicNs } from "../../src/client/clock.ts";
@@ -27,18 +26,19 @@ export interface LoadOptions {
   readonly rate?: number;
   /** Iterations per second over all readers; each iteration reads at two front-ends. */
   readonly readRate?: number;
-  /** The time between two reads of each pipelined reader. With 0, no pipelined readers are started. */
+  /** The interval between the reads of each client that uses HTTP pipelining. With 0, no such clients are started. */
   readonly pipelinedEveryMs: number;
   /** Seeds every random choice; 0 if not given. */
   readonly seed?: number;
 }
 
 const clientIdsPerKind = 1_000;
-/** Pipelined readers for each front-end. */
+/** How many clients send pipelined reads to each front-end. */
 const pipelinedReadersPerEndpoint = 3;
 const pipelinedListShare = 0.05;
 /**
- * How long a cross reader polls one front-end for a change before giving up. `crossReadPollMs` is its polling interval.
+ * How long a client polls one front-end for a change, which it then wants to check at another front-end, before giving
+ * up. `crossReadPollMs` is its polling interval.
  */
 const crossReadWithinNs = 2e9;
 const crossReadPollMs = 2;

@@ -51,9 +51,10 @@ export function flipBit(replica: string, random: Random): string {
 }
 
 /**
- * Truncates a random log segment, and returns a description. The last segment is cut within its last record, as a crash
- * might do; any other is cut anywhere. The last one is not cut further, because a log that ends between two records
- * cannot be told from a log that was never longer.
+ * Truncates a random log segment, and returns a description of the damage.
+ *
+ * The last segment is cut only inside its last record, as a crash might do. A deeper cut could fall between two
+ * records, and would then be undetectable. Any other segment is cut at a random offset.
  */
 export function tearLog(replica: string, random: Random): string {
   const segments = readUsedSegments(replica);

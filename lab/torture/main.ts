@@ -23,9 +23,12 @@ export interface TortureOptions extends ClusterShape {
   readonly seconds: number;
   readonly kinds: readonly FaultKind[];
   readonly seed: number;
-  /** The total number of clients that send one request at a time. Pipelined and direct readers come on top. */
+  /**
+   * The total number of clients that send one request at a time. This does not count the readers that pipeline their
+   * requests, or that query the replicas directly.
+   */
   readonly clients: number;
-  /** Orders a second, in total; about as many reads are sent. */
+  /** The total number of orders per second. About as many reads are sent. */
   readonly rate: number;
   /** Where to save the recorded history. If omitted, the history is kept only when the run finds anomalies. */
   readonly record?: string;
@@ -93,7 +96,10 @@ function copyFromOwnDisk(directory: string): void {
   renameSync(copy, directory);
 }
 
-/** Divides the clients into writers, readers and cross readers, and returns the number of each per front-end. */
+/**
+ * Returns how many clients of each kind run per front-end: writers, readers, and cross readers, which look for
+ * disagreement between front-ends.
+ */
 function clientCountsPerFrontend({ clients, frontends }: TortureOptions) {
   const each = Math.max(1, Math.round(clients / frontends));
   const crossReaders = Math.max(1, Math.round(each / 6));

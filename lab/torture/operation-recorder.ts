@@ -28,8 +28,8 @@ import type { PipelinedAnswer } from "./pipelined-reader.ts";
 const writeTimeouts = { attemptTimeoutMs: 1_000, deadlineMs: 1_500 } as const;
 const giveUpAfterMs = 60_000;
 /**
- * Timeouts for reads. A read is never retried at another front-end, because the interesting reads are those that a
- * paused front-end finds when it resumes. The deadline is long enough to outlast several faults in a row.
+ * Timeouts for reads. A read is never retried at another front-end, because the test wants to see how a paused
+ * front-end answers waiting reads when it resumes. The deadline is long enough to outlast several faults in a row.
  */
 const readTimeouts = { attemptTimeoutMs: 5_000, deadlineMs: 60_000 } as const;
 const errorsShownMax = 20;
@@ -101,7 +101,10 @@ function recordedOrderFields(
   return more.length === 0 ? { side, item: only?.item, quantity: only?.quantity } : { side, lines };
 }
 
-/** Converts an order from an answer into history fields. For a single-line order, the price goes into `value`. */
+/**
+ * Converts the order in a reply into the fields that the history of operations records. For a single-line order, the
+ * price is recorded in `value`.
+ */
 function answeredOrderFields({ side, lines }: Order): RecordedOrderFields & Pick<RecordedOperation, "value"> {
   const told = lines.map(({ name, quantity, priceMinor }) => ({ item: name, quantity, priceMinor }));
   const value = told.length === 1 ? { value: { priceMinor: told[0]?.priceMinor } } : {};
@@ -109,8 +112,8 @@ function answeredOrderFields({ side, lines }: Order): RecordedOrderFields & Pick
 }
 
 /**
- * Converts a refusal into history fields. If the order has several items, the reason is omitted, because the reply does
- * not say which item caused it.
+ * Converts a refusal into the fields that the history of operations records. If the order has several items, the reason
+ * is omitted, because the reply does not say which item caused it.
  */
 function refusalFields(
   { reason, available }: Refused,
@@ -258,8 +261,8 @@ export class OperationRecorder {
   }
 
   /**
-   * Places an order, trying `endpoint` first, and records it. Returns `undefined` if it was refused or never answered;
-   * only the second counts as an error.
+   * Places an order, trying `endpoint` first, and records it. Returns `undefined` if the order was refused or never
+   * answered. Only a missing answer counts as an error.
    */
   async order(client: number, endpoint: Endpoint, request: OrderRequest): Promise<PlacedOrder | undefined> {
     const { lines, type } = request;

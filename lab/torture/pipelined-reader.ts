@@ -2,10 +2,10 @@
  * Sends reads on one connection without waiting for their answers (HTTP/1.1 pipelining), to catch stale reads from a
  * front-end that was paused.
  *
- * A process that resumes handles its connections in the sequence in which data arrived on them. On ordinary
- * connections, a read sent after a change is therefore handled after the leader's message about that change, and tests
- * little. Here the first unanswered request puts the connection near the front, and all later requests are read
- * together with it, before the newer messages from the leader.
+ * When a paused process resumes, it handles its connections in the order in which data arrived on them. An ordinary
+ * read that is sent after a change is therefore handled after the leader's invalidation, and cannot be stale. With
+ * pipelining, an early unanswered request puts this connection near the front. All later reads on it are then handled
+ * before the leader's invalidation.
  */
 import { connect, type Socket } from "node:net";
 import { monotonicNs } from "../../src/client/clock.ts";

@@ -21,7 +21,7 @@ const finalQueriesTimeoutPerOrderMs = 5;
 const violationCharactersMax = 8_000;
 
 export interface RecordedRunOptions extends LoadOptions {
-  /** File for the history. */
+  /** The path of the file in which the operations are recorded. */
   readonly history: string;
   readonly verify?: VerifyOptions;
   /** Where clients send their requests: at least one address. */
@@ -45,14 +45,14 @@ export interface RecordedRun {
   /** The time from the first order until the last fault was over. */
   readonly seconds: number;
   readonly directReads: number;
-  /** The number of operations in the checked history, and of orders in it with unknown outcome. */
+  /** How many operations the checked history has, and how many of its orders have an unknown outcome. */
   readonly judged: { readonly operations: number; readonly unknown: number };
   /**
-   * Items for which the linearizability search reached its limit, so that only the position-based checker verified
-   * them.
+   * The items that the linearizability checker could not decide within its search limit. Only the checker that compares
+   * log positions has verified them.
    */
   readonly undecided: readonly string[];
-  /** Events of the market's processes. */
+  /** The events that the market's processes reported during the run. */
   readonly events: readonly TimelineEvent[];
   /** A description of each violation that the run found. */
   readonly anomalies: readonly string[];
@@ -104,7 +104,8 @@ export async function runRecordedLoad(
       if (!(await stopLoadWithinTimeout(load, recorder)))
         anomalies.push("P6 not every order could be queried in time");
     } else {
-      // The market does not answer, so do not wait for the clients. Check what they have seen so far.
+      // The market does not answer, so stop the clients without waiting, and check the history so far. P6 is the
+      // promise of availability.
       anomalies.push(`P6 ${why}, with no fault active`);
       load.abandon();
     }
@@ -144,7 +145,7 @@ export async function waitForHealthOrExplain(market: Market): Promise<string | u
   );
 }
 
-/** Stop all clients and query every order once more; false if that takes too long. */
+/** Stops all clients, and queries every order once more. Returns false if that takes too long. */
 async function stopLoadWithinTimeout(
   load: LoadGenerator,
   { placedOrderNumbers: placed }: OperationRecorder,

@@ -37,7 +37,7 @@ test("the same seed produces the same fault schedule, and a different seed a dif
   assert.notDeepEqual(drawRounds(7, 50), drawRounds(8, 50));
 });
 
-test("faults in one round never hit the same role or resource, and damage at most a minority of the replicas' disks", () => {
+test("the faults of one round never hit the same resource, and damage the disks of at most a minority of replicas", () => {
   fc.assert(
     fc.property(fc.nat(), clusterShapeArbitrary, (seed, given) => {
       for (const { faults } of drawRounds(seed, 40, given)) {
@@ -50,7 +50,7 @@ test("faults in one round never hit the same role or resource, and damage at mos
   );
 });
 
-test("after a round that damages a disk the schedule always waits for recovery, but after other rounds not always", () => {
+test("the schedule always waits for recovery after a round that damages a disk, and only sometimes after other rounds", () => {
   const rounds = drawRounds(1, 500);
   const damaging = rounds.filter(({ faults }) => faults.some(({ kind }) => damagesDisk(kind)));
   assert.ok(damaging.length > 0);
@@ -73,7 +73,7 @@ test("scheduled faults start and last within their configured bounds, and are so
   }
 });
 
-test("the schedule uses every kind of fault before any kind occurs a third time, and has both single and overlapping faults", () => {
+test("the schedule uses every kind of fault before using any kind a third time, and includes overlapping faults", () => {
   const rounds = drawRounds(3, 60);
   const counts = new Map<string, number>();
   for (const { kind } of rounds.flatMap(({ faults }) => faults)) {

@@ -144,7 +144,8 @@ export function* generateFaultRounds(
   for (;;) {
     const wanted = pick(random, [1, 2, 2, faultsPerRoundMax]);
     const faults = [drawFault(random, deal(), 0, shape)];
-    // A fault kind that conflicts with this round's faults goes back into the deck, to begin a later round.
+    // Fault kinds that cannot overlap with this round's faults are collected here, and put back so that they start
+    // later rounds.
     const aside: FaultKind[] = [];
     for (let tries = 0; faults.length < wanted && tries < kinds.length; tries++) {
       const kind = deal();

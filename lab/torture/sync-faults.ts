@@ -14,7 +14,10 @@ const syncAndWriteSyscalls = `${syncSyscalls},pwrite64`;
 const attachTimeoutMs = 15_000;
 const detachTimeoutMs = 2_000;
 
-/** An injected sync fault. It is active from when `fail` or `hang` resolves until `close`. */
+/**
+ * A disk fault that is injected into another process's fsync calls with strace. It starts when `fail` or `hang`
+ * resolves, and ends with `close`.
+ */
 export class SyncFaults {
   readonly #tracer: ChildProcess;
 

@@ -26,7 +26,7 @@ export const testMarket = { name: "wares", resource: "wares", sides: ["buy", "se
 
 export const itemNames: readonly string[] = items.map(({ name }) => name);
 
-/** The items that get most reads and orders in the generated load: the first of each topic. */
+/** The items that get most reads and orders in the generated load: the first item of each topic. */
 export const hotItems = itemNames.slice(0, topics.length);
 
 export function topicOf(name: string): string {

@@ -13,7 +13,10 @@ export const whyCannotSetClock: string | false =
 
 const hourSeconds = 3_600;
 const yearSeconds = 365 * 24 * hourSeconds;
-/** The possible sizes of a clock jump: from a small NTP correction to the year that a dead clock battery can cause. */
+/**
+ * The possible sizes of a clock jump. They range from a small NTP correction up to a year, as with a dead clock
+ * battery.
+ */
 const offsetsSeconds = [1, 30, hourSeconds, 24 * hourSeconds, yearSeconds] as const;
 
 export class WallClock {

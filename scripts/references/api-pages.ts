@@ -197,7 +197,10 @@ const baseObjects: Readonly<Record<string, string>> = {
   ProductChange: "NewItem",
 };
 
-/** Documents an object's fields. Fields that are identical in its entry of `baseObjects` are listed by name only. */
+/**
+ * Documents the fields of the schema `name`. If `baseObjects` names a similar schema for it, the fields that both share
+ * are listed by name only.
+ */
 function describeFields(name: string, schema: Schema): MarkdownBlocks {
   const base = baseObjects[name];
   if (base === undefined) return [fieldTable(schema)];

@@ -47,8 +47,9 @@ const formatDays = (seconds: number): string =>
   (seconds / 86_400).toLocaleString("en", { style: "unit", unit: "day", unitDisplay: "long" });
 
 /**
- * Converts a limit on a batch's work (its estimated cost to apply) into an approximate number of stock parts. It rounds
- * down, because the orders themselves also count as work.
+ * A batch of orders is limited by its estimated processing cost (`work`). This expresses such a limit as a number of
+ * parts, where a part is a bundle component or an extra location that an order line takes units from. It rounds down,
+ * because the orders themselves have a cost too.
  */
 const formatWorkAsParts = (work: number): string =>
   `about ${formatNumber(Math.floor(work / workPerPart / 100_000) * 100_000)}`;

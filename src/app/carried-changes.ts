@@ -48,7 +48,10 @@ interface CarryContext {
   readonly state: OrderState;
   /** All changes that the original command recorded, including the one that is being copied. */
   readonly changes: readonly AnyChange[];
-  /** The position, in the restored market, of the earlier change that this change refers to, if it exists there. */
+  /**
+   * If this change refers to an earlier one, such as the refund that it reverses: that change's log position in the
+   * restored market. Undefined if it does not exist there.
+   */
   readonly target: Position | undefined;
 }
 
@@ -94,8 +97,8 @@ function copyFulfillment(
   const lines = fitting.filter(hasUnits);
   if (lines.length === 0) return { isExact: false };
   const tracking = textsUnlessErased(change.texts, state)?.tracking;
-  // The restore may have dropped the delivery that stocked the parcel's location. The parcel then ships from the
-  // locations at which the restored market has committed its units.
+  // Keep the parcel's original location only if it has enough stock in the restored market; the restore may have undone
+  // a delivery to it. Otherwise ship from the locations where the order's units are committed.
   const location = change.location && findLocation(market, change.location)?.name;
   const isThere =
     location !== undefined && !checkParcelStock(market, packParcel(market, state, lines, location));
@@ -198,7 +201,7 @@ function returnOrRefund(
 function copyReturn(change: ValueOf<typeof unitsReturned>, { market, state }: CarryContext): CopiedCommand {
   const all = unitsByLine(state);
   const units = change.lines.map(({ line, quantity, fulfilled }): ReturnedUnits => {
-    // If the fulfillment of the returned units was undone, they count as unshipped.
+    // Units that were shipped in the original market count as unshipped here if their fulfillment has been undone.
     const isShipped = fulfilled && (all[line]?.fulfilled.length !== 0 || all[line]?.hasShippedReturns);
     const meant = isShipped ? "fulfilled" : "unfulfilled";
     return { line, quantity: Math.min(quantity, countUnits(all[line]?.[meant] ?? [])), state: meant };
@@ -209,8 +212,8 @@ function copyReturn(change: ValueOf<typeof unitsReturned>, { market, state }: Ca
   const location = change.lines[0]?.location;
   // If the return's location no longer exists, do not restock: units that were kept off sale there would go on sale.
   const hasLocation = location === undefined || findLocation(market, location) !== undefined;
-  // If two markets ran at once, the replacement order's number may belong to a different order here. Then drop the link
-  // to it.
+  // The return may be part of an exchange, and link to its replacement order. Drop the link if that order number is
+  // already taken in the restored market, which happens if two copies of the market ran at once.
   const keepsExchange = exchangedFor === undefined || !hasOrder(market, exchangedFor);
   const command = returnOrRefund(units, {
     ...{ order, refundMinor, restock: change.restocked && hasLocation },
@@ -234,8 +237,8 @@ function copyCancellation(
       command: { kind: "cancel", order, ...(writeOff && { writeOff }) },
       isExact: refundMinor === refundableAmount(change),
     };
-  // Another market has shipped some of the order's units, so it cannot be cancelled. Return only the unshipped units,
-  // and record the full refund that the buyer received.
+  // The restored order cannot be cancelled, because some of its units were shipped by another copy of the market.
+  // Instead, return the unshipped units, and record the full refund that the buyer received.
   const unshipped = all.map(
     ({ unfulfilled }, line): ReturnedUnits => ({
       line,

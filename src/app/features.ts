@@ -1,7 +1,7 @@
 /**
- * The list of all features. Add a new one at the end: the order of the list decides in which order features run at a
- * tick, and how the state is encoded. One folder may export several features, so that a later addition can go at the
- * end.
+ * The list of all features. Add a new feature at the end, because the list's order determines the order in which
+ * features run at each clock tick, and the encoding of the state. One folder may export several features, so that an
+ * extension of an old feature can also go at the end.
  */
 import { access } from "../features/access/feature.ts";
 import { customers } from "../features/customers/feature.ts";

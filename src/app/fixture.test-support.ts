@@ -81,7 +81,7 @@ export class Shop {
     this.market.rules = { ...this.market.rules, ...rules };
   }
 
-  /** Returns a table's rows as a store would have them. */
+  /** Returns a table's rows as they would be in the database. */
   rowsOf<Row>({ name }: Table<Row>): KeyedRows<Row> {
     return this.tables.get(name) as KeyedRows<Row>;
   }
@@ -160,7 +160,10 @@ export function findItem(market: Market, reference: ItemReference): ItemRow | un
   return item === undefined ? undefined : itemRow(item);
 }
 
-/** Creates a test market from `definition` (position 1), and opens a session whose id is 2. */
+/**
+ * Creates a test market from `definition`, and opens a client session. A session's id is the position of the command
+ * that opened it, which is 2 here.
+ */
 export function openShop(definition: MarketDefinition = goods, rules: number = latestRules): Shop {
   const shop = new Shop();
   shop.run([{ kind: "found", rules, definition }, { kind: "open-session" }]);

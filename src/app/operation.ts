@@ -9,8 +9,8 @@ import { features } from "./features.ts";
 const featuresNewestFirst: readonly Feature[] = features.toReversed();
 
 /**
- * Collects one kind of declaration, such as subcommands, from all features. Each result has its own name and its
- * feature's name.
+ * Collects one kind of declaration, such as subcommands, from all features into one list. Each element is extended with
+ * its `name` and the name of its `feature`.
  */
 function collectFromFeatures<Entry>(
   tableOf: (feature: Feature) => Readonly<Record<string, Entry>> | undefined,

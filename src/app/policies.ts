@@ -71,7 +71,7 @@ export type MarketPolicies = PolicyTable<KernelCommand | OneOf<(typeof features)
 
 export const policies = {
   commands: {
-    // Orders
+    // Commands about orders, each with its list of policies.
     place: [waitingListPriority, saleAdmission, endBoughtEntries],
     cancel: [],
     "return-units": [],
@@ -84,7 +84,7 @@ export const policies = {
     "annotate-order": [],
     "skip-orders": [],
 
-    // Holds
+    // Commands about holds, each with its list of policies.
     hold: [hiddenLines, waitingListPriority, saleAdmission, buyerLimits, pendingQuotas],
     "change-hold": [
       hiddenLines,
@@ -109,7 +109,7 @@ export const policies = {
     "release-holds": [requeueWithdrawnOffer],
     "expire-holds": [],
 
-    // Items and imports
+    // Commands about items and imports, each with its list of policies.
     "add-item": [importLock, protectionOnAddition],
     "edit-item": [importLock, protectionOnEdit],
     "change-item": [importLock],
@@ -122,14 +122,15 @@ export const policies = {
     "commit-import": [protectionOnImport],
     "apply-import": [],
 
-    // Waiting lists. A policy added to `make-offers` would miss most offers, because `onStockReleased` makes them.
+    // Commands about waiting lists. A policy added to `make-offers` would miss most offers, because most are made by
+    // the `onStockReleased` handler below, without that command.
     "join-waiting-list": [hiddenItem],
     "leave-waiting-list": [],
     "make-offers": [],
     "set-offers": [],
     "remove-entries": [],
 
-    // The waiting room
+    // Commands of the waiting room, each with its list of policies.
     "create-sale": [importLockOnSale],
     "change-sale": [],
     "reschedule-sale": [],
@@ -137,21 +138,21 @@ export const policies = {
     "issue-admission": [],
     admit: [],
 
-    // Customers and access
+    // Commands about customers and access control, each with its list of policies.
     "forget-customer": [endErasedOffers],
     "add-key": [],
     "change-key": [],
     "set-access": [],
     "start-access": [],
 
-    // Webhooks
+    // Commands about webhooks, each with its list of policies.
     "add-webhook": [],
     "remove-webhook": [],
     "resume-webhook": [],
     "rotate-webhook": [],
     "report-webhooks": [],
 
-    // The kernel
+    // The market's core commands, which belong to no feature.
     found: [],
     "found-items": [],
     "adopt-rules": [],

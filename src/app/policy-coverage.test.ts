@@ -1,7 +1,8 @@
 /**
- * Policies wrap commands, but other commands than `hold`, `place` and `confirm-hold` also create holds and orders. The
- * lists below say how each policy of those three commands is enforced on these other paths. The lists follow the order
- * of policies.ts, and the type check fails until a new policy has its entry.
+ * A policy is a check that wraps a command. Holds and orders are normally created by the commands `hold`, `place` and
+ * `confirm-hold`, but there are four other ways. The lists in this file say how each policy of those three commands is
+ * enforced for the other ways. The lists follow the order of policies.ts, and the type check fails until a new policy
+ * is listed.
  *
  * - `offer`: a waiting list makes a hold, after any command that frees units or in `make-offers`. No policy runs for
  *   that hold, so add the check to `linesFor` in features/waiting-lists/offers.ts.
@@ -33,7 +34,10 @@ import { schema } from "./schema.ts";
 
 type Commands = typeof policies.commands;
 
-/** How a policy is enforced on another path: by a policy of that path's command, or as explained in a sentence. */
+/**
+ * Says how a policy is enforced when holds or orders are created in another way (`Path`, usually a command). It is
+ * either one of that command's own policies, or a sentence of explanation.
+ */
 type Enforcement<Path> = (Path extends keyof Commands ? Commands[Path][number] : never) | `${string}.`;
 
 type EntryForEachPolicy<Policies, Paths extends keyof Commands | "offer"> = {
@@ -76,7 +80,10 @@ const holdCoverage: EntryForEachPolicy<Commands["hold"], "offer" | "change-hold"
   },
 ];
 
-/** A policy that also wraps `hold` needs an entry in `holdCoverage` too, which deals with offers and changed holds. */
+/**
+ * How each policy of the command `place` is enforced when an order is created by another command. A policy that also
+ * applies to `hold` must be listed in `holdCoverage` too.
+ */
 const orderCoverage: EntryForEachPolicy<Commands["place"], "confirm-hold" | "settle-hold" | "exchange"> = [
   {
     policy: waitingListPriority,
@@ -110,8 +117,9 @@ const confirmationCoverage: EntryForEachPolicy<Commands["confirm-hold"], "settle
 // @ts-expect-error: a new policy of `hold` does not say how it covers offers.
 holdCoverage satisfies EntryForEachPolicy<readonly [...Commands["hold"], typeof ownerOnly], "offer">;
 
-// Different policies can have the same type, so the compiler cannot check their identity.
-test("each coverage list names exactly the policies that policies.ts gives to its command", () => {
+// A coverage list says how each policy of a command is enforced on the other commands that create holds or orders. The
+// compiler cannot tell two policies of the same type apart, so this test compares them at run time.
+test("this file's lists of enforced policies match policies.ts for the commands hold, place and confirm-hold", () => {
   const table: Readonly<Record<string, readonly unknown[]>> = policies.commands;
   const lists = { hold: holdCoverage, place: orderCoverage, "confirm-hold": confirmationCoverage };
   for (const [command, entries] of Object.entries(lists)) {
@@ -126,7 +134,7 @@ test("each coverage list names exactly the policies that policies.ts gives to it
   }
 });
 
-test("only the commands in the coverage lists create holds or orders", () => {
+test("no commands create holds or orders except the six whose policies this file checks", () => {
   const creations = new Set<unknown>([holdMade, holdOffered, orderPlaced]);
   const creators = schema.commands.filter(({ changes }) => changes.some((change) => creations.has(change)));
   assert.deepEqual(creators.map(({ name }) => name).sort(), [

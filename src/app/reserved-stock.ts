@@ -1,7 +1,7 @@
 /**
- * A restore must write off units that were shipped after its target time, but holds, waiting lists and imports may have
- * reserved or locked that stock. The generators here yield the commands that free it. The caller must apply each
- * command before taking the next, because a generator reads the market again.
+ * Frees stock for a restore. A restore must write off the units that were shipped after its target time, but holds,
+ * waiting lists and imports may have reserved or locked those units. The generators here yield the commands that free
+ * them. Apply each command before taking the next, because the next depends on the market's new state.
  */
 
 import { hasExpiredHolds } from "../features/holds/rules.ts";
@@ -33,27 +33,33 @@ export function* endHold(market: Market, hold: Hash128): CommandSequence {
 }
 
 /**
- * Yields the command that withdraws an active hold. If the hold is an offer and offers are paused, its customer returns
- * to the waiting list.
+ * Yields the command that withdraws an active hold. If the hold was offered to a customer on a waiting list, and offers
+ * are paused, that customer returns to the list.
  */
 export function* withdrawHold(market: Market, hold: Hash128): CommandSequence {
   if (activeHolds(market).has(formatHash(hold))) yield { kind: "release-holds", ids: [hold] };
 }
 
-/** Yields `expire-holds` until no expired hold has units. An expired hold cannot be released in any other way. */
+/**
+ * Yields the command `expire-holds` until all expired holds have returned their units. No other command can release an
+ * expired hold.
+ */
 export function* endExpiredHolds(market: Market): CommandSequence {
   while (hasExpiredHolds(market)) yield { kind: "expire-holds" };
 }
 
-/** Whether a waiting list might at once offer any freed units, perhaps to a customer whose offer was just withdrawn. */
+/**
+ * Whether units that are freed now might immediately be offered to a waiting customer. That includes a customer who
+ * returns to the waiting list because their offer is withdrawn.
+ */
 export const mayMakeOffers = (market: Market): boolean =>
   !areOffersPaused(market) &&
   (rowsOf(market, waitingListTable).size > 0 ||
     [...activeHolds(market).values()].some(({ marks }) => marks?.isOffer));
 
 /**
- * Yields the commands that finish an accepted import, or that discard one that is only staged, as a started market
- * would.
+ * Yields the commands that end an unfinished item import, as a running market would. An import that was already
+ * accepted is completed. One that was only uploaded (staged) is discarded.
  */
 export function* endImport(market: Market): CommandSequence {
   const importing = indexOf(market, stagedPartsTable);

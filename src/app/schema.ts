@@ -46,7 +46,7 @@ export type IdentifiedCommand = Extract<Command, { readonly id: RequestId }>;
 export type Refusal =
   | OneOf<(Commands | Policies)["refusals"]>
   | ValueOf<Extract<ListedFeature, { readonly gate: unknown }>["gate"]["refusal"]>;
-/** The reply or refusal that a feature's command can produce. */
+/** The union of all replies and refusals that the features' commands can produce. */
 export type Decision = OneOf<Commands["replies"]> | Refused<Refusal>;
 export type Reply =
   | Decision
@@ -88,7 +88,10 @@ export function commandsProposedWithTick(market: Market): readonly Command[] {
   });
 }
 
-/** Estimates a command's work (market/values/work.ts). If `market` is given, work that depends on its state is included. */
+/**
+ * Estimates the processing cost of a command (market/values/work.ts). If `market` is given, the estimate includes costs
+ * that depend on the market's state.
+ */
 export function commandWork(command: AnyCommand, market?: Market): number {
   const { work, workIn } = schema.kindOf(command);
   return (typeof work === "number" ? work : work(command)) + ((market && workIn?.(market, command)) ?? 0);
@@ -137,7 +140,7 @@ export function encodeBatch(at: number, commands: readonly Uint8Array[]): Uint8A
   scratchWriter.u8(batchVersion);
   scratchWriter.varint(at);
   scratchWriter.varint(commands.length);
-  // Each command is copied only once, directly into the final payload.
+  // Allocate the payload at its final size, so that each command is copied only once.
   const payload = new Uint8Array(commands.reduce((size, each) => size + each.length, scratchWriter.length));
   payload.set(scratchWriter.peek());
   let offset = scratchWriter.length;

@@ -4,8 +4,8 @@ import { loadLab } from "./programs/load-lab.ts";
 import { unbundledUrl } from "./programs/unbundled-url.ts";
 
 /**
- * The subcommands whose modules are part of the CLI's JavaScript bundle (scripts/bundle.ts), which these imports
- * achieve. `console` and `process` are not bundled, because they share modules with lab/.
+ * Loaders for the subcommands in the CLI's JavaScript bundle. The bundler (scripts/bundle.ts) includes a module because
+ * it is imported here. `console` and `process` are left out, because they share modules with lab/.
  */
 const bundledSubcommands: Readonly<Record<string, () => Promise<SubcommandProgram>>> = {
   access: () => import("./subcommands/access.ts"),

@@ -52,7 +52,7 @@ export function refusalOf({ answer, first }: FinalReply, key: string | undefined
   switch (refusal.reason) {
     case "not-found":
     case "method-not-allowed":
-      // The service does not have this route: this is not a refusal by the market.
+      // The service does not have this route, so throw instead of reporting that the market refused the request.
       throw unexpected(answer, key, first);
     case "idempotency-key-expired":
       // This attempt had no effect, but the outcome of the original request is no longer known.
@@ -91,8 +91,8 @@ function isUnauthorised(status: number): boolean {
 
 /**
  * Creates the `ClientFailure` for an unexpected reply. `key` is the idempotency key, if the request is a write. `first`
- * says that none of its attempts can have been executed. A write's failure is definite (had no effect) only if `first`
- * holds and the status is 4xx.
+ * is true if no earlier attempt of the request can have been executed. A write is reported as certainly having had no
+ * effect only if `first` is true and the status is 4xx.
  */
 export function unexpected({ status, body }: Answered, key: string | undefined, first = true): ClientFailure {
   const code = isUnauthorised(status) ? "not-authorised" : "bad-reply";

@@ -1,8 +1,8 @@
 /** Distinguishes Bazaar's own errors from those of a proxy, which may have forwarded the request. */
 
 /**
- * The reasons that Bazaar gives with status 503. A 503 with any other reason is treated as a gateway's: its JSON may
- * have the same fields, and 503 is its usual status for a lost reply.
+ * The `reason` values that Bazaar sends with status 503. A 503 with any other reason is assumed to come from a gateway,
+ * whose JSON may have the same fields. Gateways also send 503 for a lost reply, so that request may have had an effect.
  */
 const bazaar503Reasons: readonly string[] = ["unavailable", "hold-unloaded"];
 

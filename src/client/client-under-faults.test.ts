@@ -147,7 +147,7 @@ test("a batch that still has an order without a result at the deadline fails wit
   await assert.rejects(client.batch([sampleOrder]), { code: "outcome-unknown", definite: false });
 });
 
-test("a 401 or 404 after an attempt whose reply was lost is reported as a failure that may have had an effect", async (t) => {
+test("if an attempt's reply was lost and the retry gets 401 or 404, the client reports that the request may have had an effect", async (t) => {
   for (const status of [401, 404]) {
     const faults: Fault[] = [{ kind: "drop-after" }, { kind: "status", status, reason: "not-found" }];
     const { client, service } = await startClientAndService(t, { fault: () => faults.shift() });
@@ -168,7 +168,8 @@ test("reads are repeated after a lost connection and after 503", async (t) => {
 });
 
 test("an order that gets only 503 replies until its deadline fails as unreachable, and certainly had no effect", async (t) => {
-  // The second Retry-After delay would pass the deadline, so the call fails before waiting. No attempt is aborted.
+  // Each reply asks for a 1 s delay. The second delay would end after the 1.5 s deadline, so the call fails without
+  // waiting for it. No request is in flight then, so the outcome is certain.
   const fault = { kind: "status", status: 503, headers: { "retry-after": "1" } } as const;
   const { client } = await startClientAndService(t, { fault: () => fault }, { deadlineMs: 1_500 });
   await assert.rejects(client.order(sampleOrder), (failure) => {
@@ -180,7 +181,7 @@ test("an order that gets only 503 replies until its deadline fails as unreachabl
   });
 });
 
-test("an order that loses every reply until its deadline fails with outcome-unknown, and the error has its idempotency key", async (t) => {
+test("an order whose replies are all lost fails at its deadline with outcome-unknown, and the error includes its idempotency key", async (t) => {
   const { client, service } = await startClientAndService(
     t,
     { fault: () => ({ kind: "drop-after" }) },
@@ -204,7 +205,8 @@ test("an order that is still waiting for a free connection at its deadline fails
   );
   const startedMs = performance.now();
   const calls = await Promise.allSettled(Array.from({ length: 20 }, () => client.order(sampleOrder)));
-  // If the calls were sequential, they would take twenty times as long as one.
+  // Each call's 300 ms deadline must run while it waits for the connection. If the deadlines ran one after another, the
+  // twenty calls would take 6 s.
   assert(performance.now() - startedMs < 3_000);
   const definite = calls.filter((call) => call.status === "rejected" && call.reason.definite === true).length;
   assert(definite > 0 && definite <= calls.length - service.requests.length);

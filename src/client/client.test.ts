@@ -27,12 +27,13 @@ test("a client without the `resource` option discovers the URL path of the marke
   const client = new BazaarClient({ url: service.url });
   t.after(() => client.close());
   assert.equal((await client.item("FishCo")).kind, "found");
-  // This service has no `/api/-/` routes. The client tries that path only once.
+  // This fake service lacks the `/api/-/` routes. The client must notice that on its first request, and not try them
+  // again.
   assert.equal((await client.item("no such")).kind, "missing");
   assert.equal(service.requests.filter(({ path }) => path.startsWith("/api/-/")).length, 1);
 });
 
-test("if a proxy forbids `/cluster` on an older service, the client finds the items' URL path by trying the built-in ones", async (t) => {
+test("if a proxy blocks `/cluster` on an older service, the client finds the URL path for items by trying the built-in markets' paths", async (t) => {
   const { service } = await startClientAndService(t, {
     fault: ({ path }) => (path === "/api/cluster" ? { kind: "status", status: 403 } : undefined),
   });
@@ -49,14 +50,14 @@ function clientWithFastClock(t: TestContext, url: string): BazaarClient {
   return client;
 }
 
-test("if `/cluster` answers only 503, the client finds the items' URL path by trying the built-in ones", async (t) => {
+test("if `/cluster` keeps answering 503, the client finds the URL path for items by trying the built-in markets' paths", async (t) => {
   const { service } = await startClientAndService(t, {
     fault: ({ path }) => (path === "/api/cluster" ? { kind: "status", status: 503 } : undefined),
   });
   assert.equal(await clientWithFastClock(t, service.url).resource(), "stocks");
 });
 
-test("if no built-in path for items exists, the client retries `/cluster` until it reports the market's own path", async (t) => {
+test("if none of the built-in markets' item paths exists, the client retries `/cluster` until it learns the market's own path", async (t) => {
   const cluster = { market: "garden", resource: "plants", leader: null, term: 1, processes: [] };
   const { service } = await startClientAndService(t, {
     fault: ({ path }) => {
@@ -276,7 +277,7 @@ test("with session consistency, reads ask for at least the log position that the
   assert.equal(service.requests.at(-1)?.path, "/api/stocks/FishCo");
 });
 
-test("after a restore loses a position that a session client has seen, one read fails with state-lost and later reads succeed", async (t) => {
+test("with session consistency, one read fails with state-lost after a restore has lost data that the client saw, and later reads succeed", async (t) => {
   let lost = true;
   const { client, service } = await startClientAndService(
     t,

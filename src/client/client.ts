@@ -228,7 +228,10 @@ export class BazaarClient {
     return reply.ordersToShip(await this.#api.readCurrent("/to-ship", { ...page }));
   }
 
-  /** Works like `fulfillOrder`, but the returned order has no amounts, so the scope `fulfill` is enough. */
+  /**
+   * Works like `fulfillOrder`, but needs only the scope `fulfill`, because the order in the reply shows no prices or
+   * other amounts.
+   */
   async shipParcel(
     number: number,
     wish: O.FulfillmentWish = {},
@@ -238,7 +241,10 @@ export class BazaarClient {
     return await this.#api.change("POST", path, wish, key, reply.shippedParcel);
   }
 
-  /** Works like `cancelFulfillment`, but the returned order has no amounts, so the scope `fulfill` is enough. */
+  /**
+   * Works like `cancelFulfillment`, but needs only the scope `fulfill`, because the order in the reply shows no prices
+   * or other amounts.
+   */
   async cancelParcel(
     number: number,
     which: O.FulfillmentCancellation,
@@ -248,7 +254,10 @@ export class BazaarClient {
     return await this.#api.change("POST", path, which, key, reply.changedParcel);
   }
 
-  /** Works like `changeTracking`, but the returned order has no amounts, so the scope `fulfill` is enough. */
+  /**
+   * Works like `changeTracking`, but needs only the scope `fulfill`, because the order in the reply shows no prices or
+   * other amounts.
+   */
   async changeParcelTracking(
     number: number,
     change: O.TrackingChange,
@@ -359,8 +368,8 @@ export class BazaarClient {
   }
 
   /**
-   * Release matching holds, oldest first. One call releases up to 2,000 lines, or withdraws one waiting-list offer.
-   * Requires the scope `checkout`.
+   * Release the holds that match `which`, oldest first. One call releases holds with up to 2,000 lines in total, or a
+   * single hold that was offered to a waiting-list customer. Requires the scope `checkout`.
    */
   async releaseHolds(which: T.HoldRelease, key = this.#api.newKey()): Promise<T.ReleaseManyResult> {
     return await this.#api.change("POST", "/holds/release", which, key, reply.releasedHolds);

@@ -34,7 +34,7 @@ test("after an error reply from a proxy, whatever its status, the client reports
     }
 });
 
-test("after Bazaar's own error reply, the client reports that the order had no effect, unless a proxy answered an earlier attempt", async (t) => {
+test("an error from Bazaar itself means that the order had no effect, unless an earlier attempt got a proxy's error", async (t) => {
   const reasons = { unauthorized: 401, "request-timeout": 408, "too-many-requests": 429, unavailable: 503 };
   for (const [reason, status] of Object.entries(reasons)) {
     const { client } = await startScriptedClient(

@@ -28,8 +28,9 @@ const clientFailureBrand = Symbol.for("bazaar.ClientFailure");
 
 export class ClientFailure extends Error {
   static {
-    // A program may load several copies of this class: from both packages, and with both `import` and `require`.
-    // `instanceof` accepts the failures of all of them. A subclass keeps the usual check.
+    // A program may load several copies of this class, through both `import` and `require`, or from both the `bazaar`
+    // and `bazaar-client` packages. Make `instanceof ClientFailure` accept instances of any copy. Subclasses keep the
+    // usual check.
     Object.defineProperty(ClientFailure.prototype, clientFailureBrand, { value: true });
     Object.defineProperty(ClientFailure, Symbol.hasInstance, {
       value(this: unknown, other: unknown): boolean {
@@ -51,7 +52,7 @@ export class ClientFailure extends Error {
   readonly status: number | undefined;
   /** The `Idempotency-Key` of the failed write request, with which it can be repeated safely. */
   readonly key: string | undefined;
-  /** If a read of the change feed failed with `state-lost`, the `after` cursor from which to continue. */
+  /** Set if a read of the change feed failed with `state-lost`. Pass it as `after` to continue reading. */
   readonly next: string | undefined;
   readonly #body: string | undefined;
 
@@ -85,7 +86,7 @@ export class ClientFailure extends Error {
   }
 }
 
-/** Whether a read failed for a transient reason: no reply, a fault of the service, or too many calls. */
+/** Whether a read failed for a transient reason: no reply, a server error, or a rate limit. */
 export function isInterruption(error: unknown): error is ClientFailure {
   if (!(error instanceof ClientFailure)) return false;
   return error.code === "unreachable" || error.code === "overloaded" || (error.status ?? 0) >= 500;

@@ -98,7 +98,7 @@ export async function startFakeHttp(
     }
   };
   const server = createServer((request, response) => {
-    // A client may disconnect during its request. Any other error fails the client's call.
+    // On an error, destroy the socket. Either the client has already disconnected, or this makes its call fail.
     serve(request, response).catch((error: unknown) => request.socket.destroy(error as Error));
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));

@@ -1,6 +1,6 @@
 /**
- * Sends requests with `fetch`: all requests outside Node, and streaming requests everywhere. The runtime owns the
- * connections.
+ * A transport that sends requests with `fetch`. It is used for all requests outside Node, and for streaming requests in
+ * every runtime. The runtime manages the connections.
  */
 import {
   type Attempt,
@@ -62,7 +62,8 @@ export class FetchTransport implements Transport {
       }
       return answered(reply.status, body, header);
     } catch (cause) {
-      // The failure is never definite, because `fetch` does not tell whether the request was sent.
+      // Report that the request may have had an effect (`definite: false`), because `fetch` does not tell whether it
+      // was sent.
       return { kind: "lost", definite: false, silent, cause: cause as Error };
     } finally {
       clearTimeout(deadline);

@@ -39,8 +39,8 @@ export class ItemPath {
   }
 
   /**
-   * Sends a `GET` for the path `below` under the items' path. It tries the generic path first, so only an older service
-   * must be asked for its item path.
+   * Sends a `GET` for the subpath `below` of the market's items. It first tries `genericItemPath`, which current
+   * services support. Only if that is missing does it ask the service for its own item path.
    */
   async read(below: string, query: Query = {}): Promise<FinalReply> {
     if (this.#resource === undefined) {
@@ -61,12 +61,13 @@ export class ItemPath {
       const page = await this.#requester.get(`/${word}`, { limit: 1 });
       if (page.answer.status === 200) return word;
     }
-    // None of the known paths exists. The market may just have been slow to report its own path.
+    // None of the usual paths exists. Ask the market for its path again, without the short timeout, in case it was only
+    // slow.
     const late = await this.#reportedResource();
     if (late !== undefined) return late;
     throw new ClientFailure(
       "bad-reply",
-      "the service does not report its item path; set the option `resource`",
+      'the server does not say under which URL path its items are; set the client\'s option `resource`, for example to "items"',
       {
         definite: true,
       },

@@ -45,8 +45,8 @@ export function attempt(
       headers: what.headers,
       timeout: silenceMs,
     });
-    // A request counts as unsent only while it is provably waiting: in the agent's queue, or for its socket to connect.
-    // Other runtimes' versions of `node:http` may send it without emitting any event.
+    // Count the request as unsent only while it provably waits in the agent's queue, or for its socket to connect. The
+    // absence of events is no proof: outside Node, `node:http` may send a request without emitting any.
     let isUnsent = Object.values(target.agent.requests).some((queue) => queue?.at(-1) === outgoing);
     const end = (outcome: AttemptOutcome): void => {
       clearTimeout(deadline);

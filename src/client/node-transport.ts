@@ -69,7 +69,10 @@ export class NodeTransport implements Transport {
   }
 }
 
-/** Make `agent` close idle connections whose first request ended more than `ageMsMax` ago. */
+/**
+ * Makes `agent` close a connection that becomes idle if it is older than `ageMsMax`. The age counts from the end of the
+ * connection's first request.
+ */
 function limitConnectionAge(agent: Agent, ageMsMax: number, clock: ClockNs): void {
   const since = new WeakMap<Duplex, number>();
   const keep = agent.keepSocketAlive.bind(agent);

@@ -35,7 +35,8 @@ export async function waitInQueue(api: Requester, sale: string, options: WaitOpt
   let { ticket } = options;
   for (;;) {
     const reply = await askQueue(api, sale, { ticket, customer }, signal).catch((error: unknown) => {
-      // Give up if there is no ticket yet: the buyer has no place to lose, and the URL may be wrong.
+      // Retry only once the buyer has a queue ticket. Before that, the buyer has no place in the queue to lose, and the
+      // error may mean that the URL is wrong.
       if (ticket === undefined || !isInterruption(error)) throw error;
       onInterruption?.(error);
     });

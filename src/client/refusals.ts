@@ -1,7 +1,6 @@
 /**
- * Lets TypeScript narrow a refusal's type by its reason. `Refused` itself is not a union, because a newer service may
- * send unknown reasons: its `reason` must be any string, and TypeScript cannot exclude such a union member by a
- * comparison.
+ * Helpers that narrow a refusal's type by its reason. A comparison of `reason` cannot do that, because `Refused` is not
+ * a discriminated union: a newer server may send reasons that this client does not know.
  */
 import type { refusalDetails } from "./parsers.generated.ts";
 import type { Refused } from "./types.ts";

@@ -1,6 +1,6 @@
 /**
- * Converts the reply of each client call to its result. A write's parser gets the body of a 200, and a read's parser
- * gets any reply.
+ * The parsers that convert HTTP replies to the results of the client's methods. The parser of a write gets only the
+ * body of a 200 reply. The parser of a read gets every reply, including errors.
  */
 
 import { readData, readOptionalData } from "./answers.ts";

@@ -1,4 +1,7 @@
-/** Builds the client's results for writes, lookups and pages. Each result has its data in a named field. */
+/**
+ * Converts the service's replies to the result objects that the client's methods return, for writes, lookups and paged
+ * lists. A result holds its data in a field such as `item` or `order`.
+ */
 import { readData, readOptionalData } from "./answers.ts";
 import { type Fields, optionalText } from "./fields.ts";
 import type { FinalReply } from "./sender.ts";

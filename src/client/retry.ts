@@ -48,7 +48,7 @@ export function retryCause(outcome: AttemptOutcome, repeatable: boolean): RetryC
   if (outcome.kind === "lost") return "lost";
   switch (outcome.status) {
     case 408:
-      // The service timed out before it had received the whole request.
+      // 408 means that the service timed out before it had the whole request, so retry as if the request was lost.
       return "lost";
     case 503:
       return "503";
@@ -71,8 +71,8 @@ export function retryCause(outcome: AttemptOutcome, repeatable: boolean): RetryC
 }
 
 /**
- * Treats a 200 reply that lacks some results, as for a batch, like a 504, so that the whole request is retried. The
- * parts that were already executed return the same results again.
+ * Turns a 200 reply that lacks results for some of a batch's orders into a 504, so that the whole request is retried.
+ * That is safe, because orders that were already executed return their stored results.
  */
 export function wholeOutcome(outcome: AttemptOutcome, effect: Effect): AttemptOutcome {
   if (outcome.kind === "lost" || outcome.status !== 200) return outcome;

@@ -45,7 +45,10 @@ export interface QueueRequest {
 /** Where a buyer is in the queue of a sale. Times are in seconds. */
 export type QueueState = Api["Place"];
 
-/** The reply to a poll of a sale's queue. Its `kind` equals its `status`. */
+/**
+ * The reply to a poll of a sale's queue. `kind` repeats `status`, so that callers can switch on `kind` as with other
+ * results.
+ */
 export type QueueReply<Status extends QueueState["status"] = QueueState["status"]> = QueueState & {
   readonly kind: Status;
   readonly facts: ReplyFacts;
@@ -81,8 +84,8 @@ export type JoinResult = ({ readonly kind: "joined"; readonly entry: WaitingList
 export type LeaveResult = ({ readonly kind: "left"; readonly entry: WaitingListEntry } | Refused) & Concluded;
 
 /**
- * The state of a waiting-list entry. `offered` means that the entry has become `hold`, which has the same id, and may
- * have ended since.
+ * The state of a waiting-list entry. `offered` means that units were reserved for the customer in the hold `hold`. That
+ * hold has the entry's id, and may have ended since.
  */
 export type WaitingListEntryResult = (
   | { readonly kind: "waiting"; readonly entry: WaitingListEntry }
@@ -130,17 +133,22 @@ export interface Payment {
 }
 
 /**
- * The argument of `settlePayment`. Either write a payment with `version: hold.version`, or pass `{ ...hold, reference
- * }`, which also sends the hold's `metadata`. Holds have a version in every service that can settle payments.
+ * The argument of `settlePayment`: a payment with `version: hold.version`, or simply `{ ...hold, reference }`.
+ * The second form also sends the hold's `metadata`. The type allows a missing `version`, but every Bazaar release that
+ * can settle payments gives its holds one.
  */
 export type PaymentOfHold = Omit<Payment, "version"> &
   ({ readonly version: Hold["version"] } | Pick<Hold, "id" | "version">);
 
 /**
- * The outcome of a payment: an order, or the need to refund. `cause` is `paid-twice` if another payment has already
- * bought the hold, and `hold-changed` if the payment was for other lines or another amount. Any other `cause` says why
- * the units of an ended hold could not be reserved again. `order` shows the current state, so check its `status` and
- * `returns` before you deliver.
+ * The outcome of a payment: either it became an order, or you must refund it.
+ *
+ * `order` is the order as it is now, so check its `status` and `returns` before you deliver.
+ *
+ * The `cause` of a refund is:
+ * - `paid-twice` if another payment has already bought the hold;
+ * - `hold-changed` if the payment was for other lines or another amount;
+ * - otherwise, the reason why the units of an ended hold could not be reserved again.
  */
 export type Settlement =
   | { readonly outcome: "ordered"; readonly order: Order }
@@ -186,7 +194,7 @@ type CashField =
   `${"discount" | "shipping" | "fee" | "tax" | "includedTax" | "paid" | "refunded" | "net"}Minor`;
 
 /**
- * Adds the optional payment and refund totals (docs/reports.md) to a report's figures. A service of version 0.3 does
- * not report them.
+ * Adds the optional payment and refund totals (docs/reports.md) to a report's figures. They are optional because Bazaar
+ * 0.3 does not report them.
  */
 type WithCash<Figures> = Omit<Figures, CashField> & { readonly [Name in CashField]?: number };

@@ -1,4 +1,7 @@
-/** Tests write requests without an idempotency key, as clients of other systems send them. */
+/**
+ * Tests how the sender handles write requests that have no idempotency key, which is how the published course systems'
+ * clients send them.
+ */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { type FakeHttp, type Fault, startFakeHttp } from "./fake-http.test-support.ts";
@@ -62,7 +65,7 @@ test("a write without an idempotency key is retried after a 503, because it had 
   );
 });
 
-test("after a 504, a write is retried with the idempotency key from that reply, even if a later connection breaks", async (t) => {
+test("after a 504 that supplies an idempotency key, every retry of the write uses that key, even after a broken connection", async (t) => {
   const unknown = { kind: "status", status: 504, headers: { "idempotency-key": "bz-1" } } as const;
   const { service, sender } = await startSenderWithFaults(t, [unknown, { kind: "drop-after" }]);
   assert.equal((await sender.send(orderRequest, writeWithoutKey)).answer.status, 200);
@@ -72,7 +75,7 @@ test("after a 504, a write is retried with the idempotency key from that reply, 
   );
 });
 
-test("a write is retried after a 500 that carries an idempotency key, as some dialects send instead of 504", async (t) => {
+test("a write is retried after a 500 with an idempotency key, which some course systems' APIs send instead of a 504", async (t) => {
   const unknown = { kind: "status", status: 500, headers: { "idempotency-key": "bz-1" } } as const;
   const { service, sender } = await startSenderWithFaults(t, [unknown]);
   assert.equal((await sender.send(orderRequest, writeWithoutKey)).answer.status, 200);
@@ -85,7 +88,7 @@ test("a 504 is returned to the caller without a retry if neither the request nor
   assert.equal(service.requests.length, 1);
 });
 
-test("a write without an idempotency key waits for its reply until the deadline, ignoring the attempt timeout", async (t) => {
+test("a write without an idempotency key waits for its reply until the overall deadline, and not just for one attempt's timeout", async (t) => {
   const { service, sender } = await startSenderWithFaults(t, [{ kind: "hang" }], {
     attemptTimeoutMs: 10,
     deadlineMs: 200,

@@ -30,7 +30,10 @@ export type { Answered };
 /** The reply that ends a call, after any number of attempts. */
 export interface FinalReply {
   readonly answer: Answered;
-  /** True if none of the call's attempts, including the last, can have had an effect. */
+  /**
+   * Whether the call certainly had no effect on the market: every attempt, including the last, was a read, was
+   * rejected, or was never sent.
+   */
   readonly first: boolean;
   readonly facts: ReplyFacts;
 }
@@ -79,7 +82,7 @@ const counterByRetryCause = {
 
 /** Overrides the client's timeouts for one call. */
 export interface CallTimes {
-  /** A shorter deadline. */
+  /** A time limit for this call. It applies only if it is shorter than the client's `deadlineMs`. */
   readonly withinMs?: number | undefined;
   /**
    * How long the service was asked to delay its reply, as in a long poll. The deadline and the attempt timeout are both
@@ -220,10 +223,11 @@ export class Sender {
     await this.#wait(this.#timeLeftMs(call), call, renewal);
     const { definite, key } = call;
     try {
-      // If both promises are already settled, `race` takes the first in the list.
+      // Take the new token if it has arrived, and otherwise fail at once. Of two settled promises, `race` picks the
+      // first.
       return await Promise.race([
         renewal,
-        Promise.reject(new Error("the function returned no token before the deadline")),
+        Promise.reject(new Error("the client's `token` function returned no token before the deadline")),
       ]);
     } catch (cause) {
       tokens.abandon(renewal);
@@ -241,8 +245,8 @@ export class Sender {
     this.#throwIfClosedOrAborted(call);
     const { what, key, signal } = call;
     const leftMs = this.#timeLeftMs(call);
-    // A request that cannot be retried waits for its reply until the deadline, because the service may merely be slow,
-    // as during a leader election.
+    // Only reads and requests with an idempotency key can be retried after a silence. Any other request waits until the
+    // deadline, because the service may merely be slow, as during a leader election.
     const silenceMs = call.reads || key !== undefined ? call.silenceMs : leftMs;
     const wholeMs = Math.max(1, Math.ceil(leftMs));
     const timeouts = { silenceMs: Math.min(wholeMs, Math.ceil(silenceMs)), wholeMs };
@@ -264,7 +268,10 @@ export class Sender {
     return outcome;
   }
 
-  /** Wait between two reads. Throws as soon as the client is closed or `signal` is aborted. */
+  /**
+   * Waits for `ms` milliseconds, for example between two polls. Throws as soon as the client is closed or `signal` is
+   * aborted.
+   */
   async pause(ms: number, signal: AbortSignal | undefined): Promise<void> {
     await this.#wait(ms, { definite: true, key: undefined, signal });
   }

@@ -20,7 +20,7 @@ test("settlePayment sends the payment's amount and hold version, retries after a
   assert.partialDeepStrictEqual(requests, Array(2).fill({ path: "/api/holds/h/confirm", key: "k" }));
 });
 
-test("settlePayment accepts `{ ...hold, reference }` or `version: hold.version` without a type cast", async (t) => {
+test("settlePayment can be called with a hold's own fields without a type cast", async (t) => {
   const held = okAnswer({ ...order, id: "h", status: "active", version: 2, at: "", expiresAt: "" });
   const { client, bodies } = await startScriptedClient(t, [held, okAnswer({ ...order, reference: "pay-1" })]);
   const result = await client.hold({ name: "Tea", quantity: 1 });
@@ -48,7 +48,7 @@ test("settlePayment reports a refund when the service refuses with hold-changed 
     assert.deepEqual(await client.settlePayment("h", payment), { outcome: "refund", cause });
 });
 
-test("if the hold became an order with another reference, settlePayment reports a refund only if another payment settled that hold", async (t) => {
+test("settlePayment reports a duplicate payment for refund only if the hold is known to have been paid by another payment", async (t) => {
   const other = okAnswer({ ...order, reference: "pay-0" });
   const hold = { ...order, id: "h", status: "confirmed", at: "", expiresAt: "" };
   const lookups = [

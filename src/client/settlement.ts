@@ -1,6 +1,7 @@
 /**
- * Confirms a hold for a payment, and decides whether the result is an order or a refund (docs/payments.md). A wrong
- * "refund" gives goods away, so a refund is reported only for replies that no retry can change.
+ * Confirms a hold after its buyer has paid, and tells the caller whether the payment became an order or must be
+ * refunded (docs/payments.md). Refunding a payment that does become an order would give goods away. So a refund is
+ * reported only if no retry could change the service's reply.
  */
 import { ClientFailure } from "./failure.ts";
 import * as reply from "./replies.ts";
@@ -69,8 +70,8 @@ export async function settlePayment(
     throw undecided(
       `${became}, which shows no reference; it was confirmed without one, or its customer was erased`,
     );
-  // The order has another reference. If the hold was confirmed without `settlePayment`, that reference may name the
-  // shopping basket and not another payment.
+  // The order's reference differs from this payment's. That proves a second payment only if `settlePayment` confirmed
+  // the hold. Otherwise the reference may be something else, such as the id of a shopping basket.
   const found = reply.hold(await api.readCurrent(holdPath));
   if (found.kind === "found" && found.hold.settled === true)
     return { outcome: "refund", cause: "paid-twice" };

@@ -23,8 +23,8 @@ export async function signBuyerToken({
     throw new TypeError(
       "secret must be an API key's secret, which begins with bzk_. `bazaar key add web --scope checkout` makes one.",
     );
-  // A customer that is not in NFC is refused and not normalised, because normalising could give two of the shop's
-  // accounts the same holds and orders.
+  // Refuse a customer id that is not in Unicode's form NFC, instead of normalising it. Normalising could turn two of
+  // the shop's accounts into one customer, who would share holds and orders.
   if (
     typeof customer !== "string" ||
     customer === "" ||
@@ -43,7 +43,8 @@ export async function signBuyerToken({
 
 /** A JWT with HS256, in the compact form of RFC 7515, section 7.1. */
 async function signJwt(secret: string, keyId: string, claims: object): Promise<string> {
-  // Prefer Node's modules, because tests that run under jsdom lack the globals `crypto.subtle` and `TextEncoder`.
+  // Prefer Node's built-in modules to the globals `crypto.subtle` and `TextEncoder`, which are missing in tests that
+  // run under jsdom.
   const { subtle } = globalThis.process?.getBuiltinModule?.("node:crypto") ?? crypto;
   const { TextEncoder } = globalThis.process?.getBuiltinModule?.("node:util") ?? globalThis;
   const utf8 = new TextEncoder();

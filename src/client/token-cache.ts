@@ -50,7 +50,9 @@ export class TokenCache {
   async #fetchValidToken(): Promise<string> {
     const token: unknown = await this.#fetchToken();
     if (typeof token === "string" && /^[!-~]+$/.test(token.trim())) return token.trim();
-    throw new TypeError("the function must return a token: a non-empty string without spaces");
+    throw new TypeError(
+      "the client's `token` function must return a token: a non-empty string without spaces",
+    );
   }
 }
 

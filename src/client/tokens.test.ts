@@ -50,7 +50,7 @@ test("the client reuses one token for all calls until shortly before the token e
   assert.equal(service.requests.at(-1)?.authorization, `Bearer ${await token.mock.calls[1]?.result}`);
 });
 
-test("on a device whose clock is ahead, so that tokens seem expired, the client does not fetch a new token for every call", async (t) => {
+test("the client does not fetch a new token for every call if its clock runs ahead and tokens seem expired", async (t) => {
   const signed = await signBuyerToken({ secret, customer: "ada" });
   t.mock.timers.enable({ apis: ["Date"], now: Date.now() + 7_200_000 });
   const token = t.mock.fn(() => signed);

@@ -1,4 +1,4 @@
-/** Conformance tests that both transports must pass. */
+/** Tests that both HTTP transports of the client, `FetchTransport` and `NodeTransport`, behave alike. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";

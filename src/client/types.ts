@@ -13,8 +13,8 @@ type ParsedReply<Reply, Optional extends keyof Reply = never> = {
 } & Partial<Pick<Reply, Optional>>;
 
 /**
- * Reply fields that the client leaves out: inexact decimal amounts, and the top-level copies of the fields of an
- * order's only line.
+ * The reply fields that the client omits from its results. `price` and `total` are inexact decimal versions of other
+ * amounts. `name` and `quantity` repeat the fields of an order's only line.
  */
 type RedundantField = "price" | "total" | "name" | "quantity";
 
@@ -27,8 +27,8 @@ export type Side = "buy" | "sell";
 export interface ReplyFacts {
   readonly status: number;
   /**
-   * The `Bazaar-Position` header: the log position of the order, of the item's last change, or of the state that a list
-   * shows.
+   * The reply's `Bazaar-Position` header, a log position. For an order, it is where the order was placed. For an item,
+   * it is the item's last change. For a list, it is the state that the list shows.
    */
   readonly position: number | undefined;
   /** Whether this is the stored reply to an earlier request with the same idempotency key. */
@@ -42,8 +42,8 @@ export interface ReplyFacts {
 }
 
 /**
- * The optional stock fields of an item. `unitsSold` is sent by every service version that supports locations, unless it
- * hides sales figures.
+ * The fields of an item that a reply may lack. `unitsSold` is missing only if the service is too old to support
+ * locations, or hides sales figures.
  */
 type StockFields =
   | "unitsSold"
@@ -98,8 +98,8 @@ export interface Order
   /** The amount paid: the goods plus adjustments such as shipping, tax and discounts. */
   readonly grandTotalMinor: number;
   /**
-   * The total refunded through returns, refunds and the cancellation, minus reversed refunds. Always 0 from a service
-   * of version 0.3.
+   * The total refunded through returns, refunds and the cancellation, minus reversed refunds. It is always 0 if the
+   * server runs Bazaar 0.3.
    */
   readonly refundedMinor: number;
   readonly status: string;
@@ -107,8 +107,8 @@ export interface Order
   /** The order's returns. Units that came back through a cancellation are not listed. */
   readonly returns: readonly OrderReturn[];
   /**
-   * The order's secret, with which a client that lacks the market's token can read the order's customer and reference.
-   * Set only in the reply to a new order, and only if the market has a token.
+   * A secret that lets a client read this order's customer and reference without the market's access token. It is set
+   * only in the reply to a new order, and only if the market is configured with such a token.
    */
   readonly secret: string | undefined;
 }
@@ -180,14 +180,14 @@ interface KnownVersion {
   readonly version?: number | undefined;
 }
 
-/** The complete new list of a hold's lines. */
+/** A request to change a hold. `lines` replaces all of the hold's lines. */
 export interface HoldChange extends KnownVersion, WithTicket {
   readonly lines: readonly Omit<LineWish, "minPriceMinor">[];
 }
 
 /**
- * The options for confirming a hold: the state that you expect it to have, and a `reference` for the order, which
- * replaces the hold's own.
+ * The options for confirming a hold. You can state what you expect of the hold, such as its version or total. You can
+ * also give the order a `reference`, which replaces the hold's reference.
  */
 export interface Confirmation extends Omit<Api["Confirmation"], "version">, KnownVersion {}
 
@@ -197,10 +197,13 @@ export type HoldRelease = Api["HoldRelease"];
 /** An item to be added. It needs `quantity`, `locations` or `uses`. */
 type ItemToAdd = { readonly [Name in keyof Api["NewItem"]]: NonNullable<Api["NewItem"][Name]> };
 
-/** An item to be added with a `quantity`. */
+/** The request body for adding an item whose initial stock is given as a single `quantity`. */
 export type NewItem = ItemToAdd & { readonly quantity: number };
 
-/** An item to be added with units at several `locations`, or without its own stock if it `uses` other items. */
+/**
+ * The request body for adding an item without a single `quantity`. Either `locations` gives its stock at each location,
+ * or the item `uses` the stock of other items.
+ */
 export type NewItemWithoutQuantity = Omit<ItemToAdd, "quantity" | "location"> &
   (Required<Pick<ItemToAdd, "locations">> | Required<Pick<ItemToAdd, "uses">>);
 
@@ -243,42 +246,63 @@ export interface Refused {
   readonly available: number | undefined;
   /** The item's current price, if the refusal is about the price. */
   readonly priceMinor: number | undefined;
-  /** The number of the order that the request is about, or that the hold has become. */
+  /**
+   * The number of the order that the refused request named. If the request named a hold that has already been
+   * confirmed, the number of the resulting order.
+   */
   readonly order: number | undefined;
   /** The longest possible hold in seconds, if the requested hold was too long. */
   readonly secondsLeft: number | undefined;
   /** The item that the refusal is about. */
   readonly name?: string;
-  /** The product whose purchase limit was reached, or that does not exist. */
+  /** The name of the product that caused the refusal: its purchase limit was reached, or it does not exist. */
   readonly product?: string;
-  /** Set for `insufficient-stock`: the ordered bundle, if `name` is one of its components. */
+  /**
+   * Set if the reason is `insufficient-stock` and the lacking item `name` is a component of an ordered bundle. It is
+   * the name of that bundle.
+   */
   readonly usedBy?: string;
-  /** Set for `insufficient-stock`: the units that are held for other buyers, and may become available again. */
+  /**
+   * Set if the reason is `insufficient-stock`: the units that are held for other buyers, and may become available
+   * again.
+   */
   readonly held?: number;
-  /** The location that the refusal is about: it does not exist, its stock is not for sale, or it exists already. */
+  /**
+   * The name of the stock location that caused the refusal. The location does not exist, already exists, or has stock
+   * that is not for sale.
+   */
   readonly location?: string;
-  /** Set for `hold-changed`: the hold's present version. */
+  /** Set if the reason is `hold-changed`: the hold's current version. */
   readonly version?: number;
-  /** Set for `hold-changed`: the hold's present total. */
+  /** Set if the reason is `hold-changed`: the hold's current total. */
   readonly totalMinor?: number;
-  /** Set for `hold-changed`: the hold's present total, including adjustments. */
+  /** Set if the reason is `hold-changed`: the hold's current total, including shipping, tax and discounts. */
   readonly grandTotalMinor?: number;
-  /** Set for `difference-changed`: what the exchange would cost. */
+  /** Set if the reason is `difference-changed`: the amount that the buyer would now have to pay for the exchange. */
   readonly differenceMinor?: number;
-  /** The index of the order's line, from 0, if the refusal is about shipped units. */
+  /** Set if the refusal is about shipped units: the index of the affected order line, counted from 0. */
   readonly line?: number;
-  /** Set for `return-ambiguous`: the line's units that were shipped, and those that were not. */
+  /**
+   * Set if the reason is `return-ambiguous`: how many of the order line's units were shipped (`fulfilled`), and how
+   * many were not (`unfulfilled`).
+   */
   readonly fulfilled?: number;
   readonly unfulfilled?: number;
-  /** The sale that the refusal is about. */
+  /** The name of the sale that caused the refusal. */
   readonly sale?: string;
-  /** Set for `not-admitted`: `no-ticket`, `other-customer`, `waiting`, `missed` or `used`. */
+  /**
+   * Set if the reason is `not-admitted`. It says why the waiting room did not let the buyer in: `no-ticket`,
+   * `other-customer`, `waiting`, `missed` or `used`.
+   */
   readonly why?: string;
-  /** Set for `refund-due`: why the units of the ended hold could not be reserved again. */
+  /**
+   * Set if the reason is `refund-due`, which means that a payment arrived after its hold had ended. It says why the
+   * hold's units could not be reserved again.
+   */
   readonly cause?: string;
-  /** Set for `buyer-limit`: which limit was reached (`units`, `seconds` or `items`). */
+  /** Set if the reason is `buyer-limit`: which of the per-buyer limits was reached (`units`, `seconds` or `items`). */
   readonly limit?: string;
-  /** Set for `buyer-limit`: the time until the limit resets. */
+  /** Set if the reason is `buyer-limit`: the time until the limit resets. */
   readonly retryAfterMs?: number;
 }
 
@@ -339,7 +363,7 @@ export type ReturnWish = Api["NewReturn"];
 export type ReturnResult = ({ readonly kind: "returned"; readonly order: Order } | Refused) & Concluded;
 
 export interface Webhook extends Pick<ParsedReply<Api["Webhook"]>, "id" | "url" | "delivered" | "error"> {
-  /** `active`, `failing` or `failed`. */
+  /** The state of the webhook's deliveries: `active`, `failing` or `failed`. */
   readonly status: string;
   /** The signing secret. It appears only in the results of `addWebhook` and `rotateWebhook`. */
   readonly secret: string | undefined;
@@ -358,8 +382,8 @@ export type Scope = ApiKey["scopes"][number];
 export type NewApiKey = Api["NewKey"];
 
 /**
- * The result of `addKey`. No other result has the API key's `secret`. As in every result, the field `key` is the
- * `Idempotency-Key`.
+ * The result of `addKey`. It is the only result that contains the API key's `secret`. Its field `key` is not the API
+ * key, but the request's `Idempotency-Key`, as in every other result.
  */
 export type NewApiKeyResult = (
   | { readonly kind: "added"; readonly apiKey: ApiKey; readonly secret: string }
@@ -388,8 +412,8 @@ export interface ImportOptions {
   /** If set, the file's quantities replace the stock of existing items. */
   readonly setStock?: boolean;
   /**
-   * What to do with a row that looks like an existing item whose title was corrected (docs/files.md). Default: the
-   * market's `--import-similar`.
+   * What to do with a row whose title is almost the same as an existing item's, as after a corrected typo
+   * (docs/files.md). The default is the market's `--import-similar` setting.
    */
   readonly similar?: "warn" | "ask" | "same" | "new";
   /** The decimal separator, if it cannot be detected from the file. */
@@ -422,8 +446,8 @@ export interface Imported
 export type ImportResult = ((Imported & { readonly kind: "imported" }) | Refused) & Concluded;
 
 /**
- * `orders` counts the orders from which the customer was erased. `unshipped` lists the numbers of those that still have
- * units to ship, if any.
+ * The result of erasing a customer. `orders` counts the orders from which the customer was erased. `unshipped` lists
+ * the numbers of those orders that still have units to ship, if there are any.
  */
 export type ForgetResult = (
   | { readonly kind: "forgotten"; readonly orders: number; readonly unshipped?: readonly number[] }
@@ -455,7 +479,7 @@ export type ProductResult =
   | { readonly kind: "found"; readonly product: Product; readonly facts: ReplyFacts }
   | { readonly kind: "missing"; readonly facts: ReplyFacts };
 
-/** Filters and sorts a list of items. */
+/** The filters and the sort order for listing items. */
 export interface ItemFilter {
   readonly topic?: string;
   /** Selects only the variants of this product. */
@@ -472,15 +496,15 @@ export interface ItemFilter {
   readonly limit?: number;
 }
 
-/** Filters a list of orders. */
+/** The filters for listing orders. */
 export interface OrderFilter {
   /** Selects only orders of the item with this name. */
   readonly name?: string;
   /** Selects orders of the item with this name, and orders of bundles that contain it. Requires the scope `read`. */
   readonly uses?: string;
   /**
-   * Together with `uses`, selects only orders that still have units which were sold while the item was not marked as
-   * requiring shipping.
+   * Finds orders whose shipping may have been overlooked. It selects only orders that still have units of the item
+   * named in `uses`, sold while that item was not marked as requiring shipping.
    */
   readonly shippingMissed?: boolean;
   readonly customer?: string;
@@ -504,7 +528,7 @@ export interface OrderFilter {
   readonly limit?: number;
 }
 
-/** Filters a list of active holds. */
+/** The filters for listing active holds. */
 export interface HoldFilter {
   readonly customer?: string;
   /** Selects only holds with units of the item with this name, including holds of bundles that contain it. */
@@ -513,7 +537,7 @@ export interface HoldFilter {
   readonly limit?: number;
 }
 
-/** Filters the change feed. */
+/** The filters for reading the change feed. */
 export interface ChangeFilter {
   /** Selects only changes after this log position. Pass a page's `next` to get the following page. */
   readonly after?: number | string;
@@ -521,12 +545,18 @@ export interface ChangeFilter {
   readonly name?: string;
   /** The size of a page, from 1 to 1,000; default 100. */
   readonly limit?: number;
-  /** If there are no such changes yet, the service waits up to this many seconds for one (a long poll). At most 30. */
+  /**
+   * If the feed has no matching changes yet, the service waits up to this many seconds for one (a long poll). At most
+   * 30.
+   */
   readonly wait?: number;
 }
 
 export interface Page {
-  /** Pass this as `after` for the next page of items, holds or entries, or as `before` for orders. `undefined`: this is the last page. */
+  /**
+   * The cursor for the next page, or `undefined` if this is the last page. Pass it as `before` when listing orders, and
+   * as `after` when listing items, holds or waiting-list entries.
+   */
   readonly next: string | undefined;
   readonly facts: ReplyFacts;
 }
@@ -543,7 +573,10 @@ export interface HoldsPage extends Page {
   readonly holds: readonly Hold[];
 }
 
-/** How a change moved the stock of one item at one location. Units are added, or removed if negative. */
+/**
+ * How a change in the feed altered the stock of one item at one location. Positive numbers add units, and negative
+ * numbers remove them.
+ */
 export interface StockMovement extends Omit<Api["StockMovement"], "held"> {
   readonly held: number;
 }
@@ -650,11 +683,11 @@ type WithOrderNumber<Event> = Omit<Event, "at" | "cancelledAt"> & { readonly num
 type Reversal = WithOrderNumber<{ readonly refundId: number; readonly refundMinor: number }>;
 
 /**
- * A change to an order that was reapplied when the market was restored from a backup. The shop has already paid or
- * shipped it, and must not do so again.
+ * A change to an order that was applied again when the market was restored from a backup. The shop has already made the
+ * payment or shipment that it describes, and must not repeat it.
  */
 interface CarriedChange {
-  /** The log position of the original change, before the restore. */
+  /** The log position that the change had originally, before the market was restored from a backup. */
   readonly position: number;
   readonly kind: string;
   /** The order's number. */

@@ -20,7 +20,7 @@ export interface Codec<T> {
    */
   readonly flags?: number;
   flagsOf?(value: T): number;
-  /** The column type of the value, if it fits into one column of a table. */
+  /** The SQL column type for the value, if the value fits into one column of a table. */
   readonly type?: "integer" | "text" | "boolean" | "bytes" | "hash";
   /** For a record codec: the codecs of its fields. */
   readonly fields?: AnyFields;
@@ -149,7 +149,10 @@ export function optional<T>(bit: number, codec: Codec<T>): OptionalCodec<T> {
     flags: bit | (codec.flags ?? 0),
     flagsOf: (value) => bit | (present.flagsOf?.(value) ?? 0),
     read(reader, flags = 0) {
-      if ((flags & bit) === 0) throw new DecodeError(`the flags ${flags} are set for a value that is absent`);
+      if ((flags & bit) === 0)
+        throw new DecodeError(
+          `the flag bits ${flags} describe an optional field, but mark that field as absent`,
+        );
       return codec.read(reader, flags);
     },
   };
@@ -217,9 +220,9 @@ export function list<T>(
 }
 
 /**
- * A list of 1 to `high` values whose type gained fields after a release. If no value uses the new fields, the list
- * keeps its old encoding, with the codec `plain`. Otherwise it is encoded with `extended` after a zero byte, with which
- * the old encoding never begins.
+ * A backward-compatible codec for a list of 1 to `high` values whose type gained fields after a release. If no value
+ * uses the new fields, the list is written as before, with the codec `plain`. Otherwise it is written as a zero byte
+ * followed by the `extended` encoding. The old encoding never begins with a zero byte.
  */
 export function extendedList<T>(
   plain: Codec<NoInfer<T>>,
@@ -346,7 +349,8 @@ export function record<F extends AnyFields>(what: string, fields: F): Codec<Reco
   for (const [i, { flags = 0, isOptional }] of codecs.entries()) {
     const name = names[i];
     const [codec, value, field] = [`codec${i}`, `value.${name}`, `field${i}`];
-    // An optional field without a flag bit encodes its own absence, so its codec is always called.
+    // Most optional fields use a bit of the record's flag byte to say whether they are present. One without such a bit
+    // encodes `undefined` itself, so its codec must always be called.
     const hasFlag = isOptional && flags !== 0;
     const present = hasFlag ? `${value} !== undefined && ` : "";
     if (flags !== 0) flagsOf.push(`(${present}${codec}.flagsOf(${value}))`);
@@ -378,9 +382,9 @@ export function record<F extends AnyFields>(what: string, fields: F): Codec<Reco
 }
 
 /**
- * Adds optional fields to a released record codec that has no free flag bit. A value with any of the new fields is
- * prefixed with `zeros` zero bytes. No encoding of `base` may begin with that prefix. Values without the new fields
- * keep their old encoding.
+ * Adds optional fields to the codec `base`, whose encoding is already released and has no free flag bit. A value
+ * without the new fields keeps its old encoding. A value with any of them is marked by a prefix of `zeros` zero bytes,
+ * so no old encoding may begin with that prefix.
  */
 export function extendedRecord<T extends object, F extends Readonly<Record<string, OptionalCodec<unknown>>>>(
   base: Codec<T>,
@@ -466,8 +470,9 @@ function lazyRecord<F extends AnyFields>(what: string, fields: F): Codec<RecordO
     generated ??= Object.assign(codec, record(what, fields));
     return generated;
   };
-  // `fields` must come first. Otherwise this object would share its V8 hidden class with all record codecs, and
-  // replacing its methods would stop V8 from treating their methods as constants.
+  // Keep `fields` as the first property, so that V8 gives this object a different hidden class from ordinary record
+  // codecs. `load` replaces this object's methods, which would otherwise deoptimise the method calls of all those
+  // codecs.
   const codec: Codec<RecordOf<F>> = {
     fields,
     write: (writer, value) => load().write(writer, value),
@@ -519,9 +524,9 @@ export function union<M extends Member<unknown>>(
 }
 
 /**
- * Adds optional fields to a union member that has no free flag bit, or no flag byte. A value with any of the new fields
- * is encoded with `code` as its first byte, and the new fields follow the old ones as a separate record. Values without
- * the new fields keep their old encoding.
+ * Adds optional fields to a member of a union codec that has no flag bit left for them. A value without the new fields
+ * keeps its old encoding. A value with any of them gets the first byte `code`, and the new fields follow the old ones
+ * as a separate record.
  */
 export function extendedMember<T extends object, F extends Readonly<Record<string, OptionalCodec<unknown>>>>(
   base: Member<T>,

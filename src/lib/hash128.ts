@@ -132,7 +132,10 @@ export function equalHash(a: Hash128, b: Hash128): boolean {
 
 /** A running sum of hashes modulo 2^128. */
 export class HashSum {
-  /** The sum, as four 32-bit words. In a typed array, V8 does not allocate values above 31 bits on the heap. */
+  /**
+   * The sum, as four 32-bit words. A typed array is used because V8 would allocate ordinary numbers above 31 bits on
+   * the heap.
+   */
   readonly #words = new Uint32Array(4);
 
   constructor(start: Hash128 = [0, 0, 0, 0]) {

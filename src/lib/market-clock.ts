@@ -12,7 +12,10 @@ export type SkipTicks = (count: number) => Promise<void>;
 
 export interface TestClock {
   offsetMs: number;
-  /** Called once, when the replica has started. */
+  /**
+   * Gives the test clock the function with which it can fast-forward the market. Called once, when the replica has
+   * started.
+   */
   attach(skipTicks: SkipTicks): void;
 }
 

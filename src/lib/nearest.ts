@@ -31,7 +31,8 @@ export function editDistance(a: string, b: string): number {
  */
 export function nearest(word: string, words: readonly string[]): string | undefined {
   let best: string | undefined;
-  // The distance must stay below the word's length. Otherwise any one-letter word would be suggested for any other.
+  // The edit distance must stay below the word's length. Otherwise any one-letter word would be suggested for any
+  // other.
   let bestDistance = Math.min(Math.max(1, Math.floor(word.length / 3)) + 0.5, word.length);
   for (const candidate of words) {
     const isPrefix = word.length >= 2 && candidate.startsWith(word);

@@ -14,7 +14,7 @@ function reportWrite(changes: ChangeMonitor, nowMs: number, tookMs: number): boo
   return changes.isContended(nowMs);
 }
 
-test("ChangeMonitor reports contention after one slow write, until writes stop or have been fast for 10 s", () => {
+test("write contention is reported after one slow write, and ends when writes stop or have been fast for 10 s", () => {
   const changes = new ChangeMonitor();
   assert.equal(changes.isContended(0), false);
   assert.deepEqual([reportWrite(changes, 0, 1), reportWrite(changes, 0, slowMs)], [false, true]);
@@ -25,7 +25,7 @@ test("ChangeMonitor reports contention after one slow write, until writes stop o
   );
 });
 
-test("when all writes stay equally slow, ChangeMonitor takes that latency as normal and stops reporting contention", () => {
+test("when all writes stay equally slow, that latency becomes the new normal, and contention is no longer reported", () => {
   const { fastestRememberedMs: periodMs, slowFactor } = pacingLimits;
   const changes = new ChangeMonitor();
   const isSlow = (nowMs: number, tookMs: number): boolean => reportWrite(changes, nowMs, tookMs);
@@ -99,6 +99,6 @@ for (const [name, nowMs, queue, factor] of pauseCases)
   test(`the pause between steps of background work has the expected length in this case: ${name}`, () =>
     assert.equal(pauseAfterStepMs(nowMs, 1, 1, queue), factor));
 
-test("the pause after a step never makes a nearly finished batch miss its target completion time", () => {
+test("the pause between steps is shortened so that a nearly finished batch completes on time", () => {
   assert.equal(pauseAfterStepMs(700, 700, 700, [unfinishedBatch(50)]), patienceMs - 700 - 50);
 });

@@ -14,8 +14,8 @@ export const pacingLimits = {
    */
   activeMs: 1_000,
   /**
-   * How long background work stays throttled after a slow write. Each return to full speed delays a few writes. This
-   * duration keeps those below 1 % of all writes.
+   * How long background work stays throttled after a slow write. Whenever throttling ends, a few writes are delayed
+   * before it starts again. This duration keeps such delayed writes below 1 % of all writes.
    */
   contendedMs: 10_000,
   /**
@@ -25,7 +25,10 @@ export const pacingLimits = {
   slowFactor: 3,
   slowMs: 10,
   alwaysSlowMs: 100,
-  /** The latency of the fastest write is remembered for at least this long, and at most twice as long. */
+  /**
+   * How long the lowest write latency is remembered as the baseline for detecting slow writes: between one and two
+   * times this period.
+   */
   fastestRememberedMs: 60_000,
   /**
    * The pause after a step of background work, as a multiple of the step's duration. With 8, each kind of work runs for
@@ -38,31 +41,31 @@ export const pacingLimits = {
    */
   pauseMsMax: 1_000,
   /**
-   * The duration assumed for each search when its pause is calculated. The measured duration would mislead, because a
-   * search mostly waits for a catalog to receive the newest change.
+   * When searches are throttled, the pause after each one is computed as if the search had taken this long. Its
+   * measured duration would mislead, because a search mostly waits for a catalog to receive the newest change.
    */
   searchStepMs: 1,
   /**
-   * A fixed pause between the steps of parsing a batch request and of sending its reply, because the duration of those
-   * steps is not measured.
+   * While batches are throttled, parsing a batch request and sending its reply pause for this long between steps. The
+   * pause is fixed, because the duration of those steps is not measured.
    */
   untimedPauseMs: 3,
   /**
-   * Pauses are shortened so that a request ends within this time, because clients may retry after two seconds. This
-   * applies only if the request would need at most half of this time without pauses.
+   * The pauses that throttle a background request are shortened so that it finishes within this time, because clients
+   * may retry after two seconds. This applies only if the request would need at most half of this time without pauses.
    */
   patienceMs: 1_500,
   /**
-   * A request that is too large to end within `patienceMs` is paced to end this long before its deadline, in case later
-   * steps are slower.
+   * A safety margin for background requests that are too large to finish within `patienceMs`. Their pauses are planned
+   * so that they finish this long before their deadline, in case later steps are slower.
    */
   reserveMs: 2_000,
 } as const;
 
 /**
  * How long a process works on item list queries at a time, and how long it then pauses (protocol/reads/list-queue.ts).
- * These times are fixed, because catalogs and replicas cannot see the write latencies at a front-end. A catalog never
- * pauses, because lists are its main work. A replica spends at most a third of its time on lists.
+ * A catalog never pauses, because lists are its main work. A replica spends at most a third of its time on lists. The
+ * times do not adapt to the latency of writes, because only front-ends can measure that.
  */
 export const listQueryTimeSlices = {
   catalog: { sliceMs: 4, pauseMs: 0 },
@@ -134,8 +137,8 @@ export function pauseAfterStepMs(
   let inTime: number = pauseFactor;
   let neededMs = 0;
   /**
-   * The largest pause factor with which the work so far still ends by `endMs`: the spare time divided by the working
-   * time (at least one step).
+   * Returns the largest ratio of pause to step duration with which the remaining `neededMs` of work still ends by
+   * `endMs`. That is the spare time divided by the working time, which counts as at least one step.
    */
   const factorUntil = (endMs: number): number => (endMs - nowMs - neededMs) / Math.max(neededMs, tookMs);
   for (const { work, startedMs, deadlineMs } of queue) {
@@ -171,7 +174,10 @@ export class Pacer {
   readonly #changeMonitor: ChangeMonitor;
   readonly #workKind: PacedWork;
   #runningWork = 0;
-  /** Overlapping steps are timed as one step. This is their total work, and the time at which the first of them started. */
+  /**
+   * The total size of the steps that are running, and the time at which the first of them started. Overlapping steps
+   * are timed as if they were one.
+   */
   #currentStep = { work: 0, startedMs: 0 };
   #pausedUntilMs = Number.NEGATIVE_INFINITY;
 
@@ -188,7 +194,10 @@ export class Pacer {
     );
   }
 
-  /** Records the start of a step. All of `work` must later be reported to `recordStepEnd`, in any number of calls. */
+  /**
+   * Records that a step of background work with `work` units has started. The caller must later report all these units
+   * to `recordStepEnd`, in one call or several.
+   */
   recordStepStart(nowMs: number, work = 1): void {
     const { assumedStepMs } = this.#workKind;
     if (this.#runningWork === 0) this.#currentStep = { work: 0, startedMs: nowMs };

@@ -1,4 +1,4 @@
-/** Waiting with a time limit. */
+/** Helpers that wait for a condition or a promise, with a time limit. */
 import { setTimeout as sleep } from "node:timers/promises";
 
 /**

@@ -32,7 +32,7 @@ test("a cancellation that lifts the stock above its maximum is refused under rul
   assert.equal(shop.runOne(cancelFirstOrder(2)).kind, "replayed");
 });
 
-test("orders store the caller's spelling under rules version 1, and the canonical name from version 2 on", () => {
+test("an order stores the item's name as the caller spelt it under rules version 1, and its canonical spelling from version 2 on", () => {
   const shop = openShop(goods, 1);
   const buy = order(inSession(0), "buy", named("LAMP", 1));
   shop.run([buy, { kind: "adopt-rules", version: 2 }, { ...buy, id: inSession(1) }]);
@@ -49,7 +49,7 @@ test("a command that adopts an older rules version has no effect", () => {
   assert.equal(shop.market.earlierKeysUntil, 0);
 });
 
-test("the values of rules version 1 are as released, and rules added since are switched off in versions 1 to 8", () => {
+test("rules version 1 keeps its released values, and rules that were added later are switched off in versions 1 to 8", () => {
   const released = {
     version: 1,
     answerLifetimeTicks: 2_592_000,
@@ -93,14 +93,14 @@ test("the values of rules version 1 are as released, and rules added since are s
     assert.partialDeepStrictEqual(rulesOf(version), Object.fromEntries(newer));
 });
 
-test("under rules version 1, the bootstrap command and the state keep their original encodings", () => {
+test("under rules version 1, the command that creates a market and the market's state keep their original encodings", () => {
   const found = encodeCommand({ kind: "found", rules: 1, definition: { ...goods, items: [] } });
   assert.equal(Buffer.from(found).toString("hex").slice(0, 4), "033b");
   const [bytes] = encodeState(schema, marketState(openShop(goods, 1).market), 100_000);
   assert.equal(bytes?.[0], 2);
 });
 
-test("each kind of request still has the body hash that release 0.3 stored with its idempotency key", () => {
+test("each kind of request still hashes to the value that release 0.3 stored with its idempotency key", () => {
   const line = named("Lamp", 1);
   const fields = {
     ...{ ...line, id: inSession(0), side: "buy", shape: "single", lines: [line], customer: "ann", order: 0 },

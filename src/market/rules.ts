@@ -45,26 +45,29 @@ export const kernelRules = ruleSet(
      */
     sessionsMax: 10_000,
     /**
-     * Maximum number of stored replies in one session. Beyond it, the oldest quarter is deleted, as if acknowledged.
+     * Maximum number of stored replies in one front-end session. Beyond it, the oldest quarter is deleted, as if the
+     * front-end had acknowledged them.
      */
     sessionAnswersMax: 1_000_000,
-    /** Ticks between two checks for idle sessions. */
+    /** The interval between two checks for idle front-end sessions, in ticks of about one second. */
     idleCheckTicks: 3_600,
     itemsMax: 100_000,
     /** The maximum stock of one item, unless the market's definition sets a lower one. */
     stockMax: 1_000_000_000_000,
-    /** The state hash is published at this interval, in commands. The last `hashesKept` are kept. */
+    /** A replica publishes its state hash every this many commands, and keeps the last `hashesKept` hashes. */
     hashEveryCommands: 1_024,
     hashesKept: 16,
-    /** Whether an item is also found by its name without superfluous white space. */
+    /** Whether extra white space in a requested name is ignored when an item is looked up. */
     cleansReferencedNames: false,
     /**
-     * Whether a batch of orders has one idempotency key (`ClientKeyId`). Otherwise each order of a batch has its own.
-     * If set, a new request with a key in the old form is answered `too-old`, so that no request is stored under two
-     * keys.
+     * Whether a whole batch of orders has one idempotency key (`ClientKeyId`), instead of one key per order. If true, a
+     * new request with a key in the old format is refused as `too-old`, so that no request is stored under two keys.
      */
     keysCoverBatches: false,
-    /** Whether changes other than orders and cancellations are recorded in the journal. */
+    /**
+     * Whether changes other than orders and cancellations, such as item edits, are stored for the change feed (in the
+     * `journal` table).
+     */
     keepsJournal: false,
     /**
      * The market's time ignores backward steps of the leader's clock that are smaller than this, so that a sale does
@@ -74,13 +77,15 @@ export const kernelRules = ruleSet(
     clockStepMsMax: Number.POSITIVE_INFINITY,
     /** Whether a refusal for insufficient stock reports how many units are held. */
     reportsHeldUnits: false,
-    /** Whether erasing a customer also erases the caller's note on a command that names that customer. */
+    /**
+     * Whether erasing a customer also erases the free-text notes that callers attached to commands about that customer.
+     */
     erasesNotesOfCommands: false,
     /** Whether items count the units that were written off. */
     countsWriteOffs: false,
     /**
-     * Whether a variant that joins a product counts towards the product's purchase counts even while the product's
-     * `maxPerCustomer` is removed.
+     * A product keeps counting each customer's purchases after its `maxPerCustomer` limit is removed. This says whether
+     * the purchases of a variant that joins the product during that time are counted too.
      */
     countsAllVariants: false,
     /** Whether an exchange for equivalent items, such as another size, is allowed after their `availableUntil`. */

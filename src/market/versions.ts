@@ -1,6 +1,6 @@
 /**
- * The versions of the rules, and what each brought. Commands and tables name one as their `since`, and rule sets as the
- * key of a change (rules.ts). A released version never changes.
+ * The market's rules versions, and what each one added. Each command and table names the version that introduced it in
+ * its `since` field. rules.ts lists the constants that each version changes. A released version never changes.
  *
  * Version 1 has items, orders, cancellations, sessions and idempotency keys.
  */
@@ -21,12 +21,17 @@ export const largeMarketsSince = 3;
 export const journalSince = 4;
 
 /**
- * From this version, customers are compared by their normalised names. Purchase counts of ended sales are evicted to
- * make room for new ones. The market's time follows a clock that steps back by 30 seconds or more.
+ * From this version:
+ * - Customers are compared by their normalised names.
+ * - The per-customer purchase counts of ended sales are evicted to make room for new ones.
+ * - If the leader's clock is set back by 30 seconds or more, the market's time goes back too.
  */
 export const customerKeysSince = 5;
 
-/** This version adds API keys, buyers and their limits, the actor of a command, and rotation of webhook secrets. */
+/**
+ * This version adds API keys, buyers' tokens and their limits, a record of who sent each command, and rotation of
+ * webhook secrets.
+ */
 export const accessSince = 6;
 
 /** This version adds products, bundles, locations, and changes of a hold's lines. */
@@ -60,7 +65,8 @@ export const integritySince = 9;
  * - Discounts and taxes can apply to the shipping charge.
  * - Fulfillments have a location, and their tracking text can be corrected.
  * - An exchange can take a waiting-list offer. An exchange for equivalent items is allowed after their sale has ended.
- * - Sales have a limit per buyer, a pacing and barriers.
+ * - Sales have a limit per buyer, and can pace admissions by their scarcest item.
+ * - A sale can promise queued buyers that they will not be admitted before some time, so that they poll less often.
  * - An item's limits and sale dates can apply to the bundles that contain it.
  * - Erasing a customer releases their waiting-list offers.
  * - API keys can have the scope `fulfill`.

@@ -31,15 +31,18 @@ export interface ArchiveSurvey {
    */
   readonly isRestorable: boolean;
   readonly surveyedAtMs?: number;
-  /** The newest object that is known to be damaged. */
+  /** The newest object in the archive that is known to be damaged. */
   readonly damaged?: string;
-  /** The time of the newest full copy. */
+  /** The time of the newest full copy of the market's state in the archive. */
   readonly fullCopyAtMs?: number;
   /** The periods, each between two full copies, to which the market cannot be restored. */
   readonly gaps: readonly { readonly fromMs: number; readonly toMs: number }[];
 }
 
-/** The archive's gaps and damage. They remain after a repair, until the retention period has passed. */
+/**
+ * The archive's gaps and damaged objects. They are still reported after a repair, until the retention period has
+ * passed.
+ */
 export type ArchiveLosses = Pick<ArchiveSurvey, "gaps"> & { readonly damaged: readonly string[] };
 
 /** A problem that is reported to the operator even after the archive works again. */
@@ -53,8 +56,8 @@ export interface ArchiveWarning {
    */
   readonly isProvisional?: boolean;
   /**
-   * Set if the archive also has the log of another market (`id`) with sales that this market lacks. By acknowledging
-   * the warning, the operator accepts the loss of those sales up to the log index `index`.
+   * Set if the archive also has the log of another market, and this market lacks some of that market's sales. `id`
+   * identifies that market. Acknowledging the warning accepts the loss of those sales, up to the log index `index`.
    */
   readonly accepts?: { readonly id: string; readonly index: number };
 }
@@ -67,17 +70,17 @@ export interface ArchiveStatus extends Partial<ArchiveSurvey> {
   readonly location: string;
   /** The age of the oldest command that this replica has not yet seen in the archive. */
   readonly lagMs: number;
-  /** Why writing to the archive fails. */
+  /** The reason why writing to the archive currently fails, if it does. */
   readonly problem?: string;
   /** The warnings that no operator has acknowledged on this host. */
   readonly warnings?: readonly ArchiveWarning[];
-  /** The losses that an operator has acknowledged on this host. */
+  /** The gaps and damage in the archive that an operator has acknowledged on this host. */
   readonly acknowledged?: ArchiveLosses;
 }
 
 /**
- * Merges the replicas' reports about the archive into one. The report with the latest survey is used; surveys by
- * version 0.3 have no time.
+ * Merges the replicas' reports about the archive into one. It is based on the report of the replica that verified the
+ * archive most recently. Reports from Bazaar 0.3 lack that time, and count as the oldest.
  */
 export function mergeArchiveStatuses(
   reports: readonly ArchiveStatus[],

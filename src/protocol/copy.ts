@@ -1,11 +1,12 @@
 /**
- * The protocol for copying the state of a replica: the *copier* sends one request at a time, and the *source* replies.
+ * The protocol for copying the state of a replica. The *copier* sends one request at a time, and the *source* replies.
  * So each side holds only one part in memory, and the copier controls the pace. State and rows are sent in the market's
  * encoding, which is opaque here.
  *
- * Before the market adopts a new rules version, the leader also uses this protocol to ask its peers which versions they
- * support. An older peer does not know that request and closes the connection, which also answers the question.
- * Followers use the protocol to ask their leader what it has written into the backup archive.
+ * The protocol has two more uses:
+ * - Before the market adopts a new rules version, the leader asks its peers which versions they support. An older peer
+ *   does not know that request and closes the connection, which shows that it lacks support.
+ * - Followers ask their leader what it has written into the backup archive.
  */
 
 import { DecodeError } from "../lib/bytes.ts";
@@ -25,7 +26,7 @@ const failureCode: Codec<FailureCode> = {
   },
 };
 
-/** The requests from the copier to the source. */
+/** The requests that a client (the *copier*) sends to the replica whose state it copies (the *source*). */
 export const copyRequests = {
   /**
    * Asks the source to take a snapshot of a state that includes the log index `atLeast`. Sent once, as the first
@@ -37,24 +38,30 @@ export const copyRequests = {
   /** Requests the snapshot's orders, beginning with the order number `cursor`. */
   orders: frame(50, record("a message", { cursor: varint() })),
   /**
-   * These two request the snapshot's stored replies for idempotency keys, and its order cancellations, after the log
-   * position `cursor`.
+   * `answers` requests the snapshot's stored replies for idempotency keys, and `cancellations` its order cancellations.
+   * Both start after the log position `cursor`.
    */
   answers: frame(51, record("a message", { cursor: varint() })),
   cancellations: frame(55, record("a message", { cursor: varint() })),
   /**
-   * Requests rows of the change journal after `cursor`. It is sent only if the market's rules version has a journal, so
-   * every replica understands it.
+   * Requests the rows of the change journal after `cursor`. Older replicas do not know this request, so it is sent only
+   * if the market's rules version has a journal.
    */
   journal: frame(57, record("a message", { cursor: varint() })),
-  /** Asks for the newest rules version that all processes connected to this replica support. Allowed at any time. */
+  /**
+   * Asks for the newest rules version that all processes connected to this replica support. It may be sent at any time,
+   * even outside a state copy.
+   */
   rules: frame(56, record("a message", {})),
-  /** Asks which log segments this replica has recently written into the backup archive. Allowed at any time. */
+  /**
+   * Asks which log segments this replica has recently written into the backup archive. It may be sent at any time, even
+   * outside a state copy.
+   */
   archived: frame(58, record("a message", {})),
 } as const;
 export type CopyRequest = MessageOf<typeof copyRequests>;
 
-/** The replies from the source to the copier, one for each request. */
+/** The replies of the replica whose state is being copied, one kind for each kind of request. */
 export const copyReplies = {
   state: frame(
     52,

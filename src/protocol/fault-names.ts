@@ -1,4 +1,7 @@
-/** The faults that `torture --help` lists. The compiler checks that lab/torture/fault-kinds.ts defines exactly these. */
+/**
+ * The faults that `bazaar torture --help` lists. The compiler checks that lab/torture/fault-kinds.ts defines exactly
+ * these.
+ */
 export const faultNames = [
   "kill-leader",
   "kill-follower",

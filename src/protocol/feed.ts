@@ -1,14 +1,14 @@
 /**
- * The internal change feed: for every entry that it applies, a replica sends the changed items to catalogs and
- * front-ends. A catalog can follow any replica. A front-end with a lease gets the feed of the leader. The rows of an
- * entry are encoded once for all receivers.
+ * The protocol by which replicas keep catalogs and front-ends up to date. For every committed entry that it applies, a
+ * replica sends the changed items, encoded once for all receivers. A catalog can follow any replica. A front-end with a
+ * cache lease follows the leader.
  *
- * A catalog sends `followRequest`. The replica replies with all its items at one position, in one or more `feedItems` frames,
- * and then sends a `appliedChange` for every later entry without gaps. The feed contains only committed entries.
+ * A catalog sends `followRequest`. The replica replies with a snapshot of all items, in one or more `feedItems` frames.
+ * It then sends an `appliedChange` for every later entry, without gaps.
  *
- * A follower delays applying entries that no reader waits for (processes/replica/apply-pace.ts), so a catalog reports
- * which position its readers wait for. Older versions do not support these reports, so they are negotiated: the catalog
- * offers them in `followRequest`, and the replica requests them.
+ * A follower may delay applying entries unless a read is waiting for them (processes/replica/apply-pace.ts). So a
+ * catalog reports the log position that its reads wait for. Older versions lack these reports, so they are negotiated:
+ * the catalog offers them in `followRequest`, and the replica asks for them.
  */
 import type { Described } from "../lib/codec.ts";
 import { boolean, bytes, optionalAtEnd, record, varint } from "../lib/codec.ts";
@@ -22,16 +22,19 @@ import type { LogIndex, Position } from "../lib/units.ts";
 export const followRequest = {
   kind: 27,
   ...record("a message", {
-    /** The newest rules version that the catalog supports. If absent, it is 1. */
+    /** The newest rules version that the catalog supports. If absent, the catalog supports only version 1. */
     knownRules: optionalAtEnd(varint()),
     canReportAwaited: optionalAtEnd(boolean),
   }),
 };
 
-/** Replica → catalog: asks the catalog to report, with `awaitedPosition` messages, which log position its readers wait for. */
+/**
+ * Replica → catalog: asks the catalog to send `awaitedPosition` messages, which say what log position its pending reads
+ * need.
+ */
 export const reportAwaited = frame(15, record("a message", {}));
 
-/** Catalog → replica, or front-end → leader: the highest log position that a read has waited for. */
+/** Catalog → replica, or front-end → leader: reports the highest log position that a read has had to wait for. */
 export const awaitedPosition = frame(31, record("a message", { position: varint<Position>() }));
 
 /** Replica → catalog: one part of the initial snapshot of all items, ascending by id. */
@@ -40,7 +43,7 @@ export const feedItems = frame(
   record("a message", {
     index: varint<LogIndex>(),
     position: varint<Position>(),
-    /** This is the last part: the receiver now has all items at `position`. */
+    /** True in the last frame of the snapshot: the receiver now has all items as of `position`. */
     last: boolean,
     /** The number of item rows, followed by the rows in the market's encoding. */
     rows: bytes,
@@ -58,7 +61,7 @@ export const appliedChange = frame(
     index: varint<LogIndex>(),
     /** The position of the entry's last command. */
     position: varint<Position>(),
-    /** The items that the entry changed, with their new values: the number of rows, then each row. */
+    /** The new values of the items that the entry changed, encoded as a count followed by the rows. */
     rows: bytes,
   }),
 );

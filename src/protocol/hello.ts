@@ -1,6 +1,6 @@
 /**
- * The handshake: the first frame on every connection has the protocol version, the cluster, and the identity of the
- * connecting process.
+ * The handshake of connections between Bazaar's processes. The first frame on every connection has the protocol
+ * version, the cluster's id, and the identity of the connecting process.
  */
 
 import { type ByteReader, DecodeError } from "../lib/bytes.ts";

@@ -48,9 +48,11 @@ export const leaseGrant = frame(
     /** The duration of the lease, counted from when the front-end *sent* the request, by the front-end's clock. */
     remainingMs: durationCodec,
     /**
-     * The log position at which the lease session starts: that of the last command that the leader had appended when
-     * the session began, and at least that of the first command in its term. The session has no invalidations for
-     * earlier commands, so the front-end may cache only replies that are at least this new.
+     * The log position at which the lease session starts. The leader sends no invalidations for earlier commands, so
+     * the front-end may cache only replies that are at least this new.
+     *
+     * It is the position of the last command that the leader had appended when the session began, but no lower than the
+     * first position of the leader's term.
      */
     start: varint<Position>(),
   }),
@@ -64,7 +66,12 @@ export const leaseRecall = frame(23, record("a message", { session: varint() }))
 export const leaseEnd = frame(24, record("a message", { session: varint() }));
 export type LeaseEnd = Described<typeof leaseEnd>;
 
-/** Which cached replies an entry may affect: only the named items, those items and all lists (an item was added), or everything. */
+/**
+ * Which cached replies a log entry may affect:
+ * - `items`: only the replies for the listed items;
+ * - `lists`: those, and all lists of items, because an item was added;
+ * - `all`: every reply.
+ */
 export type InvalidationScope =
   | { readonly kind: "items" | "lists"; readonly items: readonly ItemId[] }
   | { readonly kind: "all" };
@@ -91,8 +98,8 @@ const appendedEntry = record("a message", {
 });
 
 /**
- * Leader → front-end: the leader has appended a log entry, so the front-end must invalidate the cached replies in its
- * `scopeCodec`.
+ * Leader → front-end: the leader has appended a log entry, so the front-end must invalidate the cached replies in the
+ * message's `scope`.
  */
 export const invalidation = frame(25, appendedEntry);
 export type Invalidation = Described<typeof invalidation>;
@@ -106,15 +113,21 @@ export type Acknowledgement = Described<typeof acknowledgement>;
 
 export const claimLimits = {
   /**
-   * A front-end sends no claim (an acknowledgement of invalidations in advance) for submissions that name more items
-   * than this.
+   * The most items in one claim. A front-end sends a claim with its commands, to acknowledge in advance the cache
+   * invalidations that they will cause. Commands that name more items are sent without a claim.
    */
   itemsPerClaim: 1_024,
-  /** If the claims of one lease session together name more items than this, the leader ends them at once. */
+  /**
+   * The most items that the open claims (invalidations acknowledged in advance) of one lease session may name together.
+   * Beyond this, the leader ends all those claims at once.
+   */
   itemsPerSession: 8_192,
 } as const;
 
-/** Encodes an item in a claim, by its id or by a string key; see market/items/claimed-items.ts. */
+/**
+ * Encodes an item that a front-end lists in a `claim` message, by the item's id or by a string key; see
+ * market/items/claimed-items.ts.
+ */
 const claimKeyCodec: Codec<ItemId | string> = {
   write: (body, key) => {
     body.u8(typeof key === "string" ? 1 : 0);
@@ -125,16 +138,21 @@ const claimKeyCodec: Codec<ItemId | string> = {
 };
 
 /**
- * Front-end → leader: acknowledges in advance the invalidations of the listed items. It is sent before the submissions
- * that change them, from protocol version 3 on. The front-end promises not to answer new reads of these items from its
- * cache until the claim ends. So an entry that changes only claimed items is *covered*: the leader needs no
- * acknowledgement for it, whoever submitted its commands.
+ * Front-end → leader: acknowledges the invalidations of the listed items in advance, to save a round trip. The
+ * front-end sends it before the commands that change those items, and promises not to answer new reads of them from its
+ * cache until the claim ends.
+ *
+ * The leader then needs no acknowledgement for an entry that changes only claimed items, whoever submitted its
+ * commands. Such an entry is called *covered*. Claims exist from protocol version 3 on.
  */
 export const claim = frame(
   80,
   record("a message", {
     session: varint(),
-    /** The claim's number. Later claims have higher numbers. */
+    /**
+     * The sequence number of this claim (an advance acknowledgement of invalidations). Later claims have higher
+     * numbers.
+     */
     number: varint(),
     keys: listUntilEnd(claimKeyCodec),
   }),
@@ -142,14 +160,14 @@ export const claim = frame(
 export type Claim = Described<typeof claim>;
 
 /**
- * Leader → front-end: an invalidation that needs no acknowledgement, because the front-end has claimed all of the
- * entry's items in advance.
+ * Leader → front-end: an invalidation that needs no acknowledgement. The front-end has already acknowledged it in
+ * advance, by sending a `claim` for all items that the entry changes.
  */
 export const coveredInvalidation = frame(81, appendedEntry);
 
 /**
- * Leader → front-end: the front-end's claims (acknowledgements in advance) up to the number `through` have ended. This
- * message follows the invalidations of all entries that relied on those claims, and precedes the next lease grant.
+ * Leader → front-end: the front-end's claims (invalidations acknowledged in advance) with numbers up to `through` have
+ * ended. The leader sends this after all invalidations that relied on those claims, and before the next lease grant.
  */
 export const claimsEnd = frame(82, record("a message", { session: varint(), through: varint() }));
 export type ClaimsEnd = Described<typeof claimsEnd>;

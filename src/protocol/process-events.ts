@@ -124,8 +124,8 @@ export const processEvents = {
   "recovery-started": bad("recovery", recoveryText, "warn"),
   "recovery-finished": good<Recovery>("recovery", ({ what }) => `has recovered its ${storageNames[what]}`),
   /**
-   * The replica has lost its incarnation number, and its peers have seen a higher one. It exits, and restarts with a
-   * higher number still. In this event's name, which is kept for compatibility, `life` means incarnation.
+   * The replica has lost its incarnation number (the counter of its restarts), and its peers remember a higher one. It
+   * exits, and restarts with a number above theirs. The event's name is kept for compatibility.
    */
   "life-outlived": notable("recovery", "restarting: peers have seen a newer incarnation"),
   "snapshot-started": notable<Snapshot>("recovery", ({ from, position }) => {

@@ -54,12 +54,12 @@ export interface OrderConfig {
   readonly outside?: Address;
   /**
    * The market's definition, validated by the supervisor (market/definition/definition.ts). It is sent only if one
-   * command can create all its items; larger markets use `founding`.
+   * command can create all its items. For larger markets, the field `founding` names a file instead.
    */
   readonly market?: unknown;
   /**
-   * For a market with too many items for one command, the path of the file with the commands that create it
-   * (processes/replica/bootstrap-file.ts). Older supervisors always send `market` instead.
+   * The path of a file with the commands that create the market (processes/replica/bootstrap-file.ts). It is used
+   * instead of `market` if the items do not fit into one command. Older supervisors always send `market`.
    */
   readonly founding?: string;
   /** How many of a new market's items one command creates. Only tests set it, to a smaller number than the default. */
@@ -99,12 +99,15 @@ export interface FrontendConfig {
   readonly orders: readonly ServiceAddress[];
   readonly catalogs: readonly ServiceAddress[];
   /**
-   * The address of the front-end's HTTP server. A single front-end listens on the public port. With several front-ends,
-   * each has its own port, and the supervisor also passes them connections from the public port (`ToProcess`,
-   * `connection`).
+   * The address of the front-end's HTTP server. If there is only one front-end, this is the public port. Otherwise each
+   * front-end has its own port, and the supervisor also passes it connections from the public port (in a `connection`
+   * message).
    */
   readonly listen: Address;
-  /** If set, connections use TLS with the certificate from `ProcessHost`, except connections to the supervisor's `plainPort`. */
+  /**
+   * If set, client connections use TLS, with the certificate that `ProcessHost` provides. Connections that arrive on
+   * the supervisor's `plainPort` stay unencrypted.
+   */
   readonly tls?: { readonly plainPort: number };
   /** How long a client's idle connection stays open. */
   readonly keepAliveMs?: number;
@@ -115,7 +118,7 @@ export interface FrontendConfig {
   readonly cache?: number | undefined;
   /** The market's definition, without its items. */
   readonly market: unknown;
-  /** The published system whose API the front-end serves besides Bazaar's own. */
+  /** The published course system whose HTTP API the front-end serves, in addition to Bazaar's own API. */
   readonly dialect?: DialectName;
   /** The token that protected routes require as `Authorization: Bearer`. Without a token, those routes are open. */
   readonly token?: string;
@@ -126,7 +129,7 @@ export interface FrontendConfig {
    * each start.
    */
   readonly localToken?: string;
-  /** Identifies this run of the supervisor. */
+  /** A number that distinguishes this start of the supervisor from its earlier starts. */
   readonly run?: number;
   /** The host's data directory. */
   readonly directory?: string;
@@ -146,13 +149,15 @@ export interface FrontendConfig {
 
 export type ProcessConfig = OrderConfig | CatalogConfig | FrontendConfig | CourseConfig;
 
-/** A replica's state in status and metrics, where a pre-candidate counts as a candidate. */
+/** A replica's Raft state as shown in status and metrics. A pre-candidate is shown as a candidate. */
 export type ReplicaState = Exclude<StateChange["state"], "pre-candidate">;
 
 /**
- * Whether an order replica should become the leader, in a market on several hosts. `last-resort`: only if no other
- * replica leads, because another one is reachable from more hosts, or because this replica's host is draining. `unfit`:
- * never, for example because its host's clock is wrong.
+ * Whether an order replica should become the leader, in a market on several hosts.
+ * - `fit`: yes.
+ * - `last-resort`: only if no other replica leads. This applies if another replica is reachable from more hosts, or if
+ *   this replica's host is draining.
+ * - `unfit`: never, for example because its host's clock is wrong.
  */
 export type LeaderFitness = "fit" | "last-resort" | "unfit";
 
@@ -164,7 +169,10 @@ export interface ProcessStatus {
   readonly isUnencrypted?: boolean;
   /** Warnings that the operator should investigate. */
   readonly warnings?: readonly string[];
-  /** For the leader, the activities that are paused until an operator resumes them. */
+  /**
+   * For the leader, the market's activities, such as waiting-list offers, that are paused until an operator resumes
+   * them.
+   */
   readonly paused?: readonly (Readonly<Record<"feature" | "title" | "meaning" | "advice", string>> & {
     readonly severity?: "notice";
   })[];
@@ -197,15 +205,15 @@ export interface ProcessStatus {
   /** What a recovering replica needs from its peers. */
   readonly awaits?: "log" | "state";
   /**
-   * Set if the end of the replica's log was found damaged at startup. Until the replica has caught up, its vote counts
-   * only if all replicas agree.
+   * Set if the end of the replica's log was found damaged at startup, so that entries may be missing. Until the replica
+   * has caught up, its vote counts only in a unanimous election.
    */
   readonly inDoubt?: boolean;
   /** The replica's disk has only the reserved space left: it accepts no new entries until there is more. */
   readonly diskFull?: boolean;
   /** How long the replica's pending disk writes have made no progress. Set only while the disk hangs. */
   readonly diskHangsMs?: number;
-  /** For an order replica, the external engine's error message, if some kind of request to the engine keeps failing. */
+  /** For an order replica, the error message from etcd or PostgreSQL, if some kind of request to it keeps failing. */
   readonly engineProblem?: string;
   /** For an order replica, the status of the market's archive, if there is one. */
   readonly archive?: ArchiveStatus;
@@ -223,7 +231,10 @@ export interface CacheCounts {
   readonly hits: number;
   readonly misses: number;
   readonly evictions: number;
-  /** Reads without a cache lookup: the cache is off, the front-end has no lease, or replies of this kind are not cached. */
+  /**
+   * The number of reads that skipped the cache, because it is off, the front-end has no lease, or such replies are
+   * never cached.
+   */
   readonly bypasses: number;
   /** The number of leases that expired or were lost. Each such event clears the whole cache. */
   readonly lapses: number;
@@ -254,17 +265,17 @@ export interface ClusterStatus {
   readonly term: number;
   /** Present if all roles run in one process, by `up --standalone`. */
   readonly standalone?: true;
-  /** The network links between processes that were cut or slowed on purpose, if any. */
+  /** The network links between processes that an operator has cut or slowed to simulate faults, if any. */
   readonly links?: LinkRules;
   /** Other hosts of the market that do not answer, if any. */
   readonly silentHosts?: readonly string[];
   /** Other hosts whose clocks differ greatly from this host's, if any. A positive offset means that the other clock is ahead. */
   readonly clockOffsets?: readonly { readonly host: string; readonly seconds: number }[];
-  /** The external engine's error message, if the supervisor's requests to the engine keep failing. */
+  /** The error message from etcd or PostgreSQL, if the supervisor's requests to it keep failing. */
   readonly engineProblem?: string;
   /**
-   * Present while the reporting host is draining. `hasSuccessor` means that a replica on another host could take over
-   * as the leader.
+   * Present while the reporting host is draining (preparing to shut down). `hasSuccessor` means that a replica on
+   * another host could take over as the leader.
    */
   readonly drain?: { readonly forMs: number; readonly hasSuccessor: boolean };
   /** The disk usage of each host that reports it. Older supervisors report none. */
@@ -294,9 +305,9 @@ export interface ClusterStatus {
     readonly crashing?: string;
     /** The process runs but did not respond in time, so its status may be out of date. */
     readonly silent?: true;
-    /** For a front-end: its host is draining. */
+    /** Set for a front-end whose host is draining (preparing to shut down). */
     readonly draining?: true;
-    /** For a front-end whose host's TLS certificate files have changed, why the new files cannot be used. */
+    /** For a front-end: why it cannot use its TLS certificate files, if they were replaced with unusable ones. */
     readonly certificateProblem?: string;
     readonly restarts: number;
   } & Partial<ProcessStatus>)[];
@@ -442,8 +453,8 @@ export interface ProcessHost {
   /** Adds a line to the access log, or drops it. Never blocks. */
   logRequest?(record: RequestRecord): void;
   /**
-   * Whether a watcher, such as `bazaar watch`, is connected to the supervisor. Events that occur more than once a
-   * second are emitted only then.
+   * Whether a watcher, such as `bazaar watch`, is connected to the supervisor. Frequent events (more than one a second)
+   * are emitted only while this is true.
    */
   readonly watched: boolean;
   /** Whether a connected watcher has asked for events about individual requests (request-events.ts). */
@@ -457,25 +468,29 @@ export interface ProcessHost {
   /** The current certificate of a front-end that speaks TLS. */
   readonly certificate?: Certificate | undefined;
   /**
-   * Registers a listener that gets the full list of order replicas whenever it changes from the configured one. This
-   * can happen while the process is still starting, because it may be waiting for replicas that were removed.
+   * Registers a listener that gets the full list of order replicas whenever the list changes. It may be called while
+   * the process is still starting, because the startup may be waiting for replicas that were removed.
    */
   onReplicas?(listener: (orders: readonly ServiceAddress[]) => void): void;
-  /** Registers a listener that is called at once, and again whenever the host starts or stops draining. */
-  onDraining?(listener: (isDraining: boolean) => void): void;
   /**
-   * The highest log position that any order replica has ever reported with `reached`, as far as the supervisor knows.
+   * Registers a listener for whether the host is draining (preparing to shut down). It is called at once, and again at
+   * every change.
    */
+  onDraining?(listener: (isDraining: boolean) => void): void;
+  /** The highest log position that any order replica has reported to the supervisor (by calling `reached`). */
   readonly highestPosition?: number;
   reached?(position: number, isLogLost?: boolean): void;
   /**
-   * Aborted when this replica, catalog or front-end must stop. If its startup is still waiting for other processes, it
-   * then returns at once.
+   * Aborted when this replica, catalog or front-end must stop. A startup that is still waiting for other processes then
+   * returns at once.
    */
   readonly stopSignal?: AbortSignal;
-  /** Whether this replica should become the leader. The default is `fit`. */
+  /** How suitable this replica is as the leader. The default is `fit`. */
   readonly fitness?: LeaderFitness;
-  /** Show this message to the operator, and exit soon. The process is not restarted. If this method is absent, use `fatal`. */
+  /**
+   * Shows this message to the operator, and exits soon, without being restarted. If the host lacks this method, call
+   * `fatal` instead.
+   */
   fail?(message: string, entry?: number): void;
   /**
    * Set if earlier runs of this order replica have crashed repeatedly while applying this log entry. The replica must
@@ -494,20 +509,20 @@ export interface RunningProcess {
   status(): ProcessStatus;
   /** The metrics that are specific to this kind of process, in addition to those that every process has. */
   metrics?(): readonly Sample[];
-  /** Front-ends: serve a client's connection to the public port. */
+  /** Passes a front-end a client's connection that the supervisor has accepted on the public port. */
   connection?(socket: Socket): void;
-  /** Front-ends: whether the limit on connections is reached. */
+  /** For front-ends: whether this process has reached its limit on client connections. */
   isFull?(): boolean;
   /**
-   * Called at each of the supervisor's pings. `hasBacklog` says whether connections to the public port are waiting for
-   * a front-end.
+   * Tells a front-end whether connections to the public port are queued at the supervisor, waiting for a front-end to
+   * take them. Called at each of the supervisor's pings.
    */
   notePortBacklog?(hasBacklog: boolean): void;
   /** Order replicas: begin a Raft membership change. Returns the reason if it cannot begin. */
   changeMembers?(change: MemberChange): MemberChangeRefusal | undefined;
   /**
-   * Order replicas: do not transfer leadership for `forMs`. Returns false if this replica does not lead. A missing
-   * method counts as true.
+   * For order replicas: asks the leader not to transfer its leadership for `forMs`. Returns false if this replica is
+   * not the leader. If the method is missing, callers assume true.
    */
   leadOn?(forMs: number): boolean;
   /** Order replicas: recompute the state hash from the rows of the store. Returns a `StateDigest`. */

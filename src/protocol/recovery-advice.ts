@@ -1,7 +1,7 @@
 /**
  * Builds the recovery instructions that an operator sees when a replica's database or log is lost, and no peer can
- * replace it. The commands in them are indented by four spaces, and can be run unchanged. They omit the external
- * engine's address, which may contain a password.
+ * replace it. The commands in them are indented by four spaces, and can be run unchanged. They omit the URL of etcd or
+ * PostgreSQL, which may contain a password.
  */
 import { quoteForShell } from "../lib/quote-for-shell.ts";
 
@@ -49,8 +49,8 @@ function formatOfflineCommands(
 }
 
 /**
- * Returns the instructions for recovering from a lost log. They create a new market, either from a replica's database
- * or from `source`, a shell-quoted argument for `bazaar restore`.
+ * Returns the shell commands that an operator runs to recover from a lost log. The commands create a new market, either
+ * from the database of `from.replica`, or from the backup or archive in `from.source` (already shell-quoted).
  */
 export function lostLogRecoverySteps(
   market: Deployment,

@@ -1,8 +1,9 @@
 /**
- * The events of `watch --requests`. Processes report them only while somebody watches requests, and no log file has them.
+ * The events of `watch --requests`. Processes report them only while somebody is watching, and they are never written
+ * to a log file.
  *
- * They contain no client-supplied text, because that may name a customer or be a secret. A request is shown by the pattern
- * of its route, and an item by its name in the market.
+ * They contain no client-supplied text, because that may name a customer or be a secret. So a request is shown by its
+ * route's pattern instead of its URL, and an item by its stored name.
  */
 import { type EventKind, type EventOf, good, notable, quiet } from "../lib/event.ts";
 import { countWithNoun } from "./process-events.ts";
@@ -67,7 +68,7 @@ function itemsReadText({ cache, found, from = "the leader" }: ItemsRead): string
 }
 
 interface EntryAppended {
-  /** `buy` or `sell` if the command is an order, and otherwise the command's kind. */
+  /** The command's kind or, if the command is an order, `buy` or `sell`. */
   readonly action: string;
   /** The command's order lines. A line has no name if its item does not exist. */
   readonly lines: Excerpt<{ readonly name?: string | undefined; readonly quantity: number }>;
@@ -147,7 +148,10 @@ const requestStepEvents = {
     },
   ),
   "entry-appended": quiet<RequestStep<EntryAppended>>(requestTopic, entryAppendedText),
-  /** Reports that an entry is on a replica's disk. The leader emits this for itself, and for each `follower`. */
+  /**
+   * Reports that a log entry is on a replica's disk. The leader emits this once for its own disk, and once for each
+   * follower, named in `follower`.
+   */
   "entry-stored": quiet<RequestStep<{ entry: number; follower?: string | undefined }>>(
     requestTopic,
     ({ entry, follower }) => {
@@ -160,7 +164,10 @@ const requestStepEvents = {
   "request-answered": requestAnsweredEvent,
 };
 
-/** The cached replies of a front-end that were affected by the log entry that ends at `position`. */
+/**
+ * Describes a change to a front-end's cache: the cached `replies` that a log entry affected, and the `position` of that
+ * entry's last command.
+ */
 type CacheChange = { position: number; replies: Excerpt<ReadSummary> };
 
 export const requestEvents = {

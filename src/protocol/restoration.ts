@@ -1,35 +1,40 @@
 /**
- * The record of one restore from a backup, which the restored market keeps. The original market continued after the
- * backup, so its clients may still have log positions, order numbers and idempotency keys from the lost period. The
- * restored market reuses the lost order numbers that appear in no archive. Its log positions start far above any that
- * the original market can have reached.
+ * The record of one restore from a backup, which the restored market keeps.
+ *
+ * Changes made after the backup are lost, but clients may still have log positions, order numbers and idempotency keys
+ * from that period. The restored market's log positions therefore start far above any that the original market can have
+ * reached. A lost order number is reused unless it appears in an archive.
  */
 export interface Restoration {
-  /** The last log position in the backup. `backupOrders` is one more than the number of the backup's last order. */
+  /**
+   * The last log position in the backup. The next field, `backupOrders`, is the first order number that the backup does
+   * not contain.
+   */
   readonly backupPosition: number;
   readonly backupOrders: number;
   /**
-   * After a restore from an archive: the number of the first new order. The numbers from `backupOrders` up to this one
-   * are skipped.
+   * After a restore from an archive: the number that the first new order gets. The numbers of the dropped orders, from
+   * `backupOrders` up to this one, are skipped.
    */
   readonly nextOrder?: number;
-  /** The log position after which the restored market continues. */
+  /** The restored market's new commands get log positions above this one. */
   readonly resumedAfter: number;
   /**
-   * For each archived market, keyed by cluster id, the log index up to which this restore has included that market's
-   * history, or dropped it at the operator's request. If several restores name a market, the highest index counts.
-   * Versions before 0.5 did not write this field.
+   * How far this restore has accounted for each archived market's log: a log index, keyed by cluster id. Entries up to
+   * that index were either restored, or dropped at the operator's request. If several restores name a market, the
+   * highest index counts. Versions before 0.5 did not write this field.
    */
   readonly accepted?: Readonly<Record<string, number>>;
   /**
-   * The ranges of log positions whose order changes this restore has carried over, or undone at the operator's request.
+   * The ranges of log positions after the backup that this restore has dealt with. Each change to an order in these
+   * ranges, such as a refund, was either repeated in the restored market or undone at the operator's request.
    */
   readonly carriedThrough?: HistoryBranches;
 }
 
 /**
- * Ranges of log positions, one for each branch of a market's history. The key is where the branch begins (0, or a
- * restore's `resumedAfter`), and the value is the range's last position.
+ * Ranges of log positions, one for each branch of a market's history; every restore starts a new branch. The key is the
+ * position at which the branch begins (0, or the restore's `resumedAfter`). The value is the range's last position.
  */
 export type HistoryBranches = Readonly<Record<string, number>>;
 
@@ -42,13 +47,15 @@ export function isLostPosition(restorations: readonly Restoration[], position: n
   );
 }
 
-/** Whether an order that was lost in a restore may have had this number, so that a new order may get it again. */
+/**
+ * Whether this order number may have been used twice: by an order that was lost in a restore, and again by a new order.
+ */
 export function orderNumberMayBeReused(restorations: readonly Restoration[], order: number): boolean {
   const restoration = restorationOfOrder(restorations, order);
   return restoration !== undefined && order >= (restoration.nextOrder ?? 0);
 }
 
-/** Returns the latest restore whose backup did not yet contain this order number, if any. */
+/** Returns the latest restore from a backup that was taken before this order number was assigned, if there is one. */
 export function restorationOfOrder(
   restorations: readonly Restoration[],
   order: number,

@@ -62,17 +62,17 @@ export type ReadReply =
       /** Set if more of the requested rows exist than fit into one reply. The reply then has at least one row. */
       readonly more: boolean;
       /**
-       * Where an interrupted search continues: orders below this number were not searched yet, so there may be more
-       * matches even if this reply has none. It is not sent to older front-ends, which continue below the last order if
-       * `more` is set.
+       * Set if a search stopped early. Orders with lower numbers were not searched yet, so there may be more matches
+       * even if this reply has none. Older front-ends do not get this field; if `more` is set, they continue below the
+       * reply's last order.
        */
       readonly next?: number;
-      /** The number of rows, then the rows in the market's encoding. */
+      /** The number of rows, followed by the rows in their binary encoding. */
       readonly rows: Uint8Array;
     }
   | { readonly kind: "failed"; readonly correlationId: number; readonly code: FailureCode };
 
-/** The wire value of the field `more` which says that a `next` field follows. The other values are 0 and 1. */
+/** On the wire, the field `more` is 0 (false), 1 (true) or this value, which means that a `next` field follows. */
 const moreWithNext = 2;
 
 const readReply: Codec<ReadReply> = {
@@ -105,7 +105,9 @@ const readReply: Codec<ReadReply> = {
  */
 const rulesNotice = record("a message", {
   version: varint(),
-  /** Whether the market may still have stored replies for idempotency keys in the format of rules version 1. */
+  /**
+   * Whether the market may still have stored replies whose idempotency keys are in the old format of rules version 1.
+   */
   earlierKeys: boolean,
 });
 export type RulesNotice = Described<typeof rulesNotice>;
@@ -113,7 +115,7 @@ export type RulesNotice = Described<typeof rulesNotice>;
 const gateNotice = record("a message", { changed: varint(), level: varint(), rules: varint() });
 export type GateNotice = Described<typeof gateNotice>;
 
-/** The access notice of a market whose access settings were never changed, and which is therefore open. */
+/** The access settings of a market whose settings were never changed. Such a market requires no API keys. */
 export const openGateNotice: GateNotice = { changed: 0, level: 0, rules: 1 };
 
 /**
@@ -152,22 +154,34 @@ const leadership = record("a message", {
   leading: boolean,
   /** The rules version that the market has adopted. Older programs omit this field, and support only version 1. */
   rules: optionalAtEnd(rulesNotice),
-  /** The newest version of this protocol that the sender understands, by default 1. Sent only with `rules`. */
+  /**
+   * The newest version of this protocol that the sender understands, by default 1. It can be encoded only if the
+   * previous field, `rules`, is present.
+   */
   protocol: optionalAtEnd(varint()),
-  /** Set if a feature has background work for front-ends. Sent only with `protocol`. */
+  /**
+   * Set if a feature has background work for front-ends. It can be encoded only if the previous field, `protocol`, is
+   * present.
+   */
   hasWork: optionalAtEnd(boolean),
-  /** Set if the leader cannot commit at present, for example because disks are full. Sent only with `hasWork`. */
+  /**
+   * Set if the leader cannot commit at present, for example because disks are full. It can be encoded only if the
+   * previous field, `hasWork`, is present.
+   */
   stalled: optionalAtEnd(boolean),
-  /** The market's access settings (`GateRules` in market/core/feature.ts). Sent only with `stalled`, and also to catalogs. */
+  /**
+   * The market's access settings (`GateRules` in market/core/feature.ts), which catalogs receive too. They can be
+   * encoded only if the previous field, `stalled`, is present.
+   */
   gate: optionalAtEnd(gateNotice),
   /**
    * Set if the market has bundles or locations. An order line can then draw on several stocks, so the number of lines
-   * is a poor estimate of an order's cost. Sent only with `gate`.
+   * is a poor estimate of an order's cost. It can be encoded only if the previous field, `gate`, is present.
    */
   hasParts: optionalAtEnd(boolean),
   /**
-   * Set if front-ends have background work (`hasWork`), but the market has not changed for some seconds. Sent only with
-   * `hasParts`.
+   * Set if front-ends have background work (`hasWork`), but the market has not changed for some seconds. It can be
+   * encoded only if the previous field, `hasParts`, is present.
    */
   isIdle: optionalAtEnd(boolean),
 });

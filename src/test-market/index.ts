@@ -6,8 +6,8 @@ import type { NewItem, NewItemWithoutQuantity } from "../client/types.ts";
 import { MarketProcess } from "./market-process.ts";
 
 /**
- * The most days that `advanceTime` may skip. No timer of a market runs longer, and a limit is needed because every
- * skipped second becomes a command in the log.
+ * The most days that `advanceTime` may skip. A limit is needed because every skipped second becomes a command in the
+ * log. No timeout of a market is longer than this.
  */
 const advanceDaysMax = 40;
 const dayMs = 86_400_000;

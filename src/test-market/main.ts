@@ -13,8 +13,8 @@ import { installTestClock, type SkipTicks, type TestClock } from "../lib/market-
 import { programFolder } from "../lib/module-url.ts";
 
 /**
- * The clock is advanced in about this many steps. Each step waits for the disk, so a longer time is skipped in larger
- * steps.
+ * When a test advances the clock, the time is skipped in about this many steps. The number is limited because each step
+ * waits for a disk write.
  */
 const stepsPerAdvance = 100;
 const ticksPerStepMax = 1_000;
@@ -46,7 +46,10 @@ async function serveClockCommands(skipTicks: SkipTicks): Promise<void> {
 }
 
 const directory = process.env.TEST_MARKET_DIRECTORY;
-if (directory === undefined) throw new Error("Start a test market with startMarket of bazaar/testing.");
+if (directory === undefined)
+  throw new Error(
+    "This file cannot be run directly. Start a test market with startMarket from bazaar/testing.",
+  );
 process.on("exit", () => rmSync(directory, { recursive: true, force: true, maxRetries: 3 }));
 installTestClock(testClock);
 await import(new URL("bin/bazaar.mjs", programFolder).href);

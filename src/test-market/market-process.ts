@@ -1,6 +1,6 @@
 /**
- * Starts and controls a test market's process (main.ts) from within the test. It sets no timers, because the test may
- * have mocked them.
+ * Starts and controls a test market's process (main.ts) from within the test. This module sets no timers, because the
+ * test may have mocked them.
  */
 import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -82,7 +82,7 @@ export class MarketProcess {
   async close(): Promise<void> {
     this.#child.stdin.end();
     const status = await this.#exitStatus;
-    // Report a crash of the market here, because so far the test has seen only timeouts.
+    // If the market has crashed, report that now. Until here, the test may have seen only timeouts.
     if (status !== 0) throw this.#exitError(status);
   }
 

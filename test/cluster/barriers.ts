@@ -1,7 +1,9 @@
 /**
- * Checks the grants that let a replica rejoin after losing its log. A grant rests on a barrier: a heartbeat round in
- * which a majority confirms the leader. That must prove that no other voter was already in a later term when the
- * recovery began. Such a voter might have been elected with a vote that the recovering replica has forgotten.
+ * Checks the safety of the leader's permission (a grant) for a replica to rejoin after losing its log. The leader gives
+ * it after a heartbeat round, called a barrier, has confirmed its leadership.
+ *
+ * The check: when the recovery began, no other voter was in a later term than the grant's. Such a voter might have been
+ * elected with a vote that the recovering replica has forgotten.
  */
 import { assert as check } from "../../src/lib/assert.ts";
 import type { ReplicaId } from "../../src/lib/units.ts";
@@ -41,7 +43,8 @@ export class RecoveryBarrierChecker {
     if (begun?.incarnation !== requestIncarnation) return;
     for (const { id, incarnation } of this.#replicas) {
       const known = begun.others.get(id);
-      // Skip a replica that has lost its own disk since then, because it now answers as a recovering replica itself.
+      // Skip a replica that has lost its own disk since this recovery began, because it now answers as a recovering
+      // replica itself.
       if (known?.incarnation !== incarnation || id === from || !isVoter(log.members, id)) continue;
       check(
         known.term <= term,

@@ -67,11 +67,11 @@ const expectedMembershipViolations = {
   "changes at once": /./,
   "learners count": /durable on/,
   "counts by the old members": /durable on/,
-  // This bug shows only after hundreds of simulated runs, so it is tested only at full depth.
+  // Finding this bug takes hundreds of simulated runs, so it is tested only when BAZAAR_TEST_DEPTH is `full`.
   ...byDepth({}, {}, { "believes the bootstrap members": /./ }),
 } as const satisfies Partial<Record<BrokenRule, RegExp>>;
 
-/** How many seeds to try per deliberately broken rule. Detecting any of them takes far fewer. */
+/** The most seeds to try for each deliberately injected bug. In practice every bug is detected after far fewer. */
 const seedsPerBrokenRule = 2_000;
 
 function testBrokenRules(

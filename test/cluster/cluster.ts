@@ -77,8 +77,8 @@ export class LogCluster implements SimulatedSystem {
     this.compaction = { chance: schedule.pick([0, 0, 0.02, 0.3]), kept: schedule.pick([0, 0, 5, 50]) };
     this.snapshotCopyMsMax = schedule.pick([10, 200, 1_000, 4_000]);
     const syncMs = schedule.pick([0.25, 2.5, 10]);
-    // Keep clock rates within the drift that leases tolerate. Either only the lease holders' clocks drift, or all
-    // clocks drift by less.
+    // Keep the differences between clock rates within what leases tolerate. Either all clocks deviate by up to 4.5 %,
+    // or only the lease holders' clocks deviate, by up to 8 %.
     const all = schedule.chance(0.5);
     const rate = (spread: number) => 1 + spread * (2 * schedule.random() - 1);
     this.replicas = ids.map((id) => new SimReplica(id, this, all ? rate(0.045) : 1, syncMs));

@@ -26,8 +26,8 @@ export function chooseCrashLosses(
 ): CrashRules {
   const { schedule, replicas, broken } = cluster;
   const others = replicas.filter((other) => other !== replica && other.shouldRun);
-  // Also count this replica as a voter if it is a learner, because it may be promoted before the leader notices its
-  // loss.
+  // If this replica is a learner, also consider the membership in which it is a voter. The leader may promote it before
+  // noticing that it has lost data.
   const groups = allMembershipViews(cluster).flatMap((members) => {
     const voters = votersAmong(replicas, members);
     const isLearner = members.some(({ id, role }) => id === replica.id && role === "learner");
@@ -40,14 +40,15 @@ export function chooseCrashLosses(
     return able.length > voters.length / 2;
   });
   // Do not destroy the most up-to-date log while the replicas disagree about the membership. Its uncommitted entries
-  // may have reached only a learner, which would then neither vote for others nor campaign.
+  // may survive only on a learner. That learner would neither vote for replicas with older logs nor campaign itself, so
+  // no leader could be elected.
   const isSettled = groups.every((voters) => voters.length === groups[0]?.length);
   const term = lastLogTerm(replica);
   const isNewest = others.every((other) => !hasLostNothing(other) || lastLogTerm(other) < term);
   const counting = others.filter(({ disk }) => !disk.recovering);
-  // Lose data only if another replica can provide the entries that this log has compacted away. That is not certain: in
-  // a group of two, one member may have committed entries alone during an attempt to remove the other that later
-  // failed.
+  // Let this replica lose data only if another replica has the entries that this one has compacted away. Usually one
+  // has, but in a group of two, one member may have committed entries alone while it tried, and failed, to remove the
+  // other.
   const given = counting.some(
     (other) => hasCompleteStore(other) && replicaHasEntry(other, replica.disk.base),
   );

@@ -39,8 +39,8 @@ export interface CrashRules {
 }
 
 /**
- * A record of a log's content before a crash wiped it, kept for the invariant checks. Other replicas may still rely on
- * the acknowledgements for these entries, although the replica that sent them has forgotten them.
+ * The entries that a log had before a crash wiped it. The invariant checks need them: the replica may have acknowledged
+ * these entries, and other replicas may still rely on that.
  */
 interface WipedLog {
   readonly base: LogBase;
@@ -76,7 +76,10 @@ export class LogDisk {
   wipedLog: WipedLog | undefined;
   pendingWrites: DiskWrite[] = [];
   #lastWriteUndo: LastWriteUndo | undefined;
-  /** A deliberate bug: lets a crash truncate membership entries too. */
+  /**
+   * A deliberate bug for testing the checks: if set, a crash may also truncate membership entries, which a correct log
+   * never loses.
+   */
   forgetsMembers = false;
 
   /**
@@ -155,7 +158,7 @@ export class LogDisk {
     return forgotten.entries[index - forgotten.base.index - 1]?.term === ofTerm;
   }
 
-  /** Makes the first `count` pending writes durable, and returns the last one's ticket (sequence number). */
+  /** Makes the first `count` pending writes durable, and returns the sequence number (`ticket`) of the last of them. */
   #completeWrites(count: number): number {
     let ticket = 0;
     for (const write of this.pendingWrites.splice(0, count)) {
@@ -188,7 +191,8 @@ export class LogDisk {
       const kept = schedule.between(0, torn.entries.length);
       const entries = torn.entries.slice(0, kept);
       this.#applyWrite({ ...torn, entries });
-      // The last write is torn. A restarting replica cannot know that it was never acknowledged.
+      // Mark the log as possibly incomplete if the write was torn. After a restart, the replica cannot tell whether it
+      // had acknowledged the lost entries.
       if (entries.length < torn.entries.length) this.doubtful = true;
     } else if (rules.cutAcknowledged) {
       this.#truncateLastWrite(rules);
@@ -200,7 +204,8 @@ export class LogDisk {
    * Erases the log, as after a disk loss. The empty log starts after `base`, the last entry applied to the state store.
    */
   wipe(base: LogBase): void {
-    // Keep the record of the first loss: acknowledgements made while recovering from it are not binding.
+    // If the log is wiped again during recovery, keep the record of the first wipe. Other replicas do not rely on
+    // acknowledgements sent during recovery.
     this.wipedLog ??= { base: this.base, entries: this.entries };
     this.recovering = true;
     this.doubtful = false;

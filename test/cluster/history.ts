@@ -90,8 +90,8 @@ function createIndependentRandom(seed: number, salt: number): () => number {
 }
 
 /**
- * Decides how many replicas may join during a run, and how often the membership changes. Half of all seeds get no
- * changes.
+ * Decides how many spare replicas may join during a run, and how often the membership changes. For half of all seeds,
+ * the membership never changes.
  */
 function planMembershipChanges({ seed, faults = true, changes }: HistoryOptions): {
   spare: number;

@@ -21,7 +21,10 @@ function samePayload(a: Entry, b: Entry): boolean {
   return a.payload === b.payload || (a.payload.length === 0 && b.payload.length === 0);
 }
 
-/** Whether this message counts as contact with its sender when a leader checks that it still hears from a majority. */
+/**
+ * Whether receiving this message counts as hearing from a voter, for the leader's check that it still reaches a
+ * majority (CheckQuorum).
+ */
 function countsInQuorum(message: Message): boolean {
   if (message.kind === "recover-request") return false;
   return !("readiness" in message) || (message.readiness !== "recovering" && message.knowsMembers);
@@ -168,8 +171,8 @@ export class Invariants {
   }
 
   /**
-   * Checks on each tick that a leader has stepped down if it has not heard from a majority for an election timeout. A
-   * leader that was just paused gets one extra heartbeat interval.
+   * Checks on each tick that a leader steps down when it has not heard from a majority for an election timeout. A
+   * leader that has just resumed from a pause gets one more heartbeat interval to do so.
    */
   #checkQuorum(raft: Raft, before: StateBeforeStep, input: Input): void {
     const { id } = raft.config;
@@ -208,8 +211,8 @@ export class Invariants {
     this.#leaderByTerm.set(raft.term, id);
     const { base } = raft.log;
     for (const [i, { term, inTerm }] of this.#committedEntries.entries()) {
-      // Skip entries committed in this or a later term: a delayed candidate may still win an old term, though its
-      // appends will never reach a majority.
+      // A new leader must have only the entries that were committed in earlier terms. A delayed candidate may win an
+      // old term and lack later commits, which is harmless because no majority accepts its appends.
       if (inTerm >= raft.term || i + 1 < base.index) continue;
       const own = raft.log.termAt((i + 1) as LogIndex);
       check(
@@ -253,8 +256,8 @@ export class Invariants {
   }
 
   /**
-   * Called when a replica clears its "doubtful" mark, which a torn log tail had set. Checks that it has all committed
-   * entries back that it lost with that tail.
+   * A replica marks its log as "doubtful" after a torn last write. This is called when it clears that mark, and checks
+   * that it has regained every committed entry that the torn write lost.
    */
   checkDoubtCleared(replica: SimReplica): void {
     for (const { index, term } of replica.disk.truncatedEntries) {
@@ -282,7 +285,8 @@ export class Invariants {
   }
 
   /**
-   * Checks that a lease holder that may answer from its cache is not stale: no replica has delivered a newer command.
+   * Checks that a lease holder's cache is up to date: the holder must have acknowledged the newest command that any
+   * replica has delivered.
    */
   checkHolderIsFresh(holder: SimLeaseHolder): void {
     const { acknowledgedIndex: floor, machine } = holder;
@@ -411,7 +415,8 @@ export class Invariants {
     const { disk, running } = replica;
     const what = () => `${message.kind} in term ${message.term} left before it was durable`;
     check(disk.hardState.term >= message.term, what);
-    // A recovering replica's acknowledgement does not bind it to the term.
+    // An acknowledgement is a promise not to act in an earlier term, unless the replica is still recovering from the
+    // loss of its log.
     if (message.readiness !== "recovering") this.termPromises.recordPromise(replica.id, message.term);
     // Nothing to check for compacted entries: they were durable before they were compacted.
     if (message.match < running.log.base.index && message.match <= disk.lastIndex) return;

@@ -12,7 +12,9 @@ export class LeaseServer {
   /** The lease sessions that the Raft core may still renew. */
   readonly #sessions = new Set<LeaseSession>();
   #grantedLeaseMs: number | undefined;
-  /** The index of the last proposed entry that was announced to lease holders. Membership entries are not announced. */
+  /**
+   * The index of the last log entry for which lease holders were sent an invalidation. Membership entries cause none.
+   */
   #lastAppendedIndex = 0;
 
   constructor(replica: SimReplica) {

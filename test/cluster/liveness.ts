@@ -19,7 +19,7 @@ const agreementTimeoutMs = 24_000;
 /** For this long after its disk last hung, a replica is neither promoted to voter nor made the leader. */
 const diskSuspectMs = raftTimes.diskSuspectMs;
 const highestIdLeadsTimeoutMs = 30_000 + diskSuspectMs;
-/** The time allowed for committing an entry without faults, on top of waiting for a lease to expire. */
+/** The time allowed for committing an entry when there are no faults. Any wait for a lease to expire is added to it. */
 const commitTimeoutMs = 400;
 const leaseExpiryTimeoutMs = leaseTimes.leaseMs * leaseTimes.driftMargin + commitTimeoutMs;
 
@@ -28,7 +28,8 @@ export function reachAgreement(cluster: LogCluster, clients: Clients): void {
   const end = schedule.now + agreementTimeoutMs;
   runUntil(cluster, end, "one leader that may append", () => findAgreedLeader(cluster) !== undefined);
   clients.stop();
-  // Propose again in each new term, because a delayed message may still depose the leader, and lose its proposal.
+  // Propose an entry again in each new term. A delayed message may still depose the leader, and that leader's proposal
+  // may then be lost.
   let term = 0;
   let target = Number.POSITIVE_INFINITY;
   runUntil(cluster, end, "a new entry everywhere", () => {
@@ -75,17 +76,18 @@ export function reachAgreement(cluster: LogCluster, clients: Clients): void {
 }
 
 /**
- * The longest acceptable time without an answer to clients while a minority of the disks hang. In the worst case, the
- * leader detects its hung disk, and waits because the other disks also hung recently. It then tries to transfer
- * leadership to a replica whose disk has just begun to hang, and tries again. Finally, the new leader waits for the old
- * leases to expire.
+ * The longest acceptable time without an answer to clients while a minority of the disks hang. It allows for this worst
+ * case:
+ * 1. The leader detects that its disk hangs, but waits, because the other disks also hung recently.
+ * 2. It tries to transfer leadership to a replica whose disk has just begun to hang, and must try again.
+ * 3. The new leader waits for the old leases to expire.
  */
 const answerTimeoutMs =
   raftTimes.diskHangsLongMs + 1_000 + 2 * raftTimes.electionTimeoutMinMs + leaseTimes.leaseMs + 500;
 
 /**
- * Throws if clients go unanswered for too long. Only entries that a leader has itself delivered count as answered, so
- * commits by other replicas are not enough.
+ * Throws if clients go unanswered for too long. Only a leader answers clients, so progress counts only when a leader
+ * hands a new entry to its state machine.
  */
 export function watchAnswers({ schedule, replicas }: LogCluster, clients: Clients): void {
   let answered = 0;
@@ -105,7 +107,8 @@ export function watchAnswers({ schedule, replicas }: LogCluster, clients: Client
 }
 
 /**
- * Throws if an entry stays uncommitted for longer than a lease lasts. It is for runs in which only lease holders fail.
+ * Throws if a log entry stays uncommitted for longer than a cache lease lasts. Use this check only in runs where lease
+ * holders fail but replicas do not.
  */
 export function watchCommits(cluster: LogCluster, clients: Clients): void {
   const { schedule, replicas } = cluster;

@@ -60,8 +60,8 @@ export class LogFaults {
   }
 
   /**
-   * A fault that isolates the leader, so that it writes entries that nobody else has, and then destroys its state
-   * store. With the newest log, that replica may have to lead again without a complete state machine.
+   * A fault that isolates the leader, so that it appends entries that nobody else has, and then destroys its state
+   * store. Because that replica has the newest log, it may be elected again while its state machine is incomplete.
    */
   readonly #isolateLeaderAndLoseStore: Fault = (nemesis) => {
     const { leader } = this.#cluster;
@@ -113,8 +113,8 @@ export class LogFaults {
   }
 
   /**
-   * Sometimes pauses a leader between granting a lease and sending it, so that the lease has nearly or fully expired by
-   * then.
+   * Sometimes pauses a leader after it has granted a lease but before it has sent the grant, so that the lease arrives
+   * nearly or fully expired.
    */
   #pauseBeforeGrant({ machine }: SimReplica): void {
     const { schedule, coverage } = this.#cluster;
@@ -137,8 +137,8 @@ export class LogFaults {
     if (effect.kind !== "event" || effect.event.kind !== "transfer-started" || this.#hasDisturbedTransfer)
       return;
     const { to } = effect.event;
-    // Disturb only the final transfer, to the voter with the highest id, because the liveness deadline leaves time to
-    // repeat it.
+    // Disturb only the last leadership transfer, which goes to the voter with the highest id. The test's deadline
+    // leaves enough time to repeat that transfer.
     if (to !== replica.running.log.members?.findLast(({ role }) => role === "voter")?.id) return;
     this.#hasDisturbedTransfer = true;
     const { schedule, network, replicas } = this.#cluster;

@@ -31,7 +31,8 @@ export class CoverageObserver {
   #commitBeforeStep = 0;
   #formerLeasesExpireAt = 0;
   /**
-   * Whether, at the previous step, an entry was on a majority but still waited for a lease holder's acknowledgement.
+   * Whether, at the previous step, an entry was stored on a majority but not yet committed, because a lease holder had
+   * not acknowledged its invalidation.
    */
   #commitWaitedForLease = false;
   #hasRecovered = true;
@@ -98,7 +99,10 @@ export class CoverageObserver {
     if (!message.pre && message.ballot === "doubtful") coverage.reached("a doubtful vote was cast");
   }
 
-  /** Called after the Raft core has handled an input. Records the situations that this step reached. */
+  /**
+   * Called after the Raft core has handled an input. Records, for the simulation's coverage report, which situations
+   * this step reached.
+   */
   after(raft: Raft, input: Input, effects: readonly Effect[]): void {
     const coverage = this.#coverage;
     if (input.kind === "message" && input.message.kind === "timeout-now" && raft.term > this.#termBeforeStep)
@@ -160,7 +164,9 @@ export class CoverageObserver {
     }
   }
 
-  /** Records for coverage why a requested membership change is about to be refused, if it is. */
+  /**
+   * If a requested membership change is about to be refused, records the reason in the simulation's coverage report.
+   */
   #observeChangeRequest(raft: Raft, change: MembershipChange): void {
     const seen = {
       "too-early": "a change was requested too early",

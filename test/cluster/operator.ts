@@ -118,14 +118,17 @@ function membersKnownTo(replica: SimReplica): Membership | undefined {
     : replica.disk.membersAt(logIndex(replica.disk.lastIndex));
 }
 
-/** Whether the replica still has everything that it ever acknowledged, and knows the members. */
+/** Whether the replica still has everything that it ever acknowledged, and knows the group's membership. */
 export function hasLostNothing({ disk }: SimReplica): boolean {
   return (
     !disk.recovering && disk.truncatedEntries.length === 0 && disk.membersAt(disk.lastIndex) !== undefined
   );
 }
 
-/** Whether the replica's vote counts in full: its log is neither torn nor lost, and it knows the members. */
+/**
+ * Whether the replica's vote counts towards an ordinary majority. That requires a log that is neither torn nor lost,
+ * and knowledge of the group's membership.
+ */
 function hasFullVote({ disk }: SimReplica): boolean {
   return !disk.doubtful && !disk.recovering && disk.membersAt(disk.lastIndex) !== undefined;
 }

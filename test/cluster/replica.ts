@@ -1,6 +1,7 @@
 /**
- * A simulated replica: the Raft core, its log disk, its state store, and the driver that carries out the core's
- * effects. A crash loses everything except the disk and the store. While a replica is paused, its events are queued.
+ * A simulated replica. It consists of the Raft state machine, a disk for the log, a store for the applied state, and
+ * the code that carries out the state machine's requests, such as sending and writing. A crash loses everything except
+ * the disk and the store. While a replica is paused, its events are queued.
  */
 
 import type { SimulatedReplica } from "../../lab/sim/faults/nemesis.ts";
@@ -29,13 +30,14 @@ export class SimReplica implements SimulatedReplica {
   readonly #cluster: LogCluster;
   readonly #observer: CoverageObserver;
   /**
-   * Whether this replica's process should be running. For a spare replica, it becomes true when the operator adds it.
+   * Whether this replica's process should be running. A replica that is not an initial member starts only when the
+   * simulated operator adds it.
    */
   shouldRun: boolean;
   incarnation = 0;
   #raft: Raft | undefined;
   leaseServer = new LeaseServer(this);
-  /** The lease sessions that holders have opened with this replica since it last started. */
+  /** The sessions that cache clients have opened with this replica to obtain leases, since the replica last started. */
   readonly sessions = new Set<LeaseSession>();
   #snapshotCopier: SnapshotCopier;
   /** Pending reads by id, each with the minimum log index that its result must reflect. */
@@ -122,7 +124,10 @@ export class SimReplica implements SimulatedReplica {
     );
   }
 
-  /** Asks the Raft core for a read index, which must cover every entry that any replica has delivered so far. */
+  /**
+   * Asks the Raft core for a read index. The test checks that this index includes every entry that any replica has
+   * applied so far.
+   */
   read(id: number): void {
     if (this.#raft === undefined) return;
     this.#minIndexByPendingRead.set(id, this.#cluster.invariants.deliveredMax);
@@ -218,7 +223,10 @@ export class SimReplica implements SimulatedReplica {
     this.#cluster.schedule.runOn(this.machine, ms, "timer", run);
   }
 
-  /** Clears the "recovering" mark from the disk after a random delay, and then tells the Raft core. */
+  /**
+   * Simulates the disk write that ends a replica's recovery: after a random delay, it clears the disk's "recovering"
+   * flag and tells the Raft core.
+   */
   #finishRecovery(): void {
     const { schedule, invariants } = this.#cluster;
     this.later(schedule.random() * schedule.pick([2, 100]), () => {
@@ -234,7 +242,10 @@ export class SimReplica implements SimulatedReplica {
     if (base !== undefined) this.later(0, () => this.step({ kind: "compacted", base }));
   }
 
-  /** Clears the disk's "behind" mark once the log on disk continues from the snapshot in the state store. */
+  /**
+   * Clears `disk.behind`, which says that this replica needs a snapshot, once its state store has one and its log
+   * continues from that snapshot.
+   */
   #clearBehindMark(): void {
     const { disk, store } = this;
     if (!disk.behind || store.copying || this.#snapshotCopier.isActive) return;

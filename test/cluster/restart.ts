@@ -29,8 +29,8 @@ export function loseData(
 }
 
 /**
- * At startup, resets the log to continue after the store's snapshot, if a crash came between installing the snapshot
- * and resetting the log. The disk's "behind" mark distinguishes this case from a damaged log.
+ * At startup, resets the log to continue after the store's snapshot. That is needed after a crash between installing
+ * the snapshot and resetting the log. The flag `disk.behind` distinguishes such a crash from a damaged log.
  */
 export function alignLogWithSnapshot(disk: LogDisk, store: SimStore, { coverage }: LogCluster): void {
   if (store.copying || store.index <= disk.base.index) return;

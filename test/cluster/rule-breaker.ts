@@ -96,7 +96,8 @@ export function requestMembershipChange(
   const { running: raft } = leader;
   const { log, commit, leaderState } = raft;
   const begun = leaderState !== undefined && commit >= leaderState.termStartIndex;
-  // A membership entry at the start of the term only repeats the members, so it is not a change in progress.
+  // Whether a membership change is still uncommitted. A membership entry at the start of the term does not count,
+  // because it only repeats the current members.
   const changing = log.membersFrom > Math.max(commit, leaderState?.termStartIndex ?? 0);
   const early =
     (broken === "changes before its term" && !begun && !changing) ||

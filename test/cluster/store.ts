@@ -33,8 +33,8 @@ export class SimStore {
 }
 
 /**
- * Applies delivered entries to the state store, sometimes only some of them, to simulate delayed flushes. Occasionally
- * compacts the log, at most up to what the store has applied. Returns the log's new base if it was compacted.
+ * Applies the committed entries up to `through` to the state store. Half of the time it applies only some of them, to
+ * simulate a delayed flush. It also compacts the log now and then, and returns the log's new base if it did.
  */
 export function applyAndCompact(
   cluster: LogCluster,
@@ -96,7 +96,8 @@ export class SnapshotCopier {
     const { id, machine, store } = this.#replica;
     const source = this.#pickSourceReplica();
     if (source === undefined) return this.#afterRandomDelay(50, () => this.#copySnapshot());
-    // Discard the old state only now that a source was found and the copy begins.
+    // Discard this replica's old state. This is done only after a source was found, so that the state survives while
+    // there is none.
     store.lose();
     store.copying = true;
     const { incarnation } = source;
@@ -118,8 +119,8 @@ export class SnapshotCopier {
     );
     const sources = running.filter(({ store }) => store.index >= this.#minSnapshotIndex);
     if (sources.length > 0) return this.#cluster.schedule.pick(sources);
-    // Fall back to a replica that has delivered enough entries but not yet flushed them to its store. Force that flush
-    // here, because at the end of a run no further entry may come to trigger it.
+    // No store is recent enough, so use a replica that has the committed entries but has not yet written them to its
+    // store. Write them now, because at the end of a run no further entry may arrive to trigger that write.
     const source = running.find(
       (each) => each.store.index >= each.disk.base.index && each.running.delivered >= this.#minSnapshotIndex,
     );

@@ -28,8 +28,8 @@ export class TermPromises {
     const { term, votedFor } = replica.disk.hardState;
     if (message.kind === "vote-reply" && message.ballot === "abstained") {
       check(term >= message.term, () => `an abstention in term ${message.term} left before it was durable`);
-      // Record the term without checking that it is the highest. After another disk loss, the replica may abstain in
-      // older terms, but must not finish recovering in one.
+      // Unlike a vote, an abstention may be for an older term than an earlier promise, if the replica has lost its disk
+      // again. So only record the term. `checkRecovered` later checks that recovery does not end in an older term.
       this.#highestPromisedTerm.set(
         replica.id,
         Math.max(message.term, this.#highestPromisedTerm.get(replica.id) ?? 0),
@@ -52,8 +52,9 @@ export class TermPromises {
   }
 
   /**
-   * Called when a replica has lost its log. Forgets its candidacies, because one that did not win no longer binds it:
-   * the process that could have won has ended, and everyone who voted for it knows the term.
+   * Called when a replica has lost its log. Forgets the elections in which it was a candidate, including its votes for
+   * itself. That is safe: the process that could have won them has ended, and every replica that voted for it has
+   * stored the term.
    */
   onLogLost(id: ReplicaId): void {
     this.#highestCandidacyTerm.delete(id);

@@ -176,7 +176,7 @@ describe("the chart's pods", { skip: skipWithoutPodman }, () => {
       async () => {
         const pod = await release.start(t, 0);
         assert.equal(await pod.exitCode(), 2);
-        assert.match(await pod.logs(), /There is no market on this engine yet/);
+        assert.match(await pod.logs(), /There is no market at this .* address yet/);
       },
     );
 

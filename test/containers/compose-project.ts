@@ -1,6 +1,6 @@
 /**
- * Runs the services of a compose file with Podman. `docker-compose config` parses the file. Networks and ports are
- * ignored.
+ * Runs the services of a compose file with Podman. The file is parsed by calling `docker-compose config`. Its networks
+ * and ports are ignored.
  */
 import { cpSync } from "node:fs";
 import { join } from "node:path";

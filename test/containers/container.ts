@@ -23,7 +23,7 @@ export interface ContainerSpec {
   /** The flags for `podman run`. */
   readonly flags: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
-  /** The arguments after the image's name. */
+  /** The command-line arguments for the container, which follow the image's name in `podman run`. */
   readonly words: readonly string[];
 }
 

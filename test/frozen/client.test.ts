@@ -36,8 +36,8 @@ const parse = (parser: string, reply: unknown): object =>
   present(modules.find(({ names }) => names.includes(parser))?.exports[parser], parser)(reply);
 
 /**
- * Adds an unknown field to every non-empty object in a reply. The empty objects in the samples are string maps, where a
- * new key would be data.
+ * Adds an unknown field to every non-empty object in a reply. Empty objects are left alone: in the samples they are
+ * maps such as `metadata`, where the client would treat a new key as data.
  */
 function withNewFields(reply: object): unknown {
   return JSON.parse(JSON.stringify(reply), (_, value) =>

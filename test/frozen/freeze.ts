@@ -1,7 +1,9 @@
 /**
- * Freezes the newest rules version when it is released: `node test/frozen/freeze.ts`. It records a random history of
- * log entries with its hashes. It also adds samples of any new shapes of commands, replies and rows, and the API's new
- * operations and fields. Nothing that is already frozen is changed.
+ * Records the behaviour of the newest rules version at its release, so that tests can detect later changes to it: `node
+ * test/frozen/freeze.ts`.
+ *
+ * It saves a random history of log entries with the resulting hashes. It also adds samples of any new shapes of
+ * commands, replies and rows, and the API's new operations and fields. Existing records are never changed.
  */
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { gzipSync } from "node:zlib";
@@ -63,15 +65,16 @@ function appendSampleIfNewShape<T>(type: string, codec: Codec<T>, value: T): voi
 
 function randomEntries(seed: number): Uint8Array[] {
   const random = fc.sample(someCommand, { seed, numRuns: 4_000 });
-  // Put commands of the newest rules version first, because generated commands refer only to low positions in the log.
+  // Put a few commands that need the newest rules version at the start. Generated commands refer only to low log
+  // positions, so only early commands are ever referred to.
   const opening = random
     .filter(({ by, ...command }) => by && requiredRules(command) === latestRules)
     .slice(0, 8);
   const commands: Command[] = [
     { kind: "found", rules: latestRules, definition: goods },
     ...Array<Command>(3).fill({ kind: "open-session" }),
-    // Generated commands share a few request ids. Give most of them a unique one, so that they are executed, and not
-    // answered with a stored reply.
+    // Generated commands share a few request ids. Give most commands a unique id, so that they are executed instead of
+    // being treated as retries.
     ...[...opening, ...random].map(
       (command, i): Command =>
         "id" in command && i % 8 !== 7

@@ -1,4 +1,4 @@
-/** Replays recorded log entries, and computes hashes of all the results that later versions must reproduce. */
+/** Replays recorded log entries, and hashes their results. Later versions of Bazaar must produce the same hashes. */
 
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";

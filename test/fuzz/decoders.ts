@@ -93,7 +93,7 @@ export function readRaftFrame(kind: number, body: ByteReader): void {
 
 function decodeAndApply(reader: ByteReader): void {
   const { commands } = decodeBatch(reader.raw(reader.remaining));
-  // The bootstrap command `found` is left out, because a market is created only once.
+  // Leave out `found`, the command that creates a market, because this market already exists.
   openShop().run(commands.filter(({ kind }) => kind !== "found"));
 }
 

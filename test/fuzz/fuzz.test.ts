@@ -9,8 +9,9 @@ import { formatReport, runFuzzPlan } from "./plan.ts";
 const caseCountFactor = process.env.BAZAAR_TEST_DEPTH === "full" ? 1 : 0.1;
 
 /**
- * Runs at most a sixteenth of a full run's cases, and leaves out the timing checks. The time budget `ms` is divided
- * among all targets. It gives each decoder about half a minute, so that even a busy machine finishes all cases.
+ * The plan of a short fuzzing run: at most a sixteenth of a full run's cases, and no timing checks. `ms` is the time
+ * limit for all targets together. It leaves each decoder about half a minute, so that even a busy machine finishes all
+ * cases.
  */
 const plan = {
   seed: 1,

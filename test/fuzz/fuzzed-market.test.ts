@@ -10,13 +10,13 @@ function recordStockChange(ledger: EffectLedger, delta: number, headers: Record<
   );
 }
 
-test("the fuzzer's record of expected stock counts a stock change even if its only reply is marked as replayed", () => {
+test("the fuzzer counts a stock change even if it sees only a replayed reply for it", () => {
   const ledger = new EffectLedger();
   recordStockChange(ledger, 5, { "idempotency-key": "one", "idempotent-replayed": "true" });
   assert.equal(ledger.stockDelta(2), 5);
 });
 
-test("the fuzzer's record of expected stock counts a stock change once per idempotency key, whether or not the key is quoted", () => {
+test("the fuzzer counts a stock change once per idempotency key, whether or not the key is in quotes", () => {
   const ledger = new EffectLedger();
   recordStockChange(ledger, 5, { "idempotency-key": "one" });
   recordStockChange(ledger, 5, { "idempotency-key": '"one"', "idempotent-replayed": "true" });

@@ -15,8 +15,8 @@ import type { FuzzRequest } from "./requests.ts";
 
 const initialStock = 1_000_000_000;
 /**
- * The market's initial items. "lamp" is left out because it differs from "Lamp" only in case, and "Nothing" because it
- * must not exist.
+ * The market's initial items. Two of the fuzzer's names are left out: "lamp" differs from "Lamp" only in case, and
+ * "Nothing" serves as an unknown item.
  */
 const marketItems = itemNames
   .filter((name) => name !== "lamp" && name !== "Nothing")
@@ -126,9 +126,8 @@ export class EffectLedger {
   }
 
   /**
-   * Records the result of a PATCH of an item, once per idempotency key. The `Idempotent-Replayed` header cannot
-   * identify duplicates here: after a leader change, the front-end retries by itself, so even the first reply may be a
-   * replay.
+   * Records the result of a PATCH of an item, once per idempotency key. The `Idempotent-Replayed` header cannot be used
+   * to skip duplicates: after a leader change the front-end retries by itself, so even the first reply may have it.
    */
   recordItemChange({ body }: Pick<FuzzRequest, "body">, reply: Reply): void {
     if (reply.status === 504) this.isStockUncertain = true;

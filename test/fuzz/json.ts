@@ -8,7 +8,7 @@ import { mostly } from "./mutations.ts";
 
 type Schema = Readonly<Record<string, unknown>>;
 
-/** Valid strings that are unusual. */
+/** Valid but unusual strings, which may expose bugs in the server. */
 const awkwardTexts = [
   "",
   " ",

@@ -1,10 +1,11 @@
 /**
- * Fuzzes the write-ahead log with damaged directories: flipped bits; zeroed, swapped and misplaced sectors; and
- * truncated, stale and missing files. Opening such a directory must have one of two results. Either it reports the
- * damage and changes nothing, or it returns the log as it was after some write, and reports if later writes were lost.
+ * Fuzzes the write-ahead log by damaging its files: flipped bits; zeroed, swapped and misplaced sectors; and truncated,
+ * stale and missing files. Opening a damaged log must do one of two things:
+ * - report the damage, and change nothing;
+ * - return the log as it was after some write, and report it if later writes were lost.
  *
  * One case is undetectable: a log whose end was erased completely looks like a log that ended there. That is why the
- * vote is also stored in a second place.
+ * Raft vote is also stored in a separate file.
  */
 import assert from "node:assert/strict";
 import fc from "fast-check";
@@ -118,7 +119,10 @@ const damageKinds = [
   "gone",
   "copy",
 ] as const;
-/** The kinds of damage that must be detected. After any other kind, the log may seem to end cleanly. */
+/**
+ * The kinds of damage that must be detected: a flipped bit, and a few overwritten bytes. Other kinds can leave a log
+ * that looks intact, only shorter.
+ */
 const detectableDamageKinds: readonly string[] = ["flip", "set"];
 
 interface Damage {
@@ -149,7 +153,7 @@ function applyDamage(
   const name = names[file % names.length] ?? "";
   const bytes = image.get(name) ?? new Uint8Array(0);
   const other = image.get(names[value % names.length] ?? "") ?? bytes;
-  // Segment files are preallocated, so usually aim the damage at the part that holds data.
+  // Segment files are preallocated and mostly empty, so in most cases put the damage in the part that holds data.
   const used = Math.max(1, bytes.findLastIndex((byte) => byte !== 0) + 1);
   const place = value % 8 === 0 ? at % Math.max(1, bytes.length) : at % used;
   if (kind === "flip") bytes[place] = (bytes[place] ?? 0) ^ (1 << (value & 7));

@@ -1,8 +1,8 @@
 /**
- * Measures how much each overload slows down a well-behaved client, by comparing the client's p99 latency with and
- * without the overload in the same run. The p99 may double, and may always reach 20 ms, one time slice of a busy
- * scheduler. The baseline is measured both before and after, and the slower one counts, so that other work on the
- * machine is not blamed on the overload.
+ * Measures how much each kind of overload slows down a well-behaved client, by comparing the client's p99 latency with
+ * and without the overload. The test passes if the p99 at most doubles, or stays within 20 ms (one time slice of a busy
+ * scheduler). The baseline is measured before and after the overload, and the slower one counts, so that other work on
+ * the machine is not blamed on the overload.
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";

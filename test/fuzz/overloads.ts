@@ -15,8 +15,8 @@ export interface Overload {
 }
 
 /**
- * How many slow sockets stay open at once. This is below the usual limit of open files, and the front-end's connection
- * limit.
+ * How many slow sockets stay open at once. The number is below both the usual limit on open files and the front-end's
+ * connection limit.
  */
 const slowSocketCount = 15_000;
 const orderBody = '{"name":"Anvil","quantity":1}';

@@ -92,8 +92,8 @@ export async function runFuzzPlan(plan: Plan, tell: (report: TargetReport) => vo
   const reports: TargetReport[] = [];
   try {
     for (const target of chosen) {
-      // Give the overload target a fresh market: its orders must succeed, and earlier fuzzed requests may have put its
-      // items into a sale.
+      // The "crowding" target overloads the market, and expects its orders to succeed. Give it a fresh market, because
+      // earlier fuzzed requests may have put the items behind a waiting room.
       if (target.name === "crowding") {
         await (await fuzzed)?.close();
         fuzzed = undefined;

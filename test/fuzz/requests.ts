@@ -125,8 +125,8 @@ function safeItemChangeFields(body: Schema | undefined): Schema {
 
 /** Generates request bodies for an API operation. An operation that takes no body occasionally gets one anyway. */
 function requestBodies({ method, path, body }: ApiOperation): fc.Arbitrary<Buffer | undefined> {
-  // Restrict a PATCH of an item to fields that the fuzzer's stock check can follow: no renaming, no taking off sale,
-  // and no absolute stock counts. text-parsers.ts fuzzes all fields.
+  // When patching an item, avoid the fields that would confuse the fuzzer's stock check: renaming, taking off sale, and
+  // absolute stock counts. text-parsers.ts fuzzes those fields too.
   if (method === "PATCH" && !/^\/(holds|orders|sales)/.test(path))
     return jsonBytes(
       valuesForSchema({ ...body, properties: safeItemChangeFields(body), required: [] }, weightedItemNames),

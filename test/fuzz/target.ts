@@ -121,7 +121,7 @@ export function defineCaseTarget<T>(
     const understood = `${Math.round((100 * accepted) / Math.max(1, cases))} %`;
     return { count: cases, figures: { understood }, failures: [...failures, ...growth] };
   };
-  // Disk targets get a larger share of the time, because their cases are much slower.
+  // Fuzz targets whose inputs are whole disks get a larger share of the time, because their cases are much slower.
   return { name, unit, count, timeShare: unit === "disks" ? 0.1 : 0.01, run };
 }
 

@@ -119,8 +119,8 @@ const controlRequestLines = jsonBytes(valuesForSchema(controlRequestSchema, samp
 );
 
 /**
- * Sends control-socket requests, split into pieces, through the length-limited line reader. Returns whether any was
- * valid.
+ * Feeds control-socket requests to the line reader, in fragments that are cut at the offsets `at`. Returns whether any
+ * request was valid.
  */
 function readControlLines(given: readonly string[], at: readonly number[]): boolean {
   const longest = controlLimits.requestBytes;

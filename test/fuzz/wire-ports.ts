@@ -34,7 +34,10 @@ interface FuzzedConnection {
   readonly cuts: readonly number[];
 }
 
-/** Whether a trusted peer may send this frame without harm: it is invalid, or it affects only the peer itself. */
+/**
+ * Whether the fuzzer may send this frame while it poses as a replica or front-end. The frame must be invalid, or affect
+ * only its sender.
+ */
 function isHarmless(role: Role, frame: Uint8Array): boolean {
   const kind = frame[0] ?? 0;
   const body = (): ByteReader => new ByteReader(frame, 1);

@@ -19,8 +19,8 @@ export interface ItemOrProduct {
    */
   limitedAt?: number;
   /**
-   * Set if a variant has left this product since `limitedAt`. Its purchases still count toward the product's limit
-   * (docs/stock.md).
+   * Set if a variant has left this product since `limitedAt`. Purchases of that variant still count toward the
+   * product's purchase limit (docs/stock.md).
    */
   hasLostVariant?: true;
   /**
@@ -36,8 +36,8 @@ export interface Item extends ItemOrProduct {
   onHand: number;
   product: ItemOrProduct | undefined;
   /**
-   * The log position at which the item joined its product. It is undefined while the import that moves it is still
-   * running.
+   * The log position at which the item became a variant of its product. Undefined while the import that makes this
+   * change is still running.
    */
   joinedAt: number | undefined;
   uses: readonly { readonly id: ItemId; readonly units: number }[];
@@ -63,7 +63,7 @@ export const findProductByName = (catalog: Catalog, name: string): ItemOrProduct
 export const itemAndItsProduct = (item: Item): readonly ItemOrProduct[] =>
   item.product ? [item, item.product] : [item];
 
-/** Returns the components of a bundle whose sale dates and purchase limits also apply to the bundle. */
+/** Returns those components that impose their own sale dates and purchase limits on the bundle. */
 export const limitingComponents = (catalog: Catalog, { uses }: Item): Item["uses"] =>
   uses.filter(({ id }) => itemAndItsProduct(itemById(catalog, id)).some(({ terms }) => terms.coversBundles));
 
@@ -84,7 +84,9 @@ export function propagateSales(catalog: Catalog): void {
       for (const sale of sales) item.sales.add(sale);
 }
 
-/** Records that all item edits so far are in force from this log position on. */
+/**
+ * Marks the item edits so far as effective from `position`: sets `joinedAt` and `limitedAt` where they are still unset.
+ */
 export function markEditsInForce(catalog: Catalog, position: number): void {
   for (const item of catalog) {
     item.joinedAt ??= position;
@@ -93,8 +95,9 @@ export function markEditsInForce(catalog: Catalog, position: number): void {
 }
 
 /**
- * Treats moving all variants of a product to an unused product name as a rename of that product. If two products move
- * to the same name, the one that has terms of sale or is in a sale is the one that is renamed.
+ * Detects product renames: if the edits move all variants of a product to an unused name, the product is renamed.
+ * Products without terms of sale that are in no sale are skipped, because they have nothing to carry over to the new
+ * name.
  */
 function renameProducts(catalog: Catalog, edits: ReadonlyMap<Item, ItemEdit>): void {
   const taken = catalog.map(({ product }) => product?.name);

@@ -10,8 +10,9 @@ import { admissionSeconds, type Hold, ranksPerArrival } from "./model.ts";
 import type { RandomFields } from "./random-fields.ts";
 
 /**
- * A command's relative frequency, and a function that generates its fields, or undefined if there is nothing to act on.
- * Unless the fields say otherwise, the operator sends the command.
+ * A pair of a command's relative frequency and a function that generates the command's fields. The function returns
+ * undefined if there is nothing for the command to act on. The operator sends the command, unless the fields name
+ * another caller.
  */
 type CommandGenerator<Kind extends Command["kind"]> = readonly [
   weight: number,

@@ -85,7 +85,7 @@ test("an import that would remove a product's purchase limit by replacing all it
   assert.partialDeepStrictEqual(reply, { refusal: { name: "Sock", why: "loses-terms" } });
 });
 
-test("an import is refused if a bundle would drop out of its sale after one row, even though a later row puts it back", () => {
+test("an import is refused if one of its rows would take a bundle out of a sale, even if a later row would put it back", () => {
   const { accept, importRows } = openShoeShop();
   accept("edit-item", { item: set, uses: [{ item: shoe, units: 1 }] });
   accept("create-sale", sale);
@@ -96,7 +96,7 @@ test("an import is refused if a bundle would drop out of its sale after one row,
   assert.partialDeepStrictEqual(reply, { refusal: { name: "Set", why: "leaves-sale" } });
 });
 
-test("if a variant joins a product while its purchase limit is lifted, its purchases count once the limit is set again", () => {
+test("purchases of a variant count towards its product's limit, even if the variant joined the product while the limit was removed", () => {
   const { send, accept } = openShoeShop();
   const limit = (maxPerCustomer: number | null) =>
     accept("edit-product", { product: product.name, terms: { maxPerCustomer } });

@@ -1,6 +1,6 @@
 /**
- * Runs one seeded sequence of random commands (a history) on a small market, and stops at the first violation of the
- * shopkeeper's intent.
+ * Runs one seeded sequence of random commands (a history) on a small market. It stops at the first result that differs
+ * from a model of what the shopkeeper would expect.
  */
 import { at, idempotencyKeyId } from "../../src/app/fixture.test-support.ts";
 import {
@@ -56,9 +56,9 @@ export interface History {
 }
 
 /**
- * Returns a list to pick command kinds from, in which each kind is repeated according to its weight. Each run scales
- * the weights randomly, so that some runs reach rare combinations. `apply-import` always has a high weight, so that
- * imports finish soon.
+ * Returns a list from which to pick command kinds at random. Each kind is repeated according to its weight. Each run
+ * scales the weights randomly, so that some runs reach rare combinations. `apply-import` always has a high weight, so
+ * that imports finish soon.
  */
 function weightedCommandKinds(random: Random): readonly Command["kind"][] {
   return Object.entries(commandGenerators).flatMap(([kind, entry]) =>
@@ -84,7 +84,8 @@ export function playHistory(seed: number, rules: number): History {
       ...(isRequest && { id: idempotencyKeyId(market.position) }),
     } as Command;
     if (requiredRules(drawn) > rules) return;
-    // Encode and decode the command, so that one that no front-end could send is rejected.
+    // Encode and decode the command, so that the codec rejects any generated command that a real front-end could not
+    // send.
     const command = decodeCommand(encodeCommand(drawn));
     if (kind === "tick") model.time = at + 1_000 * ++model.tick;
     const { replies, rows } = apply(market, { at: model.time, commands: [command] }, stored);
@@ -108,7 +109,8 @@ export function playHistory(seed: number, rules: number): History {
   const draws = createRandomFields(random, model, market, { id: market.position, name: "web" });
   const kinds = weightedCommandKinds(random);
   for (let i = 0; i < commandsPerHistory && faults.length === 0; i++) {
-    // Prefer continuing a staged import, because it blocks all other edits until it is committed.
+    // While an import is being uploaded (staged), prefer to continue it, because it blocks all other item edits until
+    // it is committed.
     const continuesImport = model.staged.length > 0 && draws.chance(0.6);
     const kind = continuesImport
       ? draws.oneOf("stage-import", "stage-import", "commit-import")

@@ -10,7 +10,7 @@ import { byDepth } from "../../src/lib/depth.test-support.ts";
 import { commandGenerators } from "./commands.ts";
 import { formatTrace, playHistory } from "./history.ts";
 
-test("random command sequences never violate the shopkeeper's limits, prices or sale settings, and exercise every generated kind of command", () => {
+test("random sequences of all kinds of commands never violate the shop's limits, prices or sale settings", () => {
   const accepted = new Set<string>();
   for (let seed = testSeed; seed < testSeed + byDepth(30, 60, 3_000); seed++) {
     const replay = `Replay: BAZAAR_TEST_SEED=${seed} node --test test/intent/intent.test.ts`;
@@ -42,7 +42,7 @@ const rareFaults = [
   "a payment bought other goods than were held",
 ];
 
-test("random command sequences rediscover the known bugs when the market runs the older rules version 8", () => {
+test("under the older rules version 8, random command sequences find that version's known bugs", () => {
   const missing = new Set([...frequentFaults, ...byDepth([], rareFaults)]);
   for (let seed = 1; seed <= 3_000 && missing.size > 0; seed++)
     for (const fault of playHistory(seed, 8).faults) missing.delete(fault);

@@ -1,6 +1,6 @@
 /**
- * Compares what a command did with what the shopkeeper intends. Each violation (fault) is reported as a fixed sentence
- * that identifies its kind.
+ * Checks each command's effect against a model of what the shopkeeper intends. Each kind of violation ("fault") is
+ * reported with its own fixed sentence.
  */
 import type { Command, JournalChange, Reply } from "../../src/app/schema.ts";
 import type { HoldRow } from "../../src/features/holds/tables.ts";
@@ -145,8 +145,8 @@ function paymentOutcome(
   if (reply.kind === "placed") return `order ${reply.order.number}`;
   if (reply.kind === "ordered-before") {
     if (orders[reply.number]?.reference === reference) return `order ${reply.number}`;
-    // The hold was ordered under another reference. That means a refund only if a settled payment did so; otherwise the
-    // reference may not be a payment's.
+    // The hold already became an order, with a different reference. If another payment caused that order, this payment
+    // must be refunded. Otherwise the order's reference may not name a payment at all, so the outcome stays open.
     return "hold" in command && holds.get(command.hold.join())?.row.marks?.isSettled ? "refund" : undefined;
   }
   const isRefund = reply.kind === "refused" && ["hold-changed", "refund-due"].includes(reply.refusal.reason);

@@ -1,6 +1,6 @@
 /**
- * A reference model of what the shopkeeper knows and intends. It is built only from accepted commands, and shares no
- * decision logic with the market.
+ * A reference model of the market as its shopkeeper would expect it to be. It is built only from the commands that the
+ * market accepted, and shares no decision logic with the market.
  */
 import type { Command, Reply } from "../../src/app/schema.ts";
 import type { HoldRow } from "../../src/features/holds/tables.ts";
@@ -29,11 +29,14 @@ export interface Sale {
   isPaused: boolean;
   hasQueue: boolean;
   /**
-   * The last tick at which each admitted group's admission is valid, indexed by the second in which that group of
-   * buyers arrived.
+   * Buyers who arrived in the same second are admitted as a group. For each such second of arrival, this is the last
+   * tick at which the group's admission is valid.
    */
   readonly admittedUntil: number[];
-  /** The last tick at which each unused presale admission is valid, keyed by the customer's lottery number. */
+  /**
+   * The shop can admit chosen customers to a sale in advance. This is the last tick at which each such unused admission
+   * is valid, keyed by the customer's lottery number in that sale.
+   */
   readonly issuedUntil: Map<number, number>;
   /** The queue tickets that have been used, each identified by its buyer's lottery number and second of arrival. */
   readonly spent: Set<string>;
@@ -46,13 +49,15 @@ export interface Purchase {
   /** The purchase's lines, minus the units that the customer has returned. */
   lines: readonly OrderLine[];
   takenAt: number;
-  /** The ids of the sales whose waiting room has admitted this purchase. */
+  /** The ids of the sales through whose waiting rooms the buyer was admitted for this purchase. */
   readonly sales: Set<number>;
 }
 
 export interface Hold extends Purchase {
   row: HoldRow;
-  /** The waiting-list entry for which this hold was offered. */
+  /**
+   * Set if the market created this hold as an offer to a customer on a waiting list: that customer's entry on the list.
+   */
   entry?: WaitingEntry;
 }
 
@@ -71,8 +76,8 @@ export interface Model {
   time: number;
   catalog: Catalog;
   /**
-   * The catalog from before the import that is currently being applied, if any. Until the import finishes, a purchase
-   * may follow either catalog.
+   * While an import is being applied: the items as they were before it. Until the import finishes, a purchase is
+   * correct if it matches either the old or the new items.
    */
   former: Catalog | undefined;
   staged: (readonly ImportRow[])[];
@@ -221,8 +226,8 @@ function recordReturn(model: Model, command: Command): void {
 }
 
 /**
- * Updates the model with the intended effect of an accepted command. The resulting holds and orders are recorded by
- * judge.ts.
+ * Updates the model with the intended effect of an accepted command. Holds and orders that the command creates are not
+ * added here, but in judge.ts.
  */
 export function recordIntent(model: Model, command: Command, reply: Reply): void {
   for (const record of [recordCatalogEdit, recordSaleChange, recordWaitingListChange, recordReturn])

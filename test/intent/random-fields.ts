@@ -96,8 +96,8 @@ export function createRandomFields(
   });
 
   /**
-   * Generates an import row for an item that no earlier row edits. It often moves a variant to the same product as an
-   * earlier row moved its sibling.
+   * Generates a random import row, which edits no item that an earlier row edits. If an earlier row moved a variant to
+   * another product, this row often moves a sibling variant there too.
    */
   function importRow(earlier: readonly ImportRow[]): ImportRow {
     const edits = earlier.filter((row) => row.kind === "edit-item");

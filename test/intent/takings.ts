@@ -1,4 +1,7 @@
-/** Checks that each accepted or refused purchase matches the shopkeeper's intent. */
+/**
+ * Checks that the market accepts and refuses purchases as the shopkeeper intended: by the items' prices, purchase
+ * limits, sale dates and waiting rooms.
+ */
 import type { Command } from "../../src/app/schema.ts";
 import { arrivalMax } from "../../src/features/orders/admission.ts";
 import type { OrderLine } from "../../src/market/tables/order-line.ts";
@@ -20,13 +23,13 @@ export interface UnitAcquisition {
   readonly command: Command;
   /** The hold or order after the command, including the units that it has just gained. */
   readonly purchase: Purchase;
-  /** The lines in which the purchase has gained units. */
+  /** The units that the command has added to the hold or order, as order lines. */
   readonly added: readonly OrderLine[];
 }
 
 /**
- * Returns the violations that `check` finds. While an import is being applied, it keeps only those found with both the
- * old and the new catalog.
+ * Returns the violations that `check` finds. While an import is being applied, a purchase may follow the old or the new
+ * item definitions, so only violations of both are returned.
  */
 export function faultsInBothCatalogs(
   { catalog, former }: Model,
@@ -38,8 +41,8 @@ export function faultsInBothCatalogs(
 }
 
 /**
- * Counts the units of matching items in the lines. Units inside a bundle count if their limits applied to that bundle
- * when it was bought.
+ * Counts the units in these lines of the items that satisfy `matches`. A component inside a bundle counts only if its
+ * purchase limits applied to bundles when the bundle was bought.
  */
 function countMatchingUnits(
   catalog: Catalog,
@@ -112,8 +115,8 @@ function isEvenExchange(
 }
 
 /**
- * Returns an upper bound on the units that an exchange gives back, which is one unit of the order's first line or its
- * bundle components.
+ * Returns an upper bound on the units that an exchange gives back. In these tests, an exchange returns one unit of the
+ * order's first line. If that is a bundle, its components are counted.
  */
 const maxUnitsReturned = ({ orders }: Model, order: number): number =>
   orders[order]?.lines[0]?.uses?.reduce((sum, { units }) => sum + units, 0) ?? 1;
@@ -156,15 +159,15 @@ export function* findAcquisitionFaults(model: Model, taking: UnitAcquisition): I
     const [was, is] = [former, catalog].map((each) =>
       added.some(({ id }) => (each[id - 1] ?? itemById(catalog, id)).sales.has(sale.id)),
     );
-    // While an import is adding the item to the sale, the market may not require a ticket yet, so the ticket is not
-    // marked as used below.
+    // Skip a sale that has none of these items. If an import is still adding an item to the sale, the market may not
+    // require a ticket yet, so the code below works on a copy of the sale and uses up no ticket.
     if (!is) continue;
     if ([former, catalog].some((each) => isEvenExchange(model, each, sale, taking))) continue;
     if (consumeAdmission(model, was ? sale : structuredClone(sale), taking)) purchase.sales.add(sale.id);
     else if (was) yield `${how} took units of a sale without an admission`;
   }
-  // Check a waiting-list offer against the new catalog only, even during an import, because an offer costs the customer
-  // their place in the list.
+  // While an import is changing items, other purchases may follow the old or the new terms of sale. A waiting-list
+  // offer must follow the new terms, because it costs the customer their place in the list.
   if (how === "an offer") return yield* findTermsOfSaleFaults(model, catalog, taking);
   for (const { id } of added) {
     const ofItem = { ...taking, added: added.filter((line) => line.id === id) };

@@ -96,7 +96,7 @@ if (values.json)
     JSON.stringify({ options, control: controlResult, rows: mutantResults, medianSeeds }, undefined, 2),
   );
 else {
-  // Repeat the problem cases here, because `npm run prove` shows only the end of this output.
+  // List again the bugs that no check caught, because `npm run prove` shows only the end of this output.
   const doubtful = mutantResults.filter(
     ({ caught }) => caught === undefined || caught.by.endsWith("ended its worker"),
   );

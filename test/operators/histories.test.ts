@@ -1,6 +1,7 @@
 /**
- * Runs random sequences of operator actions, such as copying, restoring and restarting data directories. Nothing that a
- * readable archive records may be sold, shipped or refunded twice, unless the operator has explicitly accepted that.
+ * Runs random sequences of operator actions, such as copying, restoring and restarting data directories. Checks that no
+ * sale, shipment or refund in a readable archive happens a second time, unless the operator has explicitly accepted
+ * that risk.
  */
 // Needs its own process, because it reuses the threads of stores at every depth.
 
@@ -15,8 +16,8 @@ import { OperatorWorld } from "./world.ts";
 reuseStoreThreads();
 
 /**
- * Regression seeds: each exposed a bug in version 0.4. They only do so while the sequence of random draws stays the
- * same.
+ * Seeds that each exposed a bug in version 0.4. They reproduce those cases only as long as the test draws its random
+ * numbers in the same sequence.
  */
 const regressionSeeds = {
   snapshot: 11,

@@ -33,8 +33,8 @@ function randomSteps(random: Random): readonly Step[] {
 }
 
 /**
- * Runs the operator actions of one seed. Throws at the first start that could repeat a sale, or that refuses up-to-date
- * data.
+ * Runs a random sequence of operator actions, such as copying data directories and restarting from them. Throws if a
+ * market starts on data with which it could sell a unit twice, or refuses to start on up-to-date data.
  */
 export async function runHistory(world: OperatorWorld, seed: number): Promise<void> {
   const random = seededRandom(seed);
@@ -77,7 +77,8 @@ async function pickDirectoryToStart(
   if (draw < 0.56) return folder && (await world.restore(folder));
   if (draw >= 0.7 || folder === undefined) return undefined;
   return await world.restore(folder, pick(random, folder.moments)).catch((error: unknown) => {
-    // The chosen time falls into a gap in the archive, so the operator discards the half-restored directory.
+    // If the chosen time falls into a gap in the archive, the restore fails, and the simulated operator discards the
+    // half-restored directory.
     if (!(error instanceof CommandFailure && /cannot be restored beyond/.test(error.message))) throw error;
     world.discardLastDirectory();
     return undefined;
@@ -85,8 +86,9 @@ async function pickDirectoryToStart(
 }
 
 /**
- * Starts a data directory, and runs random steps on it. If `up` refuses, the operator gives up, overrides the refusal,
- * or restores as advised. Returns the directory that ran, if any.
+ * Simulates `bazaar up` on a data directory, and runs random steps on the market. If `up` refuses to start, the
+ * simulated operator gives up, overrides the refusal, or restores as advised. Returns the directory that was started,
+ * if any.
  */
 async function startOrHandleRefusal(
   world: OperatorWorld,

@@ -1,7 +1,7 @@
 /**
- * Records what has happened in the real world: seats were sold, parcels were shipped, and money was refunded. The
- * ledger audits a market only by testing whether it would do any of these again. It shares no code with Bazaar's own
- * startup check against the archive.
+ * Records what has really happened outside the market: seats were sold, parcels were shipped, and money was refunded.
+ * The ledger audits a market only by testing whether the market would do any of these again. It shares no code with the
+ * check against the archive that Bazaar itself makes at startup.
  */
 import { idempotencyKeyId, named, order } from "../../src/app/fixture.test-support.ts";
 import type { Command } from "../../src/app/schema.ts";
@@ -20,9 +20,9 @@ export interface RealWorldEvent {
 }
 
 export interface Audit {
-  /** The real-world events that the market has no record of. */
+  /** The events, such as sales, that really happened but are missing from the market's data. */
   readonly lacking: ReadonlySet<RealWorldEvent>;
-  /** The real-world events that the market would carry out again. */
+  /** The events, such as sales or refunds, that really happened and that the market would wrongly carry out again. */
   readonly repeatable: ReadonlySet<RealWorldEvent>;
 }
 
@@ -53,11 +53,12 @@ const buildReleaseCommand = (seat: string) =>
   ({ kind: "release-hold", ...holdFieldsForSeat(seat) }) as Command;
 
 /**
- * Builds a command that a market accepts only if it has forgotten the event and would repeat it. For a refund, the
- * command asks for one cent more than is left.
+ * Builds a command that tests whether a market has forgotten this event: the market accepts it only in that case. To
+ * test a refund, the command asks for one cent more than should be left.
  */
 function buildRepeatCommand({ action, seat }: RealWorldEvent, number: number | undefined): Command {
-  // If the market lacks the order, selling the seat again would also ship it again.
+  // If the market has lost the whole order, test whether it would sell the seat again, which would also mean shipping
+  // it again.
   if (number === undefined) return buildActionCommand("sold", seat);
   if (action === "sold" || action === "shipped") return buildActionCommand(action, seat, number);
   return buildActionCommand(
@@ -76,9 +77,11 @@ export class Ledger {
   }
 
   /**
-   * Sells a seat that no copy of the market has sold yet. If the seat is held, the hold is either confirmed, or
-   * released and the seat sold to another buyer. With `holdsNext`, the same log entry also holds the next seat, so a
-   * market that lacks this hold also lacks a sale.
+   * Sells a seat that no copy of the market has sold yet. If the seat is held, this either confirms the hold, or
+   * releases it and sells the seat to another buyer.
+   *
+   * With `holdsNext`, it also holds the next seat in the same log entry as the sale, so that a market cannot lose the
+   * hold without losing the sale too.
    */
   async sell(office: BoxOffice, holdsNext = false): Promise<void> {
     const count = this.events.filter(({ action }) => action === "sold").length;
@@ -104,10 +107,13 @@ export class Ledger {
       this.events.push({ action: "sold", seat, atMs: Date.now() });
   }
 
-  /** Ships, refunds, cancels or returns the oldest order to which no copy of the market has done that yet. */
+  /**
+   * Applies `action` (ship, refund, cancel or return) to the oldest order that has not yet had that action in any copy
+   * of the market.
+   */
   async changeOldestOrder(office: BoxOffice, action: Action): Promise<void> {
-    // Do not cancel or return an order if this market has forgotten one of its events, because later audits could then
-    // no longer detect that.
+    // Find the events, such as shipments, that this market has lost. Their orders must not be cancelled or returned,
+    // because that would hide the loss from later audits.
     const lacking =
       action === "cancelled" || action === "returned" ? [...(await this.audit(office)).lacking] : [];
     for (const [seat, number] of await office.orderNumbersBySeat()) {
@@ -135,7 +141,8 @@ export class Ledger {
       const number = orders.get(seat);
       const isWrong =
         action === "sold" ? !this.#hasEvent(seat, "cancelled") : action === "shipped" || number !== undefined;
-      // A hold only delays selling the seat twice, so it does not count as protection.
+      // Release any hold on the seat before testing whether the event could be repeated. A hold would only delay the
+      // second sale of the seat, not prevent it.
       if (isWrong && (await office.wouldAccept(buildReleaseCommand(seat), buildRepeatCommand(fact, number))))
         repeatable.add(fact);
       if (number === undefined || repeatable.has(fact)) lacking.add(fact);

@@ -20,7 +20,7 @@ import { temporaryDirectory } from "../processes/market.test-support.ts";
 import { BoxOffice } from "./box-office.ts";
 import { OperatorWorld } from "./world.ts";
 
-test("a single-replica market can be rescued when its log is compacted and its newest order is only in that log", async (t) => {
+test("rescuing a single-replica market whose log is compacted, and whose newest order is in the log but not in the database", async (t) => {
   const world = new OperatorWorld(temporaryDirectory(t));
   const market = world.addEmptyDirectory();
   await world.run(market, ["sold", "archive", "compact"]);

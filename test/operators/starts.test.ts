@@ -1,6 +1,7 @@
 /**
- * Tests how `bazaar up` compares a data directory with the backup archive: the messages and outcomes that the random
- * tests do not check. The `OperatorWorld` helper also verifies every start in this file.
+ * Tests the check that `bazaar up` makes at startup: whether the archive has data that the data directory lacks. These
+ * tests cover the messages and cases that the random tests (histories.test.ts) do not. The `OperatorWorld` helper adds
+ * its own checks to every start.
  */
 import assert from "node:assert/strict";
 import { globSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSync } from "node:fs";
@@ -46,7 +47,7 @@ function truncateNewestFile(pattern: string): void {
   truncateSync(present(globSync(pattern).sort().at(-1), pattern), 5);
 }
 
-test("`up` refuses an old copy of a data directory that lacks archived orders, and an override covers only the orders known when it was printed", async (t) => {
+test("`up` refuses a data directory that lacks archived orders, and the suggested override stops working when more orders are archived", async (t) => {
   const { world, market, id, snapshot, up } = await setUpArchivedMarket(t);
   await world.run(market, ["sold", "sold", "refunded", "archive"]);
   const refusal = await up(snapshot);
@@ -60,7 +61,7 @@ test("`up` refuses an old copy of a data directory that lacks archived orders, a
   assert.match(await up(snapshot, extractSuggestedOverrides(refusal)), /3 orders/);
 });
 
-test("`up` refuses a copy of a data directory that lacks an archived order, even if its own log has since grown longer and been compacted", async (t) => {
+test("`up` refuses an old copy of a data directory that lacks an archived order, even if the copy has since taken more orders of its own", async (t) => {
   const { world, market, folder, snapshot, up } = await setUpArchivedMarket(t);
   await world.run(market, ["sold", "archive"]);
   world.setUnreadable(folder, true);
@@ -113,7 +114,7 @@ test("if the archive is damaged, `up` still refuses an outdated data directory, 
   }
 });
 
-test("if the archive's newest full copy is damaged, `up` uses an older one to count the orders that a data directory lacks", async (t) => {
+test("if the archive's newest full copy is damaged, `up` uses an older copy to report how many orders are missing locally", async (t) => {
   const { world, market, folder, snapshot, up } = await setUpArchivedMarket(t);
   await world.run(market, ["sold", "full-copy"]);
   truncateNewestFile(join(folder.path, "copies/*/part-*"));
@@ -121,7 +122,7 @@ test("if the archive's newest full copy is damaged, `up` uses an older one to co
   assert.deepEqual(globSync(join(snapshot.path, "*.tmp")), []);
 });
 
-test("after a market's archive folder is deleted, `up` still detects outdated data from the folder of a market that was restored from it", async (t) => {
+test("`up` detects an outdated data directory by comparing it with a restored market's archive, even if the original archive is deleted", async (t) => {
   const { world, market, folder, snapshot, up } = await setUpArchivedMarket(t);
   await world.run(market, ["sold", "archive", "refunded", "archive"]);
   await world.run(await world.restore(folder, folder.moments[1]), ["archive"]);
@@ -131,7 +132,7 @@ test("after a market's archive folder is deleted, `up` still detects outdated da
   assert.match(await readWarningTitles(market), /has a newer restore/);
 });
 
-test("`up` accepts a market that was restored to an earlier time, until the original market archives a new order", async (t) => {
+test("`up` starts a market restored to an earlier time, but refuses it once the original market has archived a new order", async (t) => {
   const { world, market, folder, up } = await setUpArchivedMarket(t);
   await world.run(market, ["sold", "sold", "archive"]);
   const rewound = await world.restore(folder, folder.moments[0]);
@@ -141,7 +142,7 @@ test("`up` accepts a market that was restored to an earlier time, until the orig
   assert.match(await up(rewound), / 1 order until/);
 });
 
-test("acknowledging the warning about an unreadable archive folder does not excuse the orders found in it once it is readable again", async (t) => {
+test("acknowledging that an archive folder is unreadable does not stop `up` from reporting its missing orders once it can be read", async (t) => {
   const { world, folder, up } = await setUpArchivedMarket(t);
   world.setUnreadable(folder, true);
   const created = world.addEmptyDirectory();
@@ -160,7 +161,7 @@ test("acknowledging the warning about an unreadable archive folder does not excu
   assert.equal(await up(await world.restore(present(world.folders[1], "its folder"))), "started");
 });
 
-test("--auto-restore does not import a cancellation made in a trial restore whose archive folder the operator chose to ignore", async (t) => {
+test("--auto-restore does not apply a cancellation from an archive folder that the operator chose to ignore", async (t) => {
   const { world, folder, up } = await setUpArchivedMarket(t);
   await world.run(await world.restore(folder), ["cancelled", "archive"]);
   const trial = basename(present(world.folders[1], "its folder").path);
@@ -180,7 +181,7 @@ test("--auto-restore does not import a cancellation made in a trial restore whos
   }
 });
 
-test("`up` warns at every start while the archive is missing, even after an acknowledgement, until the archive is back", async (t) => {
+test("`up` warns about a missing archive at every start, even if the operator has acknowledged the warning before", async (t) => {
   const { world, market, up } = await setUpArchivedMarket(t);
   writeFileSync(join(market.path, "archive"), world.archive);
   renameSync(world.archive, `${world.archive}-away`);
@@ -193,7 +194,7 @@ test("`up` warns at every start while the archive is missing, even after an ackn
   assert.equal(await readWarningTitles(market), "");
 });
 
-test("`up` still honours a point-in-time restore or an --ignore-archived override that was recorded by version 0.4", async (t) => {
+test("`up` still accepts the data loss that an operator approved under version 0.4, by a point-in-time restore or by --ignore-archived", async (t) => {
   const { world, market, folder, id, up } = await setUpArchivedMarket(t);
   await world.run(market, ["sold", "archive"]);
   const rewound = await world.restore(folder, folder.moments[0]);

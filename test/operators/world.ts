@@ -1,6 +1,6 @@
 /**
- * Simulates an operator's data directories, backup files and archive. Only one market runs at a time, and every start
- * is checked against the real-world ledger.
+ * Simulates an operator's data directories, backup files and archive. Only one market runs at a time. Every start is
+ * checked against a ledger of what has really been sold, shipped and refunded.
  */
 import assert from "node:assert/strict";
 import { cpSync, globSync, mkdirSync, renameSync, rmSync, symlinkSync } from "node:fs";
@@ -35,8 +35,8 @@ export interface RestoreSource {
 
 export interface DataDirectory extends RestoreSource {
   /**
-   * For each archive folder, the events that the operator has explicitly chosen to drop. `up` must not refuse to start
-   * because of them.
+   * For each archive folder, the real-world events (such as sales) whose loss the operator has explicitly accepted.
+   * `up` must not refuse to start because they are missing.
    */
   readonly chosen: Map<ArchiveFolder, readonly RealWorldEvent[]>;
 }
@@ -44,14 +44,14 @@ export interface DataDirectory extends RestoreSource {
 export interface ArchiveFolder extends RestoreSource {
   readonly objects: MarketObjects;
   facts: readonly RealWorldEvent[];
-  /** The times to which a market can be restored from this archive folder. */
+  /** The times to which this archive folder can restore a market, for choosing a point-in-time restore. */
   moments: number[];
   isHidden: boolean;
 }
 
 /**
- * One thing that happens while a market runs. With `crash`, the database loses everything written since this start.
- * With `lose-writes`, the log does too.
+ * One event between the start and the stop of a market. `crash` makes the database lose everything written since the
+ * start. `lose-writes` makes both the database and the log lose it.
  */
 export type Step =
   | Action
@@ -128,8 +128,8 @@ export class OperatorWorld {
   }
 
   /**
-   * Restores a backup or archive folder into a new data directory. With `untilMs`, later sales may be lost, but no
-   * shipment or refund.
+   * Restores a backup or archive folder into a new data directory. `untilMs` requests a point-in-time restore, which
+   * may lose the sales after that time, but must keep all shipments and refunds.
    */
   async restore(source: RestoreSource | ArchiveFolder, untilMs?: number): Promise<DataDirectory> {
     const dropped = this.#ledger.events.filter(
@@ -218,8 +218,8 @@ export class OperatorWorld {
     const own = containsCluster(directory.path) && readOrigin(directory.path).cluster;
     for (const folder of this.folders.filter(({ path }) => refusal.includes(path))) {
       for (const fact of folder.facts) directory.excused.add(fact);
-      // Remember the override only for other markets' folders. For the market's own folder, it expires when another
-      // copy of the market writes there.
+      // The operator's choice to ignore a folder lasts only if it is another market's folder. For the market's own
+      // folder, it expires when another copy of the market writes there.
       if (basename(folder.path) !== own) directory.chosen.set(folder, folder.facts);
     }
     assert.equal(

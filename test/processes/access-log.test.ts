@@ -36,6 +36,7 @@ test("with JSON output and the access log on, each request's log line has its re
   });
   assert.ok(records().some(({ process, state }) => process === "order-1" && state === "leader"));
   assert.equal(records().at(-1)?.event, "stopped");
-  // No secret or customer name may be logged. `/#` would appear in the console's URL, just before its token.
+  // The log must contain no secret or customer name. The pattern `/#` detects the console's URL, whose fragment is a
+  // token.
   assert.doesNotMatch(market.supervisorOutput, /sesame|zoe|bzk_|\/#/);
 });

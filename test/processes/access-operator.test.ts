@@ -32,7 +32,7 @@ test("a market that is switched to private access stays private after a restart 
   const market = await startMarket(t, { ...smallMarketOptions, frontends: 2 });
 
   await t.test(
-    "an open market that gets requests through a proxy prints one warning, which disappears when it is made private",
+    "an open market warns once about requests that come through a proxy, and stops warning when it is made private",
     async () => {
       const urls = await market.frontendUrls();
       await eventually("both front-ends to warn", async () => {
@@ -134,7 +134,7 @@ test("the access mode also applies to the pygmy dialect's routes, including the 
   assert.match(await stdoutOf(market, "shop", "--dialect", "pygmy", "--iterations", "4"), /none refused/);
 });
 
-test('if a market\'s item resource is named "keys", /keys serves the items and API keys are managed at /api/-/keys', async (t) => {
+test("if the items are served under /keys, API keys are managed under /api/-/keys instead", async (t) => {
   const market = await startMarket(t, {
     standalone: true,
     definition: { name: "locksmith", resource: "keys", items: [{ name: "Skeleton", price: 3, quantity: 9 }] },

@@ -42,7 +42,8 @@ export function tryHoldWithToken(url: string, token: string): Promise<string> {
 }
 
 /**
- * Builds credentials that every front-end must refuse, keyed by their defect. The caller must revoke the key `revoked`.
+ * Builds credentials that every front-end must refuse, keyed by a description of what is wrong with them. The caller
+ * must revoke the API key passed as `revoked`.
  */
 export async function makeInvalidTokens(
   valid: TestApiKey,

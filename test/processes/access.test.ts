@@ -30,7 +30,7 @@ test("every front-end enforces --guard-sells, and sends CORS headers for the ori
   }
 });
 
-test("a market once started with BAZAAR_TOKEN keeps requiring it after restarts and restores, until it is started with --no-token", async (t) => {
+test("once a market was started with BAZAAR_TOKEN, it requires the token even after restarts and restores, until --no-token is given", async (t) => {
   const shape = { standalone: true };
   const market = await startMarket(t, { ...shape, environment: { BAZAAR_TOKEN: "sesame" } });
   const statuses = ({ url }: Market): Promise<number[]> =>

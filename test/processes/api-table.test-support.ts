@@ -110,7 +110,7 @@ export function buildApiTestTable(definition: MarketDefinition, isStandalone = f
   const nothing = { name: "Nothing", quantity: 1 };
   const manyOrders = (count: number) => ({ orders: new Array(count).fill(nothing) });
   const sells = sides.includes("sell");
-  /** The number of the last order that the `placing` rows create. */
+  /** The number of the last order that the test cases in `placing` create. */
   const last = sells ? 3 : 2;
 
   const reads: readonly ApiTestRow[] = [

@@ -70,7 +70,8 @@ class ApiTableRunner {
   }
 
   /**
-   * Checks the position, timing, cache and idempotency headers. Only replies decided by the market's state have them.
+   * Checks the position, timing, cache and idempotency headers. They are expected only if the reply depends on the
+   * market's state, as a 200, 404 or 409 about items and orders does.
    */
   #checkHeaders({ call: what, status }: ApiTestRow, { headers }: Answer, key: string | undefined): void {
     const decided = status === 200 || status === 404 || status === 409;
@@ -200,13 +201,14 @@ describe("the HTTP API", { concurrency: true }, () => {
     const isStandalone = name === "toys";
     test(`the ${isStandalone ? "standalone " : ""}market ${name} answers every API operation as documented, and refuses invalid requests`, async (t) => {
       const market = await startApiMarket(t, {
-        // Disable automatic restocking, which would refill the table's sold-out item at an unpredictable moment.
+        // Disable automatic restocking. The test cases need a sold-out item, which would otherwise be refilled at an
+        // unpredictable moment.
         definition: { ...definition, restock: undefined },
         ...(isStandalone && { catalogs: 0, words: ["--standalone"] }),
       });
       const asker = new ApiTableRunner(market);
       for (const row of buildApiTestTable(definition, isStandalone))
-        await t.test(`${row.call}: ${row.what}`, () => asker.checkRow(row));
+        await t.test(`the API test case for ${row.call} passes: ${row.what}`, () => asker.checkRow(row));
       await t.test("the metrics are served as plain text", async () => {
         assert.equal(await metricTotal(market.url, "bazaar_replicas_connected", 1), 1);
         asker.coveredOperations.add("GET /metrics");
@@ -219,15 +221,18 @@ describe("the HTTP API", { concurrency: true }, () => {
         assert.match((await call(`${market.url}/office`)).body, /<title>Bazaar back office/);
         asker.coveredOperations.add("GET /office");
       });
-      await t.test("the test table covers every API operation", async () => {
-        const { paths } = JSON.parse((await call(`${market.url}/openapi.json`)).body) as {
-          readonly paths: Readonly<Record<string, object>>;
-        };
-        const described = Object.entries(paths).flatMap(([path, methods]) =>
-          Object.keys(methods).map((method) => `${method.toUpperCase()} ${path}`),
-        );
-        assert.deepEqual([...asker.coveredOperations].sort(), described.sort());
-      });
+      await t.test(
+        "the table of API test cases covers every operation in the OpenAPI description",
+        async () => {
+          const { paths } = JSON.parse((await call(`${market.url}/openapi.json`)).body) as {
+            readonly paths: Readonly<Record<string, object>>;
+          };
+          const described = Object.entries(paths).flatMap(([path, methods]) =>
+            Object.keys(methods).map((method) => `${method.toUpperCase()} ${path}`),
+          );
+          assert.deepEqual([...asker.coveredOperations].sort(), described.sort());
+        },
+      );
       await t.test("a read with a minimum position waits until that position is applied", () =>
         checkReadsWaitForPosition(market, definition),
       );

@@ -1,4 +1,7 @@
-/** Tests the messages and commands for a damaged archive. src/storage/archive/restore tests the individual kinds of damage. */
+/**
+ * Tests the messages and CLI commands for a damaged archive. The individual kinds of damage are tested in
+ * src/storage/archive/restore.
+ */
 import assert from "node:assert/strict";
 import { globSync, rmSync, truncateSync } from "node:fs";
 import { join } from "node:path";

@@ -1,4 +1,7 @@
-/** End-to-end tests of archiving to a faulty mock S3. src/storage/archive/shipping tests each fault separately. */
+/**
+ * End-to-end tests of archiving to a mock S3 with injected faults. The tests in src/storage/archive/shipping cover each
+ * fault separately.
+ */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { writeFileSync } from "node:fs";
@@ -41,8 +44,8 @@ test("an S3 archive loses no order despite 403 replies for missing objects, rota
   await buy();
   await market.stop();
 
-  // Six failed reads take at least three seconds of retries. A running market would give up sooner, but `restore` must
-  // not.
+  // Fail six reads, which causes at least three seconds of retries. `restore` must keep retrying that long, although a
+  // running market would give up sooner.
   let failures = 6;
   s3.fault = ({ method }) => {
     if (method !== "GET" || failures-- <= 0) return undefined;

@@ -13,7 +13,8 @@ import type { ArchiveStatus } from "../../src/protocol/archive.ts";
 import { isFullDepth, startMarket, temporaryDirectory } from "./market.test-support.ts";
 
 /**
- * Waits until the archive status reported by the leader (or by a replica on `host`) satisfies the predicate `holds`.
+ * Waits until the predicate `holds` accepts the archive status. The status comes from the leader, or from a replica on
+ * `host` if that is given.
  */
 export function waitForArchiveReport(
   market: Market,
@@ -46,8 +47,8 @@ export function backdateArchive(archive: string, byMs = 100_000): void {
 }
 
 /**
- * Runs `bazaar restore` with `words`, and starts the restored market. Returns the market and the command's output
- * (`said`).
+ * Runs `bazaar restore` with the arguments `words`, and starts the restored market. Returns the market and the
+ * command's output (`said`).
  */
 export async function restoreAndStart(t: TestContext, words: readonly string[], options: MarketOptions = {}) {
   const directory = join(temporaryDirectory(t), "data");
@@ -87,10 +88,11 @@ function startBuyers(hosts: readonly Market[]) {
 
 /**
  * Kills leaders under load, then kills every process at once, deletes the data, and restores from the archive at
- * `location`. The restored market must have every order that `status` had reported as archived.
+ * `location`. If each host has its own archive, `host` selects one. The restored market must have every order that
+ * `status` had reported as archived.
  *
- * The promise that at most five seconds of orders are lost needs a machine that is not overloaded, so it is checked
- * only in a full-depth run, where this test runs alone. If each host has its own archive, `host` selects one.
+ * A full-depth run also checks that at most five seconds of orders are lost. Other runs skip that check, because
+ * parallel tests overload the machine.
  */
 export async function checkRestoreAfterTotalLoss(
   t: TestContext,
@@ -120,8 +122,8 @@ export async function checkRestoreAfterTotalLoss(
     );
     archivedMs = Date.now();
     archivedMs -= (await waitForArchiveReport(first, () => true, host)).lagMs;
-    // Kill the leader just before the total loss: the other replicas must archive the entries that it had not archived
-    // yet.
+    // Kill the leader just before all data is deleted. The other replicas must then archive the entries that it had not
+    // archived yet.
     await first.killOrPauseLeader("kill");
     await more();
     const { processes } = await first.status();

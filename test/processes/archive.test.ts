@@ -137,8 +137,8 @@ test("orders continue while the archive is unavailable, and the archive catches 
   await waitUntilArchiveCaughtUp(market);
   assert.equal(await restorable(), "2");
 
-  // While the archive is away, place so many orders that the log is compacted past unarchived entries. That leaves a
-  // gap.
+  // Create a gap in the archive: move it away, and place orders until the log has dropped entries that were never
+  // archived.
   renameSync(archive, `${archive}.away`);
   const timeline = await market.watch();
   const { lastIndex = 0 } = await market.process("order-1");

@@ -48,8 +48,8 @@ async function exportOrdersThrough(market: Market, name: string, position: numbe
 test("a backup taken under load and during a failover restores every order acknowledged before it began", async (t) => {
   const market = await startMarket(t, { catalogs: 0 });
   const early = await placeOrder(market, "early");
-  // Export at a position that only ticks will reach. An idle replica does not flush ticks promptly, so `export` must
-  // force it.
+  // Export at a position slightly after the last order, which the log will reach through ticks alone. An idle replica
+  // is slow to write ticks to its database, so `export` must make it flush them.
   assert.match(await exportOrdersThrough(market, "order-1", replyPosition(early) + 4), /FishCo/);
   const ordersMin = isFullDepth ? 400 : 100;
   const shopping = market.run("shop", "--iterations", `${isFullDepth ? 150 : 40}`, "--clients", "8");
@@ -86,7 +86,7 @@ test("a backup taken under load and during a failover restores every order ackno
       await market.start("order-2");
       const later = await market.run("export", "order-2", "--through", "99999999");
       assert.equal(later.code, 1);
-      assert.match(later.stderr, /ends at position \d+, before 99999999/);
+      assert.match(later.stderr, /reached position \d+, but the export needs position 99999999/);
     },
   );
 
@@ -181,7 +181,8 @@ test("`backup` overwrites an existing file only with --force, and an interrupted
   const started = await bazaar("up", "--data", directory, "--port", "0");
   assert.equal(started.code, 2);
   assert.match(started.stderr, /A restore into .* was interrupted/);
-  // A normal run restores only one replica to save time, because the previous test already restores three.
+  // Unless the tests run at full depth, restore only one replica to save time. The previous test already restores
+  // three.
   const replicas = isFullDepth ? 3 : 1;
   const restored = await bazaar("restore", file, "--data", directory, "--orders", `${replicas}`);
   assert.equal(restored.code, 0, restored.stderr);

@@ -189,7 +189,8 @@ test("while simulated shoppers run, the Promises screen reports that the guarant
 });
 
 test("a violated guarantee is shown with the replies that prove the violation", { skip }, async (t) => {
-  // The course systems' replication protocol loses orders if its leader dies before replicating them.
+  // Use the course systems' replication protocol to provoke a violation: it loses orders if its leader dies before
+  // replicating them.
   const unsafe = await startMarket(t, { catalogs: 1, words: ["--log", "course", "--control", "--lab"] });
   const address = await eventually(
     "its console",
@@ -206,7 +207,7 @@ test("a violated guarantee is shown with the replies that prove the violation", 
   other.once("dialog", (dialog) => void dialog.accept());
   await click("Let them shop");
   await other.getByText(/^[1-9]\d* orders placed/).waitFor();
-  // The leader's orders reach no other replica from now on.
+  // Cut the leader's links, so that from now on its orders reach no other replica.
   await click("Cut");
   await other
     .getByRole("heading", { name: /cut off/ })
@@ -229,7 +230,7 @@ test("a violated guarantee is shown with the replies that prove the violation", 
 test("an order's trace shows its log entry, and the cache invalidation sent to the front-end that held a lease", {
   skip,
 }, async () => {
-  // Retry, because after the earlier tests' faults the front-end may have no cache lease for some seconds.
+  // Retry, because the faults injected by earlier tests can leave the front-end without a cache lease for some seconds.
   await eventually(
     "an order of which a lease holder was told",
     async () => {

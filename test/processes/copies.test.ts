@@ -52,7 +52,8 @@ test("a replica that was down until the entries it needs were compacted catches 
   assert.match(market.supervisorOutput, said);
 });
 
-// These run only at full depth, because the unit tests in copy-state.test.ts also interrupt a copy on either side.
+// Only the full test run (`npm run prove`) includes these tests, because copy-state.test.ts already interrupts a copy
+// at the source and at the receiver.
 for (const side of ["the source", "the replica itself"] as const) {
   fullTest(`a state transfer restarts if ${side} is killed in the middle`, async () => {
     const { market, ledger } = recoveryFixture();

@@ -25,7 +25,7 @@ export function alterDatabase(file: string, change?: string): void {
 interface DatabaseDamage {
   readonly name: string;
   readonly inflict: (file: string) => void;
-  /** Whether the damage is detectable, in which case it must be reported. */
+  /** Whether the replica can detect this damage. If so, the test expects the damage to be reported. */
   readonly isNoticed: boolean;
 }
 

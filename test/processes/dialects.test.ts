@@ -17,7 +17,8 @@ import { publishedClients } from "./published-clients.test-support.ts";
 import { killLeaderAndAwaitOrders, ShopCommand } from "./visitor.test-support.ts";
 
 for (const dialect of dialectNames) {
-  // A normal run tests failover only for asterix, because demo.test.ts and package.test.ts cover the other dialects.
+  // Unless the tests run at full depth, failover is tested only for the `asterix` dialect, because demo.test.ts and
+  // package.test.ts cover the other dialects.
   const hasFailover = isFullDepth || dialect === "asterix";
   test(`with --dialect ${dialect}, the market gives the replies that the published system documents`, async (t) => {
     const market = await startMarket(t, {
@@ -29,23 +30,27 @@ for (const dialect of dialectNames) {
     const { contentType, calls, leaderless } = examplesByDialect[dialect];
     const { resource } = await market.status();
     for (const call of calls) {
-      await t.test(`${call.ask} answers ${call.status}`, async () => {
-        const held = async (): Promise<void> =>
-          assertDocumentedReply(url, call, contentType, (await market.process(await market.leader())).port);
-        if (call.kept === undefined) return await held();
-        // Retry, because the front-end caches a read only while it has a lease, which it may briefly lose on a busy
-        // machine.
-        const isHeld = () =>
-          held().then(
-            () => true,
-            () => false,
-          );
-        await eventually(`${call.kept} to be cached`, isHeld, leaseTimeoutMs);
-      });
+      await t.test(
+        `in a published system's API, the request ${call.ask} gets status ${call.status}`,
+        async () => {
+          const held = async (): Promise<void> =>
+            assertDocumentedReply(url, call, contentType, (await market.process(await market.leader())).port);
+          if (call.kept === undefined) return await held();
+          // Retry, because the front-end caches a read only while it has a lease, which it may briefly lose on a busy
+          // machine.
+          const isHeld = () =>
+            held().then(
+              () => true,
+              () => false,
+            );
+          await eventually(`${call.kept} to be cached`, isHeld, leaseTimeoutMs);
+        },
+      );
     }
 
-    await t.test("a client written like the published system's own completes its session", () =>
-      publishedClients[dialect](url),
+    await t.test(
+      "a client that is written like the published system's own client runs successfully from start to end",
+      () => publishedClients[dialect](url),
     );
 
     const missing = await call(`${url}/api/orders/999`);
@@ -54,7 +59,7 @@ for (const dialect of dialectNames) {
 
     const does = hasFailover ? "survives a killed leader" : "places orders";
     await t.test(
-      `\`bazaar shop\` in this dialect ${does}, and learns the outcome of every order`,
+      `\`bazaar shop\`, using the published system's own API, ${does}, and learns the outcome of every order`,
       async (t) => {
         const before = await countOrders(market);
         // Buy few units at a time, because the book market has only 35 copies.
@@ -68,21 +73,25 @@ for (const dialect of dialectNames) {
 
     for (const name of hasFailover ? await market.followers() : ["order-1"])
       await market.killAndKeepDown(name);
-    // Wait until the front-end knows that there is no leader. An earlier order would correctly wait for the next leader.
+    // Wait until the front-end has had no leader for a while. Before that, it would hold an order back in the hope of a
+    // new leader, instead of refusing it.
     const isLost = async (): Promise<boolean> => {
       const { headers } = await call(`${url}/api/${resource}?consistency=stale`);
       return Number(headers.get("age")) * 1_000 >= orderTimes.leaderlessMs;
     };
     await eventually("no leader to be known for long", isLost);
     for (const call of leaderless) {
-      await t.test(`${call.ask} answers ${call.status} without a leader`, async () => {
-        await assertDocumentedReply(url, call, contentType, undefined);
-      });
+      await t.test(
+        `in a published system's API, the request ${call.ask} gets status ${call.status} while there is no leader`,
+        async () => {
+          await assertDocumentedReply(url, call, contentType, undefined);
+        },
+      );
     }
   });
 }
 
-test("histories recorded by `shop --alone` pass `verify` although the market restocks, with both the toy store dialect and the native API", async (t) => {
+test("`verify` accepts histories that `shop --alone` recorded while the market restocked, through the toy store's API and the native one", async (t) => {
   const items = ["tux", "fox"].map((name) => ({ name, price: 1, quantity: 100 }));
   const restock = { every: 1, when: 0, to: 100 };
   const market = await startMarket(t, {

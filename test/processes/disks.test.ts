@@ -1,6 +1,7 @@
 /**
- * Tests full disks (on one replica or on all) and a hanging disk on the leader. No process may exit, no acknowledged
- * order may be lost, orders that cannot be stored must be refused, and the market must recover with the disk.
+ * Tests full disks (on one replica or on all) and a hanging disk on the leader. No process may exit, and no
+ * acknowledged order may be lost. Orders that cannot be stored must be refused, and the market must recover when the
+ * disk does.
  */
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
@@ -54,7 +55,7 @@ async function assertReadsWork(market: Market, ledger: Ledger): Promise<void> {
   await ledger.verify();
 }
 
-// This runs only at full depth, because `bazaar torture` also fills followers' disks.
+// Run this test only at full depth, because `bazaar torture` also covers followers with full disks.
 if (isFullDepth) {
   test("a follower with a full disk reports it while orders continue, and catches up when space is freed", {
     skip: whyCannotMount,
@@ -111,8 +112,8 @@ test("when the disk shared by all replicas is full, orders are refused and reads
   };
   const first = await eventually("the disk to be full", fillUp, 60_000);
   await waitForDiskFullReport(market, first);
-  // Fill the disk completely, because log compaction may have freed space for more orders. Orders in flight while the
-  // disk fills and the leader steps down may have an unknown outcome. Later orders must get a definite refusal (503).
+  // Fill the disk again, because log compaction may have freed space. Orders that are in flight at that moment may have
+  // an unknown outcome, but later ones must be refused with 503.
   disk.fill(0);
   const areRefused = async () => (await together()).every(({ status }) => status === 503);
   await eventually("every order to be refused", areRefused, 60_000);
@@ -174,7 +175,8 @@ test("orders continue while the leader's disk hangs, and that replica catches up
   skip: skipWithoutFsfreeze,
 }, async (t) => {
   const { market, ledger } = await startRecoveryFixture(t, shortLogOptions);
-  // Mount after starting the market, so that clean-up thaws the disk first: a process blocked on it cannot be killed.
+  // Mount the disk after starting the market. Clean-ups run in reverse order, so the disk is then thawed before the
+  // market is stopped. A process that is blocked on a frozen disk cannot be killed.
   const disk = mountFreezableDisk(t, 64);
   const freeze = (how: "-f" | "-u"): unknown => execFileSync("fsfreeze", [how, disk]);
   const victim = "order-3";

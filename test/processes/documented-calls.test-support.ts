@@ -15,7 +15,10 @@ export interface DocumentedCall {
    * nested objects may have additional fields.
    */
   readonly reply: unknown;
-  /** A read to send first, so that its item is in the cache. The test repeats both requests if it was not cached. */
+  /**
+   * A read request to send before this one, so that the item is in the cache. If the item turns out not to be cached,
+   * the test repeats both requests.
+   */
   readonly kept?: string;
 }
 

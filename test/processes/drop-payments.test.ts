@@ -160,8 +160,8 @@ test("the example shop turns every payment into one order or one refund", async 
     await delivered(session);
   };
   /**
-   * Asserts the payment's state and the buyer's orders, and that neither changes when all callbacks are redelivered in
-   * reverse.
+   * Asserts the payment's state and the buyer's orders. Then has the fake Stripe resend all its callbacks in reverse
+   * order, and asserts that nothing changed.
    */
   const assertEnds = async (
     buyer: Buyer,
@@ -324,7 +324,7 @@ test("the example shop turns every payment into one order or one refund", async 
   );
 
   await t.test(
-    "an exchange's price difference below Stripe's minimum charge is collected only when a later exchange increases it",
+    "an exchange's extra cost is not charged while it is below Stripe's minimum, but is once a later exchange raises it",
     async () => {
       const { buyer, number } = await buy();
       const dearer = await exchange(number, 14_930);
@@ -346,7 +346,8 @@ test("the example shop turns every payment into one order or one refund", async 
       await act(debit, "failed");
       await shop.says(/your payment has failed; please pay \$20 /);
 
-      // The goods are returned while the second debit is pending. It must be refunded when its money arrives.
+      // The goods are returned while the buyer's second bank debit is still pending. That debit must be refunded when
+      // its money arrives.
       const second = await buyer.openDifference(dearer);
       await pay(second, "debit");
       await operator.returnUnits(dearer, { lines });
@@ -445,7 +446,7 @@ test("the example shop turns every payment into one order or one refund", async 
   );
 
   await t.test(
-    "a shop that was down catches up on a payment, a cancellation and a released hold when it restarts",
+    "after a restart, the example shop handles the payment, cancellation and released hold that it missed",
     async () => {
       const [early, late] = [await newBuyer(), await newBuyer()];
       const [cancelled, paid] = [await early.checkOut(), await late.checkOut()];

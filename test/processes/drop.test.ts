@@ -28,7 +28,8 @@ const captureAll = (text: string, pattern: RegExp): string[] =>
   Array.from(text.matchAll(pattern), ([, found = ""]) => found);
 
 /**
- * The button labels and headings that the test has encountered. Every label that the guide mentions must be among them.
+ * The button labels and headings that the test has encountered. Every label that docs/run-a-sale.md mentions must be
+ * among them.
  */
 const seenLabels = new Set<string>();
 
@@ -140,7 +141,8 @@ test("two buyers compete for the last unit, and every payment ends as one order 
   await pressButton(ada, "Join the queue");
   await waitForHeading(ada, "You are in the draw");
 
-  // Waiting out a countdown long enough for a busy machine would be slow. Replace the sale with a paused one instead.
+  // The countdown must be long enough for a busy machine, so waiting for its end would slow the test. Instead, replace
+  // the sale with a paused one, which the test can resume at will.
   await operator.endSale("drop");
   assert.equal((await operator.addSale({ name: "drop", products: ["Tern 01"] })).kind, "changed");
   await operator.pauseSale("drop");
@@ -193,7 +195,8 @@ test("two buyers compete for the last unit, and every payment ends as one order 
   await waitForHeading(winner, "They are yours");
   await waitForCheckoutExpiry(secondTab);
 
-  // Cleo's hold is released while she is on the payment page, which must then expire. Meanwhile the stock runs out.
+  // The operator releases Cleo's hold while she is on the payment page, and removes all remaining stock. Her payment
+  // page must then expire.
   await chooseShoeSize(cleo, 43);
   await pressButton(cleo, "Put in the basket");
   await pressButton(cleo, "Pay now");
@@ -258,7 +261,8 @@ test("two buyers compete for the last unit, and every payment ends as one order 
   assert.deepEqual([drop.child.exitCode, existsSync(data)], [0, false]);
 });
 
-// This runs only at full depth, because office.test.ts covers the same screens, and drop-payments.test.ts the refunds.
+// Only `npm run prove` runs this test, because office.test.ts already covers the same screens, and
+// drop-payments.test.ts covers the refunds.
 if (isFullDepth) {
   test("through a payment, shipment, exchange and return, stock counts stay correct and the sales report matches Stripe's balance", {
     skip: skipWithoutChromium,

@@ -53,7 +53,7 @@ test("when a market's data directory is lost but its archive exists, `up` does n
     cpSync(archive, copy, { recursive: true });
     return copy;
   };
-  assert.doesNotMatch(market.supervisorOutput, /was not checked/);
+  assert.doesNotMatch(market.supervisorOutput, /was not checked|could not be compared/);
   await waitUntilArchiveCaughtUp(market);
 
   await t.test(
@@ -80,7 +80,7 @@ test("when a market's data directory is lost but its archive exists, `up` does n
         await placeOrder(market);
         await waitUntilArchiveCaughtUp(market);
       }
-      assert.match(outcome, /still runs/);
+      assert.match(outcome, /a running market still writes/);
     },
   );
   await market.stop();
@@ -103,8 +103,11 @@ test("when a market's data directory is lost but its archive exists, `up` does n
       assert.equal(existsSync(join(market.data, "cluster.json")), false);
       await runStartGuard({ ...emptyStart(), name: "toys" });
       await runStartGuard({ ...emptyStart(), ignored: [id] });
-      await assert.rejects(runStartGuard({ ...emptyStart(), ignored: ["0".repeat(32)] }), /none was created/);
-      await assert.rejects(runStartGuard(emptyStart(join(archive, id))), /none was created/);
+      await assert.rejects(
+        runStartGuard({ ...emptyStart(), ignored: ["0".repeat(32)] }),
+        /No new market was created/,
+      );
+      await assert.rejects(runStartGuard(emptyStart(join(archive, id))), /No new market was created/);
     },
   );
 
@@ -152,11 +155,11 @@ test("when a market's data directory is lost but its archive exists, `up` does n
     },
   );
 
-  // This runs only at full depth: the subtest above raises the same warning, and outdated-data.test.ts covers the
-  // re-check.
+  // This subtest runs only in the full test suite, because others cover most of it. The subtest above raises the same
+  // warning, and outdated-data.test.ts checks that the archive is read again later.
   if (isFullDepth) {
     await t.test(
-      "an archive that is unreadable at startup causes a warning, and a second warning about double sales once it can be read",
+      "an archive that is unreadable at startup causes a warning; once it is readable, a second warning says that units may be sold twice",
       async (t) => {
         const mount = market.file("mount");
         const second = await startMarket(t, { standalone: true, words: ["--archive", join(mount, "shop")] });
@@ -171,7 +174,7 @@ test("when a market's data directory is lost but its archive exists, `up` does n
   }
 
   await t.test(
-    "on etcd, the host named in --create-on also refuses to create an empty market, and restores it with --auto-restore",
+    "with etcd, the host that would create the market refuses to create an empty one beside an archive, and restores it with --auto-restore",
     { skip: !hasEtcd && "etcd is not installed" },
     async (t) => {
       const etcd = await EtcdCluster.start(1);
@@ -179,7 +182,7 @@ test("when a market's data directory is lost but its archive exists, `up` does n
       const url = `etcd://${etcd.options.endpoints.map(({ host, port }) => `${host}:${port}`)}/shop`;
       const words = ["--archive", copyOfArchive(), "--join", url, "--create-on", "a", "--host-name", "a"];
       const options = { ...small, environment: { BAZAAR_SECRET: "ab".repeat(32) } };
-      await assert.rejects(startMarket(t, { ...options, words }), /none was created/);
+      await assert.rejects(startMarket(t, { ...options, words }), /No new market was created/);
       assert.equal(
         await placeOrder(await startMarket(t, { ...options, words: [...words, "--auto-restore"] })),
         orders,
@@ -188,7 +191,7 @@ test("when a market's data directory is lost but its archive exists, `up` does n
   );
 
   await t.test(
-    "--auto-restore completes its own interrupted restore, and after a second data loss restores the newer market",
+    "--auto-restore resumes a restore that it began earlier; if the data is lost again, it restores the newest market in the archive",
     async () => {
       const damaged = copyOfArchive();
       for (const path of globSync(`${damaged}/*/log/*/*/*`)) truncateSync(path, 5);

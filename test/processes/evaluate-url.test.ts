@@ -1,6 +1,6 @@
 /**
- * Tests `bazaar evaluate --url` by following docs/cloud-experiment.md across two network namespaces, and against a
- * market with a dialect and API keys.
+ * Tests `bazaar evaluate --url` in two ways: by following docs/cloud-experiment.md across two network namespaces, and
+ * against a market that serves a course system's API and requires API keys.
  */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
@@ -73,7 +73,7 @@ test("the commands in docs/cloud-experiment.md measure a cached and an uncached 
   assert.equal(page.includes("its figures are rough"), !isFullDepth);
 });
 
-test("`evaluate --url` places exactly as many orders as it announces, on a market with a dialect, API keys and little stock", async (t) => {
+test("`evaluate --url` places exactly as many orders as it announces, even if the market needs API keys and has little stock", async (t) => {
   const market = await startMarket(t, { words: ["--standalone", "--dialect", "flask", "--access", "shop"] });
   const { stdout } = await market.run("key", "add", "clients", "--scope", "checkout");
   const token = /bzk_[\w-]+/.exec(stdout)?.[0] ?? "";

@@ -82,7 +82,7 @@ test("the evaluation report has a plot for each experiment, and its order counts
   assert.equal(isEvaluationErrorFree({ latency, faults: { ...faults, replicas: withLostOrder } }), false);
 });
 
-// This runs only at full depth (`npm run prove`), because the command starts three complete markets.
+// This test runs only in the full test suite (`npm run prove`), because the command starts three complete markets.
 fullTest(
   "`evaluate --quick` writes a complete HTML report, keeps other files in the directory, and leaves no process running",
   async (t) => {

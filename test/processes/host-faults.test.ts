@@ -96,7 +96,7 @@ test("a market on three hosts with its log in etcd handles clock, network, etcd 
   });
 
   await t.test(
-    "an etcd outage is reported with etcd's own error, without flooding the log or reporting hosts as silent",
+    "an etcd outage is reported with etcd's error message, without repeated warnings and without blaming the hosts",
     async () => {
       const member = present(etcd.members[0], "a member");
       const warnings = (): number =>

@@ -33,7 +33,7 @@ async function exportOrdersThrough(market: Market, replica: string, position: nu
   return stdout;
 }
 
-test("a market is moved by backup from one machine to three hosts on etcd, survives losing a host, and is moved back intact", {
+test("a market survives being moved by backup to three hosts on etcd, losing a host, and being moved back to one machine", {
   skip,
 }, async (t) => {
   const etcd = await EtcdCluster.start(3);
@@ -67,7 +67,8 @@ test("a market is moved by backup from one machine to three hosts on etcd, survi
     [undefined, "a", "c"],
   );
 
-  // A request trace must include steps on other hosts, even if this host already has a less detailed watch running.
+  // First start watching events on host c without request traces. A second watch that asks for traces must still get
+  // those of the other hosts.
   await c.watch();
   const kinds = new Set<string>();
   const tracing = new AbortController();
@@ -100,7 +101,7 @@ test("a market is moved by backup from one machine to three hosts on etcd, survi
   assert.match(shopped.stdout, /verified: every order placed is there/);
   await eventually("the others to miss the host", async () => (await c.status()).silentHosts?.includes("a"));
 
-  // The lost host's replacement has an empty disk, and the same name.
+  // Replace the lost host with a new one that has the same name and an empty disk.
   const replaced = await joinMarket(t, "a", url, secret, { catalogs: 1 });
   await eventually("all hosts to run", async () => {
     const { processes: all, silentHosts } = await replaced.status();
@@ -129,7 +130,7 @@ test("a host cannot join a market without the right BAZAAR_SECRET, and the error
   cleanUp(t, () => etcd.close());
   const [endpoint] = etcd.options.endpoints;
   const url = `etcd://${endpoint?.host}:${endpoint?.port}`;
-  await assert.rejects(joinMarket(t, "b", url, "ab".repeat(32)), /There is no market on this engine yet/);
+  await assert.rejects(joinMarket(t, "b", url, "ab".repeat(32)), /There is no market at this .* address yet/);
   await startMarket(t, { orders: 1, catalogs: 0, words: ["--log", url, "--host-name", "a"] });
   await assert.rejects(
     joinMarket(t, "b", url, "ab".repeat(32)),
@@ -160,6 +161,6 @@ test("with --create-on, hosts that start at the same time form one market instea
   await restoreForStart(file, "--log", second, "--host-name", "c");
   await assert.rejects(
     joinMarket(t, "a", second, readMarketSecret(a), { words: ["--create-on", "a"] }),
-    /was restored to this engine/,
+    /was restored to this etcd or PostgreSQL/,
   );
 });

@@ -7,7 +7,7 @@ import { text } from "node:stream/consumers";
 export const shopHostname = "shop.example";
 
 export interface SecureRequest extends RequestOptions {
-  /** With a body, the method is `POST`. */
+  /** If there is a body, the request is sent as a POST. */
   readonly body?: string;
 }
 

@@ -90,7 +90,8 @@ for (const page of lessonPages) {
       return code;
     };
 
-    // A normal run checks the failing case only for the first lesson. lab/lessons/progress.test.ts covers it for all.
+    // Verify that the lesson's check fails before its steps are done. To save time, a normal run does this only for the
+    // first lesson; lab/lessons/progress.test.ts covers all.
     if (isFullDepth || page === lessonPages[0]) {
       assert.equal(await type(check), 3, "nothing was done yet");
       await eventually("why", () => /No order names this lesson/.test(heard()));
@@ -111,7 +112,7 @@ for (const page of lessonPages) {
   });
 }
 
-test("after all lessons are done, the lesson overview lists each one by its title and marks it as seen", async () => {
+test("after all lessons are done, the overview lists each one by its title with a check mark", async () => {
   const shown = await terminal.run(readLessonPage("README.md").blocks.at(-1)?.lines[0]);
   for (const page of lessonPages) {
     const line = shown.split("\n").find((each) => each.includes(page));

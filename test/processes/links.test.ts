@@ -26,7 +26,8 @@ const readsToNoticeMax = 15;
 const sharedMarket = shareMarket({ frontends: 2, catalogs: 1 });
 let ledger: Ledger | undefined;
 /**
- * The shared client that records every order. Its verification fails once a test has placed an order without using it.
+ * Returns the shared client that places and remembers orders. All tests must order through it, because its final check
+ * fails if the market has any order that it did not place.
  */
 const sharedLedger = (): Ledger => {
   ledger ??= new Ledger(sharedMarket());
@@ -81,8 +82,8 @@ test("a slow follower does not delay orders, but a slow leader delays every orde
   await healAndAssertAgreement(market);
 });
 
-// This runs only at full depth, because the Raft scenario partitioned-replica-does-not-disturb.txt and lessons.test.ts
-// cover it.
+// To save time, this runs only when BAZAAR_TEST_DEPTH is `full`. The Raft scenario
+// partitioned-replica-does-not-disturb.txt and lessons.test.ts cover the same behaviour.
 fullTest("a follower that can send but not receive does not depose the leader", async () => {
   const market = await marketWithStableLeader();
   const timeline = await market.watch();
@@ -100,7 +101,7 @@ fullTest("a follower that can send but not receive does not depose the leader", 
   await healAndAssertAgreement(market);
 });
 
-// This runs only at full depth, because the next test also makes a leader step down.
+// To save time, this runs only when BAZAAR_TEST_DEPTH is `full`. The next test also checks that a leader steps down.
 fullTest("a leader that can send to its followers but not receive from them steps down", async () => {
   const market = await marketWithStableLeader();
   for (const follower of followers) await runSuccessfully(market, "cut", follower, leader, "--one-way");
@@ -129,8 +130,8 @@ test("a leader that is cut off from both followers steps down, another one leads
   assert.ok((behind.position ?? 0) < (ahead.position ?? 0), "nothing reaches it");
   assert.match((await market.run("status")).stdout, /order-3 and order-1 are cut off from each other/);
 
-  // The cuts must outlive a restart of the isolated replica. As in a real partition, its peers must not notice its
-  // exit.
+  // Restart the isolated replica, and check that its links stay cut. As in a real partition, its peers must not notice
+  // that it exited.
   await market.kill(leader);
   const again = await eventually("it to be back", async () => {
     const row = await market.process(leader);

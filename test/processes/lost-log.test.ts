@@ -93,7 +93,7 @@ test("after etcd loses its data, neither a new host nor a wiped replica creates 
   assert.doesNotMatch(JSON.stringify(dataOf(await call(`${a.url}/cluster`))), /failure|engineProblem/);
 
   assert.match((await b.run("member", "add")).stderr, /The log is lost, and a new replica would fail too/);
-  await assert.rejects(startFirstHost(t, etcd.url()), /the engine has lost that market/);
+  await assert.rejects(startFirstHost(t, etcd.url()), /has lost a market's data/);
   emptyDirectory(b.replicaDirectory("order-11"));
   await b.start("order-11");
   await eventually("the emptied replica to fail", async () =>
@@ -142,11 +142,11 @@ test("after PostgreSQL is rolled back to an older dump, no replica becomes leade
   await eventually("the new host to hear of it", () => /the log lacks entries/.test(b.supervisorOutput));
   assert.equal(await isLed(), false);
   await b.stop();
-  // A normal run skips the recovery commands here, because the previous test already runs them on etcd.
+  // Run the suggested recovery commands only at full depth, because the previous test already runs them on etcd.
   if (isFullDepth) await runSuggestedRecovery(t, a, "order-1", urlOf("second"));
 });
 
-test("a host that kept selling on a rolled-back PostgreSQL log stops when a host that has the lost entries returns", {
+test("after PostgreSQL is rolled back to an older dump, a host stops selling once another host reveals the lost entries", {
   skip: skipWithoutPostgres,
 }, async (t) => {
   const postgres = await PostgresCluster.start("single");
@@ -174,7 +174,7 @@ test("a host that kept selling on a rolled-back PostgreSQL log stops when a host
   await assertSellsNothing(b);
 });
 
-test("a single replica refuses to run from an outdated copy of its directory, and its orders can be recovered if only its log is lost", async (t) => {
+test("a lone replica refuses to run from an outdated copy of its directory, but can be recovered after losing only its log", async (t) => {
   const market = await startMarket(t, { orders: 1, catalogs: 0 });
   const directory = market.replicaDirectory("order-1");
   const replaceBy = async (copy: string): Promise<void> => {

@@ -54,7 +54,8 @@ test("on three hosts under load, no order fails while the leader's host is drain
     return frontends.filter(({ reaches }) => reaches?.length === 3).length === 3;
   });
   if ((await a.leader()) !== "order-1") {
-    // Starting b and c may have slowed host a enough to lose the leadership. Draining both hands it back to host a.
+    // Host a may have lost the leadership, because starting hosts b and c slowed it down. Draining b and c moves the
+    // leadership back to a.
     for (const host of [b, c]) await drainHost(host);
     for (const host of [b, c]) await runSuccessfully(host, "drain", "--undo");
   }

@@ -1,9 +1,9 @@
 /**
- * Starts markets of real processes for tests. A market is stopped when its test ends. If the test failed, the last
- * output of each process is printed, because the supervisor restarts a crashed process silently, so the assertion error
- * alone would not reveal the crash.
+ * Starts markets of real processes for tests, and stops each when its test ends. A start waits until the preferred
+ * replica leads, even if another replica won the first election.
  *
- * Starting a market also waits until its preferred replica leads, even if another replica won the first election.
+ * If a test fails, the last output of each process is printed. The supervisor silently restarts crashed processes, so
+ * the assertion error alone would not reveal a crash.
  */
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -19,8 +19,8 @@ import { present } from "../../src/lib/assert.ts";
 export const isFullDepth = process.env.BAZAAR_TEST_DEPTH === "full";
 
 /**
- * How long tests wait for a front-end to get a cache lease. The leader withholds leases for up to 16 s after each slow
- * acknowledgement, which can happen several times in a row.
+ * How long tests wait for a front-end to get a cache lease. The leader denies leases for up to 16 s to a front-end that
+ * acknowledged an invalidation slowly, and this can happen several times in a row.
  */
 export const leaseTimeoutMs = 60_000;
 

@@ -53,7 +53,7 @@ test("while one of three replicas is down, removing a healthy one is refused, bu
 });
 
 if (isFullDepth) {
-  test("a Raft group grows to five replicas, survives a restart, and shrinks to three again, starting with its leader", async () => {
+  test("a Raft group grows to five replicas, survives a restart, and shrinks to three, removing its leader first", async () => {
     const { market, ledger } = recoveryFixture();
     await whilePlacingOrders(ledger, async () => {
       await runMemberCommand("add");
@@ -76,7 +76,8 @@ if (isFullDepth) {
   });
 }
 
-// This runs only at full depth, because replica-changes.test.ts also covers resuming an interrupted membership change.
+// Run this test only at full depth, because replica-changes.test.ts also covers resuming an interrupted membership
+// change.
 fullTest(
   "if the supervisor is killed while adding a replica, the next supervisor finishes the change",
   async () => {

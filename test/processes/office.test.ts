@@ -117,7 +117,7 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
   );
 
   await t.test(
-    "the shopkeeper can edit an item without undoing a concurrent edit, count it and transfer units",
+    "the shopkeeper can edit an item without undoing a concurrent edit, enter a stock count, and transfer units between locations",
     async () => {
       await show("Locations");
       await click("Add a location");
@@ -390,7 +390,7 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
   });
 
   await t.test(
-    "the shopkeeper can write off a held and a sold unit, pause offers, and clear a waiting list",
+    "the shopkeeper can write off held and sold units, pause waiting-list offers, and clear a waiting list",
     async () => {
       const vase = { name: "Vase", quantity: 1 };
       await api("POST", "shoes", { ...vase, priceMinor: 1, quantity: 2 });
@@ -556,7 +556,7 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
   );
 
   await t.test(
-    "an item's page lists orders placed before it required shipping, and a packer ships later orders by importing tracking numbers",
+    "the back office lists an item's orders from before it required shipping, and ships later orders from imported tracking numbers",
     async () => {
       await api("POST", "shoes", { name: "LP", priceMinor: 2000, quantity: 9 });
       await api("POST", "shoes", { name: "Box", priceMinor: 3000, uses: [{ name: "LP", units: 1 }] });

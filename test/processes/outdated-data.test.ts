@@ -1,6 +1,6 @@
 /**
- * Tests that `up --archive` refuses a data directory that lacks orders which the archive has. test/operators covers
- * many more cases without real processes.
+ * Tests that `up --archive` refuses an outdated data directory: one that lacks orders which the archive has. The tests
+ * in test/operators cover many more cases, without real processes.
  */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
@@ -36,7 +36,10 @@ function replaceDirectory(directory: string, by: string): void {
   renameSync(by, directory);
 }
 
-/** Places an order, copies the data directory to the file `snapshot`, places a second order, and stops the market. */
+/**
+ * Places an order, copies the data directory to a directory named `snapshot`, places a second order, and stops the
+ * market. The copy is then outdated.
+ */
 async function sellAfterSnapshot(market: Market, atSnapshot?: () => void): Promise<void> {
   await placeOrder(market);
   await waitUntilArchiveCaughtUp(market);
@@ -73,7 +76,7 @@ test("a market refuses to start from a data directory that lacks orders which it
   );
 
   await t.test(
-    "once a restored market has taken an order, the original data directory is refused unless --ignore-archived is given",
+    "after a market is restored from its archive and takes an order, its old data directory is refused without --ignore-archived",
     async () => {
       const successor = market.clusterName;
       replaceDirectory(market.data, market.file("old"));
@@ -103,7 +106,7 @@ test("an unreadable folder in the archive causes a warning in status, doctor and
   await waitForArchiveReport(market, ({ warnings }) => warnings?.length === 0);
 });
 
-test("the check for outdated data accepts a lagging or empty replica, as long as one peer has all archived orders", async (t) => {
+test("a data directory with a lagging or empty replica is not refused as outdated if another replica has all archived orders", async (t) => {
   const archive = temporaryDirectory(t);
   const market = await startMarket(t, { catalogs: 0, words: ["--archive", archive] });
   await market.killAndKeepDown("order-1");
@@ -121,7 +124,7 @@ test("the check for outdated data accepts a lagging or empty replica, as long as
   assert.match(`${await findStartupRefusal(market.data, archive)}`, /\d orders? until/);
 });
 
-test("with the log in PostgreSQL, an old data directory is refused only if the log was rolled back too", {
+test("with the log in PostgreSQL, an outdated data directory is refused only if PostgreSQL was also restored to an older state", {
   skip: skipWithoutPostgres,
 }, async (t) => {
   const postgres = await PostgresCluster.start("single");

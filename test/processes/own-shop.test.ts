@@ -25,7 +25,7 @@ const deliveryTimeoutMs = 30_000;
 
 interface ExampleFile {
   readonly text: string;
-  /** The output that the page shows for this program, if any. */
+  /** The output that the guide shows for this program, if any. */
   readonly prints: string | undefined;
 }
 
@@ -40,7 +40,8 @@ function documentedArguments(beginning: string): readonly string[] {
 }
 
 /**
- * Extracts the files that the guide tells its reader to save, by name. Asserts that each uses the right market's port.
+ * Extracts the example files from the guide, keyed by file name. Asserts that each uses the port of the market that the
+ * guide last started.
  */
 function readExamples(): ReadonlyMap<string, ExampleFile> {
   const examples = new Map<string, ExampleFile>();
@@ -73,8 +74,8 @@ function linkClientPackage(folder: string): void {
 }
 
 /**
- * Events that can happen to a hold during payment: a description, code to insert into server.mjs, and what the buyer
- * must get.
+ * Test cases of what can happen to a hold during payment. Each has a description, code to insert into server.mjs, and
+ * what the buyer must get.
  */
 const eventsDuringPayment = [
   [
@@ -92,8 +93,8 @@ const eventsDuringPayment = [
 ] as const;
 
 /**
- * Dishonest checkout requests: a description, a text in checkout.mjs and its replacement, and the server's expected
- * answer.
+ * Test cases in which the browser cheats at checkout. Each has a description, a text in checkout.mjs, its replacement,
+ * and the server's expected answer.
  */
 const dishonestRequests = [
   ["the hold of another buyer", 'pay("ada"', 'pay("eve"', "this is not your basket"],
@@ -108,7 +109,7 @@ const dishonestRequests = [
   ],
 ] as const;
 
-test("the example programs of docs/own-shop.md work as documented while leaders are killed, and lose no unit or webhook", async (t) => {
+test("the example programs of docs/own-shop.md work as documented, even while leaders are killed", async (t) => {
   const examples = readExamples();
   const example = (name: string): ExampleFile => present(examples.get(name), name);
   const folder = temporaryDirectory(t);
@@ -209,8 +210,8 @@ test("the example programs of docs/own-shop.md work as documented while leaders 
   cleanUp(t, () => shop.close());
   let buyers = 0;
   /**
-   * Runs checkout.mjs for a new buyer, with the text `from` replaced by `to`, and with the code `meanwhile` running
-   * during the payment. Returns the program's output and the buyer's orders.
+   * Runs the example checkout.mjs for a new buyer, after replacing the text `from` with `to` in its source. `meanwhile`
+   * is JavaScript that runs during the payment. Returns the program's output and the buyer's orders.
    */
   const checkOut = async (meanwhile: string, from: string, to: string, earlier = "undefined") => {
     const customer = `ada-${++buyers}`;
@@ -247,7 +248,7 @@ test("the example programs of docs/own-shop.md work as documented while leaders 
   const paid = (totalMinor: number): string =>
     `(${JSON.stringify({ reference: "payment-17", totalMinor, version: 1 })})`;
   await t.test(
-    "the example server.mjs refunds an earlier charge if the basket's total has grown since",
+    "the example server.mjs refunds a payment from an earlier attempt if the basket's total has grown since",
     async () => {
       assert.deepEqual(await checkOut('console.log("charged")', "basket.hold.totalMinor", "650", paid(650)), {
         said: "650 cents returned\nthe basket is gone\n",
@@ -256,7 +257,7 @@ test("the example programs of docs/own-shop.md work as documented while leaders 
     },
   );
   await t.test(
-    "the example server.mjs turns an earlier charge into an order, even if the hold was released since",
+    "the example server.mjs turns a payment from an earlier attempt into an order, even if the hold was released since",
     async () => {
       const released = "(await buyer.releaseHold(basket.hold.id)).hold.id";
       const { said, orders } = await checkOut(
@@ -278,7 +279,7 @@ test("the example programs of docs/own-shop.md work as documented while leaders 
     },
   );
   await t.test(
-    "server.mjs asks for a manual check of a charge whose hold the market does not know",
+    "the example server.mjs asks for a manual check if a payment refers to an unknown hold",
     async () => {
       await assert.rejects(
         checkOut("", "basket.hold.id", '"0".repeat(32)', paid(2430)),
@@ -308,7 +309,7 @@ test("the example programs of docs/own-shop.md work as documented while leaders 
       };
       const [sencha] = await stockOf("Sencha");
       const assam = await stockOf("Assam");
-      // The basket needs two units, and one remains.
+      // Release the hold and sell all but one unit of Sencha. The basket needs two, so its payment must be refused.
       const sellOut = `await client.releaseHold(id); await client.order({ name: "Sencha", quantity: ${sencha - 1} })`;
       assert.deepEqual(await checkOut(sellOut, "", ""), {
         said: "2430 cents returned\nthe basket is gone\n",

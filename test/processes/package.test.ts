@@ -120,7 +120,7 @@ function writeClientExamples(url: string): readonly { readonly file: string; rea
   });
 }
 
-test("a market started with npx from the installed package runs every example of the client's guide with the documented output", async (t) => {
+test("every example in the client's guide prints its documented output against a market started from the installed package", async (t) => {
   const up = await terminal.startMarket("exec npx --no-install bazaar up --port 0 --orders 1 --catalogs 1");
   assert.match(await terminal.run("npx --no-install bazaar status"), /leads in term/);
   const headers = { accept: "text/html" };
@@ -171,7 +171,7 @@ test("a market started with npx from the installed package runs every example of
   assert.deepEqual(terminal.pidsSeen.filter(isAlive), []);
 });
 
-test("the example test in docs/test-your-shop.md passes, and bazaar/testing's client type is compatible with bazaar-client", async () => {
+test("the example test in docs/test-your-shop.md passes, and its client has a type that is compatible with bazaar-client", async () => {
   const guide = readFileSync(join(root, "docs/test-your-shop.md"), "utf8");
   const [, example = ""] = /^```js\n(.*?)^```/ms.exec(guide) ?? [];
   writeFileSync(join(terminal.directory, "checkout.test.mjs"), example);
@@ -190,7 +190,7 @@ test("the example test in docs/test-your-shop.md passes, and bazaar/testing's cl
 });
 
 // This test only imitates Jest's environment. test/toolchains runs the real Jest.
-test("bazaar and bazaar-client load as CommonJS, recognise each other's ClientFailure, and sign tokens without global crypto", async () => {
+test("the packages bazaar and bazaar-client work with require(), share the ClientFailure error type, and need no global crypto", async () => {
   const program = `delete globalThis.crypto;
     delete globalThis.TextEncoder;
     const { ClientFailure, signBuyerToken } = require("bazaar-client");
@@ -205,7 +205,8 @@ test("bazaar and bazaar-client load as CommonJS, recognise each other's ClientFa
   );
 });
 
-// This runs only at full depth: the demo test below also runs lab/ from the package, and test/sim checks determinism.
+// Only the full test run (`npm run prove`) includes this test, because others cover most of it: the demo test below
+// runs lab/ from the package, and test/sim checks determinism.
 fullTest(
   "`bazaar sim` gives the same result for a seed in the installed package as in a checkout",
   async () => {
@@ -271,7 +272,8 @@ if (isFullDepth) {
     );
   });
 
-  // This runs only at full depth, because npm installs and builds the whole project a second time.
+  // Only the full test run (`npm run prove`) includes this test, because npm installs and builds the whole project a
+  // second time.
   test("installing Bazaar from a git URL gives the same files as installing the packed tarball", async (t) => {
     const repository = join(terminal.directory, "repository");
     for (const name of ["bin", "docs", "lab", "scripts", "src"])

@@ -113,8 +113,8 @@ test("every page linked from the start page opens without an error, and fits the
   const { page, wrong } = await openPageAndWatch(t, url);
   await page.setViewportSize({ width: 360, height: 700 });
   const seen = new Set(["/", "/api"]);
-  // A normal run opens only three pages of the manual: all share one layout, and html-pages.test.ts renders each of
-  // them.
+  // Unless the tests run at full depth, open only three pages of the manual. All pages share one layout, and
+  // html-pages.test.ts renders each of them.
   const isSkipped = (path: string): boolean =>
     !isFullDepth && path.endsWith(".md") && !/\/(README|measurements|api)\.md$/.test(path);
   for (const path of seen) {
@@ -140,7 +140,8 @@ test("the start page, the manual and its search, and the API reference pass acce
   const check = async (path: string): Promise<void> => {
     await page.goto(url + path);
     await page.locator("h2").first().waitFor();
-    // A normal run keeps only every eighth operation of the API reference: all have the same markup, and axe is slow.
+    // The accessibility check (axe) is slow, and all operations in the API reference have the same markup. So unless
+    // the tests run at full depth, check only every eighth operation.
     if (!isFullDepth)
       await page.evaluate("document.querySelectorAll('.request').forEach((one, i) => i % 8 && one.remove())");
     await assertAccessible(page, path);
@@ -245,8 +246,8 @@ test("the API's reference lists every operation, and each of its examples succee
     if (name.includes("/sales/")) await form.getByLabel("name", { exact: true }).fill("drop");
     const [, collection] = /^\w+ (\S+)\/\{id\}/.exec(name) ?? [];
     if (collection !== undefined) {
-      // Create a resource to get its id. For the waiting list, reuse the existing entry, because a customer can join
-      // only once.
+      // This operation needs an `{id}`, so create a resource in its collection. For the waiting list, look up the
+      // existing entry instead, because a customer can join only once.
       const made = await submitForm(
         operationForm(page, `${collection === "/waiting-list" ? "GET" : "POST"} ${collection}`),
       );
@@ -260,7 +261,7 @@ test("the API's reference lists every operation, and each of its examples succee
   assert.deepEqual(wrong, []);
 });
 
-test("on a market with a dialect, the API reference's forms still reach Bazaar's native API", {
+test("on a market that imitates a published system's API, the API reference's forms still reach Bazaar's native API", {
   skip,
 }, async (t) => {
   const { url } = await worldFor(t, { dialect: "flask" });

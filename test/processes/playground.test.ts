@@ -125,7 +125,7 @@ test("the playground works offline from a single HTML file", { skip: skipWithout
 
   if (isFullDepth)
     await t.test(
-      "the playground reports a violation for Bazaar too if it is built with a deliberate bug",
+      "the playground reports a violation for Bazaar, and not only for the course system, if Bazaar is built with a deliberate bug",
       async () => {
         const mutated = join(directory, "mutant.html");
         await buildPlayground(mutated, "sessions-not-looked-up");

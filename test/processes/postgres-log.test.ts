@@ -1,4 +1,4 @@
-/** A market whose log is on real PostgreSQL servers. */
+/** Tests a market whose log is on real PostgreSQL servers. */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -86,8 +86,14 @@ const marketSetups = {
 } as const;
 
 /**
- * A test case: the damage, the market, the state of its log, the subcommand whose output suggests the recovery, and the
- * suggested subcommands. Without the last two, the market must recover by itself.
+ * A test case has these elements:
+ * - the kind of damage;
+ * - the market's setup;
+ * - whether the log was compacted;
+ * - `from`: the subcommand whose output suggests how to recover;
+ * - `commands`: the subcommands that it must suggest.
+ *
+ * If `from` and `commands` are absent, the market must recover by itself.
  */
 type RecoveryCase = readonly [
   keyof typeof damageKinds,
@@ -128,7 +134,7 @@ const recoveryCases: readonly RecoveryCase[] = [
 for (const [damage, market, log, from, commands = ""] of isFullDepth
   ? recoveryCases
   : recoveryCases.slice(0, 2)) {
-  test(`${market} with ${damage} and a ${log} log recovers every order after the operator runs: ${commands || "no command"}`, async (t) => {
+  test(`all orders are recovered when ${market} has ${damage} and a ${log} log (the operator runs: ${commands || "no command"})`, async (t) => {
     const { copies, flags, victims } = marketSetups[market];
     const operator = await Operator.withPreparedMarket(t, { copies, isCompacted: log === "compacted" });
     for (const id of victims) damageKinds[damage](join(operator.data, `order-${id}`));
@@ -266,7 +272,7 @@ fullTest(
       assert.deepEqual(globSync("{*.set-aside-*,*.tmp}", { cwd: firstReplicaDirectory(operator) }), []);
     };
     await refuses(/the log begins only at entry/, backupFiles.early);
-    await refuses(/begins after entry/, join(firstReplicaDirectory(operator), "log"));
+    await refuses(/have been compacted away/, join(firstReplicaDirectory(operator), "log"));
     await refuses(/cannot be combined with/, archiveDirectory, "--until", "2020-01-01");
     cpSync(operator.data, snapshot, { recursive: true });
     await operator.up(standaloneFlags);
@@ -280,7 +286,7 @@ fullTest(
     await operator.placeOrders(100);
     await operator.stop();
     await refuses(/another history/, ofFork);
-    await refuses(/has entries that the log lacks/, archiveDirectory);
+    await refuses(/has log entries that the market's own log lacks/, archiveDirectory);
     damageKinds["a damaged log"](firstReplicaDirectory(operator));
     await refuses(/is lost or damaged, so it cannot be kept/, backupFiles.recent);
   },

@@ -37,7 +37,10 @@ const baseLoad = {
   directReaders,
 };
 
-/** A scenario that injects each of these faults once, so that a normal run needs only one recorded history. */
+/**
+ * A scenario that injects several kinds of fault, once each, so that a normal test run has to record and check only one
+ * history.
+ */
 const allFaultsScenario: LoadScenario = {
   ...baseLoad,
   ports: "all",
@@ -106,8 +109,8 @@ test("`bazaar shop` succeeds in every mode although leaders are killed", async (
   }
 });
 
-// This runs only at full depth, because lesson 2 and session.test.ts also retry an order across a failover and a
-// restart.
+// This test runs only in the full test suite, because the tests of lesson 2 and session.test.ts also retry an order
+// across a failover and a restart.
 fullTest(
   "retries with one idempotency key across a leader crash and a restart give one order and one answer",
   async () => {
@@ -115,9 +118,10 @@ fullTest(
   },
 );
 
-// This runs only at full depth, because lesson 7 and recovery.test.ts also test the loss of a majority.
+// This test runs only in the full test suite, because the tests of lesson 7 and recovery.test.ts also cover the loss of
+// a majority.
 fullTest(
-  "without a majority, orders are refused or have an unknown outcome, which a retry with the same key resolves",
+  "without a majority, an order is refused or has an unknown outcome, and a retry with the same idempotency key reveals the outcome",
   async () => {
     await runProof((market, findings) => proveMajorityLost(market, { orders: 20 }, findings));
   },

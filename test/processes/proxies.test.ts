@@ -119,7 +119,7 @@ for (const name of ["nginx", "caddy"] as const) {
     );
 
     await t.test(
-      "behind the proxy's path prefix, encoded item names and the Host header arrive unchanged, and anonymous callers can only read items",
+      "through the proxy, encoded item names and the Host header arrive unchanged, and anonymous callers can only read items",
       async () => {
         const item = `${name} 1/2%?`;
         parseOkReply(await asShop("/stocks", JSON.stringify({ name: item, priceMinor: 5, quantity: 1 })));

@@ -19,8 +19,8 @@ const nginxTempPathDirectives = ["client_body", "proxy", "fastcgi", "uwsgi", "sc
 );
 
 /**
- * Each proxy's arguments, and a function that wraps a site's configuration in the global one. Caddy's admin port and
- * automatic certificates are disabled.
+ * For each proxy: its command-line arguments, and a function that builds a complete configuration file around a site's
+ * configuration. Caddy's admin port and automatic certificates are disabled.
  */
 const proxyLaunchers = {
   nginx: {

@@ -21,8 +21,8 @@ import { cleanUp, isFullDepth, runSuccessfully, startMarket } from "./market.tes
 type WriteRequest = Request & { readonly path: string };
 
 /**
- * The command kinds that the log must contain. Other kinds would need a large market, an upgrade or 500 expired hold
- * lines.
+ * The kinds of command that this test's log must contain. The other kinds are hard to provoke: they need a large
+ * market, an upgrade or 500 expired hold lines.
  */
 const expectedCommandKinds: readonly Command["kind"][] = [
   "found",
@@ -116,8 +116,8 @@ function replyAfterErasure(body: string): unknown {
     if (!/erased@/i.test(value?.customer ?? "")) return value;
     const { customer: __, reference: ___, ...others } = value;
     if (others.holdReference === undefined) return others;
-    // An order left with no details at all is rendered in the short form, which omits amounts that have their default
-    // values.
+    // If erasing removed the order's last optional detail, the API shows the order in a short form. That form omits
+    // `grandTotalMinor` and `refundedMinor` when they have their default values.
     const { holdReference: ____, grandTotalMinor, refundedMinor, ...plain } = others;
     return refundedMinor === 0 && grandTotalMinor === plain.totalMinor
       ? plain
@@ -135,7 +135,7 @@ async function exportAllTables(market: Market): Promise<readonly string[]> {
   return tables.map(({ stdout }) => stdout.replaceAll(/,v1:\w+:/g, ",v1:"));
 }
 
-test(`retries, log inspection, the console, export and backup all handle a random history of every kind of write (seed ${testSeed})`, async (t) => {
+test(`after random writes of every kind, retries, log inspection, the console, export and backup all still work (seed ${testSeed})`, async (t) => {
   const receiver = createServer((_, response) => response.end()).listen(0, "127.0.0.1");
   await once(receiver, "listening");
   cleanUp(t, () => receiver.close());
@@ -155,8 +155,8 @@ test(`retries, log inspection, the console, export and backup all handle a rando
       sent.push({ change, first });
     }
   }
-  // Order without an idempotency key, so that the log gets an `acknowledge` command from the front-end. Then return
-  // part of the order and cancel it.
+  // Order without an idempotency key. The front-end then logs an `acknowledge` command to discard the stored reply, so
+  // the log has that kind of command too. Then return part of the order and cancel it.
   const { number } = JSON.parse(
     (await send({ path: "/orders", body: { name: "MenhirCo", quantity: 2 } })).body,
   ).data;
@@ -224,7 +224,7 @@ test(`retries, log inspection, the console, export and backup all handle a rando
   });
 
   await t.test(
-    "the console can trace a cancelled order, and build a recording of the market's history",
+    "the console can trace a cancelled order, and can export the market's history as a recording",
     async () => {
       const [, address, token] = await eventually(
         "the console",

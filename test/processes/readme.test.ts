@@ -68,7 +68,7 @@ test("the README's quick start does what it says", async (t) => {
     recoveryTimeoutMs,
   );
 
-  // Add a rate limit in a normal run, or else `bazaar shop` would saturate the CPU for ten seconds.
+  // At the default test depth, add a rate limit, so that `bazaar shop` does not saturate the CPU for ten seconds.
   const pace = byDepth("", " --rate 50", "");
   if (!isQuickRun)
     assert.match(

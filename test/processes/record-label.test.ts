@@ -181,7 +181,7 @@ test("a record label runs a limited release in the back office, from adding item
   );
 
   await t.test(
-    "a packer exports a file for shipping labels, is warned about rows without tracking numbers, and ships two orders",
+    "a packer exports orders for shipping labels, is warned about missing tracking numbers, and ships two orders",
     async () => {
       await click("Sign out");
       await signIn(keys.fulfill);

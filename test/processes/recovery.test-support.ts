@@ -48,8 +48,9 @@ export async function waitForReplicaMessage(market: Market, name: string, words:
 }
 
 /**
- * Kills leaders until the replica with the highest id leads, which usually wins an election among all replicas.
- * Otherwise a leadership transfer to it could disturb the test.
+ * Kills one leader after another until the replica with the highest id leads. That replica usually wins an election in
+ * which all replicas take part. If another replica led, it would later transfer the leadership to that one, which could
+ * disturb the test.
  */
 export async function makePreferredReplicaLeader(market: Market): Promise<void> {
   const preferred = (await market.processes("order")).at(-1)?.name;
@@ -71,7 +72,7 @@ export async function compactLogsPast(market: Market, ledger: Ledger, name: stri
   while (!others.every(isDropped)) await ledger.placeOrders(5);
 }
 
-/** The pause between batches, because a client without pauses would take the processors from the replicas. */
+/** The pause between batches of orders. Without it, the test's client would starve the replicas of CPU time. */
 const batchPauseMs = isFullDepth ? 25 : 150;
 
 /** Runs `during`, and keeps placing batches of orders until it has finished. */

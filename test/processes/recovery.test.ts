@@ -37,7 +37,8 @@ const recoveryFixture = shareRecoveryFixture({ catalogs: 0, logSegment: shortLog
 const firstFollower = async (market: Market): Promise<string> =>
   present((await market.followers())[0], "a follower");
 
-// This runs only at full depth, because the tests below also make replicas catch up, with fewer orders.
+// Only the full test run (`npm run prove`) includes this test, because the tests below also make replicas catch up,
+// with fewer orders.
 fullTest(
   "a replica that was down while thousands of orders were placed catches up from the log",
   async (t) => {
@@ -172,7 +173,8 @@ for (const damage of isFullDepth ? databaseDamages : databaseDamages.slice(0, 1)
   });
 }
 
-// This runs only at full depth, because refill-note.test.ts also covers a restart during a rebuild.
+// Only the full test run (`npm run prove`) includes this test, because refill-note.test.ts also covers a restart during
+// a rebuild.
 fullTest(
   "a replica that dies while rebuilding its database still reports the rebuild after the restart",
   async () => {
@@ -188,7 +190,8 @@ fullTest(
     const file = replicaDatabasePath(market, victim);
     alterDatabase(file);
     writeFileSync(file, readFileSync(file).fill(0xa5));
-    // Without a leader, the replica cannot learn its commit index, so the rebuild cannot proceed.
+    // Pause the other replicas, so that the rebuild cannot finish: without a leader, the victim cannot learn its commit
+    // index.
     await market.pause(...others);
     const finished = timeline.eventsOfKind(victim, "recovery-finished").length;
     const started = timeline.eventsOfKind(victim, "recovery-started").length;
@@ -230,7 +233,8 @@ test("a replica whose state differs from the majority's rebuilds its database au
   await market.start(victim);
   await market.untilHealthy();
   market.expectExit((await market.process(victim)).pid);
-  // The altered row changes the state hash only when an order rewrites it. The next hash comparison then detects it.
+  // Keep placing orders until the corruption is noticed. The altered row changes the state hash only when an order
+  // rewrites it, and the replicas' next comparison of hashes then detects the difference.
   const before = timeline.eventsOfKind(victim, "recovery-started").length;
   const isNoticed = async () => {
     await ledger.placeOrders(1_000);
@@ -262,8 +266,8 @@ for (const [name, index] of [
     const timeline = await market.watch();
     for (let i = 0; i < 6; i++) await ledger.placeOrders(100, { wide: true });
     const victim = await firstFollower(market);
-    // Damage in the last write would look like a torn write. So make sure that the last segment has five separate
-    // writes.
+    // The replica would mistake damage in its last write for a torn write. Place orders until the last segment has five
+    // separate writes, so that the damage hits an earlier one.
     for (let writes = 0, last = ""; writes < 5; ) {
       await ledger.placeOrders(1);
       await market.untilHealthy();

@@ -116,7 +116,7 @@ test("`up` refuses a port that is in use, and flags that contradict the existing
   assert.equal((await market.status()).market, "garden");
 });
 
-test("`up --dialect` refuses an incompatible market, and warns if the market lacks the items that the dialect's clients use", async (t) => {
+test("`up --dialect` refuses an incompatible market, and warns if items that the dialect's clients expect are missing", async (t) => {
   const fresh = join(temporaryDirectory(t), "data");
   const asked = await bazaar("up", "--data", fresh, "--dialect", "asterix", "--market", "toys");
   assertRefused(asked, 'needs a market that has stocks and takes orders to buy and sell; "toys" has');
@@ -170,7 +170,8 @@ test("`up` refuses a data directory that holds unrelated files or an incomplete 
 test("a failed start removes supervisor.json and the control socket's temporary directory", async (t) => {
   const parent = temporaryDirectory(t);
   const temporary = join(parent, "temporary");
-  // The long path moves the control socket to TMPDIR. A directory named `secret` then makes the start fail.
+  // The data directory's path is too long for a Unix socket, so the control socket is created in TMPDIR. The start is
+  // made to fail by putting a directory where the `secret` file belongs.
   const directory = join(parent, "long".repeat(20));
   for (const made of [temporary, join(directory, "secret")]) mkdirSync(made, { recursive: true });
   writeFileSync(join(directory, "creating"), "");

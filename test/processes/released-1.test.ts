@@ -1,6 +1,7 @@
 /**
- * Tests that a data directory from the first release (format 1) still gives its recorded replies: under its own rules
- * version, under the newest one, and on replicas that lost their database or all their data.
+ * Tests that a data directory written by the first release (format 1) still gives the replies that were recorded then.
+ * It is tested under its original rules version, under the newest one, and on replicas that have lost their database or
+ * all their data.
  */
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync, rmSync } from "node:fs";
@@ -91,7 +92,7 @@ test("a data directory written by the first release can still be opened, and giv
   const timeline = await market.watch();
 
   await t.test(
-    "the first release's data gives its recorded replies under its original rules version",
+    "under its original rules version, a market with release 1's data still gives the replies recorded from that release",
     async () => {
       assert.deepEqual(await replicaRulesVersions(market), [1, 1]);
       await assertRecordedReplies(market, 1);
@@ -100,7 +101,7 @@ test("a data directory written by the first release can still be opened, and giv
   );
 
   await t.test(
-    "the first release's data gives its recorded replies after the market adopts the newest rules version",
+    "after an upgrade to the newest rules version, a market with release 1's data still gives the replies recorded from that release",
     async () => {
       held.release();
       await market.start("order-1");
@@ -127,7 +128,7 @@ test("a data directory written by the first release can still be opened, and giv
   );
 
   await t.test(
-    "a replica that lost all data and copied another replica's state exports the same orders as the first release",
+    "a replica that lost its data and was refilled from a peer exports the same orders as release 1 did",
     async () => {
       await market.killAndKeepDown("order-2");
       await forceLogCompaction(market);
@@ -140,7 +141,7 @@ test("a data directory written by the first release can still be opened, and giv
   );
 
   await t.test(
-    "the first release's data gives its recorded replies after the upgraded market restarts",
+    "after an upgrade and a restart, a market with release 1's data still gives the replies recorded from that release",
     async () => {
       await market.stop();
       await market.up();

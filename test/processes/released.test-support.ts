@@ -11,7 +11,7 @@ import type { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { latestRules } from "../../src/app/schema.ts";
 
-/** The suffix of a `format-` folder in test/released. */
+/** Identifies the test data of one released version: the part after `format-` in its folder's name in test/released. */
 export type ReleasedFormat = number | `${number}-${string}`;
 
 export const releasedFile = (format: ReleasedFormat, name: string): string =>
@@ -61,14 +61,16 @@ function pickExpectedFields(expected: unknown, given: unknown): unknown {
 }
 
 /**
- * Reads the change feed up to the end of the recorded page, and compares the changes. That may take several requests,
- * because a page can end early at its time limit, and its `next` never exceeds the market's newest position.
+ * Reads the change feed as far as the page that was recorded at the release, and compares the changes with that page.
+ * This may take several requests: a page can end early at its time limit, and never goes beyond the market's newest
+ * position.
  */
 async function assertChanges(url: string, expected: ReleasedPage): Promise<void> {
   const changes: unknown[] = [];
   for (let after = 0; after < Number(expected.next); ) {
     const { data, next } = JSON.parse((await call(`${url}&after=${after}`)).body);
-    // Ignore changes after the recorded page. A restore adds some, because it pauses the sales.
+    // Ignore the changes after the end of the expected page. A restore adds such changes, because it pauses the
+    // market's sales.
     changes.push(...data.filter(({ position }: { position: number }) => position <= Number(expected.next)));
     after = Number(next);
   }

@@ -54,7 +54,7 @@ async function testReleasedDataDirectory(
   });
 
   await t.test(
-    "a released version's data gives its recorded replies under its original rules version",
+    "a market with data from a released version still gives the recorded replies under its original rules version",
     async () => {
       await assertRecordedReplies(market, format);
       assert.deepEqual(await replicaRulesVersions(market), [rules, rules]);
@@ -62,7 +62,7 @@ async function testReleasedDataDirectory(
   );
 
   await t.test(
-    "a released version's data gives its recorded replies under the newest rules version, after one replica has lost its database",
+    "a market with data from a released version still gives the recorded replies after a rules upgrade and the loss of one replica's database",
     async () => {
       rmSync(join(market.replicaDirectory("order-1"), "orders.sqlite"));
       held.release();
@@ -117,15 +117,15 @@ for (const { format, rules } of [
   { format: "7-stocks", rules: 9 },
   { format: 8, rules: 10 },
 ] as const) {
-  // The standard test run skips this data directory. It still opens the other directory of format 7, and restores the
-  // "7-stocks" archive.
+  // Unless the tests run at full depth, skip this directory. Another directory of format 7 is still tested, and so is
+  // the archive of "7-stocks".
   if (format === "7-stocks" && !isFullDepth) continue;
   test(`a data directory written in the released format ${format} can still be opened, and gives its recorded replies`, (t) =>
     testReleasedDataDirectory(t, format, rules));
 }
 
-// The standard test run restores only format 2 here. The archive tests below cover the later formats, because an
-// archive begins with a backup.
+// Unless the tests run at full depth, restore only the backup of format 2. The archive tests below cover the later
+// formats, because an archive begins with a backup.
 for (const format of isFullDepth ? ([2, 6, 7, "7-stocks", 8] as const) : [2]) {
   test(`a market restored from a backup in the released format ${format} gives its recorded replies`, async (t) => {
     const backup = join(temporaryDirectory(t), "market.backup");

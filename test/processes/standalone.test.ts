@@ -97,14 +97,14 @@ test("a standalone market serves TLS, answers subcommands, and can be restored f
   assert.match((await market.run("export", "orders")).stdout, /Mug/);
   await market.stop();
 
-  // Backdate by 68 s, so that `--auto-restore` waits at most 7 s instead of 75 s to be sure that the market has
-  // stopped.
+  // `--auto-restore` waits until the archive has been unchanged for 75 s, to be sure that the old market has stopped.
+  // Backdate the archive by 68 s, so that the test waits at most 7 s.
   backdateArchive(archive, 68_000);
   const restored = await startMarket(t, { definition, words: [...archived, "--auto-restore"] });
   assert.equal(dataOf(await call(`${restored.url}/items/Mug`)).quantity, initialStock - 1);
 });
 
-test("a standalone market that crashes twice on the same log entry explains what to do, and resumes with a fixed version", async (t) => {
+test("a standalone market that crashes twice on the same log entry explains what to do, and resumes once the bug is fixed", async (t) => {
   const bug = { NODE_OPTIONS: `--import ${new URL("throwing-order.test-support.ts", import.meta.url)}` };
   const market = await startMarket(t, { definition, words: standaloneFlags, environment: bug });
   const poison = { body: { ...oneMugOrder, reference: "poison" }, key: "poison" };

@@ -28,7 +28,10 @@ const shoeVariant = (size: string) => ({
   ],
 });
 
-/** Markets are created 1,000 items per log entry. The filler items make one product and one bundle span two entries. */
+/**
+ * A new market's items are written to the log 1,000 per entry. The 1,000 filler items below ensure that one product and
+ * one bundle have items in two different entries.
+ */
 const definition = {
   name: "fair",
   resource: "goods",
@@ -74,8 +77,8 @@ test("three ticket types that share one hall sell exactly its capacity, with no 
   const clients = (await market().frontendUrls()).map((url) => createClient(t, url));
   const clientOf = (i: number): BazaarClient => present(clients[i % 2], "a front-end");
   /**
-   * Tickets in acknowledged orders and holds. None is ever returned, so a later read that shows more than the rest is
-   * stale.
+   * The tickets sold so far, in acknowledged orders and holds. No ticket is ever returned, so a later read is stale if
+   * it shows more stock than these sales leave.
    */
   const sold = { Early: 0, Regular: 0, Family: 0 };
   const stale: string[] = [];
@@ -287,8 +290,8 @@ test("products, customers' purchase counts, bundles, locations and a changed hol
     assert.equal(await next.findReplicaDifferences("--deep"), "");
   };
   await market().stop();
-  // A normal run skips the plain restart, because the restore below reads the same rows, and the next test restarts a
-  // market.
+  // Restart the market only when the tests run at full depth. It adds little: the restore below reads the same rows,
+  // and the next test restarts a market.
   if (isFullDepth) {
     await market().up();
     await assertContinues(market());

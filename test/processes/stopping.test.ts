@@ -95,9 +95,10 @@ const stopMethods: readonly (readonly [
     false,
     ({ up }) => {
       const all = processTreeIds(up.child);
-      // Signal the market's processes first. They must wait for the supervisor to stop them.
+      // Signal children before their parents. The market's processes must not exit on this signal, but wait until the
+      // supervisor stops them.
       for (const pid of all.toReversed()) process.kill(pid, "SIGTERM");
-      // Some service managers send SIGHUP too. npm does not handle this signal.
+      // Some service managers send SIGHUP too. Skip the first process, npm, because it does not handle this signal.
       for (const pid of all.slice(1)) process.kill(pid, "SIGHUP");
     },
   ],
@@ -106,7 +107,9 @@ const stopMethods: readonly (readonly [
 for (const [i, [name, isTerminal, tell]] of stopMethods.entries()) {
   // A normal run tests each way of stopping under one shell. A full-depth run tests it under every shell.
   for (const shell of isFullDepth ? shells : shells.slice(i % shells.length).slice(0, 1)) {
-    test(`the market stops on ${name}, under ${shell}`, { skip: isTerminal && skip }, async (t) => {
+    test(`a market started through ${shell} shuts down gracefully on ${name}`, {
+      skip: isTerminal && skip,
+    }, async (t) => {
       const start = `exec npm start --script-shell=${shell} -- --port 0 --orders 1 --catalogs 1`;
       const running = await startInTerminal(t, isTerminal ? withPseudoTerminal(start) : start);
       const all = processTreeIds(running.up.child);

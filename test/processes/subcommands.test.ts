@@ -137,7 +137,8 @@ test("`log show` prints each order with its outcome, identically for every repli
   assert.equal(entries.length, 1, end.stdout);
 
   await market.killAndKeepDown("order-2");
-  // For the killed replica, entries that its database had not stored yet are shown without an outcome.
+  // `log show` also works for a killed replica. It then omits the outcome of entries that the replica's database had
+  // not stored yet.
   const down = await market.run("log", "show", "order-2", "--uncommitted");
   assert.equal(selectOrderLines(down.stdout).length, 2, down.stdout + down.stderr);
   const other = await market.run("log", "show", "order-3", "--uncommitted");
@@ -164,7 +165,8 @@ test("`bazaar watch` prints the events of an election in causal order, and uses 
     const places = events.map((pattern) => story?.search(pattern) ?? -1);
     return places.every((place, i) => place > (places[i - 1] ?? -1));
   };
-  // Try up to three kills: `watch` may miss the first, and prints an event out of order if it arrives over 100 ms late.
+  // Kill the leader up to three times, because one attempt may fail by chance: `watch` may not be connected yet, or may
+  // print an event out of order if it arrives over 100 ms late.
   for (let kills = 1; !(await showsElection()); kills++) assert.ok(kills < 3, output.stdout);
   assert.ok(!output.stdout.includes("\u001b["), "no colours");
   assert.doesNotMatch(output.stdout, /connect|committed|lease/, "nothing but what was asked for");
@@ -244,7 +246,7 @@ test("the group names `followers`, `frontends` and `all` apply a subcommand to e
   assert.equal((await market.run("resume", "all")).code, 0, "those that are not paused do not matter");
   assert.equal((await market.run("resume", "all")).code, 1, "none is paused");
 
-  // A normal run skips `kill all` here, because lesson 1 in lessons.test.ts covers it.
+  // Unless the tests run at full depth, skip `kill all`, because lesson 1 in lessons.test.ts covers it.
   if (!isFullDepth) return;
   const before = new Set((await market.status()).processes.map(({ pid }) => pid));
   await runSuccessfully(market, "kill", "all");
@@ -290,7 +292,7 @@ const invalidCommandCases: readonly (readonly [code: number, said: RegExp, ...wo
   [2, /MS must be/, "slow", "order-1", "60001"],
   [2, /--loss must be a number from 0 to 0\.9/, "slow", "order-1", "5", "--loss", "1"],
   [2, /cut needs B/, "cut", "order-1"],
-  [2, /no topic elections.*\n.*election, replication, leases/, "watch", "--only", "elections"],
+  [2, /unknown topic elections.*\n.*election, replication, leases/, "watch", "--only", "elections"],
   [0, /no link was cut or slowed/, "heal"],
 ];
 

@@ -20,7 +20,7 @@ after(() => rmSync(directory, { recursive: true }));
 const hourMs = 3_600_000;
 const mug = { name: "Mug", priceMinor: 1200, quantity: 2_000 };
 
-test("a test market's advanceTime expires holds and opens items' sale dates, but does not expire buyers' tokens", async (t) => {
+test("a test market's advanceTime expires holds and lets items reach their `availableFrom`, but does not expire buyers' tokens", async (t) => {
   const availableFrom = new Date(Date.now() + 24 * hourMs).toISOString();
   const cups = Array.from({ length: 50 }, (_, i) => ({ ...mug, name: `Cup ${i}` }));
   await using market = await startMarket({

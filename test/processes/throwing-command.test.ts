@@ -23,8 +23,8 @@ test("when a bug crashes the replicas at one log entry, `status` and `doctor` ex
   const typed = (line: string): string =>
     `bazaar() { exec '${process.execPath}' '${bazaarScriptPath}' "$@"; }; ${line}`;
   const archive = `${terminal.directory}/archive`;
-  // A normal run uses one replica to save time, because each replica is restarted several times before it counts as
-  // failed.
+  // Unless the tests run at full depth, use only one replica. That saves time, because each replica is restarted
+  // several times before it counts as failed.
   const orders = isFullDepth ? 3 : 1;
   const options = { orders, catalogs: 0, words: ["--archive", archive] };
   const market = await startMarket(t, { ...options, environment: buggyEnvironment });
@@ -62,8 +62,8 @@ test("when a bug crashes the replicas at one log entry, `status` and `doctor` ex
   const steps = Array.from(doctor.stdout.matchAll(/^ +(bazaar .*)$/gm), ([, line = ""]) => typed(line));
   for (const step of steps.slice(0, 3)) await terminal.run(step);
   assert.notEqual((await unanswered)?.status, 200);
-  // Run the restored market without the archive. Otherwise its sales would block the restart of the old directory
-  // below.
+  // Start the restored market without `--archive`. If it archived its new orders, the original data directory, which
+  // this test starts again below, would refuse to start.
   const up = steps[3]?.replace(` --archive ${archive}`, "");
   assert.notEqual(up, steps[3]);
   const { said } = terminal.spawnCommand(`${up} --port 0 --catalogs 0 --console off`);

@@ -11,7 +11,7 @@ import { makeCertificate, skipWithoutOpenssl as skip } from "../../src/lib/certi
 import { callOverHttps, shopHostname } from "./https.test-support.ts";
 import { isFullDepth, runSuccessfully, startMarket, temporaryDirectory } from "./market.test-support.ts";
 
-// A normal run tests only two front-ends, because standalone.test.ts covers TLS with one.
+// A normal test run skips the case of a single front-end, because standalone.test.ts already covers TLS with one.
 for (const frontends of isFullDepth ? [1, 2] : [2]) {
   test(`a market with ${frontends} front-end(s) serves TLS, and reloads changed certificate files`, {
     skip,

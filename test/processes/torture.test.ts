@@ -10,7 +10,10 @@ import { allFaultKinds } from "../../lab/torture/fault-kinds.ts";
 import type { TortureReport } from "../../lab/torture/report.ts";
 import { isFullDepth } from "./market.test-support.ts";
 
-/** A busy machine may complete only one round of faults. With seed 3, that first round already has three. */
+/**
+ * A busy machine may complete only one round of faults in a short run. Seed 3 is used because its first round already
+ * injects three faults.
+ */
 const shortRunFlags = ["--seed", "3", "--seconds", "15", "--clients", "8", "--rate", "60"];
 const tortureFlags = isFullDepth ? ["--seconds", "60"] : shortRunFlags;
 

@@ -95,7 +95,7 @@ test("a replica that is paused when the warm-up ends closes its scratch files af
   assert.equal((await market.process("order-1")).pid, pid);
 });
 
-test("the warm-up's scratch catalog and front-end can be stopped while they still wait for a replica, and release their ports", async () => {
+test("the temporary catalog and front-end of the warm-up stop and release their ports, even while waiting for a replica", async () => {
   const address = async () => ({ host: "127.0.0.1", port: await choosePort() });
   const common = {
     id: 1,

@@ -71,7 +71,8 @@ test("a webhook receiver that was down gets every change once and in order, alth
   const [, id = "", firstSecret = ""] =
     /^webhook (\d+) gets .*\nsecret .*: (whsec_\S+)\n$/.exec(stdout) ?? [];
   assert.notEqual(firstSecret, "", stdout);
-  // Rotate the secret, and give the receiver only the new one, to check that the rotation also survives the kills.
+  // Rotate the webhook's secret, and give the receiver only the new one. This checks that the rotation also survives
+  // when processes are killed later in the test.
   const rotated = (await market.run("webhook", "rotate", id, "--overlap", "0")).stdout;
   const [, secret = ""] = /^webhook \d+ has a new secret.*\nsecret .*: (whsec_\S+)\n$/.exec(rotated) ?? [];
   assert.ok(secret !== "" && secret !== firstSecret, rotated);

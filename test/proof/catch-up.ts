@@ -14,7 +14,10 @@ import type { Findings } from "./findings.ts";
 
 export interface CatchUpOptions {
   readonly orders: number;
-  /** How the replica is expected to catch up. For `copy`, the market must be configured to retain little of its log. */
+  /**
+   * How the replica is expected to catch up: by receiving log entries, or by copying another replica's state. For
+   * `copy`, the market must be configured to retain little of its log.
+   */
   readonly by: "log" | "copy";
 }
 

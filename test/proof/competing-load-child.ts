@@ -15,7 +15,8 @@ try {
 } catch {
   // This is not Linux, or the kernel lacks this feature.
 }
-// Import only after lowering the priority, because loading takes much processor time when several loads start at once.
+// Import this module only after lowering the priority. Importing takes much processor time when several of these
+// processes start at once.
 const { competingLoads } = await import("./competing-load.ts");
 const [name, port] = process.argv.slice(2);
 const load = competingLoads.find((one) => one.name === name);

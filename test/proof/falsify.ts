@@ -32,8 +32,8 @@ const logPosition = ({ position }: Operation): number => position ?? 0;
 const endsBeforeStartOf = (a: Operation, b: Operation): boolean => endTime(a) < b.start;
 
 /**
- * Returns the later half of the operations by start time. Falsifying one of these leaves earlier operations to
- * contradict it.
+ * Returns the half of the operations that started last. Only these are falsified, so that there are earlier operations
+ * for the false result to contradict.
  */
 function laterHalf(operations: Operations): Operations {
   const ordered = operations.toSorted((a, b) => a.start - b.start);
@@ -64,8 +64,8 @@ function injectStaleRead(
 }
 
 /**
- * Tries `falsify` on each of the later half of the candidates, and returns the first falsified history that it
- * produces.
+ * Calls `falsify` on the candidate operations in the later half of the history, until one call returns a falsified
+ * history. Returns that history.
  */
 function firstFalsification(
   candidates: Operations,
@@ -107,9 +107,11 @@ function itemNamesOf({ item, lines }: Operation): readonly string[] {
 }
 
 /**
- * Creates a falsification in which a read misses a still unacknowledged order, although an earlier operation (the
- * witness) had already seen that order's effect. A short history may contain no such race, so it is created by delaying
- * all other replies, which by itself violates nothing.
+ * Creates a falsification with a stale read: one operation (the witness) sees the effect of an order, and a later read
+ * misses it. The order itself is still unacknowledged at that time.
+ *
+ * A short history may contain no such overlap, so the other operations' replies are delayed to create it. Delaying a
+ * reply violates no rule.
  */
 function missWitnessedOrder(isWitness: (one: Operation, item: string) => boolean): Falsification["falsify"] {
   return (operations) =>
@@ -244,8 +246,8 @@ const falsifications: readonly Falsification[] = [
     falsify: alterOneOperation(isList, withOneExtraUnit),
   },
   {
-    // One front-end showed an order's effect before the order was answered, and a later read at another front-end
-    // misses it.
+    // A read at one front-end already shows the effect of a still unanswered order, but a later read at another
+    // front-end does not.
     name: "a delivery that went backward",
     rules: ["backward-read", "real-time-read"],
     falsify: missWitnessedOrder((one, item) => isRead(one) && one.item === item),

@@ -58,8 +58,8 @@ export function readItemCount(directory: string): number {
 }
 
 /**
- * Returns the maximum number of order lines, written compactly so that a request body can hold as many such orders as
- * possible.
+ * Returns the lines for an order with the maximum number of lines. They name items by id, which is short, so that as
+ * many such orders as possible fit into one request body.
  */
 export function maxOrderLines(): readonly { readonly id: number; readonly quantity: number }[] {
   return Array.from({ length: linesPerOrder }, (_, i) => ({ id: i + 1, quantity: 1 }));

@@ -20,7 +20,10 @@ export interface PagesOptions {
 export interface PageMeasurement {
   /** The latency from sending an order until a page receives a stock update that includes it, over all pages. */
   readonly delays: LatencyStats;
-  /** The number of pages whose stream was closed, whose stock count went up, or that missed the last order. */
+  /**
+   * The number of simulated pages that failed: their stream was closed, their stock count went up, or they missed the
+   * last order.
+   */
   readonly wrong: number;
 }
 
@@ -32,8 +35,8 @@ interface SimulatedPage {
 const { port, pages: count, item } = workerData as PagesOptions;
 const pagesOpenedAtOnce = 100;
 /**
- * The time between test orders. It is deliberately not a multiple of the interval at which the market sends stock
- * updates.
+ * The time between test orders. It is not a multiple of the interval between the market's stock updates, so that orders
+ * fall at varying points of that interval.
  */
 const probeEveryMs = 370;
 

@@ -1,8 +1,8 @@
 /**
- * Proofs under load: injects faults one after another while clients order and read, and records their history
- * (lab/torture). No client may see an error, the history must be linearizable, and some faults may delay orders only
- * for a limited time. Optionally, violations are then injected into copies of the history, and the checker must detect
- * each.
+ * Runs the fault scenarios of `npm run proof`. Faults are injected one after another while clients order and read, and
+ * the clients' history is recorded (lab/torture). No client may see an error, and the history must be linearizable.
+ * Some faults also have a limit on how long they may delay orders. Optionally, violations are then inserted into copies
+ * of the history, and the checker must detect each.
  */
 import { readFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -25,7 +25,9 @@ import { seededRandom } from "../../src/lib/random.ts";
 import { requireFalsificationsRejected } from "./falsify.ts";
 import { type Findings, roundToTenths } from "./findings.ts";
 
-/** The options of the market that the load proofs run on. Its caches are too small to hold all items. */
+/**
+ * The options of the market on which the load scenarios run. Its caches are deliberately too small to hold all items.
+ */
 export const scenarioMarketOptions = {
   definition: testMarket,
   frontends: 2,
@@ -39,8 +41,8 @@ interface FaultStep {
   readonly target?: FaultTarget;
   readonly lastsMs?: number;
   /**
-   * The longest acceptable pause in orders due to this fault. Unless the fault kills the leader, it is checked only if
-   * no election happened meanwhile.
+   * The longest pause in orders that this fault may cause. For a fault that does not kill the leader, the limit is
+   * checked only if no election happened during the fault.
    */
   readonly delayMsMax?: number;
 }
@@ -48,13 +50,17 @@ interface FaultStep {
 const leaseMs = 250;
 /** An allowance for the scheduling delays of a shared machine with two cores. */
 const schedulingNoiseMs = 250;
-/** The longest acceptable pause in orders when the leader dies. Promise P6 in GUARANTEES.md says about a second. */
+/**
+ * The longest acceptable pause in orders when the leader dies. It is more lenient than promise P6 in GUARANTEES.md,
+ * which says about a second.
+ */
 const failoverMsMax = 2_000;
 
 /** The faults that a load scenario can inject, keyed by their names in the report. */
 export const faultSteps = {
   "killed leader": { kind: "kill-leader", delayMsMax: failoverMsMax },
-  // The front-end resumes with a lease that the next leader does not know.
+  // When the front-end resumes, it still has a cache lease from the killed leader, of which the new leader knows
+  // nothing.
   "leader killed while a front-end was paused": { kind: "kill-unseen", delayMsMax: failoverMsMax },
   "killed follower": { kind: "kill-follower" },
   "killed front-end": { kind: "kill-front-end", delayMsMax: leaseMs + schedulingNoiseMs },
@@ -85,7 +91,10 @@ export interface LoadScenario extends LoadOptions, Pick<RecordedRunOptions, "dir
   readonly ports?: "own" | "public" | "all";
   /** After each fault, wait until leadership was transferred back to the replica with the highest id. */
   readonly awaitsTransfers?: true;
-  /** Also test the checker by injecting violations into copies of the history, which must be long enough for that. */
+  /**
+   * If set, the consistency checker itself is tested too: violations are inserted into copies of the recorded history,
+   * and it must find them. The history must be long enough for that.
+   */
   readonly falsifies?: true;
 }
 

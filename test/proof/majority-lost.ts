@@ -14,7 +14,8 @@ import type { Findings } from "./findings.ts";
 
 const orderBody = { lines: [{ id: 1, quantity: 1 }] };
 /**
- * This long after the majority is lost, the market must refuse every order at once. The guarantee allows a few seconds.
+ * From this long after losing its majority, the market must refuse every order at once. The guarantee allows a delay of
+ * a few seconds.
  */
 const refusedFromMs = 3_000;
 const readWithinMs = 3_500;
@@ -62,7 +63,10 @@ export async function proveMajorityLost(
   findings.addFaultIfAny(await market.findReplicaDifferences("--deep"));
 }
 
-/** Whether this is a 504 (outcome unknown) for an order that had no idempotency key, so that the market issued one. */
+/**
+ * Whether this is a 504 (outcome unknown) that carries an idempotency key issued by the market, because the order was
+ * sent without one.
+ */
 function isUnknownWithIssuedKey({ status, headers }: Answer): boolean {
   return status === 504 && headers.get("idempotency-key")?.startsWith("bz-") === true;
 }
@@ -146,9 +150,11 @@ async function checkReadsWithoutMajority(market: Market, known: number, findings
 }
 
 /**
- * Retries each order whose outcome was unknown, using the idempotency key from its reply. Because a retry's reply may
- * be lost too, it retries once more after the front-end has acknowledged the first replies to the replicas. Returns the
- * order numbers.
+ * Retries each order whose outcome was unknown, using the idempotency key from its reply, and returns the order
+ * numbers.
+ *
+ * Each order is retried twice, as if the first retry's reply had been lost too. The second retry comes after the
+ * front-end has told the replicas that it delivered the first replies.
  */
 async function retryUnknownOrders(
   url: string,

@@ -41,7 +41,7 @@ export async function proveOneKey(
     // In even rounds, the leader dies before any duplicate reaches a replica. In odd rounds, it dies after answering some.
     if (round % 2 === 0) {
       const names = (await market.processes("order")).map(({ name }) => name);
-      // Pause the leader first, so that it still leads when it is killed.
+      // Pause the leader before the other replicas. Otherwise it could step down before it is killed.
       const leader = await market.killOrPauseLeader("pause");
       await market.pause(...names);
       const answers = send(key, copies);
@@ -97,8 +97,8 @@ function checkAnswersForKey(key: string, answers: readonly Answer[], findings: F
   );
   const positions = new Set(answers.map(({ headers }) => headers.get("bazaar-position")));
   findings.addFaultUnless(positions.size === 1, `${key} has several positions: ${[...positions].join(" ")}`);
-  // Zero non-replayed answers are acceptable too: the original answer may have been lost when the leader died after
-  // committing the order.
+  // At most one answer may lack the mark of a replay. There may be none, because the original answer is lost if the
+  // leader dies after committing the order.
   const first = answers.filter(isNotReplayed).length;
   findings.addFaultUnless(first <= 1, `${key}: ${first} answers claim to be the first`);
   const echoed = answers.every(({ headers }) => headers.get("idempotency-key") === key);

@@ -35,8 +35,8 @@ const steadyClientPace = { rate: 100, cancelEvery: 10 } as const;
 /** Under competing load, the p99 latency of orders may be at most this multiple of the p99 without that load. */
 const slowdownFactorMax = 3;
 /**
- * How many times longer the measurement with all loads together lasts. With the default of ten seconds, that is enough
- * for three large batches.
+ * The measurement with all loads together lasts this many times as long as the others. With their default of ten
+ * seconds, it is then long enough for three large batches.
  */
 const combinedDurationFactor = 3;
 /**
@@ -58,7 +58,8 @@ interface RunningLoad {
 }
 
 function startCompetingLoad({ name }: CompetingLoad, port: number): RunningLoad {
-  // Detach the child into its own OS session, so that it can lower that session's scheduling priority.
+  // Run the load generator in its own OS session (`detached`), so that it can lower that session's scheduling priority
+  // without slowing this process.
   const clients = spawn(process.execPath, [loadScriptPath, name, `${port}`], {
     stdio: ["pipe", "pipe", "inherit"],
     detached: true,
@@ -198,12 +199,12 @@ export async function proveOrdersFirst(
       `${name}: an order took ${maxMs} ms, ${slowestMax} ms are allowed`,
     );
   };
-  // Compare the short measurements with the slower baseline, because a single hiccup of the machine can determine their
-  // p99.
+  // Compare each short measurement with the slower of two baselines (the first and the last). The limit is lenient
+  // because one hiccup of the machine can determine the p99 of a short measurement.
   for (const [name, measured] of alone)
     judge(name, measured.orders, Math.max(first.orders.p99Ms, last.orders.p99Ms));
-  // Compare the long measurement with the median of the three baselines, so that neither a lucky nor a disturbed one
-  // sets the limit.
+  // Compare the long measurement with the median of the three baselines, so that one unusually fast or slow baseline
+  // does not set the limit.
   const [, medianMs = 0] = [first, between, last].map((quiet) => quiet.orders.p99Ms).sort((a, b) => a - b);
   findings.addFigure("quiet: median p99 of orders", `${medianMs} ms`);
   if (all !== undefined) judge("all at once", all.orders, medianMs);

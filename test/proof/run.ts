@@ -166,8 +166,8 @@ function catchUpRun(by: "log" | "copy"): ProofRun {
 }
 
 /**
- * Defines the orders-first proof. It uses a temporary market, or the one in `--data`, which is created if necessary and
- * kept.
+ * Defines the proof that orders have priority over all other requests. It runs on a temporary market or, with `--data`,
+ * on the market in that directory, which is created if necessary and kept.
  */
 function ordersFirstRun(): ProofRun {
   const unknown = values.only?.find((name) => !loadKinds.some((kind) => kind === name));

@@ -29,7 +29,7 @@ export interface SteadyClientResult {
   readonly cancellations: LatencyStats;
   /** The number of failed requests, keyed by kind of request, HTTP status and error reason. */
   readonly refusals: ReadonlyMap<string, number>;
-  /** How long after their due time this client managed to send its requests. */
+  /** The delay between the time at which a request was scheduled and the time at which this client sent it. */
   readonly lateness: LatencyStats;
 }
 

@@ -10,7 +10,7 @@ import { testSeed } from "../../scripts/test-seed.ts";
 export const isFullDepth = process.env.BAZAAR_TEST_DEPTH === "full";
 
 interface SimulationTestOptions {
-  /** The first simulation seed. The test run's own seed is added to it. */
+  /** The first simulation seed, before the random seed of this test run (`testSeed`) is added to it. */
   readonly from: number;
   readonly seeds: number;
   readonly seconds: number;

@@ -1,6 +1,6 @@
 /**
- * Simulates the whole system on the embedded Raft log. At full depth, there are enough runs to reach every rare
- * situation that coverage requires.
+ * Simulates the whole system on the built-in Raft log. At full depth, it does enough runs to cover every rare situation
+ * on the coverage list.
  */
 import { isFullDepth, testSimulatedHistories } from "./histories.test-support.ts";
 

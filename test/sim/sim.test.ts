@@ -5,7 +5,10 @@ import { byDepth, isQuickRun, longTest } from "../../src/lib/depth.test-support.
 import { testSimulatedHistories } from "./histories.test-support.ts";
 import keptSeeds from "./kept-seeds.json" with { type: "json" };
 
-/** Seeds that simulate more than this many seconds run only at full depth, because together they take a minute. */
+/**
+ * Seeds that simulate more than this many seconds are left to the full test run (`npm run prove`), because together
+ * they take a minute.
+ */
 const simulatedSecondsMax = byDepth(30, 30, Number.POSITIVE_INFINITY);
 
 longTest(
@@ -29,5 +32,6 @@ longTest(
   },
 );
 
-// Only at the quick depth: at the other depths, histories.test.ts runs such simulations.
+// Run one short simulation in the quick test run (`npm test`) only. In the longer test runs, histories.test.ts runs
+// such simulations.
 if (isQuickRun) testSimulatedHistories({ from: 2e6, hasEngine: false, seeds: 1, seconds: 10 });

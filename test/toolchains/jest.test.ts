@@ -20,7 +20,7 @@ test("a buyer holds a mug", async () => {
 }, 50_000);
 `;
 
-test("Jest with its default configuration can load bazaar/testing and bazaar-client and sign a buyer's token, in node and jsdom", async (t) => {
+test("Jest's default configuration can load bazaar/testing and bazaar-client, in both node and jsdom", async (t) => {
   const project = await createProjectWith(
     t,
     "jest@30.5.2",

@@ -116,7 +116,8 @@ export async function connectBuyer(show: (change: Partial<BuyerState>) => void) 
     const number = ++refreshes;
     const [entry] = (await market.waitingList()).entries;
     const [hold] = (await market.holds()).holds;
-    // An order has only one pair of shoes, so a return leaves the order empty.
+    // Ignore orders with a return. Each order in this shop is for one pair of shoes, so nothing is left of it after a
+    // return.
     const order = (await market.orders({ status: "filled" })).orders.find(
       ({ returns }) => returns.length === 0,
     );

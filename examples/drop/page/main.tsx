@@ -36,7 +36,8 @@ const buyer = await connectBuyer((change) => {
   render(<p role="alert">The shop cannot open: {error.message}</p>, document.body);
   throw error;
 });
-// If the buyer still has a hold or an order, the bank debit began in time, so the "basket ended" notice is wrong.
+// The "#pending" notice tells the buyer that their basket expired before they paid. Hide it if they still have a hold
+// or an order, because their bank debit then began in time.
 if (paymentOutcome === "#pending" && (state.hold ?? state.order) !== undefined) notice = undefined;
 
 async function runAction({ label, question, run, done }: ButtonAction): Promise<void> {

@@ -22,7 +22,7 @@ export interface Step {
   readonly secondary?: ButtonAction;
 }
 
-/** An ordinary basket never lasts longer than this. A hold that does must be waiting for a bank debit. */
+/** The longest time for which an ordinary basket is held. A hold that lasts longer is waiting for a bank debit. */
 const basketMsMax = 86_400_000;
 
 /** Formats a duration as `4:05` or `12:04:05`. */
@@ -125,7 +125,8 @@ export function currentStep(buyer: Buyer, state: BuyerState, chosen: string | un
   }
   if (isGone) return { title: "Sold out", text: "Pairs that come back go to the waiting list.", hint };
 
-  // After the end of the sale, everybody is admitted without a time limit.
+  // The time left for an admitted buyer. It is infinite once the sale has ended, because everybody is then admitted
+  // without a time limit.
   const turnMs =
     queue?.status === "admitted" ? queue.at + 1_000 * (queue.expiresIn ?? Infinity) - buyer.now() : 0;
   if (turnMs <= 0)

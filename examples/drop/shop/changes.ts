@@ -42,8 +42,8 @@ async function buildPaymentRequestText(
   number: number,
 ): Promise<string | undefined> {
   if (dueMinor === 0) return undefined;
-  // Only Stripe knows its minimum charge, so a payment page is opened as a test. It would expire before the mail is
-  // read, so the mail's link opens a new page.
+  // Find out whether the amount reaches Stripe's minimum charge, which only Stripe knows, by trying to create a payment
+  // page. That page is not used: it would expire before the mail is read, so the mail's link creates a new one.
   const isChargeable = await startExchangeCheckout(first, dueMinor).then(
     (page) => page !== undefined,
     () => true,
@@ -91,7 +91,8 @@ async function handleChange(market: BazaarClient, change: Change): Promise<void>
       await reconcileOrderPayment(market, change.refund.number, "has a refund");
       break;
     case "change-carried":
-      // This order was carried over by a restore, and the shop may never have seen it. Ask Stripe whether it was paid.
+      // A restore has re-created this order, and the shop's server may never have seen it. So check with Stripe whether
+      // it was paid.
       if (change.original.fulfillment === undefined)
         await reconcileOrderPayment(market, change.original.number, "was restored");
       break;
@@ -112,8 +113,8 @@ async function handleChange(market: BazaarClient, change: Change): Promise<void>
 export async function followChanges(market: BazaarClient): Promise<never> {
   const file = settings.positionFile;
   let after = await readFile(file, "utf8").catch(() => "0");
-  // Skip the changes that were already handled when a page of changes is retried. Starting over after each 429 might
-  // never get through Stripe's rate limit.
+  // The ids of the changes on the current page that are already handled, so that a retry of the page skips them.
+  // Otherwise every retry would repeat the same Stripe calls, and might hit Stripe's rate limit forever.
   const handled = new Set<string>();
   for (;;) {
     try {

@@ -159,8 +159,8 @@ async function orderOrRefund(
 }
 
 /**
- * Records the state of a payment for an exchange's price difference in the original order's metadata. If that payment
- * was not owed, changes.ts then refunds it.
+ * In an exchange, the buyer may pay a price difference. This records the state of that payment in the original order's
+ * metadata. If the payment turns out not to be owed, changes.ts refunds it.
  */
 async function recordExchangePayment(
   market: BazaarClient,

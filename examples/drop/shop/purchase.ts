@@ -75,8 +75,8 @@ async function computeKeptMinor(market: BazaarClient, order: Order): Promise<num
 }
 
 /**
- * Loads an order's payments from Stripe. The order's reference is the id of the first payment, and its metadata keys
- * are the ids of payments for exchanges.
+ * Loads an order's payments from Stripe. The id of the original payment is in the order's `reference`. The ids of extra
+ * payments, made for exchanges, are keys of the order's `metadata`.
  */
 async function loadPayments({ reference = "", metadata = {} }: Order): Promise<Payment[]> {
   const payments: Payment[] = [];

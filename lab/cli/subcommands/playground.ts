@@ -1,4 +1,7 @@
-/** `playground`: writes a copy of the page that scripts/playground/build.ts has built, and prints its addresses. */
+/**
+ * The `playground` subcommand: copies the playground's HTML file (built by scripts/playground/build.ts) to an output
+ * path, and prints the URLs that open it.
+ */
 import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { pathToFileURL } from "node:url";

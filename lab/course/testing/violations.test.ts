@@ -1,6 +1,6 @@
 /**
- * Five scenarios, each the smallest that shows one of the faults of the published protocol. The recorded history is
- * one that no correct service can produce. docs/course/published-protocol.md explains them with the same histories.
+ * Five minimal scenarios, each of which shows one fault of the course assignment's protocol. Each records a history
+ * that no correct service could produce. docs/course/published-protocol.md explains the same histories.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -24,7 +24,10 @@ async function startWorldAndClient(): Promise<{
   return { world, client: new RecordingClient(world, { complete: true, positions: false, initial }) };
 }
 
-/** Measures a violation of guarantee P3: the units taken from the catalog, minus those of the orders in a replica's log. */
+/**
+ * Returns the units that left the catalog's stock but belong to no order in this replica's log. Anything but 0 violates
+ * the guarantee that every unit is accounted for (P3).
+ */
 function unitsWithoutAnOrder(world: CourseWorld, replica: number): number {
   const byNumber = new Map(world.orderLog(replica).map((order) => [order.number, order]));
   let told = 0;
@@ -111,7 +114,7 @@ for (const leg of ["asks", "answers"] as const) {
   });
 }
 
-test("a leader that restarts without the front-end noticing still replicates new orders, and serves old ones to a replica that catches up", async () => {
+test("a leader that restarts unnoticed by the front-end still replicates new orders, and sends old ones to a lagging replica", async () => {
   const { world, client } = await startWorldAndClient();
   for (const follower of ["order-1", "order-2"]) world.kill(follower);
   await client.order(1, buy(1));
@@ -132,7 +135,7 @@ test("an order is not resent if the leader reports that the catalog did not answ
   assert.equal(world.stock(itemName), 6);
 });
 
-test("1. an order that was confirmed is lost, if its leader is cut off from the followers and then dies", async () => {
+test("1. a confirmed order is lost if the leader is cut off from its followers and then dies", async () => {
   const { world, client } = await startWorldAndClient();
   for (const to of ["order-2", "order-1"])
     world.loseMessage({ leg: "asks", from: "order-3", to, kind: "record" });
@@ -156,7 +159,7 @@ test("1b. a lost order's number is reused, so a query for it shows another clien
   await assertHistoryRejected(client, "order buy 4 by 1", "query #0 by 1");
 });
 
-test("1c. without any lost message, crashes make a query show the wrong order, if an old leader returns with another order under the same number", async () => {
+test("1c. after crashes alone, a query shows the wrong order, because a restarted old leader has another order with that number", async () => {
   const { world, client } = await startWorldAndClient();
   const unsent = world.delayMessage({ leg: "asks", from: "order-3", to: "order-2", kind: "record" });
   const resent = world.delayMessage({ leg: "asks", from: "frontend", to: "order-2", kind: "trade" });
@@ -173,7 +176,7 @@ test("1c. without any lost message, crashes make a query show the wrong order, i
   assert.equal(client.operations.at(-1)?.quantity, 4);
 });
 
-test("2. an order is carried out twice, if the leader dies before its reply arrives and the front-end resends the order to the next leader", async () => {
+test("2. an order is executed twice if the leader dies before replying and the front-end resends it to the next leader", async () => {
   const { world, client } = await startWorldAndClient();
   const dead = world.onMessage({ leg: "answers", from: "frontend", to: "order-3", kind: "trade" }, () => {
     world.kill("order-3");
@@ -191,12 +194,12 @@ test("2. an order is carried out twice, if the leader dies before its reply arri
   await assertHistoryRejected(client, "order buy 4 by 1", "read by 1");
 });
 
-test("3. stock is taken without an order, if the leader dies after updating the catalog and before writing its log", async () => {
+test("3. stock is taken without an order if the leader dies between updating the catalog and writing its log", async () => {
   const { world, client } = await startWorldAndClient();
   const dead = world.onMessage({ leg: "answers", from: "order-3", to: "catalog", kind: "trade" }, () => {
     world.kill("order-3");
   });
-  // The client is refused although nobody else has bought anything.
+  // The order is refused for lack of stock, although nobody else has bought anything.
   assert.equal(await client.order(1, buy(10)), undefined);
   await dead;
   assert.equal(world.stock(itemName), 0);
@@ -211,7 +214,7 @@ test("4. a leader that resumes after a pause reuses an order number that its suc
   });
   const first = client.order(1, buy(4));
   await asleep;
-  // This query was sent to the paused leader: it times out, and the front-end chooses another leader.
+  // The front-end sends this query to the paused leader. After a timeout, it chooses another leader.
   assert.equal(await client.query(2, 0), false);
   assert.equal(await client.order(2, buy(1)), 0);
   await world.resume("order-3");
@@ -244,7 +247,7 @@ test("5b. a read is stale after a confirmed order, if an invalidation overtakes 
   assert.equal(await client.order(2, buy(4)), 0);
   slow.release();
   // The old stock is a correct answer here, because the read began before the order. The fault is that the front-end
-  // then caches it.
+  // then caches that old value.
   assert.equal(await early, 10);
   assert.equal(await client.read(1, itemName), 10);
   await assertHistoryRejected(client, "order buy 4 by 2", "read by 1");

@@ -1,9 +1,9 @@
 /**
- * The published protocol in one process, without clock, sockets or disk: the production code of its front-end,
- * catalog and three order replicas, over links and files that the test controls. A message arrives immediately unless
- * the test has specified otherwise, and a process runs until the test kills it.
+ * Runs the course systems' published protocol in one process, without clocks, sockets or disks. It uses the production
+ * code of the front-end, the catalog and three order replicas, with links and files that the test controls.
  *
- * Only the test can delay the chain of promises, so a scenario always runs in the same way.
+ * A message arrives immediately unless the test has specified otherwise, and a process runs until the test kills it.
+ * Nothing else introduces delays, so a scenario always runs in the same way.
  */
 import { setImmediate } from "node:timers/promises";
 import { assert, present } from "../../../src/lib/assert.ts";
@@ -33,7 +33,7 @@ export interface Message {
   readonly kind: Request["kind"];
 }
 
-/** What happens to a message. The sender notices a lost one as a broken connection. */
+/** Whether a simulated message arrives or is lost. If it is lost, its sender sees a broken connection. */
 type MessageFate = "arrives" | "lost";
 
 interface MessageRule {
@@ -43,7 +43,10 @@ interface MessageRule {
 
 const neverSettles = new Promise<never>(() => undefined);
 
-/** One run of a process. After its end none of its requests or writes are completed. */
+/**
+ * One run of a simulated process, from its start until it is killed. Afterwards, its pending requests and writes never
+ * complete.
+ */
 class Incarnation {
   readonly name: string;
   /** The request handler. It is `undefined` until the process listens. */
@@ -98,7 +101,10 @@ export class CourseWorld {
     this.#messageRules.push({ message, decide: () => "lost" });
   }
 
-  /** Calls `happens` while the next matching message is in flight. The returned promise resolves after that call. */
+  /**
+   * Calls `happens` while the next message that matches `message` is in flight. The returned promise resolves after
+   * that call.
+   */
   onMessage(message: Message, happens: () => void): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     const decide = (): MessageFate => {

@@ -119,8 +119,9 @@ export class Buyers {
   }
 
   /**
-   * Sends a write with the buyer's token until it is answered. On purpose, all buyers send the same idempotency keys as
-   * the shop (`key-1`, `key-2`, ...). The history tells them apart by prefixing each key with the buyer's name.
+   * Sends a write with the buyer's token until it is answered. All buyers deliberately use the same idempotency keys as
+   * the shop (`key-1`, `key-2`, ...), to test that the market keeps them apart. The recorded history prefixes each key
+   * with the buyer's name.
    */
   #writeAsBuyer(client: number, buyer: string, write: Write): Promise<Operation | undefined> {
     const { schedule, ports } = this.#clients;
@@ -134,12 +135,12 @@ export class Buyers {
       withToken(port, { ...request, headers: { ...request.headers, "idempotency-key": key } }, timeoutMs);
     const own: Write = {
       ...write,
-      // The market may shorten a hold to the holding time that the buyer has left. So the history records that the hold
-      // lasts at least one second, instead of the requested duration.
+      // Each buyer may hold units only for a limited time, so the market may grant a shorter hold than requested. The
+      // history therefore records only the guaranteed minimum of one second.
       asked: { ...write.asked, ...(write.asked.expiresIn !== undefined && { expiresIn: 1 }) },
       request: { ...write.request, sender },
-      // `others` lists different requests that may be sent with the same idempotency key. Buyers are permitted to send
-      // only the first.
+      // `others` lists different requests with which the test may reuse this idempotency key. Keep only the first,
+      // because buyers lack the permission for the rest.
       others: write.others.slice(0, 1).map((other) => ({ ...other, sender })),
     };
     return writeUntilAnswered(

@@ -1,4 +1,7 @@
-/** Adds credentials to the requests of simulated clients, and records every attempt for the models. */
+/**
+ * Adds credentials to the requests of simulated clients, and records every attempt, so that the reference models can
+ * check it.
+ */
 import type { Sender } from "../../sim/market/clients.ts";
 import type { SimulationContext } from "../../sim/market/simulated-feature.ts";
 import { epochMs } from "../../sim/modules/clock.ts";

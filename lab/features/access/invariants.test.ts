@@ -53,7 +53,7 @@ test("the unit limit applies to the sum of a buyer's active holds, unless the ma
   assert.equal(checkHoldsAgainstLimits("open", [[0, 9, 5]]), "");
 });
 
-test("a buyer's holding time accumulates, and resets once the item was not held for the length of the limit", () => {
+test("the time for which a buyer holds an item adds up across holds, and resets after a break as long as the time limit", () => {
   assert.equal(
     checkHoldsAgainstLimits("shop", [
       [0, 4, 1],

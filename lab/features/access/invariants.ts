@@ -14,10 +14,13 @@ interface BuyerLimits {
 
 const noLimits: BuyerLimits = { unitsPerBuyer: 0, secondsPerItem: 0 };
 
-/** The time between two changes of the market's access settings. */
+/** A period during which the market's access settings did not change. */
 interface AccessPeriod {
   readonly limits: BuyerLimits;
-  /** The holds that buyers made in this period, keyed by position, as they were at the period's end. */
+  /**
+   * The holds that buyers made while these access settings applied, keyed by position. Each hold is in the state that
+   * it had when the settings changed.
+   */
   readonly holds: Map<number, HoldRow>;
 }
 

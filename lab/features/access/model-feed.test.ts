@@ -37,7 +37,7 @@ test("the feed check accepts a change made with an active API key, and rejects o
   assert.match(findUnauthorizedChange([keyAdded, keyRevoked, orderByWebKey]) ?? "", /a revoked key/);
 });
 
-test("the feed check accepts changes without an author only while the market needs no API keys, except for expiring holds", () => {
+test("the feed check rejects an anonymous change while the market requires API keys, unless the change is a hold's expiry", () => {
   const expiry = { position: 5, kind: "hold-ended", hold: { status: "expired" } };
   assert.equal(
     findUnauthorizedChange([accessChanged(1, "shop"), expiry, accessChanged(6, "open"), anonymousOrder]),
@@ -49,7 +49,7 @@ test("the feed check accepts changes without an author only while the market nee
   );
 });
 
-test("the feed check requires that a change names its caller as author, or for a replayed reply the caller of an earlier attempt", () => {
+test("the feed check requires a change's author to be the API key that requested it; for a retried request, that is the first attempt's key", () => {
   const rotated: RecordedCall = { ...orderCall, by: { key: "web", keyId: 3 } };
   const batch: RecordedCall = {
     ...rotated,

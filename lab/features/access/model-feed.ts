@@ -63,7 +63,8 @@ export function findWrongAuthor(
     const changes = isBatch
       ? call.shown?.flatMap(({ number }) => byNumber.get(number) ?? [])
       : byPosition.get(call.position);
-    // A replayed reply or a batch may stem from an earlier attempt, which may have used another API key.
+    // If the reply was replayed or belongs to a batch, an earlier attempt of the request may have made the change,
+    // possibly with another API key. So accept the author of any attempt.
     const authors = (isBatch || call.isReplayed === true
       ? attempts.get(requestIdentity(call))
       : undefined) ?? [call];
@@ -100,8 +101,8 @@ function findAccessChanges(
 }
 
 /**
- * Finds an anonymous read that returned data that every access mode in force during the read forbids. Assumes that no
- * anonymous read asks for `consistency=stale`.
+ * Finds an anonymous read that returned data although the market's access settings forbade that for the whole duration
+ * of the read. Assumes that no anonymous read asks for `consistency=stale`.
  */
 export function findForbiddenAnonymousRead(
   feed: readonly FeedChange[],

@@ -34,7 +34,10 @@ export function startStrangers(clients: Clients, callers: Callers): void {
   });
 }
 
-/** Three test requests: a cacheable read, a read that a partitioned front-end can answer, and a write that has no effect. */
+/**
+ * Returns three requests for probing access control: a cacheable read, a stale read that even a partitioned front-end
+ * can answer, and a write that has no effect.
+ */
 function drawProbeRequests(clients: Clients): readonly Request[] {
   const url = clients.itemPath(pickItem(clients.schedule, clients.items).name);
   return [

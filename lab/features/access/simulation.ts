@@ -18,7 +18,10 @@ const accessSalt = 0x67_617465;
 const operatorSecret = "the-operators-token";
 
 interface AccessPlan {
-  /** Whether the market requires keys from the start (`up --access shop`). Otherwise the operator requires them later. */
+  /**
+   * Whether the market requires API keys from the start (`up --access shop`). Otherwise it starts open, and the
+   * operator turns that requirement on later.
+   */
   readonly startsClosed: boolean;
   readonly switchesAccess: boolean;
   /**

@@ -97,8 +97,8 @@ function drawBadgeActions(schedule: Schedule, shop: Shop, number: number, order:
 }
 
 /**
- * Draws a parcel import that repeats the last rows of earlier imports, and adds one shippable parcel. It avoids fully
- * refunded orders, which the import would skip.
+ * Generates the rows of a random import of shipped parcels. It repeats the last rows of earlier imports, and adds one
+ * new parcel that can be shipped. It avoids fully refunded orders, which the import would skip.
  */
 export function drawParcelTable(schedule: Schedule, shop: Shop): readonly ParcelRow[] {
   const repeated = shop.importedParcels
@@ -117,7 +117,10 @@ export function drawParcelTable(schedule: Schedule, shop: Shop): readonly Parcel
   return possible.length === 0 ? repeated : [...repeated, schedule.pick(possible)];
 }
 
-/** Draws stock counts. Each reports the pieces on the shelf, one piece fewer, or the pieces plus a delivery. */
+/**
+ * Generates random stocktaking actions. Each reports the true number of units on the shelf, one unit fewer, or that
+ * number plus a delivery.
+ */
 function drawStockCounts(schedule: Schedule, { shelf }: Shop): Action[] {
   return (["Hoodie-M", "Hoodie-L"] as const).flatMap((name) =>
     locations.map((location): Action => {
@@ -181,7 +184,8 @@ function drawOrderChange(
     case "track": {
       if (order.parcels.length === 0) return drawOrderChange(schedule, "ship", number, order);
       const id = schedule.between(1, order.parcels.length);
-      // Imports have no idempotency key, so a delayed attempt would ship an undone parcel again.
+      // Never undo a parcel that came from a CSV import. Imports have no idempotency key, so a delayed retry of the
+      // import would ship that parcel again.
       if (kind === "undo" && !order.parcels[id - 1]?.isImported) return { kind, number, id };
       return { kind: "track", number, id, tracking: schedule.pick([null, "DHL 2", "DHL 3"]) };
     }

@@ -1,4 +1,4 @@
-/** The shop's own record of an order: where each unit is, and how much of the payment the shop still has. */
+/** The reference model's record of an order: where each unit is, and how much of the payment the shop still has. */
 import { present } from "../../../src/lib/assert.ts";
 import { type Basket, type LineUnits, type Return, shopItems, sum } from "./model-actions.ts";
 import { amountPaidForUnits, lineListPrice } from "./model-cash.ts";
@@ -10,7 +10,10 @@ export interface Unit {
   readonly pieces: readonly Piece[];
   /** The id of the fulfillment that has shipped this unit. */
   parcel?: number | undefined;
-  /** The location from which the parcel was sent, if it differs from where the pieces were booked. */
+  /**
+   * The location from which the parcel was sent, if it differs from the location at which the unit's stock was
+   * reserved.
+   */
   sender?: string | undefined;
   isReturned?: true;
 }
@@ -68,8 +71,8 @@ export class Order {
   }
 
   /**
-   * Selects the last units in the requested states for a return, and computes their share of each line and their
-   * refund. Returns `undefined` if the return is impossible or ambiguous.
+   * Works out which units a return takes back, how much was paid for them on each order line, and the refund. Returns
+   * `undefined` if a line has too few units, or if it is unclear whether shipped or unshipped units are meant.
    */
   planReturn(
     back: Return,

@@ -1,7 +1,7 @@
 /**
- * Models the physical stock at the shop's two locations. Each piece of goods is an object that is booked at a location,
- * and may be reserved for a buyer. A packer may take a piece from another shelf than the one where it is booked, so the
- * pieces that really lie on each shelf are counted separately.
+ * Models the physical stock at the shop's two locations. Each physical unit (a *piece*) is an object that is assigned
+ * to a location, and may be reserved for a buyer. A packer may take a piece from the other location's shelf instead. So
+ * the pieces that really lie on each shelf are counted separately from those assigned to it.
  */
 import { present } from "../../../src/lib/assert.ts";
 import {
@@ -53,8 +53,8 @@ export class Shelf {
   }
 
   /**
-   * Puts pieces on the shelf at location `shelf`. Here, and in `remove` and `findMissingPiece`, `shelf` defaults to the location
-   * at which each piece is booked.
+   * Puts `pieces` (single units of stock) on the shelf at the location `shelf`. By default each piece goes to the
+   * location recorded in it. `remove` and `findMissingPiece` have the same default.
    */
   put(pieces: readonly Piece[], shelf?: string): void {
     for (const piece of pieces) {
@@ -69,8 +69,8 @@ export class Shelf {
   }
 
   /**
-   * Returns the first of `pieces` whose item is short on the shelf, or `undefined` if the shelf has enough of every
-   * item.
+   * Checks that the shelves physically hold all of `pieces` (single units of stock). Returns the first piece of an item
+   * that has too few units there, or `undefined` if none is missing.
    */
   findMissingPiece(pieces: readonly Piece[], shelf?: string): Piece | undefined {
     return pieces.find(
@@ -81,9 +81,9 @@ export class Shelf {
   }
 
   /**
-   * Corrects the books after shipments. If a shelf's count is negative, the missing pieces really came from the other
-   * shelf. If a location has more pieces booked than it has on its shelf, free pieces are rebooked to the other
-   * location.
+   * Corrects the recorded locations of pieces (physical units) after shipments. If a shelf's count is negative, the
+   * missing pieces really came from the other shelf. If more pieces are recorded at a location than lie on its shelf,
+   * free pieces are reassigned to the other location.
    */
   reconcileLocations(): void {
     for (const name of shopItemNames)
@@ -97,14 +97,16 @@ export class Shelf {
       }
   }
 
-  /** Adds or removes free pieces until the location has the given total. */
+  /** Adds or removes unreserved units until the location's shelf holds `units` units of the item in total. */
   setOnHand(name: ShopItemName, location: string, units: number): void {
     const missing = units - this.onHand(name, location);
     if (missing < 0) this.remove(this.findPieces(name, location, "free").slice(missing));
     else this.put(Array.from({ length: missing }, () => ({ name, location, state: "free" })));
   }
 
-  /** Whether the free pieces, plus the `returned` pieces, are enough to sell these order lines. */
+  /**
+   * Whether the free pieces (physical units of stock), plus the `returned` ones, are enough to fill these order lines.
+   */
   hasEnoughFor(lines: readonly Line[], returned: readonly Piece[] = []): boolean {
     return [...Map.groupBy(lines, (line) => stockUsedPerUnit(line.name).name)].every(
       ([name, same]) =>
@@ -115,8 +117,8 @@ export class Shelf {
   }
 
   /**
-   * Marks free pieces as held for an order line, at the locations that the market's reply names. Returns the pieces,
-   * grouped by unit of the line.
+   * Marks free pieces (physical units) as held for an order line, at the locations that the market's reply names.
+   * Returns one list of pieces for each ordered unit, since a unit of a bundle takes several pieces.
    */
   holdPieces(line: ReplyLine): readonly (readonly Piece[])[] {
     const { name, units } = stockUsedPerUnit(line.name);

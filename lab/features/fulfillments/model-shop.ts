@@ -24,8 +24,8 @@ import { otherLocation, type Piece, Shelf, stockUsedPerUnit } from "./model-shel
 import { nameOfTax } from "./model-till.ts";
 
 /**
- * A function that updates the model with an action that the market has accepted. `undefined` means that the market must
- * refuse the action.
+ * What the model expects of an action. If the market must accept the action, this is a function that applies the
+ * market's reply to the model. If the market must refuse it, this is `undefined`.
  */
 type ModelUpdate = ((shown: ReplyData) => void) | undefined;
 
@@ -70,8 +70,8 @@ export class Shop {
   /** For each unpaid hold, the order that it will become. Keyed by the hold's id. */
   readonly holds = new Map<string, Order>();
   /**
-   * The customers on the waiting list for a badge, oldest first. This map and `offers` are keyed by the id of the
-   * waiting-list entry.
+   * The customers on the waiting list for the item "badge", longest-waiting first. This map and `offers` are keyed by
+   * the id of the waiting-list entry.
    */
   readonly waitingCustomers = new Map<string, string>();
   readonly offers = new Map<string, { readonly customer: string; readonly piece: Piece }>();
@@ -102,9 +102,9 @@ export class Shop {
   }
 
   /**
-   * Checks the summary of a parcel import, and applies the new rows to the model. Each row must ship once, however
-   * often it is sent. A new row may be reported as unchanged, because an interrupted attempt may have shipped it
-   * already.
+   * Checks the market's summary of an imported file of shipped parcels, and applies the file's new rows to the model.
+   * Each row must be shipped exactly once, however often it is sent. The market may report a new row as unchanged,
+   * because an interrupted earlier attempt may have shipped it already.
    */
   applyImportSummary(rows: readonly ParcelRow[], { shipped, unchanged, problems }: ImportSummary): void {
     const added = rows.filter((row) => !this.importedParcels.includes(row));
@@ -154,8 +154,8 @@ export class Shop {
     const count = (state?: Piece["state"]): number => this.shelf.findPieces(name, location, state).length;
     const what = `the shelf of ${name} at ${location ?? "all locations"}`;
     const lying = this.shelf.onHand(name, location);
-    // The model keeps a piece booked at the location where it was sold, but the API counts it on the shelf where it
-    // lies. If those differ, only the free units and the totals can be compared.
+    // The model assigns a sold unit to the location where it was sold, but the API counts it at the location where it
+    // physically is. If the two counts differ for this location, compare only the free units and the totals.
     if (location !== undefined && lying !== count())
       return assertMatchesModel(
         what,
@@ -186,8 +186,9 @@ export class Shop {
   }
 
   /**
-   * Compares the sales report's cash and taxes with the model. The report also includes the other simulated shoppers.
-   * They pay and are refunded list prices, so their cash equals their revenue, and can be subtracted.
+   * Compares the sales report's cash and taxes with the model. The report also includes other simulated shoppers, whom
+   * the model does not track. They pay and are refunded plain list prices, so their cash equals their revenue and can
+   * be subtracted.
    */
   checkReport({ netMinor, revenueMinor, taxes }: ReportTotal): void {
     const orders = [...this.orders.values()];
@@ -268,8 +269,8 @@ export class Shop {
   }
 
   /**
-   * Whether the customer stays within each item's purchase limit after buying this basket. The limit counts the pieces
-   * in the customer's holds and orders, whether they were bought singly or in bundles.
+   * Whether the customer stays within each item's purchase limit after buying this basket. The limit counts the
+   * physical units in the customer's holds and orders, whether they were bought singly or in bundles.
    */
   #isWithinLimits({ customer, lines }: Basket, returned: readonly Unit[] = []): boolean {
     const owned = [...this.orders.values(), ...this.holds.values()]
@@ -356,7 +357,8 @@ export class Shop {
   ): ModelUpdate {
     const plan = order.planReturn(back);
     if (plan === undefined) return undefined;
-    // The new order can take the pieces of a returned line only if they all go back to where they came from.
+    // In an exchange, the new order may reuse the units of a returned line, but only if all of them are restocked at
+    // their original locations.
     const reusable = [...Map.groupBy(plan.units, ({ line }) => line).values()]
       .map(piecesOfUnits)
       .filter(

@@ -1,6 +1,7 @@
 /**
- * Models the money that the shop still has from one order, and the taxes included in it. The model follows the manual's
- * formulas without rounding to cents. It accepts the market's rounded taxes if they are within a few cents of its own.
+ * Models the money that the shop still has from one order, and the taxes included in it. The model follows the
+ * documented formulas, but does not round to cents. It accepts the market's rounded taxes if they are within a few
+ * cents of its own.
  */
 import { assert, present } from "../../../src/lib/assert.ts";
 import {
@@ -19,7 +20,7 @@ type AmountsByPart = readonly number[];
 interface Refund {
   readonly amountMinor: number;
   readonly parts: AmountsByPart;
-  /** What was paid for the returned units. */
+  /** If the refund is for a return: the amounts that the buyer had paid for the returned units. */
   readonly returned: AmountsByPart;
   state: "paid" | "credited" | "reversed";
   taxes?: readonly ReplyTax[];
@@ -42,7 +43,7 @@ export class Till {
   readonly #taxes: readonly Adjustment[];
   readonly #paidAmounts: AmountsByPart;
   #unrefunded: AmountsByPart;
-  /** What the shop still owes the buyer for returned goods, because the refunds for those returns were reversed. */
+  /** The amounts that the shop owes the buyer for returned goods whose refund was reversed. */
   #owedForReturns: AmountsByPart;
 
   constructor(basket: Basket) {
@@ -69,8 +70,8 @@ export class Till {
   }
 
   /**
-   * The collected and refunded amount of each of the order's taxes. A refund is included only after `checkRefunds` has read
-   * its taxes from the market's reply.
+   * For each tax on the order, how much was collected and how much was refunded. The model learns a refund's taxes from
+   * the market's reply, so a refund counts here only after `checkRefunds` has seen that reply.
    */
   get taxes(): readonly {
     readonly name: string;
@@ -151,8 +152,8 @@ export class Till {
   }
 
   /**
-   * Computes how much of the tax `name` is contained in the amounts `parts`. Each line, the shipping and the fees have
-   * a fixed rate of each tax.
+   * Computes how much of the tax `name` is contained in `parts`, which holds one amount for each order line, for
+   * shipping and for fees. Each of those has its own fixed rate of the tax.
    */
   #taxContainedIn(parts: AmountsByPart, name: string): number {
     const { lines, adjustments = [] } = this.#basket;

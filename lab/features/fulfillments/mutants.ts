@@ -1,6 +1,6 @@
 /**
- * Deliberate bugs that make the market disagree with the mail-order shop's model about stock, cash, parcels or
- * customers. The simulator must detect each of them.
+ * Deliberate bugs in the handling of stock, payments, parcels and customers. The simulator must detect each of them, by
+ * comparing the market with its model of a mail-order shop.
  */
 import type { MutantTable } from "../../sim/mutant.ts";
 

@@ -1,4 +1,6 @@
-/** The HTTP request of each action of the mail-order shop. */
+/**
+ * Builds the HTTP request for each action (such as shipping, returning or refunding) of the simulated mail-order shop.
+ */
 import type { Clients } from "../../sim/market/clients.ts";
 import { jsonRequest } from "../../sim/market/writes.ts";
 import type { Request } from "../../sim/modules/http.ts";

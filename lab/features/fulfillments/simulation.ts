@@ -23,8 +23,8 @@ import { type ReportTotal, Shop } from "./model-shop.ts";
 import { parcelImportRequest, requestForAction } from "./requests.ts";
 
 /**
- * The situations that simulated runs must reach. Each is keyed by the kind of the accepted action, or the refusal
- * reason, that shows that it was reached.
+ * Coverage goals: situations that simulated runs must reach. The key is what shows that the situation was reached: the
+ * kind of an accepted action, or the reason of a refusal.
  */
 const situations: Readonly<Record<string, string>> = {
   pay: "a hold was paid with its grand total",
@@ -49,8 +49,8 @@ const offerExchangedSituation = "units were exchanged for an offer";
 const importRepeatedSituation = "a parcel was imported again";
 
 /**
- * The share of runs that have a mail-order shop, among the runs without linked items, scarce goods, API keys or sale
- * dates. Runs with sale dates are excluded because their clocks may be off by more than the period that the sales
+ * The probability that a simulated run includes a mail-order shop. Runs with linked items, scarce goods, API keys or
+ * sale dates never do. With sale dates, the simulated clocks may be off by more than the period that the shop's sales
  * report covers.
  */
 const mailOrderRunShare = 0.35;

@@ -89,7 +89,8 @@ export class HoldClients {
       "watch",
     ]);
     const isLate = plan === "confirm late" || plan === "race";
-    // The market counts whole seconds, so a hold may last up to a second longer.
+    // Aim for about the time when the hold expires. The market counts whole seconds, so that may be up to a second
+    // after `expiresIn`.
     const lateMs = expiresIn * 1_000 * (0.6 + 0.4 * schedule.random()) + schedule.pick([0, 500, 1_500]);
     await http.wait(isLate ? lateMs : 1_500 * schedule.random());
     if (plan === "watch") return this.#watchExpiry(client, held, expiresIn);

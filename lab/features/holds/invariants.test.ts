@@ -49,7 +49,7 @@ test("the hold invariant fails if an item's held units differ from its active ho
   );
 });
 
-test("the journal invariant fails unless the journal shows each hold made once, ended at most once, and in its current state", () => {
+test("the journal check fails unless each hold is made once, ends at most once, and matches its stored state", () => {
   const problem = (...state: Parameters<typeof buildReplicaRows>): string =>
     findHoldJournalViolation(buildReplicaRows(...state)) ?? "none";
   const ended: JournalChange = { kind: "hold-ended", hold: releasedHold };
@@ -65,7 +65,7 @@ test("the journal invariant fails unless the journal shows each hold made once, 
   assert.match(problem(lamp, confirmedHold, [holdMadeEntry, ordered], [dearer]), /became another order/);
 });
 
-test("the journal invariant requires a hold's link to a sale in the journal only once the hold has ended", () => {
+test("the journal check requires a hold's sale to be recorded only after the hold has ended", () => {
   const marks = { sales: [position(2)] };
   const ended: JournalChange = { kind: "hold-ended", hold: releasedHold };
   assert.equal(

@@ -54,9 +54,9 @@ export function findHoldJournalViolation(rows: ReplicaRows): string | undefined 
 }
 
 /**
- * Returns the fields of a hold that must equal its last journal entry. For an active hold, `marks.sales` is left out,
- * because a sale adds it after the entry is recorded. Late payments need that field only once the hold has ended, and
- * the journal entry of the end includes it.
+ * Returns the hold's fields that must match its last entry in the journal. For an active hold, `marks.sales` is left
+ * out, because it is set after that entry is recorded. That is harmless: only late payments need the field, after the
+ * hold has ended, and the entry for the hold's end includes it.
  */
 function journaledFields(hold: HoldRow): object {
   return hold.end === undefined ? { ...hold, marks: { ...hold.marks, sales: undefined } } : hold;

@@ -25,7 +25,7 @@ const historyPlans: readonly (RandomHistoryPlan & { readonly what: string })[] =
 ];
 
 for (const plan of historyPlans) {
-  test(`the position checker and the linearizability checker accept random legal histories with holds (operations ${plan.what})`, () => {
+  test(`both history checkers accept random legal histories with holds (operations: ${plan.what})`, () => {
     const from = firstSeed();
     for (let seed = from; seed < from + byDepth(5, 15, 300); seed++) {
       const history = generateRandomHistory(seededRandom(seed), plan);
@@ -37,7 +37,7 @@ for (const plan of historyPlans) {
   });
 }
 
-test("the history checkers accept an order query that shows a hold's price, although the hold's confirmation is missing from the history", () => {
+test("the history checkers accept an order at the price of its hold, even if the hold's confirmation is missing from the history", () => {
   const plan = { operations: 150, unknown: 0.1, unrecorded: 0.4, holds: true };
   const history = generateRandomHistory(seededRandom(22963548275), plan);
   assert.equal(checkByPosition(history).kind, "ok");
@@ -103,7 +103,8 @@ for (const [what, { rule, change }] of Object.entries(falsifications)) {
       noticed++;
     }
     assert(noticed > seeds / 3, `only ${noticed} histories offered an occasion`);
-    // Require only 80 %: a falsification goes undetected if no other answer in the history shows how the hold ended.
+    // Require the checkers to detect only 80 % of the falsified answers. One goes undetected if no other answer in the
+    // history shows how its hold ended.
     assert(
       Math.min(named, searched) > 0.8 * noticed,
       `${named} by the rule, ${searched} by search, of ${noticed}`,
@@ -136,7 +137,7 @@ test("the history checkers usually reject a history with holds in which one read
   assert(noticed > 0.8 * told && searched > 0.6 * told, `${noticed} and ${searched} of ${told}`);
 });
 
-test("minimizing a legal history with holds never makes it illegal", () => {
+test("the history minimizer never turns a valid history with holds into one that violates a rule", () => {
   for (const unrecorded of [0, 0.3]) {
     for (let seed = 0; seed < 6; seed++) {
       const random = seededRandom(seed);

@@ -1,9 +1,9 @@
 /**
- * Derives from a history what is known about each hold: how long it lasted at least, how it ended, and which answers
- * about it contradict each other. Both history checkers use this.
+ * Derives from a history of operations what is known about each hold: its minimum lifetime, how it ended, and which
+ * answers about it contradict each other. Both history checkers use this.
  *
- * A hold expires without any request. So the checkers add a synthetic operation, `expire-hold`. It may take effect at
- * any moment after the hold's expiry time, or not at all within the history, because the market's clock advances only
+ * A hold expires without any request, so the checkers add a synthetic operation, `expire-hold`. It may take effect at
+ * any moment after the hold's expiry time. It may also never take effect, because the market's clock advances only
  * while there is a leader.
  */
 import type { FeatureModel } from "../../check/feature-model.ts";
@@ -17,8 +17,8 @@ import type { CheckerRule } from "../../check/verdict.ts";
  */
 export const shortestSecondNs = 900_000_000;
 /**
- * The market returns the units of an expired hold at once, unless more than this many lines expire together. If a
- * history has that many held lines, a reported expiry says nothing about the stock.
+ * Up to this many expiring hold lines are restocked at once; with more, restocking may lag. So if a history has more
+ * held lines, the checker does not assume that an expired hold's units are back in stock.
  */
 const linesReturnedAtOnceMax = 2_000;
 
@@ -112,8 +112,8 @@ class HoldHistory {
   }
 
   /**
-   * Returns a synthetic write for the hold's expiry, or `undefined` if the hold cannot have expired. `isAtOnce` says
-   * whether the market returns the units to the stock in the same step as the hold expires.
+   * Returns a synthetic operation that represents the hold's expiry, or `undefined` if the hold cannot have expired.
+   * `isAtOnce` says whether its units are restocked at the moment of expiry.
    */
   expiryWrite(isAtOnce: boolean): MergedWrite | undefined {
     const { creatingWrite: made, id } = this;

@@ -96,7 +96,10 @@ export class RandomHolds {
     return made;
   }
 
-  /** Draws the time of an expiry. Sometimes it is much later than due, as if the market had no leader. */
+  /**
+   * Returns a random time at which a hold of `seconds` seconds expires. One in five expires much later than due, as if
+   * the market had no leader for a while.
+   */
   #drawExpiryTime(now: number, seconds: number): number {
     const factor = this.#random() < 0.8 ? 0.9 + 0.3 * this.#random() : 5 * this.#random() + 1;
     return now + Math.ceil(seconds * factor * secondNs);

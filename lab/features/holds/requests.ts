@@ -19,7 +19,7 @@ import {
 } from "../../sim/market/writes.ts";
 import type { Request } from "../../sim/modules/http.ts";
 
-/** A hold that a client made. */
+/** A hold that a simulated client made, with what is needed to confirm or release it. */
 export interface HeldUnits {
   readonly hold: string;
   readonly lines: readonly OrderedLine[];

@@ -1,6 +1,6 @@
 /**
- * Checks, in the stored rows of one replica, that the journal explains each item's supplied units. The check calls none
- * of the market's business logic.
+ * Checks, in the stored rows of one replica, that each item's supplied units match the journal of changes. Supplied
+ * units are the net units that the shop has put into stock. The check uses none of the market's business logic.
  */
 
 import type { JournalChange } from "../../../src/app/schema.ts";
@@ -78,7 +78,7 @@ export function findSupplyViolation(
     supplied.add([units], -1);
     if (to !== undefined) supplied.add([{ ...units, location: to }]);
   }
-  // For an item without its own stock, the supplied units equal the held and sold units.
+  // For an item that has no stock of its own, the supplied units are by definition its held and sold units.
   const held = [...rows.of(holdsTable)].flatMap(({ end, lines }) => (end === undefined ? lines : []));
   supplied.add(
     [...kept, ...held.flatMap((line) => stockTakenByLine(line))].filter(({ isUnstocked }) => isUnstocked),

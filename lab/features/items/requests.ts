@@ -24,8 +24,8 @@ export function changeItemWrite(resource: string, item: string, what: ItemChange
 }
 
 /**
- * Builds the request that adds an item. The history records it as a change of stock and price. `added` is called with
- * the new item when the answer arrives.
+ * Builds the request that adds an item. In the recorded history, it appears as a change of the item's stock and price.
+ * `added` is called with the new item when the answer arrives.
  */
 export function addItemWrite(
   resource: string,

@@ -1,4 +1,7 @@
-/** Shoppers change prices and stocks, and add items. Some histories have items with sale dates. */
+/**
+ * Adds item changes to the simulation: simulated clients change prices and stock, and add items. In some runs, items
+ * also have sale dates.
+ */
 
 import { seededRandom } from "../../../src/lib/random.ts";
 import type { SimCluster } from "../../sim/market/cluster.ts";
@@ -58,8 +61,8 @@ function changeItem({ cluster, clients }: SimulationContext<Situation>, client: 
 }
 
 /**
- * Draws a change of an item's stock: a small one, or one that brings the stock close to zero or to the market's
- * maximum, on either side of that bound.
+ * Picks a random change of an item's stock. It is either small, or aims just above or just below one of the stock's
+ * bounds: zero and the market's maximum.
  */
 function drawStockDelta({ schedule, definition }: SimCluster, { quantity }: KnownItem): number {
   const what = schedule.random();

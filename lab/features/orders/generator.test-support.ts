@@ -40,8 +40,8 @@ const plainPlaceCommand: fc.Arbitrary<CommandOf<"place">> = fc
   )
   .map((command) => (command.lines.length === 1 ? { ...command, shape: "single" as const } : command));
 /**
- * Generates an order with a waiting-room admission. The admission fits any generated sale, because those all use the
- * same nonce.
+ * Generates an order with a waiting-room admission. The admission is valid for any generated sale, because all
+ * generated sales have the same nonce (the random id that an admission must name).
  */
 const placeWithAdmissionCommand = fc
   .tuple(plainPlaceCommand, fc.constantFrom("Lamp", "Äpfel"), fc.nat(2), fc.nat(3))

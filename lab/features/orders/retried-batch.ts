@@ -105,8 +105,8 @@ async function assertKeyReuseRefused(
 }
 
 /**
- * Whether a 200 reply to a batch has an error for each order: a reused idempotency key, or a 5xx. The market answers
- * so, instead of with one 422, if the leader died before it had refused all the orders.
+ * Whether a 200 reply to a batch refuses every order, each with `idempotency-key-reused` or a 5xx. A batch with a
+ * reused key normally gets a single 422. It gets this reply if the leader died while refusing the orders.
  */
 function refusesEachOrder(body: string): boolean {
   return list(parseBody(body).data, "the batch's answer").every((answer) => {

@@ -25,7 +25,7 @@ const situations = [
 ] as const;
 type Situation = (typeof situations)[number];
 
-/** Shoppers pick the order to cancel from this many of the newest orders. */
+/** How many of the newest orders are candidates when a simulated shopper cancels one. */
 const rememberedOrdersMax = 100;
 /**
  * Upper bounds for the number of orders in a batch. A large batch takes several log entries, so the leader may change
@@ -33,7 +33,7 @@ const rememberedOrdersMax = 100;
  */
 const batchSizeLimits = [6, 30] as const;
 
-/** An acknowledged order, as a history records it. */
+/** An acknowledged order, in the form in which the simulation's history records it. */
 type PlacedOrder = Pick<Operation, "item" | "side" | "quantity" | "lines"> & {
   readonly number: number;
 };

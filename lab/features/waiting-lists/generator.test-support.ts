@@ -1,6 +1,7 @@
 /**
- * Generates random waiting-list commands for property tests. Waiting-list entries use the same ids as the generated
- * holds, so that the generated hold commands also confirm and release offers.
+ * Generates random waiting-list commands for property tests. An offer to a waiting customer is a hold with the id of
+ * their waiting-list entry. The entries use the same ids as the generated holds, so that generated hold commands also
+ * confirm and release offers.
  */
 import fc from "fast-check";
 import type { CommandOf } from "../../../src/app/schema.ts";

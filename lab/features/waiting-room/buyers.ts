@@ -38,7 +38,10 @@ export class Buyer {
     this.#customer = customer;
   }
 
-  /** Queues for the sale, and resolves to the buyer's last ticket. `earlier` is the buyer's ticket from an earlier sale. */
+  /**
+   * Queues for the sale, and tries to buy once admitted. Resolves to the last queue ticket that the waiting room gave
+   * this buyer. `earlier` is the buyer's queue ticket from an earlier sale.
+   */
   async queueAndBuy(earlier: string | undefined): Promise<string> {
     const { clients } = this.#store;
     const temper = clients.schedule.pick(behaviours);
@@ -62,8 +65,8 @@ export class Buyer {
     if (clients.isStopped) return place.ticket;
     const again = await this.#awaitTurn(await this.#pollQueue(undefined), "patient");
     if (again.status !== "admitted") return again.ticket;
-    // The buyer's tickets from before the purchase also have ranks that were admitted. The buyer tries to buy again
-    // with one of them, which must fail.
+    // Try to buy a second time with an old queue ticket from before the purchase. The sale has admitted that ticket's
+    // rank too, but the attempt must fail.
     await this.#tryToTakeUnit({ ticket: this.#tickets[Math.floor(this.#tickets.length / 3)] });
     await this.#tryToTakeUnit({ ticket: again.ticket });
     return again.ticket;

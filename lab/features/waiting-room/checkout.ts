@@ -8,14 +8,14 @@ import type { HoldOrOrder, PaymentCallback } from "./model-recording.ts";
 import type { Storefront } from "./storefront.ts";
 
 /**
- * In the simulated runs with scarce goods, the market drops an ended hold from memory after this many ticks. A late
- * payment must then find the hold in the journal.
+ * In simulated runs with scarce goods, the market drops an ended hold from memory after only this many ticks. This
+ * forces late payments to look the hold up in the on-disk journal.
  */
 export const endedHoldTicks = 1;
 const forgottenAfterMs = 1_000 * (endedHoldTicks + 1);
 /**
- * How long after a payment callback is sent the front-end has asked the leader for the hold, if the network has no
- * faults.
+ * The time from sending a payment callback until the front-end begins to search the journal for the hold, on a network
+ * without faults. By then the front-end has already asked the leader for the hold.
  */
 const journalSearchStartMs = 0.7;
 
@@ -71,7 +71,10 @@ export class Checkout {
     return orders.find(Boolean);
   }
 
-  /** Sends the payment's callbacks. Some repeated callbacks use `otherValues` instead of the payment's values. */
+  /**
+   * Simulates the payment provider: sends the callback for `payment`, and sometimes repeats it. Some of the repeats are
+   * altered with the fields in `otherValues`.
+   */
   async #pay(
     payment: PaymentCallback,
     otherValues: Partial<PaymentCallback>,
@@ -96,9 +99,9 @@ export class Checkout {
   }
 
   /**
-   * Cuts the link between the front-end at `port` and the leader, while that front-end searches a follower's journal
-   * for the hold. The front-end's command then arrives only after the market has settled the hold for another callback,
-   * and dropped it from memory again.
+   * Provokes a race between two payment callbacks for one hold. It cuts the link between the front-end at `port` and
+   * the leader, while that front-end looks the hold up in a follower's journal. Before the front-end's command arrives,
+   * the market settles the hold for the other callback, and drops it from memory again.
    */
   #stallFrontend(port: number): void {
     const { cluster, nemesis } = this.#scene;

@@ -36,8 +36,8 @@ const admitCommand: fc.Arbitrary<CommandOf<"admit">> = fc
   .tuple(fc.nat(2 ** 30), fc.nat(3), fc.boolean(), fc.nat(40))
   .map(([below, count, hasQueue, until]) => ({
     kind: "admit",
-    // A sale's id is the log position at which it was created. The generator does not know it, so the command covers
-    // positions 1 to 60.
+    // A sale's id is the log position at which it was created. The generator does not know that position, so the
+    // command admits buyers to every possible sale id from 1 to 60.
     steps: Array.from({ length: 60 }, (_, i) => ({
       sale: position(i + 1),
       below,

@@ -37,12 +37,18 @@ export const admissionSituations = [
 type ReportSituation = (situation: (typeof admissionSituations)[number]) => void;
 
 /**
- * The model's verdict on a buyer's ticket: a reason to refuse it, or "admitted". "kept" means that the request changes
- * the hold for which the admission was already used. "unknown" means that no answer has shown the ticket's rank.
+ * What the reference model concludes from the waiting-room ticket of a request. Besides the reasons for a refusal, the
+ * values are:
+ * - "admitted": the buyer may purchase.
+ * - "kept": the request only edits a hold that the buyer made with this ticket.
+ * - "unknown": no reply has shown the ticket's place in the queue.
  */
 type TicketVerdict = keyof typeof refusalSituations | "admitted" | "kept" | "unknown";
 
-/** Using an admission also voids the customer's other tickets that were issued at least this long before that use. */
+/**
+ * When a customer uses an admission, their other waiting-room tickets become invalid, if they were issued at least this
+ * long before.
+ */
 const ticketVoidMarginMs = 2_000;
 /** When the leader decides how many buyers to admit, its view of the free stock may be up to this many ticks old. */
 const leaderLagTicks = 15;
@@ -73,8 +79,8 @@ export class AdmissionJudge implements Judge {
    */
   readonly #refusedTickets = new Set<string | undefined>();
   /**
-   * Indexed by tick: the highest number of free units in all of the sale's stocks together. `#maxScarcestUnitsByTick` has the
-   * same for the smallest non-empty stock.
+   * For each tick, the highest total of free units that the sale's items had during that tick. The next field has the
+   * same figure for the scarcest item that is not sold out.
    */
   readonly #maxFreeUnitsByTick: number[] = [];
   readonly #maxScarcestUnitsByTick: number[] = [];
@@ -200,9 +206,9 @@ export class AdmissionJudge implements Judge {
   }
 
   /**
-   * Checks the admission rate. A sale first admits one buyer per free unit. If buyers buy nothing, it may admit that
-   * many again in each admission period, or double their number every half period. With `unitsPerBuyer`, it admits one
-   * buyer per that many free units.
+   * Checks that a sale does not admit buyers too fast. At its opening, the limit is one buyer per free unit. It then
+   * grows, in case admitted buyers buy nothing: by that amount per admission period, or by doubling every half period,
+   * whichever is more. With `unitsPerBuyer`, the limit is always one buyer per that many free units.
    */
   #checkAdmissionRate(step: LogStep): void {
     const { tick, sale } = this.#market;

@@ -22,14 +22,14 @@ export const scarceItems: Readonly<Record<string, ScarceItem>> = {
   Cake: { quantity: 30 },
   Slice: { uses: { Cake: 1 } },
   Stall: { uses: { Room: 1 } },
-  // A lodge needs a room and cake. So a command that frees a room can trigger an offer that also takes cake, an item
-  // which that command does not name.
+  // A lodge is a bundle of a room and cake. It tests side effects on other items: freeing a room can trigger a
+  // waiting-list offer of a lodge, which also takes cake.
   Lodge: { uses: { Room: 1, Cake: 2 } },
 };
 
 /**
- * The items and products that every simulated sale covers; `saleStocks` lists the stocks behind them. The bundle "Gift"
- * is not covered directly, but contains a pin.
+ * The items and products that every simulated sale lists. `saleStocks` names the items that hold their stock. The
+ * bundle "Gift" is not listed, but is affected because it contains a "Pin".
  */
 export const saleListing = { items: ["Pin"], products: ["Sneaker"] } as const;
 export const saleStocks: readonly string[] = ["Sneaker-41", "Sneaker-42", "Pin"];

@@ -1,6 +1,6 @@
 /**
- * Replays a recorded run in log order. It maintains a model of the scarce goods, and calls each feature's checker
- * (`Judge`) at every log position.
+ * Replays a recorded run in log order. It maintains a model of the simulation's low-stock items, and calls each
+ * feature's checker (`Judge`) at every log position.
  */
 import {
   addedLines,

@@ -1,10 +1,10 @@
 /**
  * Checks waiting lists: who gets an offer and when, and that no other buyer gets units that a customer on a list is
- * waiting for.
- *
- * The command that frees units must offer them to the oldest entry that the stock and its customer's limit allow,
- * unless a sale has a queue for them. No buyer may overtake an entry, and the market may withhold a free unit only for
- * an entry.
+ * waiting for. The rules are:
+ * - A command that frees units must offer them to the oldest waiting-list entry that fits both the stock and its
+ *   customer's purchase limit. Units for which a sale has a queue are exempt.
+ * - No buyer may overtake a waiting-list entry.
+ * - The market may withhold a free unit only for a waiting-list entry.
  */
 import { competeForStock, countMatchingUnits, usesAnyStock } from "./model-goods.ts";
 import type { Judge, LogStep, ScarceGoodsModel } from "./model-market.ts";
@@ -56,7 +56,7 @@ export class OfferJudge implements Judge {
   readonly #market: ScarceGoodsModel;
   readonly #itemNames: readonly string[];
   readonly #reportSituation: ReportSituation;
-  /** For each waiting-list entry that could be served but has no offer yet, the tick since which that is so. */
+  /** For each waiting-list entry that is owed an offer but has none yet, the tick at which the offer became due. */
   #offerDueSinceTick = new Map<WaitingListEntry, number>();
 
   constructor(market: ScarceGoodsModel, { names }: Recording, reached: ReportSituation) {
@@ -157,8 +157,8 @@ export class OfferJudge implements Judge {
   }
 
   /**
-   * Returns the names of the items whose free units this command has increased, before subtracting the offers that it
-   * made.
+   * Returns the names of the items for which this command freed units. It counts units as freed even if the same
+   * command then offered them to a waiting list.
    */
   #stocksFreedBy({ changes }: LogStep): readonly string[] {
     const movements = changes.flatMap(({ kind, stock }) => (kind === "hold-offered" ? [] : stock));

@@ -44,7 +44,10 @@ export class PaymentJudge implements Judge {
   readonly #outcomes = new Map<string, FeedChange>();
   /** The last active state of each hold, keyed by the hold's id. */
   readonly #lastActiveHolds = new Map<string, HoldOrOrder>();
-  /** The position at which each hold's lines were last requested. */
+  /**
+   * For each hold, keyed by id: the log position at which it was made, last changed, or requested by joining a waiting
+   * list.
+   */
   readonly #requestPositions = new Map<string, number>();
   /** The references of the payments whose order or refund is in the feed. */
   readonly #decidedPayments = new Set<string | undefined>();

@@ -28,8 +28,8 @@ type ReportSituation = (situation: (typeof queueSituations)[number]) => void;
 type QueueVisit = CallOf<"queue">;
 
 /**
- * By how many seconds a front-end may misjudge a buyer's arrival time, since it only estimates the market's clock. The
- * error can be larger if a fault hit the front-end just as it learned of the sale.
+ * How many seconds of error are allowed in a buyer's recorded arrival time, because a front-end only estimates the
+ * market's clock. The error can be larger if a fault hit the front-end just as it learned of the sale.
  */
 const arrivalErrorSeconds = 2;
 const lateBuyersMin = 5;
@@ -110,9 +110,9 @@ function checkVisit(
 }
 
 /**
- * Checks the polling pause (`retryIn`) that the queue gave a buyer. A pause longer than a quarter of the admission
- * period must end before the buyer is admitted. Before the sale opens, it must end before anybody is admitted, because
- * its length would otherwise reveal the buyer's lottery number.
+ * Checks that a buyer who was told to wait long before polling again (`retryIn`) was not admitted during that wait. A
+ * wait is long if it exceeds a quarter of the time for which an admission is valid. A wait given before the sale opens
+ * must end before anybody is admitted, or its length would reveal the buyer's place in the lottery.
  */
 function checkPollingPause(sale: Sale, visit: QueueVisit, reached: ReportSituation): void {
   const { rank = 0, retryIn = 0 } = visit.data ?? {};

@@ -1,6 +1,7 @@
 /**
- * Checks reads of the scarce goods. A read must show the stock at the log position in its reply. If any client had seen
- * a later position before the read began, it must also match the stock at that position.
+ * Checks that reads of the simulation's low-stock items are linearizable. A read must show the stock at the log
+ * position in its reply. If any client had seen a later position before the read began, the read must also match the
+ * stock at that later position.
  */
 import { scarceItems } from "./model-goods.ts";
 import type { Judge, ScarceGoodsModel } from "./model-market.ts";

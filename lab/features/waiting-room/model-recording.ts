@@ -1,7 +1,7 @@
 /**
- * The recording of a simulated run that the models of sales, waiting lists and late payments check. It contains the
- * clients' requests and replies, the change feed, and the log's ticks and `admit` commands. The feed gives the order of
- * all changes, so the models need no linearizability search.
+ * Types for the recording of a simulated run: the clients' requests and replies, the change feed, and the log's `tick`
+ * and `admit` commands. The reference models of sales, waiting lists and late payments check this recording. They need
+ * no linearizability search, because the feed gives the order of all changes.
  */
 
 export interface Line {
@@ -71,7 +71,7 @@ export interface FeedChange {
   readonly offers?: { readonly paused: boolean };
   readonly sale?: SaleReply;
   readonly item?: ItemReply;
-  /** The reference of a refused payment. */
+  /** Set if the change is about a refused payment: the payment provider's reference for that payment. */
   readonly reference?: string;
 }
 
@@ -124,7 +124,10 @@ export interface CallOf<Kind extends keyof RequestKinds> {
 }
 export type Call = { [Kind in keyof RequestKinds]: CallOf<Kind> }[keyof RequestKinds];
 
-/** A promise of a sale's queue: no buyer with this `rank` or a later one is admitted before the tick `until`. */
+/**
+ * A guarantee that a sale's waiting room has given: no buyer with this `rank` or a later one is admitted before the
+ * tick `until`.
+ */
 export interface Barrier {
   readonly rank: number;
   readonly until: number;

@@ -19,7 +19,7 @@ export const arrivalSecondAt = (time: number, opensAt: number): number =>
 export interface Ticket {
   readonly sale: string;
   readonly customer: string;
-  /** The ticket's rank, or `undefined` if no answer has shown it. */
+  /** The buyer's rank in the waiting room's queue, or `undefined` if no reply has shown it. */
   rank: number | undefined;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Converts the orders and cancellations of scarce goods into operations of the shared history. Without them, the
- * general history checkers would find gaps in the order numbers, and unexplained cancellations.
+ * Adds the waiting-room simulation's orders and cancellations to the history of all simulated clients. Without them,
+ * the general history checkers would find gaps in the order numbers, and unexplained cancellations.
  */
 import type { Operation } from "../../check/history.ts";
 import { scarceItems } from "./model-goods.ts";
@@ -22,8 +22,8 @@ export function scarceOrdersAsOperations({ feed, calls }: Recording): readonly O
       side: "buy",
       lines,
     } as const;
-    // A repeated callback that returns the same order reports this position too. Take the earliest request, which is
-    // the one that placed the order.
+    // Several requests may report this position, because a repeated payment callback returns the same order. Take the
+    // earliest request, which is the one that placed the order.
     const [call] = byPosition.get(position)?.toSorted((a, b) => a.start - b.start) ?? [];
     if (call === undefined) return [{ ...asked, start: 0, end: null, status: null }];
     const [start, end] = [Math.floor(call.start * 1e6), Math.floor(call.end * 1e6)];

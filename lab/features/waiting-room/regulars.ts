@@ -36,7 +36,10 @@ export class RegularCustomers {
     this.#checkout = checkout;
   }
 
-  /** Lets a customer shop. The order is cancelled later, so that the units come back. */
+  /**
+   * Lets a random customer order or hold the item `name`, or join its waiting list. The resulting order is cancelled
+   * later, so that the units return to the stock.
+   */
   async shopOnce(name: string = this.#store.clients.schedule.pick(wantedItems)): Promise<void> {
     const store = this.#store;
     const { schedule } = store.clients;

@@ -1,6 +1,6 @@
 /**
- * The simulated operator, who runs one sale after another. Meanwhile it changes the prices of the scarce goods, retires
- * an item for a while, and pauses waiting-list offers.
+ * The simulated operator, who runs one sale after another. Meanwhile it changes the prices of the low-stock items,
+ * retires an item for a while, and pauses waiting-list offers.
  */
 import { jsonRequest } from "../../sim/market/writes.ts";
 import { epochMs } from "../../sim/modules/clock.ts";
@@ -16,7 +16,7 @@ const pacingOptions = [{}, {}, { unitsPerBuyer: 1, pacing: "scarcest" }, { units
 export class Seller {
   readonly #shop: SaleServices;
   readonly #store: Storefront;
-  /** The tickets of the last sale, keyed by customer. */
+  /** The waiting-room tickets of the most recent sale, keyed by customer. */
   readonly #tickets = new Map<string, string>();
 
   constructor(shop: SaleServices) {
@@ -54,14 +54,14 @@ export class Seller {
       );
       await this.#sendSaleRequest(sale, { method: "GET", url: `/sales/${sale}` });
       await this.#superviseSale(sale);
-      // The last sale must serve its whole queue. Pacing by the scarcest item admits one buyer at a time and would take
-      // too long, so switch to pacing by total stock.
+      // The last sale must admit everyone in its queue before the run ends. Limiting admissions by the scarcest item
+      // lets in one buyer at a time, which takes too long. So limit them by the total stock instead.
       if (clients.isStopped && pace.pacing)
         await this.#sendSaleRequest(sale, jsonRequest("PATCH", `/sales/${sale}`, { pacing: "total" }));
       if (clients.isStopped) await Promise.all(buyers);
       await this.#sendSaleRequest(sale, jsonRequest("POST", `/sales/${sale}/end`, {}));
-      // Try to buy the sale's leftover units right away. The market may withhold them for the waiting lists, until the
-      // next tick makes the offers.
+      // Try to buy the sale's leftover units right away. The market may refuse, because it keeps them for customers on
+      // the waiting lists, who get their offers at the next tick.
       for (const name of saleStocks)
         void store.runClient("regular", () => this.#shop.regulars.shopOnce(name));
       await store.waitRandomTime(3_000);
@@ -84,8 +84,8 @@ export class Seller {
   }
 
   /**
-   * Issues a presale admission to a member, who tries to use it for two holds at once. The hold expires after a second,
-   * which leaves the unit to the queue.
+   * Admits one customer before the sale opens (a presale). The customer tries to use that admission for two holds at
+   * once. The hold expires after a second, so its unit goes back to the buyers in the queue.
    */
   async #sellToMember(sale: string): Promise<void> {
     const store = this.#store;

@@ -1,10 +1,12 @@
 /**
- * Some simulated runs also sell scarce goods (model-goods.ts). Sales, waiting lists and late payments compete for the
- * same units. So this file starts the clients of all three features, and their models check one shared recording.
+ * Adds *scarce goods* (model-goods.ts) to some simulated runs. Sales, waiting lists and late payments all compete for
+ * the units of these goods. So this file starts the clients of all three features, and the features' reference models
+ * check one shared recording.
  *
- * These runs differ from the others in three ways. The market drops an ended hold from memory almost at once, so that
- * late payments must find their holds in the journal. Wall clocks are corrected regularly, so that sales open. And the
- * ordinary shoppers act less often, so that a run takes about the same processor time.
+ * These runs differ from the others in three ways:
+ * - The market drops an ended hold from memory almost at once, so that a late payment must load its hold from disk.
+ * - Wall clocks are corrected regularly, so that sales open.
+ * - The ordinary shoppers act less often, so that a run takes about as much processor time as any other.
  */
 import type { barrierRules } from "../../../src/features/waiting-room/barriers.ts";
 import { seededRandom } from "../../../src/lib/random.ts";
@@ -39,9 +41,11 @@ const situations = [
 type Situation = (typeof situations)[number];
 
 /**
- * The share of eligible runs that sell scarce goods. Runs with linked items or API keys are not eligible. Nor are runs
- * with other clients that place holds, because those expect the market to remember ended holds. Nor are runs with sale
- * dates, whose clocks may be off by more than one year, the longest arrival time that a queue can count.
+ * The probability that a simulated run sells scarce goods through the waiting room. The following runs never do:
+ * - runs with linked items or API keys;
+ * - runs in which other clients place holds, because those clients expect the market to remember ended holds;
+ * - runs with sale dates, because their clocks may be off by more than a year, and a queue can count arrival times only
+ *   up to a year.
  */
 const scarceGoodsRunShare = 0.55;
 const sellingSalt = 0x70_616964;
@@ -54,8 +58,8 @@ export const sellsScarceGoods = (seed: number): boolean =>
   seededRandom(seed ^ sellingSalt)() < scarceGoodsRunShare;
 
 /**
- * Whether this run lowers the waiting room's thresholds so that a dozen buyers are treated like a large crowd. They
- * then get long polling pauses, while there is enough stock that their turn could come during a pause.
+ * Whether this run lowers the waiting room's thresholds, so that a dozen buyers are treated like a large crowd. They
+ * are then told to poll rarely, although there is enough stock for their turn to come between two polls.
  */
 const isCrowded = (seed: number): boolean => seed % 3 === 0;
 const crowdedQueueSettings: typeof barrierRules.first = {
@@ -83,7 +87,7 @@ const items = Object.entries(scarceItems).map(
 );
 
 const intervalsMs = { regular: 500, read: 200, terms: 1_500, clocks: 5_000 } as const;
-/** No further regular customers start while this many clients are running. */
+/** While this many simulated clients are running, no further regular customer is started. */
 const runningClientsMax = 40;
 
 export const simulation: Simulation<Situation> = {
@@ -136,7 +140,7 @@ class ScarceGoodsParticipant implements Participant {
       });
     void store.runClient("seller", async () => {
       await seller.runSales();
-      // Wait until every waiting-list entry that the stock can serve has got its offer.
+      // Wait until the market has offered units to every customer on a waiting list for whom there is stock.
       await clients.http.wait(1_000 * offerWithinTicks);
     });
     repeat("regular", () => regulars.shopOnce());

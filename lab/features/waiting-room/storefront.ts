@@ -1,4 +1,7 @@
-/** The shop's server, through which all clients of the scarce goods call the market. It records every answer for the models. */
+/**
+ * Simulates a shop's own server. In runs that sell scarce goods, all simulated clients call the market through it. It
+ * records every answer, so that the reference models can check them.
+ */
 import { assert } from "../../../src/lib/assert.ts";
 import type { Clients } from "../../sim/market/clients.ts";
 import { sendGet } from "../../sim/market/reads.ts";
@@ -20,7 +23,7 @@ export const withOperatorToken = (request: Request): Request => ({
 
 export class Storefront {
   readonly clients: Clients;
-  /** The calls, in the order in which they ended. */
+  /** The recorded requests with their answers, in the order in which they were answered. */
   readonly calls: Call[] = [];
   /** The names of the simulated clients that are still running. */
   readonly runningClients = new Set<string>();
@@ -95,8 +98,8 @@ export class Storefront {
   }
 
   /**
-   * Changes a hold's lines. Call this at most once for each hold, because the models identify the request by the hold's
-   * id.
+   * Changes a hold's lines. Call this at most once for each hold, because the reference models that check the history
+   * identify this request by the hold's id.
    */
   changeHold(
     { id, customer = "" }: HoldOrOrder,
@@ -117,9 +120,9 @@ export class Storefront {
   }
 
   /**
-   * Runs `free`, a request that frees units, and reads the item "Slice" at every front-end before and after it. The
-   * freed units may trigger an offer that also takes cake, and every cache must then drop its "Slice", which is made of
-   * cake.
+   * Runs `free`, a request that frees units, and reads the item "Slice" at every front-end before and after it, to
+   * detect stale caches. The freed units may be offered to a waiting list in a hold that also takes cake. "Slice" uses
+   * the cake's stock, so every front-end must then drop it from its cache.
    */
   async withCacheProbes(free: () => Promise<unknown>): Promise<void> {
     const readEverywhere = (): void => {

@@ -46,7 +46,7 @@ export function createLogViewer(disk: SimDisk): () => readonly EntryView[] {
     if (key === known.key) return known.views;
     const log: Entry[] = [];
     for (const entry of groups.flatMap(({ path, offset }) => entriesOfGroup(files.bytes(path), offset))) {
-      // A write replaces all entries from its first index on.
+      // A later write to the log overwrites all entries from its first index on.
       while ((log.at(-1)?.index ?? 0) >= entry.index) log.pop();
       if (entry.index > logBase) log.push(entry);
     }

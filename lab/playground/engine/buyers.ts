@@ -22,8 +22,8 @@ const timeoutMs = 15_000;
 const maxBuyerPauseMs = 4_000;
 const maxShownRequestsPerSender = 8;
 /**
- * Each check reads the whole history, so the automatic buyers' answers trigger one only when the number of answers has
- * grown by this factor.
+ * Each check of the history reads all of it. So an automatic buyer's answer triggers a check only if the number of
+ * answers has grown by this factor since the last check.
  */
 const growthBetweenChecks = 1.02;
 
@@ -71,7 +71,8 @@ export class Buyers {
   }
 
   async #runBuyerLoop(buyer: number): Promise<void> {
-    // Each buyer has its own seeded random generator, so that it pauses for the same times in both simulated systems.
+    // Each buyer has its own seeded random generator, so that it pauses for the same times in each of the two systems
+    // that the playground compares.
     const random = seededRandom(buyer);
     this.#activeBuyers.add(buyer);
     await this.#http.wait((random() * maxBuyerPauseMs) / 4);
@@ -154,8 +155,8 @@ function toRequestView({ by, operation, answer, trace = [] }: BuyerRequest): Req
 }
 
 /**
- * Whether a request certainly had no effect: its connection was refused, or it got status 503. Such an order is removed
- * from the history, so the checkers notice if it was carried out anyway.
+ * Whether a request certainly had no effect, because its connection was refused or it got status 503. Such an order is
+ * removed from the history. If it was carried out anyway, the checkers then find an unexplained order.
  */
 const hadNoEffect = (outcome: Outcome): boolean =>
   outcome.kind === "refused" || (outcome.kind === "reply" && outcome.status === 503);

@@ -1,4 +1,7 @@
-/** The playground in a child process, which stands in for the browser's worker. It is started with lab/sim/hooks.ts. */
+/**
+ * Runs the playground's engine in a child process, which stands in for the browser's web worker in tests. Start it with
+ * the module hook lab/sim/hooks.ts.
+ */
 import type { Request } from "../protocol.ts";
 import { Playground } from "./playground.ts";
 

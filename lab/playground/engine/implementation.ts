@@ -13,8 +13,8 @@ import type { CacheView, EntryView, ProcessName, StockView } from "../protocol.t
 import type { FrameDescription, SentFrame } from "./traffic.ts";
 
 /**
- * Adds a sentence about what just happened to the caption of a guided story. Sentences with the topic "cache" are
- * omitted by most stories.
+ * A function that describes an event to the viewer, by adding a sentence to the caption of the playground's current
+ * scenario. Most scenarios omit sentences with the topic "cache".
  */
 export type Narrate = (sentence: string, topic?: "cache") => void;
 
@@ -29,7 +29,7 @@ export const maxShownLogEntries = 8;
 export interface SystemImplementation {
   /** The name of the log implementation, such as "embedded", as it appears in `ClusterStatus`. */
   readonly engine: string;
-  /** The ids of the requests that are known to have taken stock more than once. */
+  /** The ids of the requests that are known to have been processed twice or more, taking stock each time. */
   readonly doubled?: ReadonlySet<number>;
   /** Prepares the disks before the first start. */
   format?(): Promise<void>;

@@ -19,9 +19,11 @@ const initialItems = playgroundMarket.items.map(({ name, quantity }) => ({
 const extraConfigurationsMax = 10_000;
 
 /**
- * Checks the buyers' operations, and returns a verdict for the page. Each operation's `client` field holds the id of
- * its request. `doubled` has the ids of requests known to have taken stock twice; it only improves the explanation, and
- * never decides the verdict.
+ * Checks the buyers' operations for consistency, and returns a verdict for the page. In these operations, `client`
+ * holds the request's id.
+ *
+ * `doubled` has the ids of the requests that are known to have taken stock twice. It is used only to explain a
+ * violation, never to decide the verdict.
  */
 export function judgeBuyerHistory(
   operations: readonly Operation[],

@@ -33,60 +33,66 @@ const expectedStoryOutcomes: readonly (readonly [
   ["leader-returns", /is paused.*elect.*order-3 now follows/, /is 8, but .* leave 9\. One purchase/],
 ];
 
-longTest("the playground simulates and checks Bazaar beside the course protocol", async (t) => {
-  const { ask, act, play, replay } = openPlayground(t);
+longTest(
+  "the playground runs Bazaar and the course's original protocol side by side, and checks both",
+  async (t) => {
+    const { ask, act, play, replay } = openPlayground(t);
 
-  for (const [name, captions, verdict] of expectedStoryOutcomes) {
+    for (const [name, captions, verdict] of expectedStoryOutcomes) {
+      await t.test(
+        `in the playground story ${name}, Bazaar passes the consistency check, and the course's original protocol fails it`,
+        async () => {
+          for (let seed = 1; seed <= byDepth(1, 1, 50); seed++) {
+            const { story, bazaar, published } = await play(name, seed);
+            assert.match(story?.steps.map((step) => step.bazaar).join(" ") ?? "", captions);
+            assert.ok(story?.steps.every((step) => step.bazaar && step.published));
+            assert.deepEqual([bazaar.verdict.kind, lastAnswer(bazaar)], ["holds", "9 in stock"]);
+            assert.match(published.verdict.text, verdict);
+            assert.match(
+              published.verdict.proof ?? "",
+              /stock at 9, .* Look up Lamp: (8|10) in stock.*^request \d/ms,
+            );
+            assert.deepEqual(requestsInViolation(published), ["Buy 1 Lamp", "Look up Lamp"]);
+          }
+        },
+      );
+    }
+
     await t.test(
-      `in the guided story ${name}, the history checkers accept Bazaar's answers and reject those of the course protocol`,
+      "Bazaar and the course protocol both keep the stock correct if the leader is killed between two orders",
       async () => {
-        for (let seed = 1; seed <= byDepth(1, 1, 50); seed++) {
-          const { story, bazaar, published } = await play(name, seed);
-          assert.match(story?.steps.map((step) => step.bazaar).join(" ") ?? "", captions);
-          assert.ok(story?.steps.every((step) => step.bazaar && step.published));
-          assert.deepEqual([bazaar.verdict.kind, lastAnswer(bazaar)], ["holds", "9 in stock"]);
-          assert.match(published.verdict.text, verdict);
-          assert.match(
-            published.verdict.proof ?? "",
-            /stock at 9, .* Look up Lamp: (8|10) in stock.*^request \d/ms,
+        await ask({ kind: "start", seed: 1 });
+        await act(buyLamp, 200);
+        await act({ kind: "kill", target: "leader" });
+        await act(buyLamp, 1_000);
+        await act(lookUpLamp, 100);
+        const { bazaar, published } = await act(lookUpLamp, 100);
+        for (const system of [bazaar, published]) {
+          assert.deepEqual(
+            [system.verdict.kind, lastAnswer(system)],
+            ["holds", "8 in stock, from the cache"],
           );
-          assert.deepEqual(requestsInViolation(published), ["Buy 1 Lamp", "Look up Lamp"]);
+          assert.deepEqual(system.cache.items, [{ item: "Lamp", quantity: 8 }]);
+          assert.deepEqual(system.stock[0], { item: "Lamp", quantity: 8 });
+          assert.deepEqual(
+            system.logs.map(({ entries }) => entries.flatMap(({ requests }) => requests)),
+            [[1, 2], [1, 2], [1]],
+          );
         }
+        assert.ok(bazaar.cache.lease?.leftMs);
+        assert.match(
+          bazaar.requests[0]?.trace.join("\n") ?? "",
+          /appends entry.*order 0 placed.*answers 200/s,
+        );
+        const after = await act({ kind: "restart", target: "leader" });
+        assert.deepEqual(
+          after.bazaar.cluster.processes.map(({ restarts }) => restarts),
+          [0, 0, 0, 0, 1],
+        );
       },
     );
-  }
 
-  await t.test(
-    "Bazaar and the course protocol both keep the stock correct if the leader is killed between two orders",
-    async () => {
-      await ask({ kind: "start", seed: 1 });
-      await act(buyLamp, 200);
-      await act({ kind: "kill", target: "leader" });
-      await act(buyLamp, 1_000);
-      await act(lookUpLamp, 100);
-      const { bazaar, published } = await act(lookUpLamp, 100);
-      for (const system of [bazaar, published]) {
-        assert.deepEqual([system.verdict.kind, lastAnswer(system)], ["holds", "8 in stock, from the cache"]);
-        assert.deepEqual(system.cache.items, [{ item: "Lamp", quantity: 8 }]);
-        assert.deepEqual(system.stock[0], { item: "Lamp", quantity: 8 });
-        assert.deepEqual(
-          system.logs.map(({ entries }) => entries.flatMap(({ requests }) => requests)),
-          [[1, 2], [1, 2], [1]],
-        );
-      }
-      assert.ok(bazaar.cache.lease?.leftMs);
-      assert.match(bazaar.requests[0]?.trace.join("\n") ?? "", /appends entry.*order 0 placed.*answers 200/s);
-      const after = await act({ kind: "restart", target: "leader" });
-      assert.deepEqual(
-        after.bazaar.cluster.processes.map(({ restarts }) => restarts),
-        [0, 0, 0, 0, 1],
-      );
-    },
-  );
-
-  await t.test(
-    "the playground can advance simulated time just until the next network message arrives, or is sent",
-    async () => {
+    await t.test("the playground can step from one network message to the next", async () => {
       await ask({ kind: "start", seed: 1 });
       await act(buyLamp);
       for (const expected of [1, 2, 3]) {
@@ -97,87 +103,89 @@ longTest("the playground simulates and checks Bazaar beside the course protocol"
         assert.equal(arrived.length, expected);
       }
       assert.ok((await ask({ kind: "advance", ms: 1_000, stopsAtMessage: true })).elapsedMs < 30);
-    },
-  );
+    });
 
-  await t.test(
-    "the playground shows an entry in a follower's log only after the message that replicates it has arrived",
-    async () => {
-      await ask({ kind: "start", seed: 1 });
-      await act(buyLamp);
-      const seen = new Set<string>();
-      for (let i = 0; i < 12; i++) {
-        const { messages, logs, nowMs } = (await ask({ kind: "next-message", skipsRoutine: true })).bazaar;
-        for (const { to, arrivesMs = 0 } of messages.filter(({ label }) => label.startsWith("copy entry"))) {
-          const isShown = logs.some(
-            ({ process, entries }) => process === to && entries.some(({ kind }) => kind === "order"),
-          );
-          if (arrivesMs > nowMs) assert.equal(isShown, false);
-          seen.add(`${to} ${isShown}`);
+    await t.test(
+      "the playground shows an entry in a follower's log only after the message that replicates it has arrived",
+      async () => {
+        await ask({ kind: "start", seed: 1 });
+        await act(buyLamp);
+        const seen = new Set<string>();
+        for (let i = 0; i < 12; i++) {
+          const { messages, logs, nowMs } = (await ask({ kind: "next-message", skipsRoutine: true })).bazaar;
+          for (const { to, arrivesMs = 0 } of messages.filter(({ label }) =>
+            label.startsWith("copy entry"),
+          )) {
+            const isShown = logs.some(
+              ({ process, entries }) => process === to && entries.some(({ kind }) => kind === "order"),
+            );
+            if (arrivesMs > nowMs) assert.equal(isShown, false);
+            seen.add(`${to} ${isShown}`);
+          }
         }
-      }
-      assert.equal(seen.size, 4, "both followers were seen without the entry, and with it");
-    },
-  );
+        assert.equal(seen.size, 4, "both followers were seen without the entry, and with it");
+      },
+    );
 
-  await t.test(
-    "when the course protocol takes stock twice, the page suggests a look-up, and that look-up makes the checker report a violation",
-    async () => {
-      await ask({ kind: "start", seed: 1 });
-      await act(buyLamp, 35);
-      const { published, bazaar } = await act({ kind: "kill", target: "leader" }, 1_000);
-      assert.match(published.verdict.text, /look the item up/);
-      assert.doesNotMatch(bazaar.verdict.text, /look the item up/);
-      assert.equal((await act(lookUpLamp, 100)).published.verdict.kind, "broken");
-    },
-  );
+    await t.test(
+      "after the course protocol has processed an order twice, the look-up that the page suggests reveals the violation",
+      async () => {
+        await ask({ kind: "start", seed: 1 });
+        await act(buyLamp, 35);
+        const { published, bazaar } = await act({ kind: "kill", target: "leader" }, 1_000);
+        assert.match(published.verdict.text, /look the item up/);
+        assert.doesNotMatch(bazaar.verdict.text, /look the item up/);
+        assert.equal((await act(lookUpLamp, 100)).published.verdict.kind, "broken");
+      },
+    );
 
-  await t.test(
-    "the playground refuses more than 12 unanswered requests, whether the user sends them or a link replays them",
-    async () => {
-      await ask({ kind: "start", seed: 1 });
-      await act({ kind: "kill", target: "frontend-1" });
-      for (let i = 0; i < 12; i++) await act(buyLamp);
-      await assert.rejects(act(lookUpLamp), /12 of your requests are unanswered/);
-      const actions = Array.from({ length: 600 }, () => ({ atUs: 0, action: buyLamp }));
-      const link = encodeLink("test", { seed: 1, story: undefined, actions, untilUs: 1e6 }) ?? "";
-      await assert.rejects(ask({ kind: "open", link }), /impossible run/);
-    },
-  );
+    await t.test(
+      "the playground allows at most 12 unanswered requests, also when it replays a link",
+      async () => {
+        await ask({ kind: "start", seed: 1 });
+        await act({ kind: "kill", target: "frontend-1" });
+        for (let i = 0; i < 12; i++) await act(buyLamp);
+        await assert.rejects(act(lookUpLamp), /12 of your requests are unanswered/);
+        const actions = Array.from({ length: 600 }, () => ({ atUs: 0, action: buyLamp }));
+        const link = encodeLink("test", { seed: 1, story: undefined, actions, untilUs: 1e6 }) ?? "";
+        await assert.rejects(ask({ kind: "open", link }), /impossible run/);
+      },
+    );
 
-  await t.test(
-    "opening a run's link reproduces its story and later faults exactly, even if time advances in different steps",
-    async () => {
-      let view = await play("reply-lost", 5);
-      const actions: readonly Action[] = [
-        { kind: "crowd", buyers: 5 },
-        { kind: "wipe", target: "order-3" },
-        { kind: "pause", target: "catalog-1" },
-        buyLamp,
-        { kind: "isolate", target: "leader" },
-        { kind: "restart", target: "frontend-1" },
-        { kind: "heal-all" },
-      ];
-      for (const action of actions) {
-        await act(action, 210.7);
-        view = await ask({ kind: "next-message", skipsRoutine: false });
-      }
-      assert.deepEqual(await replay(view), view);
-    },
-  );
+    await t.test(
+      "a link to a playground run replays the same story and the same injected faults",
+      async () => {
+        let view = await play("reply-lost", 5);
+        const actions: readonly Action[] = [
+          { kind: "crowd", buyers: 5 },
+          { kind: "wipe", target: "order-3" },
+          { kind: "pause", target: "catalog-1" },
+          buyLamp,
+          { kind: "isolate", target: "leader" },
+          { kind: "restart", target: "frontend-1" },
+          { kind: "heal-all" },
+        ];
+        for (const action of actions) {
+          await act(action, 210.7);
+          view = await ask({ kind: "next-message", skipsRoutine: false });
+        }
+        assert.deepEqual(await replay(view), view);
+      },
+    );
 
-  await t.test(
-    "an invalid link, seed or action is refused without changing the current playground run",
-    async () => {
-      const before = await ask({ kind: "start", seed: 1, story: "leader-dies" });
-      await assert.rejects(ask({ kind: "open", link: "v=test&seed" }), /damaged/);
-      await assert.rejects(ask({ kind: "start", seed: 0.5 }), /seed must be an integer/);
-      await assert.rejects(act({ kind: "crowd", buyers: 11 }), /must be one of/);
-      await assert.rejects(act(buyLamp), /Finish the story/);
-      assert.deepEqual(await ask({ kind: "advance", ms: 100 }), before);
-    },
-  );
-});
+    await t.test(
+      "an invalid link, seed or action is refused without changing the current playground run",
+      async () => {
+        const before = await ask({ kind: "start", seed: 1, story: "leader-dies" });
+        await assert.rejects(ask({ kind: "open", link: "v=test&seed" }), /damaged/);
+        await assert.rejects(ask({ kind: "start", seed: 0.5 }), /seed must be an integer/);
+        await assert.rejects(act({ kind: "crowd", buyers: 11 }), /must be one of/);
+        await assert.rejects(act(buyLamp), /Finish the story/);
+        assert.deepEqual(await ask({ kind: "advance", ms: 100 }), before);
+      },
+    );
+  },
+);
 
 longTest(
   "if a deliberate bug makes Bazaar ignore request ids, the playground's checkers report the duplicated order",

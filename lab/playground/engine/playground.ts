@@ -1,7 +1,7 @@
 /**
- * The playground's engine: it handles the web page's requests to start, advance and change a simulated run. It works
- * only with the simulator's stand-ins for network, disk and clock. The browser bundle has them built in, and Node loads
- * them through lab/sim/hooks.ts.
+ * Runs the playground's simulation: handles the web page's requests to start, advance and change a run. It needs the
+ * simulator's replacements for Node's network, disk and clock modules. The browser bundle has them built in, and Node
+ * loads them through lab/sim/hooks.ts.
  */
 import type { Request, Response } from "../protocol.ts";
 import { decodeLink, Refusal, type RunRecord } from "./link.ts";
@@ -13,8 +13,8 @@ export class Playground {
   #previousResponse: Promise<unknown> = Promise.resolve();
 
   /**
-   * `version` identifies the simulated code, in up to 40 letters, digits, dots and hyphens. Links work only with the
-   * version that created them.
+   * `version` identifies the simulated code, in up to 40 letters, digits, dots and hyphens. A shareable link to a run
+   * works only with the version that created it.
    */
   constructor(version: string) {
     this.#version = version;

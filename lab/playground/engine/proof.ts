@@ -18,8 +18,8 @@ export function explainViolationForLearners(
   history: Recording,
   { violation, deadEnd }: Contradiction,
 ): string {
-  // The violation was not found by the linearizability search, so its message may refer to log positions. Use the
-  // default legend, which shows them.
+  // Without `deadEnd`, the violation comes from the checker that uses log positions, and its message may refer to them.
+  // So draw the timeline with its default labels, which show the positions.
   if (deadEnd === undefined) return `${violation.message}\n\n${drawTimeline(history, violation.operations)}`;
   return [
     ...explainDeadEnd(deadEnd),

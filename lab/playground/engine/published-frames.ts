@@ -1,6 +1,7 @@
 /**
- * Labels the network messages of the course assignment's published protocol (lab/course), and derives captions from
- * them, because that protocol's processes emit almost no events.
+ * Describes the network messages of the course assignment's protocol (lab/course) for the playground: it labels each
+ * message, and derives captions from the messages. This is needed because that protocol's processes emit almost no
+ * events.
  */
 import { countWithNoun } from "../../../src/protocol/process-events.ts";
 import { frameKinds } from "../../course/link.ts";
@@ -18,8 +19,8 @@ export class PublishedFrameLabeller {
   readonly #narrate: Narrate;
   readonly #requests: { readonly key: string; readonly request: Request }[] = [];
   /**
-   * The `reference` of each recent order that the front-end has sent, and of each for which the catalog has taken
-   * stock.
+   * The `reference` values of recent orders, kept to detect repeats. The first list has the orders that the front-end
+   * sent, and the second those for which the catalog took stock.
    */
   readonly #sentReferences: OrderRequest["reference"][] = [];
   readonly #tradedReferences: OrderRequest["reference"][] = [];

@@ -113,7 +113,10 @@ export class PlaygroundRun {
       );
   }
 
-  /** The systems whose simulated clock is running. */
+  /**
+   * The simulated systems whose clocks should advance. During a guided story, a system that has finished the current
+   * step waits for the other one.
+   */
   get #runningSystems(): readonly SimulatedSystem[] {
     const story = this.#story;
     return story === undefined || story.state === "ended"
@@ -135,7 +138,7 @@ export class PlaygroundRun {
 
   async advanceToMessage(skipsRoutine: boolean): Promise<void> {
     this.#assertTimeRemains();
-    // The minimum network latency. Advancing by at most this much cannot skip over a message's whole flight.
+    // Advance in steps of the minimum network latency, so that no message is both sent and delivered within one step.
     const safeUs = networkConditions.fastMs * 1_000;
     for (let passedUs = 0; passedUs < advanceUsMax; passedUs += safeUs) {
       const waitsUs = this.#runningSystems.flatMap(({ traffic, nowMs }) =>
@@ -151,7 +154,10 @@ export class PlaygroundRun {
     }
   }
 
-  /** Advances simulated time to `endUs`. Returns false if it stopped because a story's step or the replay has ended. */
+  /**
+   * Advances simulated time to `endUs`. Returns false if it stopped early, because a step of the guided story or the
+   * replay of a recorded run has ended.
+   */
   async #advanceTo(endUs: number): Promise<boolean> {
     while (this.#nowUs < Math.min(endUs, runUsMax)) {
       const systems = this.#runningSystems;

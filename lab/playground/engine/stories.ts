@@ -1,7 +1,7 @@
 /**
- * The playground's guided stories, each of which demonstrates one fault. The same script drives Bazaar and the course
- * protocol, and cannot tell them apart, so both get the same fault at the same step. A script narrates only what it
- * does or sees. The systems narrate their own reactions, and the history checkers give the verdicts.
+ * The playground's guided stories, each of which demonstrates one fault. A story runs the same script against Bazaar
+ * and against the course assignment's protocol, so both get the same fault at the same step. The script narrates only
+ * its own actions and observations. Each system narrates its own reactions, and the history checkers give the verdicts.
  */
 import { present } from "../../../src/lib/assert.ts";
 import type { ProcessName, StoryName, StoryView, SystemName, VerdictView } from "../protocol.ts";
@@ -13,7 +13,10 @@ export interface StoryScene {
   readonly system: SimulatedSystem;
   /** The replica that led when the story began. */
   readonly leader: ProcessName;
-  /** The in-flight network message that the story's fault will hit, once the script has found it. */
+  /**
+   * The in-flight network message that the story's fault will affect. It is undefined until the story's script has
+   * found that message.
+   */
   target?: Message | undefined;
   say(sentence: string): void;
 }
@@ -31,8 +34,8 @@ interface Step {
 export interface Story extends Pick<StoryView, "introduction" | "assumption"> {
   readonly steps: readonly Step[];
   /**
-   * For each system and verdict, a sentence that explains it. The one that matches the checkers' actual verdict is
-   * appended to the story's last caption.
+   * For each simulated system, a sentence that explains each possible verdict of the history checkers. The sentence for
+   * the actual verdict is appended to the story's last caption.
    */
   readonly reasons: Readonly<Record<SystemName, Partial<Record<VerdictView["kind"], string>>>>;
 }
@@ -43,12 +46,13 @@ function* wait(ms: number): StepScript {
 
 function* untilAnswered({ system }: StoryScene): StepScript {
   while (system.buyers.pending.size > 0) yield;
-  // Let the slower follower catch up, and the request's trace complete.
+  // Wait until the slower follower has caught up and the request's trace is complete.
   yield* wait(110);
 }
 
 /**
- * Orders a lamp, and lets time pass until the first network message with this `role` is about halfway to its receiver.
+ * Orders a lamp. Then advances the simulation until the first network message with this `role` (such as a reply) is
+ * about halfway to its receiver.
  */
 function* orderAndWaitForMessage(role: FrameDescription["role"], scene: StoryScene): StepScript {
   scene.system.act({ kind: "buy", item: "Lamp", quantity: 1 });

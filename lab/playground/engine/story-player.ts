@@ -66,7 +66,10 @@ export class StoryPlayer {
     this.tick();
   }
 
-  /** Advances both systems' story scripts by one `yield`. Call it after each simulated millisecond of a step. */
+  /**
+   * Advances the story's script (a generator) in each of the two simulated systems, up to its next `yield`. Call it
+   * after each simulated millisecond of a story step.
+   */
   tick(): void {
     assert(this.#stepElapsedMs++ < stepMsMax, "a story's step ends in time");
     for (const part of Object.values(this.#progressBySystem)) {

@@ -239,9 +239,10 @@ export class SimulatedSystem {
   }
 
   /**
-   * Refreshes a process's cached status, as an event inside the simulation. It is called whenever something happens to
-   * the process. `view` must not ask instead: a status request makes a replica flush its store, so the page's frame
-   * rate would change the run.
+   * Refreshes a process's cached status. Called whenever something happens to the process.
+   *
+   * `view` uses this cache instead of asking the process. A status request makes a replica flush its store, so asking
+   * on every frame would make the simulation depend on the page's frame rate.
    */
   #refreshStatus(name: ProcessName): void {
     const process = this.processes[name];

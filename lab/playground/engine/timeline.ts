@@ -22,8 +22,8 @@ const traceCollectionDelaysMs = [0, 101] as const;
 function toShownEvent(timed: TimelineEvent): FormattedEvent {
   const { event } = timed;
   const parts = eventParts(timed);
-  // A leader in term 0 means the course protocol, which has neither terms nor elections, and so needs different
-  // wording.
+  // Only the published course protocol has a leader in term 0. It has neither terms nor elections, so its events need
+  // different wording.
   if (event.kind !== "state-changed" || event.term > 0 || event.leader === null) return parts;
   return {
     ...parts,
@@ -40,8 +40,8 @@ export class Timeline {
   readonly #requestsByTraceId = new Map<string, BuyerRequest>();
 
   /**
-   * `received` must return the request that the front-end is currently receiving if the user sent it, and otherwise
-   * `undefined`.
+   * The callback `received` returns the request that the front-end is receiving at this moment, if the playground's
+   * user sent it. Otherwise it returns `undefined`.
    */
   constructor(schedule: Schedule, received: () => BuyerRequest | undefined) {
     this.#schedule = schedule;

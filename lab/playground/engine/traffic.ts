@@ -1,6 +1,6 @@
 /**
- * Records the messages on one simulated network for the playground's diagram, and drops those that a story's fault
- * hits.
+ * Records the messages on one simulated network, for the playground's diagram. It also drops messages when a guided
+ * story injects that fault.
  */
 import { present } from "../../../src/lib/assert.ts";
 import { ByteReader } from "../../../src/lib/bytes.ts";
@@ -11,8 +11,8 @@ import { keepNewest } from "./newest.ts";
 
 export interface FrameDescription extends Pick<MessageView, "label" | "topic"> {
   /**
-   * Marks a message that a story can choose to drop or interrupt. `order` and `reply` are the order and its answer
-   * between front-end and leader.
+   * Marks a message that the playground's guided stories can pick as the target of a fault. `order` is an order sent
+   * from the front-end to the leader, and `reply` is the leader's answer.
    */
   readonly role?: "order" | "reply" | "invalidation";
 }
@@ -32,8 +32,8 @@ export interface Message {
 }
 
 /**
- * The maximum number of in-flight messages shown. Routine messages that wait at a cut link are hidden first, then the
- * oldest other messages.
+ * The maximum number of in-flight messages shown. Beyond it, background messages such as heartbeats that wait at a cut
+ * link are hidden first, and then the oldest other messages.
  */
 const inFlightMax = 80;
 const maxShownDeliveredMessages = 20;
@@ -55,8 +55,9 @@ export class Traffic implements NetworkTap {
   /** The number of messages sent so far, not counting routine ones such as heartbeats. */
   nonRoutineMessageCount = 0;
   /**
-   * The HTTP request most recently delivered to the front-end. It is `undefined` if the front-end was paused, because
-   * it may then read requests in a different sequence.
+   * The HTTP request most recently delivered to the front-end, used to match traces to the user's requests. It is
+   * `undefined` if the front-end was paused, because the front-end may then read its requests in a different sequence
+   * than they were delivered.
    */
   lastRequest: object | undefined;
 
@@ -132,8 +133,8 @@ export class Traffic implements NetworkTap {
       payload.kind === "http"
         ? [describeHttp(payload)]
         : splitFrames(payload.bytes).map((frame) => this.#describe({ ...frame, ...ends }));
-    // One socket write can contain several frames. Label it after those with a `role`, or else the first that is not
-    // routine.
+    // One socket write can contain several frames. Its label lists the frames that have a `role`. If there are none, it
+    // names the first frame that is not background traffic such as a heartbeat.
     const withRole = parts.filter(({ role }) => role !== undefined);
     const main =
       withRole[0] ?? parts.find((part) => part.topic !== "routine") ?? present(parts[0], "a frame");

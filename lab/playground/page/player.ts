@@ -7,8 +7,8 @@ import type { SendToWorker } from "./start-worker.ts";
 import { systemNames } from "./systems.ts";
 
 /**
- * The playback speeds; `rate` is simulated time divided by real time. `follow` slows down only while a message is in
- * flight and no automatic buyers are active.
+ * The playback speeds. `rate` is simulated time divided by real time. The speed `follow` uses its slow rate only while
+ * a message is in flight and no automatic buyers are active.
  */
 export const playbackSpeeds = {
   follow: { label: "Slow for messages", rate: 1 / 70 },
@@ -19,7 +19,7 @@ export const playbackSpeeds = {
 export type Speed = keyof typeof playbackSpeeds;
 
 export interface PlayerState {
-  /** The latest view, or `undefined` until the first run has started. */
+  /** The latest state of the simulation, for display. `undefined` until the first run has started. */
   readonly view: PlaygroundView | undefined;
   readonly speed: Speed;
   readonly isStopped: boolean;
@@ -78,7 +78,10 @@ export class Player {
   /** Real time since the story's last step ended. */
   #msSinceStepEnded = 0;
   #pendingRequestCount = 0;
-  /** The systems whose simulated clock is running. In a story one may wait for the other, even with a message in flight. */
+  /**
+   * Which of the simulated systems are currently running. In a guided story, the system that finishes a step first is
+   * frozen until the other catches up, even if it has a message in flight.
+   */
   #runningSystems = systemNames;
 
   constructor(ask: SendToWorker, onChange: () => void) {

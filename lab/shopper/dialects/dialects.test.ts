@@ -94,7 +94,7 @@ for (const dialect of dialectNamesUnderTest) {
   });
 }
 
-test("with the flask dialect, `shop` falls back to the items of Bazaar's `stocks` market if the server lacks flask's own items", async (t) => {
+test("`shop` with the flask dialect orders the `stocks` market's items if the server lacks the dialect's default items", async (t) => {
   const { report } = await shopAtFakeServer(t, "flask", {}, { names: ["FishCo", "BoarCo"] });
   assert(report.ordersPlaced > 20);
   assert.equal(shopExitCode(report), 0);
@@ -281,7 +281,7 @@ for (const [what, field, status, body, exitCode, shown] of [
   });
 }
 
-test("an HTML 404 page from a path that has worked before counts as a refused order, or for a query as a lost order", async (t) => {
+test("an HTML 404 from a path that worked before counts as a refusal for an order, and as a lost order for a look-up", async (t) => {
   for (const [field, exitCode] of [
     [confirmationField, 0],
     ["number", 3],

@@ -53,7 +53,8 @@ export const htmlPageRefusalReason = "with an HTML page";
 interface Reply {
   readonly facts: ReplyFacts;
   /**
-   * The raw request and reply, for messages. Set if another system's reply was interpreted as "missing" or "refused".
+   * The raw request and reply, to quote in error messages. Set if a server other than Bazaar replied, and its reply was
+   * interpreted as "missing" or "refused".
    */
   readonly quoted?: string;
 }
@@ -89,7 +90,7 @@ export interface ShopService {
    * after a broken connection.
    */
   readonly keyed: boolean;
-  /** Whether a confirmation contains an order number. */
+  /** Whether the reply to a successful order contains the order's number. */
   readonly numbered: boolean;
   /** All items, or only those in `names` that exist. */
   list(names: readonly string[] | undefined): Promise<ItemListing>;

@@ -66,8 +66,8 @@ export class CourseCluster implements SimulatedSystem {
     this.catalog = this.#createProcess(catalog, () =>
       startCourseCatalog({ ...common(catalog), role: "catalog", listen: catalog, market }),
     );
-    // Run with or without a cache. Without one, clients see wrong stock directly. With one, they can also see stale
-    // reads.
+    // Randomly run with or without a cache. Without a cache, clients see errors in the catalog's stock at once. With
+    // one, they can also get stale reads.
     const cache = this.schedule.pick([0, 8]);
     this.frontend = this.#createProcess(listen, (host) =>
       startCourseFrontend(

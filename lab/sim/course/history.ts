@@ -20,7 +20,10 @@ import { type History, type HistoryOptions, PromiseBroken, type World } from "..
 import { CourseCluster } from "./cluster.ts";
 import { type CourseOrderPlan, CourseShoppers } from "./shoppers.ts";
 
-/** Thrown if the checkers reject a history. `violations` lists the known kinds of violation that the history proves. */
+/**
+ * Thrown if the consistency checkers reject a recorded history. `violations` lists which of the known kinds of
+ * violation occur in that history.
+ */
 export class ViolationFound extends PromiseBroken {
   override readonly name = "ViolationFound";
   readonly violations: readonly ProvenViolation[];
@@ -37,7 +40,7 @@ export class ViolationFound extends PromiseBroken {
  */
 const plentifulItems = ["Lamp", "Rope", "Chair"];
 const ordersPerItem = 6;
-/** Items with a single unit each, which one client orders. */
+/** Items with a stock of one unit. Each is ordered by only one client. */
 const singleUnitItems = ["Vase", "Clock", "Globe", "Mirror"];
 const clientCount = 3;
 
@@ -69,7 +72,10 @@ const recoveryTimeoutMs = 60_000;
 /** How long the run waits before its final reads, so that every message has arrived and every timeout has expired. */
 const settleMs = 5_000;
 
-/** Roughly how long one order takes. A fault that is aimed at an order is injected within this time. */
+/**
+ * Roughly how long one order takes. A fault that should interrupt an order is injected within this time of the order's
+ * start.
+ */
 const orderDurationMs = 6;
 
 export class CourseHistory implements History {

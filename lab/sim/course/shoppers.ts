@@ -25,7 +25,7 @@ export interface CourseShoppersOptions {
   readonly onOrder: () => void;
 }
 
-/** The client's timeout is longer than the time for which the front-end retries. */
+/** The client's request timeout. It is longer than the time for which the front-end retries a request. */
 const timeoutMs = 20_000;
 const pauseMs = 150;
 /** The pause before a failed read is retried, during the final reads of all items and orders. */

@@ -109,8 +109,8 @@ export const commonFaults = {
 } satisfies Record<string, Fault>;
 
 /**
- * The pause between two disk hangs, in which the affected replicas catch up. Without it, the lagging and the newly hung
- * replicas together might be a majority.
+ * The pause between two disk hangs, in which the affected replicas catch up. Without it, the replicas that still lag
+ * and those that hang next might together be a majority.
  */
 const catchUpMs = 3_000;
 

@@ -40,7 +40,7 @@ export class SimDisk {
     return `${this.directory}/log`;
   }
 
-  /** The index before the first entry of the log. */
+  /** The index just before the first entry that the log still has. */
   get logBase(): number {
     return logBase(this.files, this.logDirectory).index;
   }
@@ -72,7 +72,8 @@ export class SimDisk {
 
   /** Makes the disk usable again, for the next process. */
   start(): void {
-    // Drop the calls that the previous process may have made after its end, within the same simulated event.
+    // A simulated process may run on until the end of the event in which it died. Drop any disk calls that it made in
+    // that time.
     this.times.dropPendingCalls();
     this.store.release();
     this.files.off = false;
@@ -98,7 +99,10 @@ export class SimDisk {
     return Object.assign(new Error(`EIO: i/o error, ${operation}`), { code: "EIO", syscall: operation });
   }
 
-  /** Limit the free space for the log's files; `Infinity` removes the limit. For the store see `StoreFile.full`. */
+  /**
+   * Limits the free disk space for the log's files; `Infinity` removes the limit. The simulated database is not
+   * affected: set `StoreFile.full` for that.
+   */
   setFreeBytes(bytes: number): void {
     this.files.capacity = this.files.usedBytes + bytes;
   }
@@ -115,7 +119,7 @@ export class SimDisk {
     return flipBit(this.files, this.times.machine.schedule, where);
   }
 
-  /** Cut this many bytes off the end of the newest log records. Returns false if there are none. */
+  /** Cuts `bytes` bytes off the end of the write-ahead log. Returns false if the log has no records. */
   truncateLog(bytes: number): boolean {
     return truncateLog(this.files, bytes);
   }

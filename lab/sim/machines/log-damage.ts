@@ -85,7 +85,7 @@ export function flipBit(
   const groups = allRecordGroups(files);
   const isSynced = ({ path, offset, end }: RecordGroup): boolean => files.isSynced(path, offset, end);
   const synced = (where === "middle" ? groups.slice(0, -1) : groups.slice(-1)).filter(isSynced);
-  // Half of the time, the bit is near the end, in entries that may not be applied yet.
+  // Half of the time, flip a bit in one of the last five writes, whose entries may not be applied yet.
   const choice = schedule.chance(0.5) ? synced : synced.slice(-5);
   if (choice.length === 0) return undefined;
   const group = schedule.pick(choice);
@@ -100,7 +100,7 @@ export function flipBit(
   return isFollowed && isCurrent ? "before the end" : "at the end";
 }
 
-/** Cut this many bytes off the end of the newest records. Returns false if there are none. */
+/** Cuts `bytes` bytes off the end of the log's last write. Returns false if the log has no records. */
 export function truncateLog(files: CrashFiles, bytes: number): boolean {
   const last = allRecordGroups(files).at(-1);
   if (last === undefined) return false;

@@ -104,7 +104,7 @@ export class Network {
   }
 
   tap: NetworkTap | undefined;
-  /** How often cuts were healed. */
+  /** The number of times that cut links were healed. */
   healCount = 0;
   /** The longest delay of any message so far. */
   slowestMs = 0;

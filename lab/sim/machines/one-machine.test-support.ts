@@ -54,7 +54,7 @@ export class OneMachine {
     });
   }
 
-  /** End the process, and begin the next one. */
+  /** Crashes the machine's process, with a power failure if `how` says so, and starts a new process. */
   crash(how: "die" | "losePower" = "die"): void {
     this.machine.endProcess();
     this.disk[how]();

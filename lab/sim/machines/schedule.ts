@@ -1,10 +1,10 @@
 /**
- * The only source of time and randomness in a simulated history: an event queue ordered by virtual time, and one
- * seeded generator for every decision. So a seed replays a history exactly, which the trace hash verifies.
+ * The only source of time and randomness in a simulated run: an event queue ordered by virtual time, and one seeded
+ * random generator for every decision. So the same seed repeats a run exactly, which a hash of all events verifies.
  *
- * An event belongs to a machine. It is dropped if the machine's process has ended since, and waits while the machine
- * is paused. Each event runs to completion, with all promises that it settles, before the next one: production code
- * that awaits behaves as in a process of its own.
+ * An event belongs to a simulated machine. It is dropped if the machine's process ends before it is due, and it waits
+ * while the machine is paused. Each event runs to completion before the next one starts, including all promise
+ * callbacks that it triggers. So production code that awaits behaves as if it had a process of its own.
  */
 import { integerBetween, type Random, seededRandom } from "../../../src/lib/random.ts";
 
@@ -14,7 +14,7 @@ import { integerBetween, type Random, seededRandom } from "../../../src/lib/rand
  */
 export type EventKind = "timer" | "input";
 
-/** What the schedule needs of a machine. machine.ts explains the fields. */
+/** The part of a simulated machine that the scheduler uses. The fields are documented in machine.ts. */
 export interface EventOwner {
   readonly generation: number;
   readonly isRunning: boolean;
@@ -50,7 +50,10 @@ function isBefore(a: Event, b: Event): boolean {
  */
 const eventsPerTurn = 64;
 
-/** A process generation that matches no machine's, so that events marked with it are dropped. */
+/**
+ * Each start of a simulated machine's process has a generation number. This one matches no process, so events marked
+ * with it are dropped.
+ */
 const noGeneration = -1;
 
 const realImmediate = globalThis.setImmediate;
@@ -106,8 +109,8 @@ export class Schedule {
   }
 
   /**
-   * Schedules an event of a machine's current process. The event is dropped if that process ends first. Events with the
-   * same `source` keep their order across a pause.
+   * Schedules an event for the process that now runs on `machine`. The event is dropped if that process ends first.
+   * Events with the same `source` keep their order even if the process is paused and resumed.
    */
   runOn(machine: EventOwner, delayMs: number, kind: EventKind, run: () => void, source?: object): Event {
     return this.#addEvent(this.now + delayMs, machine, kind, run, source);
@@ -184,7 +187,8 @@ export class Schedule {
     source: object | undefined,
   ): Event {
     const events = this.#events;
-    // Events that an ended process schedules in its last event are dropped.
+    // A process that has just ended may still schedule events before its last callback returns. Mark those events so
+    // that they are dropped.
     const generation = machine === undefined ? 0 : machine.isRunning ? machine.generation : noGeneration;
     const event = { at, number: this.#nextEventNumber++, machine, generation, kind, source, run };
     let index = events.length;

@@ -22,7 +22,7 @@ export class StoreFile {
   readonly path: string;
   readonly times: DiskTimes;
   rows = new MemoryStore();
-  /** The replica that created the file; `undefined` if there is none. */
+  /** The replica that created the database file, or `undefined` if no file exists. */
   owner: ReplicaIdentity | undefined;
   /** Why the file is unreadable, if it is. The next start must then quarantine it. */
   damage: string | undefined;

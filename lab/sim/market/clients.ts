@@ -1,5 +1,5 @@
 /**
- * What all simulated clients of one history share: their machine, what they know of the market, and the record of their
+ * What all clients of one simulated run share: their machine, what they know of the market, and the record of their
  * operations (lab/check/history.ts).
  */
 import type { MarketDefinition } from "../../../src/market/definition/definition.ts";
@@ -26,7 +26,7 @@ export interface ClientEvents {
   sent(port: number, orders: number): void;
 }
 
-/** Sends one attempt of a request with somebody's credentials. */
+/** A function that sends one attempt of a request, adding credentials if needed. */
 export type Sender = (port: number, request: Request, timeoutMs: number) => Promise<Outcome>;
 
 export interface ClientRequest extends Request {
@@ -47,9 +47,9 @@ export class Clients {
   readonly answeredAt: number[] = [];
   /** Names of items that a client tried to add. */
   readonly addedItemNames = new Set<string>();
-  /** Requests that are in flight. */
+  /** The number of requests in flight. */
   #openWrites = 0;
-  /** Requests that will be sent again. */
+  /** The number of requests that are waiting to be retried. */
   #pendingRetries = 0;
   /** One more than the highest order number that any client has seen. */
   nextOrderNumber = 0;
@@ -59,10 +59,7 @@ export class Clients {
   readonly #lastChangePositions = new Map<string, number>();
   /** Once this is set, clients start no new operations. */
   isStopped = false;
-  /**
-   * Sends the requests that have no sender of their own. By default it adds no credentials; a feature's simulation may
-   * replace it.
-   */
+  /** The default function for sending requests. It adds no credentials. A feature's simulation may replace it. */
   sender: Sender = (port, request, timeoutMs) => this.http.request(port, request, timeoutMs);
 
   constructor({ schedule, coverage, definition, frontendPorts }: SimCluster, events: ClientEvents) {

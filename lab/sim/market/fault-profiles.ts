@@ -30,7 +30,7 @@ interface FaultTheme {
 }
 
 const faultThemes = {
-  /** This theme targets acknowledgements that are sent before their data is durable. */
+  /** This group of faults exposes acknowledgements that are sent before their data is durable. */
   durability: {
     everyMs: [800, 2_000],
     onEvent: [0, 0.05, 0.3],
@@ -38,11 +38,13 @@ const faultThemes = {
     leader: [0, 0.5],
     all: 0.8,
   },
-  /** This theme causes frequent leader changes. */
+  /** This group of faults causes frequent leader changes. */
   elections: { everyMs: [150, 300, 800], onEvent: [0, 0.05, 0.2], onAnswer: [0, 0.01], leader: [0.3, 0.7] },
-  /** This theme produces replicas that have lost data. */
+  /** This group of faults makes replicas lose data. */
   losses: { everyMs: [800, 2_000], onEvent: [0, 0.05], onAnswer: [0, 0.02], leader: [0.2, 0.6] },
-  /** This theme uses pauses and delays, to expose processes that make wrong assumptions about elapsed time. */
+  /**
+   * This group of faults uses pauses and delays, to expose processes that make wrong assumptions about elapsed time.
+   */
   time: {
     everyMs: [150, 400, 1_000],
     onEvent: [0, 0.1],
@@ -50,15 +52,15 @@ const faultThemes = {
     leader: [0.2, 0.5],
     frontend: 0.4,
   },
-  /** This theme causes planned leadership transfers that some processes learn of late. */
+  /** This group of faults causes planned leadership transfers, and makes some processes learn of them late. */
   transfers: { everyMs: [1_500, 3_000], leader: [0.3], frontend: 0.6 },
-  /** This theme keeps replicas down until the others have compacted the entries that they lack. */
+  /** This group of faults keeps replicas down until the others have compacted the entries that they lack. */
   absence: { everyMs: [800, 2_000], leader: [0, 0.4], all: 0.5 },
-  /** This theme has long faults, which more frequent faults would end too early. */
+  /** This group has few but long faults. More frequent ones would end each other too early. */
   lasting: { everyMs: [5_000, 10_000] },
 } as const satisfies Record<string, FaultTheme>;
 
-/** The relative weight of each fault in each theme. */
+/** How often each kind of fault is chosen within each group of related faults (`faultThemes`), as relative weights. */
 const faultWeights: Readonly<Record<FaultKind, Partial<Record<keyof typeof faultThemes, number>>>> = {
   kill: { durability: 1, elections: 1, losses: 1, time: 1, transfers: 1 },
   "kill several": { absence: 1 },
@@ -94,7 +96,7 @@ const faultWeights: Readonly<Record<FaultKind, Partial<Record<keyof typeof fault
   "interrupt batch": { durability: 1, transfers: 2, absence: 1 },
 };
 
-/** These faults apply only to a log on an external engine. */
+/** These faults apply only if the log is kept in etcd or PostgreSQL. */
 const engineFaults: readonly FaultKind[] = ["resign under a lease", "cut leader from engine"];
 
 const themeChance = 0.7;

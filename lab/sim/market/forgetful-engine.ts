@@ -1,8 +1,10 @@
 /**
- * The last phase of some simulated runs with an external log engine, such as etcd. The engine loses all of its data, or
- * is restored from a backup that lacks acknowledged orders. Then an operator restarts replicas at random, some with an
- * empty directory. The market must take no further order. Each replica that was not restarted must stop with an error,
- * and still have all orders in its database.
+ * The last phase of some simulated runs that keep the log in an external store, such as etcd. That store loses all of
+ * its data, or is restored from a backup that lacks acknowledged orders. Then an operator restarts replicas at random,
+ * some with an empty directory.
+ *
+ * The market must take no further order. Each replica that was not restarted must stop with an error, and still have
+ * all orders in its database.
  */
 import { assert } from "../../../src/lib/assert.ts";
 import { backUpEngine, restoreEngine } from "../modules/engine.ts";
@@ -20,8 +22,8 @@ export interface RecoveredHistory {
 }
 
 /**
- * How long after the engine's data loss the test keeps checking that no order is accepted. It outlasts the simulated
- * engine's outages and several changes of leader.
+ * How long the test keeps checking that no order is accepted after the external log store (etcd or PostgreSQL) has lost
+ * its data. This is longer than the store's simulated outages, and long enough for several changes of leader.
  */
 const watchAfterLossMs = 15_000;
 
@@ -44,8 +46,8 @@ export async function loseEngineData({ cluster, clients, until, agree }: Recover
   })();
   await until("an order is placed after the engine's backup", () => isPlaced && agree());
   const { orders = 0, position = 0 } = cluster.replicas[0]?.process.running?.status() ?? {};
-  // Wait until the supervisor has recorded the order's position, which takes about a second. Before that, a replica
-  // that has also lost its own data might not notice that the log lacks the order.
+  // Wait until the supervisor has recorded the order's log position, which takes about a second. A replica that has
+  // lost its own data too relies on that record to notice that the log lacks the order.
   await until("the supervisor knows of the order", () => cluster.highestPosition >= position);
 
   schedule.trace(
@@ -76,7 +78,10 @@ export async function loseEngineData({ cluster, clients, until, agree }: Recover
   }
 }
 
-/** Restarts the replica, perhaps with an empty directory, or leaves it alone and returns false. */
+/**
+ * Chooses at random whether to restart the replica, and whether to wipe its disk first. Returns whether it restarts the
+ * replica.
+ */
 function maybeRestartReplica(cluster: SimCluster, { machine, disk }: OrderReplica): boolean {
   const { schedule } = cluster;
   if (schedule.chance(0.4)) return false;

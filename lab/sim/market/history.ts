@@ -43,8 +43,8 @@ const simulations = await loadFeatureParts<Simulation>(
 );
 
 /**
- * A copy of the production values of the latest rules version. A run may override values in the original object, which
- * all simulated processes share, so each run first restores them from this copy.
+ * A copy of the default settings of the latest rules version. A simulated run may change the original object, which all
+ * simulated processes share, so each run first resets it from this copy.
  */
 const defaultRuleValues = { ...rulesOf(latestRules) };
 
@@ -66,18 +66,20 @@ const hungDisksSalt = 0x68_756e67;
 const engineLossShare = 0.5;
 const engineLossSalt = 0x6c_6f7373;
 /**
- * The time within which an order must be answered while only a minority of the disks hang. It allows for the worst
- * case: a leader whose disk hangs transfers leadership after three seconds if the other disks also hung recently. It
- * may choose a replica whose disk hangs too, and then tries again after another second. The new leader waits for leases
- * to expire, and a client whose attempt timed out waits before it retries.
+ * The time within which an order must be answered while only a minority of the disks hang. It covers the worst case:
+ * 1. The leader's disk hangs. If the other disks also hung recently, the leader waits three seconds before it transfers
+ *    leadership.
+ * 2. The chosen replica's disk hangs too, so the leader tries again after another second.
+ * 3. The new leader waits for the cache leases to expire.
+ * 4. The client, whose attempt has timed out, pauses before it retries.
  */
 const answeredWithinMs = 8_000;
 const orderEveryMs = 250;
 /** By this time the market has certainly started. */
 const startedAfterMs = 3_000;
 /**
- * In runs with the scenario of overtaken-orders.ts, the share of the fault phase that passes before the other faults
- * begin.
+ * Runs with the scenario in overtaken-orders.ts inject no other faults at first. This is the length of that quiet
+ * start, as a share of the fault phase.
  */
 const faultFreeStartShare = 0.3;
 /**
@@ -173,7 +175,7 @@ export class MarketHistory implements History {
           this.#membershipChanger.start();
       }
     }
-    // Startup alone may have taken longer than the planned fault phase.
+    // Run until the planned end of the fault phase, `ms`. That time may already have passed if the startup was slow.
     await schedule.run(Math.max(ms, schedule.now));
     schedule.trace(() => "== end of the fault phase");
     this.#nemesis.end();
@@ -296,7 +298,7 @@ export class MarketHistory implements History {
    */
   async #verifyStoredStates(): Promise<void> {
     const digests = new Map<string, Digest & { readonly computed: unknown }>();
-    // The list is copied, because a replica may still be joining.
+    // Copy the list, so that a replica that joins during this check is not included.
     const replicas = [...this.#cluster.replicas];
     const ask = (process: SimProcess, afterMs: number): void => {
       this.#schedule.runOn(process.machine, afterMs, "timer", () => {
@@ -346,7 +348,8 @@ export class MarketHistory implements History {
       const { name } = this.#schedule.pick(definition.items);
       void read(() => searchItems(clients, client, port, name));
     }
-    // Unacknowledged orders may follow the last known one: continue until an order does not exist.
+    // There may be orders beyond the last acknowledged one, whose replies were lost. So keep reading higher order
+    // numbers until one does not exist.
     const readOrders = (number: number): void => {
       const isAcknowledged = number < clients.nextOrderNumber;
       const port = this.#schedule.pick(frontendPorts);

@@ -155,7 +155,7 @@ test("a read that directly follows an order does not wait for the leader's next 
     });
 });
 
-test("a front-end without a cache answers a read of an item or an order with one round trip to the other processes", async () => {
+test("a front-end without a cache needs only one internal round trip to read an item or an order", async () => {
   for (const seed of seeds)
     await withMarket(seed, { cache: 0 }, async ({ network, cluster, wait, send }) => {
       await send("POST", "/orders", lampOrder);

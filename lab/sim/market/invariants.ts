@@ -24,8 +24,8 @@ export class Invariants {
   readonly #hashesByPosition = new Map<number, { readonly hash: string; readonly by: string }>();
   readonly #progress = new Map<SimProcess, ReplicaProgress>();
   /**
-   * Which run of a replica's process used each incarnation number. The key is the replica's name and the number, joined
-   * by a space.
+   * Maps "<replica name> <incarnation number>" to the start of the replica's process that used this number, to detect a
+   * number that is used twice.
    */
   readonly #generationsByIncarnation = new Map<string, number>();
 
@@ -51,13 +51,14 @@ export class Invariants {
   check(replica: OrderReplica): void {
     const { process, mustRecover, disk } = replica;
     const { name, running } = process;
-    // Guarantee P7: a replica whose disk is damaged must report that before it starts to serve.
+    // A replica whose disk is damaged must report the damage before it starts to serve (P7 in GUARANTEES.md).
     const isSilent = mustRecover && running !== undefined;
     this.#require(
       !isSilent,
       () => `${name}'s log was damaged before its end, but it started without a report`,
     );
-    // Guarantee P3: nothing is oversold. Whether the trades add up to the stock is checked at the end of the run.
+    // Check that no stock is negative (P3 in GUARANTEES.md). That the orders add up to the stock is checked at the end
+    // of the run.
     for (const { name: item, quantity } of disk.store.rows.rowsOf(itemsTable).values())
       this.#require(quantity >= 0, () => `${item} is oversold: ${name} has ${quantity} of it`);
     const problem = disk.store.rows.copying ? undefined : this.#rowProblem(replicaRows(disk.store.rows));
@@ -86,8 +87,8 @@ export class Invariants {
   }
 
   /**
-   * Check what a restart would find: the log must reach back to the store's index, unless the store was lost or is
-   * being copied.
+   * Checks that the replica could restart from its disk: the log must have every entry after the last one in its
+   * database. A database that was lost or is being copied is exempt.
    */
   checkDisk({ process: { name }, disk }: OrderReplica): void {
     const { rows, damage, refilling } = disk.store;

@@ -13,7 +13,10 @@ const termSettlesAfterMs = 500;
 
 interface Isolation {
   readonly since: number;
-  /** A marker that changes if the replica was paused or restarted, or the network was healed. */
+  /**
+   * A string that changes whenever the replica is paused or restarted, or the network is healed. A change means that
+   * the isolation was interrupted.
+   */
   readonly mark: string;
   /**
    * The replica's Raft term, noted once no more messages can reach it. The term must not change while the isolation
@@ -77,8 +80,8 @@ export class IsolationInvariants {
   }
 
   /**
-   * Tracks how long the replica has been isolated. Returns the isolation's record once it has lasted without
-   * interruption for `ms`, plus the time for messages in flight to arrive.
+   * Tracks how long the replica has been cut off from its peers. Returns the tracked state once that has lasted for
+   * `ms` plus the longest message delay, without interruption. Until then it returns `undefined`.
    */
   #trackIsolation(
     of: Map<OrderReplica, Isolation>,

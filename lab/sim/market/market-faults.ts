@@ -52,24 +52,27 @@ const diskDamages = {
   emptyDisk: (replica, { schedule, coverage }) => {
     coverage.reached("a disk was emptied");
     replica.disk.loseEverything();
-    // A replica with an empty disk takes its next incarnation number from the wall clock. Set that clock back, so that
-    // the number may be outdated.
+    // A replica with an empty disk derives its next incarnation number (which must grow with each start) from the wall
+    // clock. Sometimes set that clock back, so that the number may be too low.
     if (schedule.chance(0.5)) replica.machine.shiftWallClock(-schedule.random() * 1e6);
   },
 } satisfies Record<string, DiskDamage>;
 
 const machineOf = ({ machine }: { readonly machine: Machine }): Machine => machine;
 
-/** A batch of this many orders may take several log entries. */
+/** The number of orders from which a batch is large enough to span several log entries. */
 const largeBatchOrders = 5;
 
-/** A damaged replica counts as repaired once it has run this long without reporting recovery or a doubtful log. */
+/**
+ * A damaged replica counts as repaired once it has run this long without reporting that it is recovering or may have
+ * lost log entries.
+ */
 const repairedAfterMs = 3_000;
 const repairPollMs = 500;
 
 /**
- * A pending fault. `act` runs when a client next sends at least `orders` orders in one request while the market has a
- * leader.
+ * A fault that is waiting for its trigger. `act` injects it when a client next sends at least `orders` orders in one
+ * request while the market has a leader.
  */
 interface SendTrigger {
   readonly orders: number;
@@ -123,9 +126,11 @@ export class MarketFaults {
     "stop gracefully": (nemesis, machine) => this.#stopGracefully(nemesis, machine),
 
     /**
-     * This fault exposes a new leader that does not wait for its predecessor's cache leases to expire. With an external
-     * log engine, failover after a crash takes longer than a lease anyway. So the leader is stopped gracefully instead,
-     * just after cutting off front-ends that still answer from their caches.
+     * This fault exposes a new leader that does not wait for its predecessor's cache leases to expire. First some
+     * front-ends are cut off, and keep answering from their caches. Then the leader is stopped gracefully.
+     *
+     * A crash would not expose the bug: with the log in etcd or PostgreSQL, failover after a crash takes longer than a
+     * lease lasts.
      */
     "resign under a lease": (nemesis) => {
       const { schedule, network, frontends, machines } = this.#cluster;
@@ -140,9 +145,9 @@ export class MarketFaults {
     },
 
     /**
-     * This fault exposes a leader that answers reads without asking the external log engine whether it still leads. The
-     * leader and one front-end are cut off from all other processes and from the engine, so the leader does not learn
-     * of its successor.
+     * This fault exposes a leader that answers reads without asking the log's store (etcd or PostgreSQL) whether it
+     * still leads. The leader and one front-end are cut off from that store and from all other processes, so the leader
+     * does not learn of its successor.
      */
     "cut leader from engine": (nemesis) => {
       const { schedule, network, replicas, frontends, machines } = this.#cluster;
@@ -178,9 +183,9 @@ export class MarketFaults {
     },
 
     /**
-     * Makes a sync fail on all disks together, as on shared storage. This exposes a log that ignores a failed sync, and
-     * so loses the data unless it writes it again. The next entry usually rewrites the same sector and would hide the
-     * loss. So the syncs fail for one order, and the power fails as soon as that order is answered.
+     * Makes a sync fail on all disks together, as on shared storage. This exposes a log that ignores a failed sync: its
+     * data is then not on the disk. The next entry usually rewrites the same sector, which would hide the loss. So the
+     * syncs fail for one order, and the power fails as soon as that order is answered.
      */
     "fail all syncs": (nemesis) => {
       const { coverage, replicas } = this.#cluster;
@@ -241,7 +246,8 @@ export class MarketFaults {
       const awayMs = schedule.pick([600, 3_000]) * (0.5 + schedule.random());
       // The faulty replica is sometimes the leader.
       const faulty = schedule.chance(0.3) ? holding.shift() : holding.pop();
-      // With a slow disk, data that the replica acknowledges too early stays volatile for longer.
+      // Sometimes slow the replica's disk, so that any data that it wrongly acknowledges before syncing can be lost for
+      // longer.
       if (faulty !== undefined && schedule.chance(0.5)) faulty.disk.times.slowness = 20;
       const strike = (): void => {
         const soon = (act: () => void): void => nemesis.later(schedule.random() * togetherMs, act);
@@ -312,8 +318,9 @@ export class MarketFaults {
     },
 
     /**
-     * This fault targets replicas that copy a stale state: one replica is isolated until the others have compacted the
-     * log entries that it lacks. Then another replica loses its database, and can at first reach only the stale one.
+     * This fault exposes a replica that accepts a copy of a stale state. One replica is isolated until the others have
+     * compacted the log entries that it lacks. Then a second replica loses its database, and at first can reach only
+     * the stale replica to copy from.
      */
     "offer stale copy": (nemesis) => {
       const { schedule, coverage, network, replicas } = this.#cluster;
@@ -334,8 +341,9 @@ export class MarketFaults {
   } satisfies Record<string, Fault>;
 
   /**
-   * Draws a fault after which a replica may lack data that it has acknowledged: a power failure, disk damage or a kill.
-   * After disk damage, the replica restarts before the others can help it to recover.
+   * Picks a random fault that may make a replica lose data that it has acknowledged: a power failure, disk damage or a
+   * kill. After disk damage the replica restarts quickly, while the other replicas are still down and cannot help it to
+   * recover.
    */
   #drawDataLossFault(): Fault {
     const { schedule } = this.#cluster;
@@ -409,8 +417,8 @@ export class MarketFaults {
   ): boolean {
     const { schedule, replicas } = this.#cluster;
     const lacking = new Set([...this.#damagedReplicas, replica]).size;
-    // Skip a replica that was removed since it was chosen. Also cause no damage during a membership change, because the
-    // majority may soon need one more replica.
+    // Skip a replica that was removed since it was chosen. Also damage no disk during a membership change, because the
+    // number of replicas needed for a majority may be about to grow.
     if (!replicas.includes(replica) || this.#isMembershipChanging() || lacking * 2 >= replicas.length)
       return false;
     this.#damagedReplicas.add(replica);
@@ -421,7 +429,8 @@ export class MarketFaults {
     const wasDamaged = replica.mustRecover;
     replica.mustRecover = false;
     act(replica, this.#cluster);
-    // The new damage may hide earlier damage, so the replica is no longer required to detect either.
+    // If the disk was already damaged, the new damage may hide the earlier one. So do not require the replica to report
+    // damage at its next start.
     if (wasDamaged) replica.mustRecover = false;
     nemesis.restartAfter(replica.machine, downMs);
     return true;

@@ -26,8 +26,8 @@ export class MembershipChanger {
   #stopped = false;
 
   /**
-   * A membership change begins only while `allHealthy` returns true, which means that no replica may have lost data. A
-   * data loss together with a removal could leave no majority with the data.
+   * `allHealthy` must return true only if no replica can have lost data. Membership changes wait for that, because
+   * removing a member after a data loss could leave no majority with the data.
    */
   constructor(cluster: SimCluster, allHealthy: () => boolean) {
     this.#cluster = cluster;
@@ -76,7 +76,8 @@ export class MembershipChanger {
     const leader = cluster.replicas.find(({ leads }) => leads);
     if (leader !== undefined) {
       const { process } = leader;
-      // Build the request now: a paused leader may handle it after the replica has been removed again.
+      // Build the request now, outside the callback. If the leader is paused, the callback may run after the replica
+      // has been removed again.
       const asked = toMemberChangeRequest(change, cluster);
       cluster.schedule.runOn(process.machine, 0, "input", () => void process.running?.changeMembers?.(asked));
     }

@@ -1,8 +1,10 @@
 /**
- * This scenario exposes a front-end that answers from its cache although it has acknowledged a change in advance (a
- * *claim*; see docs/design/caches.md). The front-end forwards an order, and the leader's messages to it are delayed,
- * but not so long that it loses its lease. A client sees the order's effect at another front-end, and at once reads at
- * the first. This hardly ever occurs by chance.
+ * A scenario that catches stale reads from a front-end's cache. When a front-end forwards an order, it acknowledges the
+ * resulting cache invalidation in advance (a *claim*; see docs/design/caches.md). From then on it must not answer from
+ * its cache for that item.
+ *
+ * Here the leader's messages to that front-end are delayed, but not so long that it loses its lease. A client sees the
+ * order's effect at another front-end, and at once reads at the delayed one. This hardly ever occurs by chance.
  */
 import type { Clients } from "./clients.ts";
 import type { SimCluster } from "./cluster.ts";
@@ -17,7 +19,7 @@ const overtakeIntervalMs = 200;
  */
 const lagMs = 80;
 
-/** Whether the run with this seed includes the scenario of `overtakeOrders`. */
+/** Whether the run with this seed includes the stale-cache scenario (`overtakeOrders`). Every third seed does. */
 export const hasOvertakenOrders = (seed: number): boolean => seed % 3 === 0;
 
 export function overtakeOrders(
@@ -30,8 +32,9 @@ export function overtakeOrders(
   const client = shoppers.newClientId();
 
   /**
-   * Orders the item `first` through the delayed front-end, which acknowledges that change in advance. The second item
-   * is sometimes changed too, in ways that this acknowledgement does not cover: by SKU, or through the other front-end.
+   * Orders the item `first` through the delayed front-end (`late`), which thereby acknowledges in advance the cache
+   * invalidation for that item. Sometimes a second item is ordered too, in a way that the acknowledgement does not
+   * cover: by SKU, or through the `other` front-end.
    */
   const order = async (late: number, other: number, first: KnownItem, { name, sku }: KnownItem) => {
     const side = schedule.pick(["buy", "sell"] as const);

@@ -164,8 +164,8 @@ function orderHistoryFields({ coverage }: Clients, { body, headers }: Reply): Pa
   const isLastKnown = headers.has("age");
   if (cancelled) coverage.reached("an order was shown as cancelled");
   if (isLastKnown) coverage.reached("an order was shown as it was last known");
-  // A possibly stale reply (one with an `Age` header) does not prove that the order is still uncancelled, so leave
-  // `cancelled` out.
+  // Record `cancelled` only if the reply is current. A reply with an `Age` header may be stale, so the order may have
+  // been cancelled since.
   return {
     side: order.side,
     ...linesToHistoryFields(verifiedLines(order)),

@@ -1,4 +1,4 @@
-/** Made-up rows of a replica, for tests of invariants. */
+/** Builds fake database rows of a replica, for testing the simulator's invariant checks. */
 
 import type { JournalChange } from "../../../src/app/schema.ts";
 import { itemId, position, ticks } from "../../../src/lib/units.ts";

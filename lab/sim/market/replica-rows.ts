@@ -1,4 +1,4 @@
-/** The rows in a replica's store, as invariants read them. */
+/** Reads the rows of a simulated replica's store, for the invariant checks. */
 import type { JournalChange } from "../../../src/app/schema.ts";
 import type { JournalRow } from "../../../src/market/changes/change.ts";
 import type { OrderRow } from "../../../src/market/tables/rows.ts";

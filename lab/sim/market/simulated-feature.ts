@@ -1,4 +1,4 @@
-/** What a feature's `simulation.ts` adds to simulated histories: items, clients and invariants. */
+/** The interface of a feature's `simulation.ts`, which adds items, clients and invariants to simulated runs. */
 import type { ItemDefinition, LocationDefinition } from "../../../src/market/definition/definition.ts";
 import type { HistoryHeader, Operation } from "../../check/history.ts";
 import type { Nemesis } from "../faults/nemesis.ts";
@@ -12,7 +12,10 @@ export interface Simulation<Situation extends string = string> {
    * (coverage.ts).
    */
   readonly situations: readonly Situation[];
-  /** Extra items for the feature's own clients, which the market gets in the run with this seed. */
+  /**
+   * Returns extra items that the simulated market starts with, for the feature's own clients to use. They may depend on
+   * the run's seed.
+   */
   items?(seed: number): readonly ItemDefinition[];
   locations?(seed: number): readonly LocationDefinition[];
   /**
@@ -31,16 +34,18 @@ export interface Simulation<Situation extends string = string> {
 
 export interface SimulationContext<Situation extends string> {
   /**
-   * The run's seed. A feature should decide whether its clients take part with its own generator, `seededRandom(seed ^
-   * salt)`, so that it does not alter the runs without them.
+   * The run's seed. To decide whether its clients take part in a run, a feature should use its own generator,
+   * `seededRandom(seed ^ salt)`. Drawing from the shared generator would also change the runs in which they do not take
+   * part.
    */
   readonly seed: number;
-  /** Whether the history has faults. */
+  /** Whether faults are injected in this run. */
   readonly faults: boolean;
   readonly cluster: SimCluster;
   readonly clients: Clients;
   /**
-   * Lets the feature inject faults at moments that only it knows. `nemesis.later` does nothing outside the fault phase.
+   * The fault injector, with which the feature can inject faults at moments that are critical for it. `nemesis.later`
+   * does nothing once the run has stopped injecting faults.
    */
   readonly nemesis: Nemesis;
   readonly reached: (situation: Situation) => void;
@@ -49,15 +54,15 @@ export interface SimulationContext<Situation extends string> {
 /** A request that the shoppers sometimes send instead of an order. */
 export interface ShopperAction {
   /**
-   * The action's place in the list of all features' actions, from which one random number picks. Changing a rank
-   * changes the history of every seed.
+   * The sort key of this action among the actions of all features. The simulator picks randomly from the sorted list,
+   * so changing a rank changes the run that each seed produces.
    */
   readonly rank: number;
   readonly chance: number;
   run(client: number): void;
 }
 
-/** A feature's hooks for one simulated history. */
+/** The hooks through which a feature takes part in one simulated run. */
 export interface Participant {
   /** Fields that the feature adds to the history's header, for its reference model. */
   readonly header?: Partial<HistoryHeader>;
@@ -78,8 +83,8 @@ export interface Participant {
   /** Called when the market has carried out or refused a request of any client. */
   answered?(operation: Operation): void;
   /**
-   * Called with each acknowledged order, for one feature after another in reverse order, until one returns `true`. Only
-   * that feature may later cancel the order or return its units.
+   * Offers an acknowledged order to this feature, which returns `true` to take it. The features are asked in reverse
+   * order until one takes it. Only that feature may later cancel the order or return its units.
    */
   takeOrder?(order: Operation & { readonly number: number }): boolean;
   /**
@@ -89,6 +94,8 @@ export interface Participant {
   problem?(rows: ReplicaRows): string | undefined;
   /** Like `problem`, but called only at the end of the run, when all requests are answered and the replicas agree. */
   finalProblem?(rows: ReplicaRows): string | undefined;
-  /** Called at the end of the run. Reads the feature's final state from the market, for the checkers. */
+  /**
+   * Called at the end of the run. Reads the feature's final state from the market, so that the checkers can verify it.
+   */
   readEverything?(): Promise<void>;
 }

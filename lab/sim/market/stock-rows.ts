@@ -57,8 +57,8 @@ export type LocationCounters = Record<StockCounter, number> & {
 };
 
 /**
- * Splits an item's stock counters by location, each with a name for error messages. The location `default` gets the
- * item's totals minus those of the other selling locations.
+ * Returns an item's stock counters for each location, with a label for error messages. The counters of the location
+ * `default` are not stored: they are the item's totals minus those of the other locations whose stock is for sale.
  */
 export function countersByLocation({ id, name, places = [], ...sums }: ItemRow): readonly LocationCounters[] {
   const rest = (counter: StockCounter): number =>

@@ -20,7 +20,7 @@ export interface Write {
    * key.
    */
   readonly others: readonly ClientRequest[];
-  /** Extracts the fields that the history records from the `data` of a 200 reply. */
+  /** Extracts, from the `data` of a 200 reply, the fields to record in the history of operations. */
   readonly told: (data: unknown) => Pick<Operation, "number" | "value" | "lines" | "hold" | "linked">;
   /**
    * Extracts the fields that the history records from an error reply. By default, the history records only the standard

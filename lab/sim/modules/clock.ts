@@ -1,6 +1,6 @@
 /**
- * Replaces the global timers and clocks for simulated production code (hooks.ts). All of them belong to the machine
- * whose event is running.
+ * Simulated timers and clocks, which hooks.ts gives to production code in place of the global ones. Each call acts on
+ * the simulated machine that is currently running.
  */
 import { assert, present } from "../../../src/lib/assert.ts";
 import { Machine } from "../machines/machine.ts";
@@ -35,8 +35,8 @@ const lateMsMax = 20;
 const lateChance = 0.01;
 
 /**
- * Draws a timer's error in milliseconds: usually slightly early (negative), and sometimes late. Node's timers behave so
- * because they use whole milliseconds of a clock that is read once per event-loop turn.
+ * Returns a random timer error in milliseconds: usually slightly early (negative), and sometimes late. Node's real
+ * timers have such errors, because they use a millisecond clock that is read only once per event-loop turn.
  */
 function drawTimerErrorMs({ random }: Schedule): number {
   return random() < lateChance ? random() * lateMsMax : -random() * earlyMsMax;

@@ -1,10 +1,10 @@
-/** Replaces `node:crypto` for simulated production code: randomness comes from the history's seed. */
+/** Replaces `node:crypto` for simulated production code, so that all randomness comes from the simulated run's seed. */
 import { type Random, seededRandom } from "../../../src/lib/random.ts";
 import { currentSchedule, hasWorld } from "./clock.ts";
 
 export { createHmac, hash, timingSafeEqual } from "node:crypto";
 
-/** The random source for values that modules draw while they are loaded. It is the same in every history. */
+/** The random source for values that modules draw at import time, before any simulation runs. Its seed is fixed. */
 const loadTimeRandom = seededRandom(1);
 
 const currentRandom = (): Random => (hasWorld() ? currentSchedule().random : loadTimeRandom);

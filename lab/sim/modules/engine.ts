@@ -35,10 +35,12 @@ class SharedEngine {
   record: LogRecord | undefined;
   chunks: readonly Chunk[] = [];
   readonly texts = new Map<string, string>();
-  /** How often the engine's data was replaced. */
+  /** How many times the data of the simulated etcd or PostgreSQL was restored from a backup or wiped. */
   restores = 0;
   readonly watchers = new Set<Watcher>();
-  /** For each machine that is cut off from the engine, the virtual time at which that outage ends. */
+  /**
+   * For each machine that is cut off from the simulated etcd or PostgreSQL, the virtual time at which that outage ends.
+   */
   readonly outages = new Map<Machine, number>();
 
   isCut(machine: Machine): boolean {
@@ -60,7 +62,7 @@ class SharedEngine {
 
 let sharedEngine = new SharedEngine();
 
-/** Discards the simulated engine's state. Call this at the end of a simulated run. */
+/** Discards the state of the simulated etcd or PostgreSQL. Call this at the end of a simulated run. */
 export function removeEngine(): void {
   sharedEngine = new SharedEngine();
 }
@@ -71,15 +73,18 @@ export function backUpEngine(): EngineBackup {
   return { record: sharedEngine.record, chunks: sharedEngine.chunks, texts: new Map(sharedEngine.texts) };
 }
 
-/** Restores the engine from a backup, or empties it if `backup` is `undefined`. Requests in flight are dropped. */
+/**
+ * Restores the simulated etcd or PostgreSQL from a backup, or empties it if `backup` is `undefined`. Requests in flight
+ * are dropped.
+ */
 export function restoreEngine(backup: EngineBackup | undefined): void {
   const { record, chunks = [], texts = new Map() } = backup ?? {};
   Object.assign(sharedEngine, { record, chunks, texts, restores: sharedEngine.restores + 1 });
 }
 
 /**
- * Cuts a machine off from the engine for `ms` milliseconds. Its requests are lost, and its watchers are not notified of
- * writes.
+ * Cuts a machine off from the simulated etcd or PostgreSQL for `ms` milliseconds. Its requests are lost, and its
+ * watchers are not notified of writes.
  */
 export function cutFromEngine(machine: Machine, ms: number): void {
   const { outages } = sharedEngine;
@@ -91,8 +96,8 @@ function drawDelayMs({ schedule }: Machine): number {
 }
 
 /**
- * Simulates one request to the engine, with delays and losses; `act` is its effect. A request that was sent takes
- * effect even if its process ends meanwhile.
+ * Simulates one request to etcd or PostgreSQL, with delays and losses; `act` is its effect. A request that was sent
+ * takes effect even if its process ends meanwhile.
  */
 function sendEngineRequest<T>(act: () => T, isWrite = false): Promise<T> {
   const machine = currentMachine();

@@ -42,7 +42,10 @@ class IncomingMessage extends EventEmitter {
   readonly url: string;
   readonly rawHeaders: string[] = ["host", "simulated"];
   readonly httpVersion = "1.1";
-  /** Each connection carries one request, so no earlier reply can be pending. */
+  /**
+   * A minimal stand-in for the socket. Each simulated connection carries only one request, so the socket never has an
+   * earlier reply pending.
+   */
   readonly socket = Object.assign(new EventEmitter(), { writableEnded: false, setTimeout(): void {} });
 
   constructor({ method, url, headers = {} }: Request) {
@@ -217,7 +220,8 @@ export class Server extends EventEmitter {
       if (message.listenerCount("data") > 0) flow();
       else message.on("newListener", (event) => event === "data" && queueMicrotask(flow));
     };
-    // Pass `response` as the event's source, so that each request counts as a separate connection.
+    // The scheduler keeps events with the same source in order. Passing `response` as the source makes each request
+    // independent, as if it had its own connection.
     this.#machine.schedule.runOn(this.#machine, 0, "input", handle, response);
   }
 }

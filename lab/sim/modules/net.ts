@@ -59,8 +59,8 @@ export class Socket extends EventEmitter {
   }
 
   /**
-   * Whether this socket's process has ended, or has closed the socket. If the peer still sends, it gets a TCP reset,
-   * provided that this machine has power.
+   * Whether this socket was closed, or its process has ended. A peer that still sends to it gets a TCP reset, unless
+   * this machine has lost power.
    */
   get isForgotten(): boolean {
     return this.destroyed || this.machine.generation !== this.#generation;
@@ -128,7 +128,8 @@ export class Socket extends EventEmitter {
     if (this.destroyed) return;
     this.destroyed = true;
     const { schedule, hasPower } = this.machine;
-    // A machine without power sends no close. Its peer notices only by sending after this machine has restarted.
+    // A machine that has lost power cannot tell its peer that the connection is closed. The peer finds out only when it
+    // sends data after this machine has restarted.
     if (hasPower) this.#notifyPeerOfClose(schedule.chance(0.3) ? "at once" : undefined);
   }
 
@@ -177,7 +178,7 @@ export class Socket extends EventEmitter {
         peer.#closeLocally(how === undefined ? undefined : socketError("ECONNRESET", "read")),
       );
     };
-    // Earlier data arrives first, unless a reset overtakes and discards it.
+    // An immediate reset may overtake data in flight, which is then lost. Any other close arrives after that data.
     if (how === "at once") this.#network.carryUnordered(this.#channel, arrive);
     else this.#network.carry(this.#channel, arrive);
   }
@@ -239,8 +240,8 @@ export class Socket extends EventEmitter {
   /** Send each Raft frame separately: it may be dropped, duplicated or reordered. */
   #sendFrames(bytes: Buffer): void {
     const { dropChance, duplicateChance, reorderChance } = this.#network.conditions;
-    // No frame can be dropped, duplicated or reordered just now. Send the buffer in one piece, so that a delayed
-    // earlier frame cannot arrive in the middle of it.
+    // While no frame faults are active, send the buffer whole. Otherwise a frame that was delayed earlier could arrive
+    // in the middle of it.
     if (dropChance + duplicateChance + reorderChance === 0) {
       this.#sendWhole(bytes);
       return;

@@ -148,7 +148,7 @@ describe("a store on a simulated disk", () => {
     await machine.openStore();
   });
 
-  it("opening a damaged store quarantines its file, and later opens keep reporting that while the new store is still empty", async () => {
+  it("a damaged store is quarantined when it is opened, and each open reports the quarantine until the new store has data", async () => {
     await fill();
     machine.disk.store.corrupt();
     await assert.rejects(machine.open({ create: true }), (error) => error instanceof StoreDamage);

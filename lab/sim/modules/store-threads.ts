@@ -98,16 +98,16 @@ class SimulatedThread extends EventEmitter {
 
   #throwIfFileFaulty(): void {
     const { damage, rows, path, failsToWrite } = this.#file;
-    // Damage counts only if this thread still uses the current file. If the file was deleted since, `rows` belongs to
-    // its replacement.
+    // Report damage only if this thread has the current file open. If its file was deleted, `rows` and `damage`
+    // describe the new file that replaced it.
     if (damage !== undefined && rows === this.#rows) throw new StoreDamage(damage);
     if (failsToWrite && this.#retryMs !== undefined)
       throw new OperatingFailure("storage", `${path}: SQLITE_IOERR_FSYNC: disk I/O error`);
   }
 
   /**
-   * Returns true if the writer cannot execute the call because the disk is full. It then retries later or, if a close
-   * is queued, exits: the unwritten changes are still in the log.
+   * Returns true if the disk is full, so that the writer thread cannot execute the call. A retry is then scheduled. If
+   * a close is queued, the thread exits instead, which is safe because the unwritten changes are still in the log.
    */
   #waitIfDiskFull(name: string): boolean {
     if (this.#retryMs === undefined) return false;
@@ -229,7 +229,7 @@ function readerCalls(rows: MemoryStore): MaybeAsyncCalls<ReaderQueries> {
       return answers.flatMap((answer, place) => (answer === undefined ? [] : [[place, answer] as const]));
     },
     keysAfter: (after) => {
-      // Only a few answers are read at a time, so that the reading overlaps with orders.
+      // Return at most 50 stored replies per call, so that the simulation interleaves this scan with new orders.
       const answers = rows.answersAfter(after).slice(0, 50);
       const keys = Buffer.concat(answers.flatMap(({ id }) => (id.kind === "key" ? hashToBlob(id.key) : [])));
       const last = answers.at(-1)?.position;

@@ -45,7 +45,10 @@ export interface FinalState {
   readonly taken: ReadonlyMap<string, number>;
 }
 
-/** The quantity of an item's nth order, where n is `digit` and counts from 0. */
+/**
+ * The quantity of an item's nth order, where n is `digit` and counts from 0. Quantities are powers of four, so that the
+ * base-four digits of the stock taken show how often each order took effect.
+ */
 export const quantityOfNthOrder = (digit: number): number => 4 ** digit;
 
 /**
@@ -103,7 +106,7 @@ export function findViolations(whole: Recording, finalState: FinalState): Proven
 
 /** How often one order took effect, in the stock and in the order logs. */
 interface OrderEffects {
-  /** How often the order's units were taken from the stock. */
+  /** How many times the catalog took this order's units from the stock. More than once is a violation. */
   readonly taken: number;
   /** Under how many different order numbers the order appears in the replicas' logs. */
   readonly numbers: number;
@@ -129,9 +132,9 @@ function minimizeIfViolated(
 }
 
 /**
- * Returns the smallest history that the checker rejects because `order` took effect more often than requested. That
- * history would be accepted if the client had placed the order that many times. Returns `undefined` if no client could
- * see the difference.
+ * Returns the smallest history that proves that `order` was executed more than once. The checker rejects that history,
+ * but would accept it if the client had really sent the duplicates. Returns `undefined` if no client could have noticed
+ * the duplication.
  */
 function smallestDuplicationProof(
   whole: Recording,
@@ -203,7 +206,10 @@ function hasNumberTwice({ operations }: Recording): boolean {
 
 const hasStaleRead = (recording: Recording): boolean => findStaleReads(recording).length > 0;
 
-/** Reads that miss an order on their item that had been acknowledged before they began. */
+/**
+ * Returns the stale reads: those that do not reflect an order of their item, although that order was acknowledged
+ * before the read began.
+ */
 function findStaleReads({ header, operations }: Recording): readonly Operation[] {
   const before = header.initial?.[0]?.volume;
   if (before === undefined) return [];

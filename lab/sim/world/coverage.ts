@@ -6,7 +6,7 @@
 import type { ProcessEvent } from "../../../src/protocol/process.ts";
 
 export const situations = {
-  /** Faults of every simulated system (common-faults.ts). */
+  /** The faults that must occur in the simulations of every system (common-faults.ts). */
   faults: [
     "a process was killed",
     "all processes were killed at once",
@@ -22,8 +22,8 @@ export const situations = {
     "a disk was slow",
   ],
   /**
-   * Coverage goals for the simulation of a whole market: further faults, their consequences, and what clients saw. Each
-   * feature declares its own goals in addition.
+   * The situations that simulations of a whole market must reach: faults beyond the common ones, their consequences,
+   * and what clients saw. Each feature declares further situations of its own.
    */
   market: [
     "a machine lost its power",
@@ -91,7 +91,7 @@ export const situations = {
     "a last known value was shown",
     "items were searched",
   ],
-  /** Coverage goals for the tests that simulate only the replicated log (test/cluster). */
+  /** The situations that the tests which simulate only the replicated log (test/cluster) must reach. */
   log: [
     "elected",
     "elected although a voter abstained",
@@ -164,7 +164,10 @@ export const situations = {
 
 export type Situation = (typeof situations)[keyof typeof situations][number];
 
-/** Returns the coverage situation that a process's event shows to have occurred, if any. */
+/**
+ * Maps a process's event to the noteworthy situation that it indicates, if any. The simulator counts these situations
+ * to measure its coverage.
+ */
 export function situationForEvent(event: ProcessEvent): Situation | undefined {
   switch (event.kind) {
     case "state-changed":
@@ -199,7 +202,10 @@ const situationsByEventKind: Partial<Record<ProcessEvent["kind"], Situation>> = 
 export class Coverage {
   readonly counts: Map<string, number>;
 
-  /** Starts a counter at zero for each situation that simulations of `system` must reach. */
+  /**
+   * Starts a coverage counter at zero for each noteworthy situation that the simulations of `system` are expected to
+   * reach.
+   */
   constructor(system: "market" | "log") {
     const names: readonly Situation[] = [...situations.faults, ...situations[system]];
     this.counts = new Map(names.map((name) => [name, 0]));

@@ -1,4 +1,4 @@
-/** HTTP requests from a machine of simulated clients. */
+/** The HTTP client with which simulated clients send requests over the simulated network. */
 
 import { Machine } from "../machines/machine.ts";
 import type { Schedule } from "../machines/schedule.ts";

@@ -25,7 +25,10 @@ export interface ProcessEvents {
   died(process: SimProcess, error: unknown): void;
   /** Called when the process cannot start from the data on its disk; only an operator can help. */
   refused(process: SimProcess, error: OperatingFailure): void;
-  /** The highest position that any replica has reported. All simulated supervisors know it at once. */
+  /**
+   * The highest log position that any replica has reported. The simulated supervisors share this object, so all see an
+   * update at once.
+   */
   readonly highestPosition?: { value: number };
 }
 

@@ -3,8 +3,8 @@ import type { Operation } from "../../check/history.ts";
 import type { ProvenViolation } from "./course-violations.ts";
 
 /**
- * The values of `--fault-model`, with their descriptions. Each restricts the faults injected into the published
- * protocol, so that its violations can be counted separately for each class of faults.
+ * The values of `--fault-model`, with their descriptions. Each value limits which faults are injected into the
+ * simulation of the published course protocol, so that violations can be counted for each class of faults.
  */
 export const faultModels = {
   assumed: "replicas crash, but a leader only before an order or after it has notified all replicas",
@@ -51,7 +51,7 @@ export type TaskResult = {
       readonly kind: "broken";
       readonly message: string;
       readonly history: readonly Operation[];
-      /** Proven violations of the published protocol. */
+      /** For a run of the published course protocol: the guarantees that the run provably violated. */
       readonly violations?: readonly ProvenViolation[];
     }
 );

@@ -70,8 +70,8 @@ export class World {
   }
 
   /**
-   * Makes this the active world again. Two worlds can be run alternately, if they use different disks and call `leave`
-   * at the same time.
+   * Makes this the active simulated world again, so that a test can alternate between two worlds. They must use
+   * different disks, and must end together, because `leave` also clears state that they share.
    */
   enter(): void {
     enterWorld(this.schedule);

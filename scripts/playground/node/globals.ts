@@ -7,9 +7,10 @@ import { EventEmitter } from "node:events";
 export { Buffer } from "./buffer.ts";
 
 /**
- * How many `process.nextTick` callbacks one MessageChannel message runs. The simulator's scheduler needs each callback
- * to run after all microtasks, including nested ones. A browser drains its microtasks after each event listener, so one
- * message with many listeners can run many callbacks. That is much faster than one message per callback.
+ * `process.nextTick` is emulated with a MessageChannel. This is how many callbacks each message runs.
+ *
+ * The simulator needs all microtasks to finish before each callback. Browsers finish them after every event listener,
+ * so each callback gets its own listener. Many listeners per message are much faster than one message per callback.
  */
 const ticksPerMessage = 64;
 

@@ -1,6 +1,6 @@
 /**
  * The requests and replies of "Asterix and Double Trouble", a published stock bazaar. Its JSON fields are the same as
- * those of Bazaar's own API, except for an order's number.
+ * those of Bazaar's own API, which also gives an order's number as `transaction_number`.
  */
 import {
   type Dialect,

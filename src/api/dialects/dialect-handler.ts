@@ -37,7 +37,7 @@ interface DialectServices extends HttpServices {
 type DialectHandler = Dialect["answers"][keyof Dialect["answers"]];
 
 interface DialectRoute {
-  /** The key of `answer` in the dialect's `answers` table. */
+  /** The method and path under which the handler `answer` is registered in `Dialect.answers`. */
   readonly request: string;
   /** A query parameter that the request must have. */
   readonly parameter: string | undefined;
@@ -50,7 +50,9 @@ interface DialectRoute {
  */
 const argumentPlaceholder = " word";
 
-/** Groups the dialect's answers by method and path. */
+/**
+ * Indexes a dialect's request handlers by HTTP method and path. A dialect is the HTTP API of one of the course systems.
+ */
 export function indexDialectRoutes({ answers }: Dialect): ReadonlyMap<string, readonly DialectRoute[]> {
   const claims = new Map<string, DialectRoute[]>();
   for (const [request, answer] of Object.entries(answers)) {
@@ -61,7 +63,10 @@ export function indexDialectRoutes({ answers }: Dialect): ReadonlyMap<string, re
   return claims;
 }
 
-/** Maps each API call that dialects use to its HTTP method and URL prefix. */
+/**
+ * Maps the name of each call of Bazaar's API that the course systems' APIs are translated to, such as `item`, to its
+ * HTTP method and URL prefix.
+ */
 export function indexApiCalls(
   resource: string,
 ): Readonly<Record<ApiCall, readonly [method: string, url: string]>> {
@@ -106,8 +111,8 @@ export function findDialectRoute(
 }
 
 /**
- * Returns a function that tells whether a request needs the dialect's translation, and so cannot be answered with a
- * cached API reply.
+ * Returns a function that tells whether a request belongs to a course system's API (`dialect`) and needs translating.
+ * Such a request cannot be answered with a cached reply of Bazaar's own API.
  */
 export function createTranslationCheck(dialect: Dialect): (method: string, url: string) => boolean {
   const claims = indexDialectRoutes(dialect);
@@ -117,8 +122,8 @@ export function createTranslationCheck(dialect: Dialect): (method: string, url: 
 }
 
 /**
- * Returns a request handler for the dialect. The handler answers a request that belongs to the dialect and returns
- * true. For any other request it does nothing and returns false.
+ * Returns a request handler for a course system's HTTP API (a dialect). The handler answers a request that belongs to
+ * that API and returns true. For any other request it does nothing and returns false.
  */
 export function createDialectHandler(
   host: DialectServices,
@@ -158,7 +163,8 @@ export function createDialectHandler(
         if (isFields(body)) execute(http, answer(argument, { body, query, currency }));
         else respondProblem(http, malformed(`the body must be a JSON object; got ${describeValue(body)}`));
       };
-      // The body decides which API call this is. Check the caller first, so that unauthorized bodies are never read.
+      // The body determines which API call this is, and so which permission it needs. Do a general check of the caller
+      // first, so that the body of an unauthorized request is never read.
       authorizeRequest(host.gate, http, { keys: "any", strangers: "open" }, () =>
         readJson(http, execution, { acceptsForms: true }),
       );

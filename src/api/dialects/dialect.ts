@@ -1,7 +1,7 @@
 /**
  * The building blocks of dialects. A dialect imitates the HTTP interface of one published course system: it maps that
- * system's requests to calls of Bazaar's API, and the API's replies to that system's format. It has no business logic.
- * Its requests are API calls, so they use the same ids, outbox, cache and errors as any other request.
+ * system's requests to calls of Bazaar's API, and the API's replies to that system's format. It has no business logic,
+ * so its requests get the same request ids, retries, caching and errors as any other API call.
  */
 
 import type { Refusal as MarketRefusal } from "../../app/schema.ts";
@@ -35,9 +35,9 @@ export interface Dialect {
    */
   readonly market: "stocks" | "numbered-stocks" | "toys" | "books";
   /**
-   * Whether the original server kept or closed a connection after a reply. Clients rely on this. For example, if a
-   * program closes its Python `http.client` connection before reading the reply, it loses the body of a keep-alive
-   * reply.
+   * Whether the imitated server kept or closed the connection after a reply. Its clients rely on this. For example,
+   * some Python clients close their `http.client` connection before reading the body, which works only if the reply is
+   * not keep-alive.
    */
   readonly connection: "kept" | "closed";
   /**

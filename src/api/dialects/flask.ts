@@ -66,8 +66,8 @@ export const flask: Dialect = {
         },
         refused: { "order-not-found": errorReply(404, "order not found") },
       });
-      // Any caller may read the full order here, because the reply uses the order's reference only for the spelling of
-      // the trade type.
+      // This look-up needs no permission, because the reply reveals no customer data. It uses the order's reference
+      // only to spell the trade type.
       return { ...found, omitsCustomer: true };
     },
     "GET /rm?stock_name": (stock_name) =>

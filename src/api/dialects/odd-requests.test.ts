@@ -1,4 +1,7 @@
-/** Sends random, unusual requests to every dialect. Each must get an answer, and never a server error (5xx). */
+/**
+ * Sends random, unusual requests to the API of every published course system (each is called a dialect). Every request
+ * must get an answer, and never a server error (5xx).
+ */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
@@ -38,7 +41,7 @@ const arbitraryBody = fc.oneof(
   fc.json({ maxDepth: 2 }),
 );
 
-/** Builds the URL of a dialect's route, with `text` as its path or query parameter. */
+/** Builds the URL for a route of a course system's API, with `text` as its path or query parameter. */
 function buildRouteUrl(request: string, text: string): string {
   const escaped = encodeURIComponent(text);
   const path = request.slice(request.indexOf("/"));

@@ -15,8 +15,8 @@ import {
 } from "./dialect.ts";
 
 /**
- * Converts items to Pygmy's list of books. The item's name serves as the title, because orders store the name. So `GET
- * /buy` reports the same title as a lookup.
+ * Converts items to the list of books of the course system "Pygmy". A book's title is the item's name. Orders store
+ * only that name, so this lets `GET /buy` report the same title as a lookup.
  */
 const toBookList = (items: readonly Item[]) => ({
   books: items.map(({ id, name: title, topic, price, quantity }) => {

@@ -1,6 +1,6 @@
 /**
- * The requests and replies of the published toy store. Its clients compare the whole reply to `GET /orders/<number>`
- * with what they ordered.
+ * The API of the published toy store. Its clients check an order by comparing the entire reply to `GET
+ * /orders/<number>` with what they ordered.
  */
 import {
   type Dialect,

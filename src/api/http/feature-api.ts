@@ -16,7 +16,7 @@ export type FeatureSample = Pick<Sample, "labels" | "value"> & { readonly name: 
 
 /** The hooks through which a feature does background work in a front-end. */
 export interface BackgroundHooks {
-  /** Called every few milliseconds, with the monotonic clock. */
+  /** Lets the feature do periodic work. It is called every few milliseconds, with the time of a monotonic clock. */
   tick?(nowMs: number): void;
   /** Authenticates callers and decides which requests are allowed. Only one feature provides a gate. */
   readonly gate?: Gate;

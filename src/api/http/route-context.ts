@@ -21,8 +21,8 @@ export interface RouteContext extends ChangeContext, ReadServices, Pick<ProcessH
   /** The most client connections that this front-end serves at a time. */
   readonly connectionsMax: number;
   /**
-   * When the queue of waiting polls, in this front-end or at the public port, was last empty. Returns `now()` if no
-   * poll is queued.
+   * Returns since when waiting buyers' polls have been backlogged, in this front-end or at the public port: the time at
+   * which that backlog was last empty. Returns `now()` if there is no backlog.
    */
   readonly backlogSinceMs: () => number;
   readonly items: ItemReader;

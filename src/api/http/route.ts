@@ -56,11 +56,14 @@ interface RouteDescription {
   readonly unreadBody?: Readonly<Record<string, Reader>>;
   /** The reply's schema, or its schemas by media type. */
   readonly reply: Reader | Readonly<Record<string, Reader>>;
-  /** Errors that the route can return, in addition to those implied by its other fields. */
+  /**
+   * Further errors that the route can return, for the API documentation. Errors that follow from the route's other
+   * declarations, such as its body schema, need not be listed.
+   */
   readonly errors?: readonly (Reason | Refusal["reason"] | ErrorKind)[];
   /**
-   * Commands that the handler submits without the request's idempotency key. Their refusals are returned to the client,
-   * and so are documented for the route.
+   * The kinds of commands that the handler submits apart from those in `changes`, without the request's idempotency
+   * key. They are listed so that the API documentation includes their refusals.
    */
   readonly refusalsOf?: readonly Command["kind"][];
   /**
@@ -81,7 +84,10 @@ interface RequestDescription<Parameter, Query, Body, Direct> {
   readonly query?: Query;
   /** A JSON body. If the schema accepts `{}`, the client need not send one. */
   readonly body?: Reader<Body>;
-  /** Set for a frequent `POST` with a short body and a short reply, which may be served without Node's own HTTP objects. */
+  /**
+   * Lets the route be served on the fast path, which bypasses Node's HTTP request and response objects. Meant for a
+   * frequent `POST` with a short body and a short reply.
+   */
   readonly isDirect?: Direct;
 }
 
@@ -187,7 +193,7 @@ export type NewCommand = WithoutId<IdentifiedCommand>;
 
 export type AnyCall = Call<unknown, unknown, unknown, HttpContext>;
 
-/** Returns the outcome counters of the call's route. */
+/** Returns the metrics that count this route's write requests by outcome. */
 export function getOutcomeCounts({ context, route: { changes, path } }: AnyCall): ChangeCounts {
   return getChangeCounts(context.metrics, present(changes, `the changes of ${path}`).counter);
 }
@@ -214,8 +220,9 @@ export function submit(call: AnyCall, command: NewCommand, options: SubmitOption
 }
 
 /**
- * Returns the actor (API key, buyer and note) to record in the request's commands. Older rules versions record no
- * actors, so there the result is undefined, unless there is a note, which they refuse.
+ * Returns who made the request (API key, buyer and note), to be recorded in its commands. Returns undefined if the
+ * market's rules version is too old to record this. A note is returned even then, so that the request is refused
+ * instead of losing the note.
  */
 export function actorForCommands(
   { replicas }: ChangeContext,

@@ -27,9 +27,10 @@ export function adaptForGenerators(document: Fields): Fields {
     if (key === "properties")
       return mapValues(node, (field) => (field === false ? { not: {} } : visit(field)));
     const { oneOf, ...own } = node;
-    // A `oneOf` inside `not` is only a constraint. Generators make no class from it, so it is left unchanged.
+    // Leave a `oneOf` inside `not` unchanged: it is only a constraint, and code generators make no class from it.
     if (!Array.isArray(oneOf) || key === "not") return addIntegerFormat(mapValues(node, visit));
-    // A `oneOf` beside `properties` is not a union of types: it only says which of the fields may be combined.
+    // A `oneOf` beside `properties` only says which fields may be combined. Wrap it in `allOf`, so that code generators
+    // do not take it for a union of types.
     if ("properties" in own) return { ...mapValues(own, visit), allOf: [{ oneOf }] };
     return mapValues({ ...mergeSchemas(oneOf, schemas), ...own, allOf: [{ anyOf: oneOf }] }, visit);
   };

@@ -119,7 +119,7 @@ describe("the OpenAPI document", () => {
     }
   });
 
-  test("the API accepts every example request body of the OpenAPI page unchanged", async () => {
+  test("the API accepts every example request body that the OpenAPI page shows", async () => {
     const page = await (await fetch(`${world.url}/openapi.html`)).text();
     const functions = ["resolve", "example"].map(
       (name) => new RegExp(`^function ${name}\\b.*?^}`, "ms").exec(page)?.[0],

@@ -102,8 +102,8 @@ const idempotencyErrors: readonly Reason[] = [
 ];
 
 /**
- * Every write route lists these statuses, even if it never sends them, because previously generated clients may refer
- * to them.
+ * Every write route lists these statuses, even if it never sends them, because clients generated from an earlier
+ * OpenAPI document may refer to them.
  */
 const writeRouteStatuses = [404, 409];
 

@@ -9,8 +9,11 @@ import { type PausableIterable, visitRecords } from "./data-records.ts";
 import type { TableHeader } from "./table-header.ts";
 
 /**
- * Finds the file's decimal mark, or returns an error if it stays ambiguous. Unambiguous numbers decide it for the whole
- * file. In a re-imported export, an ambiguous price also decides it if one interpretation equals the exported price.
+ * Finds out whether the file's numbers use a decimal point or a decimal comma. Returns an error if that stays
+ * ambiguous.
+ *
+ * A number such as `2,5` decides it for the whole file; `1,234` does not. In a file that Bazaar exported, an ambiguous
+ * price can decide it too, if one reading equals the price that was exported.
  */
 export async function findDecimalMark(
   records: PausableIterable<TableRecord>,
@@ -50,7 +53,8 @@ export async function findDecimalMark(
   const [exportedMark, otherExported] = exportedMarks;
   if (exportedMark !== undefined && otherExported === undefined) return exportedMark;
   const [mark = ".", other] = marks;
-  // If prices have three decimals, `1.250` is unlikely to mean 1250, even if the file also has `2,5`.
+  // In a currency with three decimals, the price `1.250` probably does not mean 1250. So it stays ambiguous even if
+  // other numbers, such as `2,5`, use a decimal comma.
   const isDoubtful = decimals === 3 && [...priceMarks].some((found) => found !== mark);
   const isOpen = marks.size === 0 || other !== undefined || otherExported !== undefined || isDoubtful;
   return ambiguous !== undefined && isOpen ? ambiguous : mark;

@@ -107,6 +107,11 @@ export async function mergeLocationRows(
     const other = "problem" in row || "isSkipped" in row ? row : items.add(row);
     if (other !== undefined) others.push(other);
   });
-  if (isFull()) return [{ problem: `The file has more than ${itemsMax} items or problems. Split it.` }];
+  if (isFull())
+    return [
+      {
+        problem: `The file has more than ${itemsMax} rows with items or errors, which is the limit for one import. Split it.`,
+      },
+    ];
   return [...others, ...items.rows];
 }

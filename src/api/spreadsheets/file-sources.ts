@@ -1,6 +1,6 @@
 /**
- * Collects the sources of all rows in a shop platform's export. A source is an item's identity in that platform. The
- * rows are collected first, because a row's meaning may depend on later rows.
+ * Collects the *source* of every row in a file exported from a shop platform. A source is an item's identity in that
+ * platform. All sources are collected before any row is interpreted, because a row's meaning may depend on later rows.
  */
 import type { ItemSource } from "../../features/imports/sources.ts";
 import { formatHash, hash128 } from "../../lib/hash128.ts";
@@ -10,7 +10,10 @@ import type { ColumnCells } from "./columns/item-columns.ts";
 import type { RowSource } from "./columns/item-row.ts";
 import type { ShopFormat, ShopItem } from "./shops/shop-format.ts";
 
-/** Hashes the parts of an item's source. Markets store these digests, so the algorithm must never change. */
+/**
+ * Hashes the texts that identify an item in the shop platform that it was imported from. Markets store these digests,
+ * so the algorithm must never change.
+ */
 export const sourceDigest = (texts: readonly string[]): string =>
   texts.length === 0 ? "" : formatHash(hash128(Buffer.from(JSON.stringify(texts.map(nameKey)))));
 
@@ -20,7 +23,10 @@ type SourceIdentity = Omit<RowSource, "plain" | "coded">;
 
 export class FileSources {
   readonly #sourceKeys = new Set<string>();
-  /** Maps each sku to the key of its item's source, or to `null` if several items share the sku. */
+  /**
+   * Maps each sku to the identity of its item in the shop platform (see `sourceKey`), or to `null` if several items
+   * share the sku.
+   */
   readonly #sourceKeyBySku = new Map<string, string | null>();
   readonly #hasUniqueIds: boolean;
   readonly #system: string;
@@ -30,7 +36,10 @@ export class FileSources {
     this.#hasUniqueIds = format.hasTokens === true;
   }
 
-  /** Returns the item's identity in its shop, or `undefined` if only its sku or name identifies it. */
+  /**
+   * Returns the item's identity in the shop platform that exported the file, or `undefined` if only its sku or name
+   * identifies it.
+   */
   identify(item: ShopItem, cells: ColumnCells): SourceIdentity | undefined {
     const written = this.#identityFromRawIds(item, cells);
     const { variant } = item;
@@ -39,7 +48,8 @@ export class FileSources {
     const source =
       this.#identityFromRawIds({ id, ...(variant && { variant: { ...variant, productId } }) }, cells) ??
       written;
-    // Version 0.4 stored an id such as `10.0` unchanged, and imported that product's variants as independent items.
+    // Also match items that version 0.4 imported. It stored an id such as `10.0` without removing the decimals, and so
+    // imported that product's variants as independent items.
     const detached = this.#identityFromRawIds({ id: item.id }, cells) ?? written;
     return { ...source, former: [...source.former, written.stored, detached.stored] };
   }

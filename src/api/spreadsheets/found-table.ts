@@ -10,7 +10,7 @@ import { isWorkbook, readWorkbook } from "./xlsx/workbook.ts";
 export interface TableOptions {
   /** The market's currency. */
   readonly currency: string;
-  /** Settings that the user gave to override detection. */
+  /** The text encoding, sheet and columns that the user has chosen. Whatever is not given is detected from the file. */
   readonly encoding?: string;
   readonly sheet?: string;
   readonly namedColumns?: NamedColumns;

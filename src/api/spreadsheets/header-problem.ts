@@ -1,6 +1,6 @@
 /**
- * Checks a table's headings. Returns an error if the file cannot be imported with them, or if one suggests that its
- * numbers have another unit or currency.
+ * Checks the column headings of an imported table. It is an error if the file cannot be imported with these headings,
+ * or if a heading suggests that its column uses another unit or currency.
  */
 import { isCurrency } from "../../market/definition/currency.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
@@ -26,7 +26,7 @@ export function headerProblem(
     return {
       line,
       problem:
-        'This file has counted stock, but its column "as exported" makes the import read quantities as edits of the available units. Delete the column "as exported", and import the file with --set-stock.',
+        'The quantities in this file are a stocktake, but the column "as exported" would make the import treat them as edits of an export. Delete the column "as exported", and import the file with --set-stock.',
     };
   if (stores.length > requestLimits.locationsMax)
     return {

@@ -87,7 +87,7 @@ test("a price such as 1,234 gives an error that asks for the decimal mark, and i
   });
 });
 
-test("in a re-imported export, prices that still equal their exported values determine the decimal mark", async () => {
+test("when an export is imported again, its unchanged prices show which decimal mark the file uses", async () => {
   const dinars = { currency: "KWD", decimals: 3 } as const;
   const item = { id: itemId(1), name: "A", quantity: 1, volume: 0, supplied: 1, changed: position(1) };
   const before = (priceMinor: number): string => formatExportedCell({ ...item, priceMinor }, "here");
@@ -180,7 +180,7 @@ test("floating-point error in the last digits of a calculated price is ignored",
     rows.map((row) => "priceMinor" in row && row.priceMinor),
     [261, 403, 120_407],
   );
-  // With a long integer part, trailing digits cannot be dismissed as floating-point error.
+  // A price with many integer digits and only zeros as decimals must be read exactly.
   const [long] = await readFileRows("name,price\nA,12345678901234.0000000000\n");
   assert.ok(long !== undefined && "priceMinor" in long && long.priceMinor === 1_234_567_890_123_400);
 });
@@ -268,7 +268,7 @@ test("a `product` column is read as the item name, unless the file has options o
   });
 });
 
-test("an item's rows for several locations are merged, but the location column is ignored if no item repeats and the market has no locations", async () => {
+test("rows for one item at several locations are merged, and the location column is ignored if nothing suggests stock locations", async () => {
   const file = "name,price,location,quantity\nA,1,north,2\nB,1,,3\n";
   assert.deepEqual(withoutLines(await readFileRows(`${file}a,,Default,4\nA,1,south,0\n`))[0], {
     ...{ name: "A", priceMinor: 100, quantity: 4 },

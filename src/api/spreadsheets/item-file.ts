@@ -43,10 +43,13 @@ export interface ItemFileOptions extends TableOptions {
    * then ignored.
    */
   readonly lacksShipping?: boolean;
-  /** Settings that the user gave to override detection. */
+  /** The decimal mark, if the user specified it. Like `location`, it overrides automatic detection. */
   readonly decimalMark?: DecimalMark;
   readonly location?: string;
-  /** Item and product titles to substitute while the file is read, keyed by the `nameKey` of the title in the file. */
+  /**
+   * For titles that the file spells differently from the market: the market's spelling, keyed by the `nameKey` of the
+   * file's spelling. The reader substitutes them, so that the rows match the existing items and products.
+   */
   readonly formerTitles?: ReadonlyMap<string, string>;
 }
 
@@ -56,7 +59,10 @@ export interface ItemFile {
   readonly sources: FileSources | undefined;
   readonly sheet: string | undefined;
   readonly encoding: string;
-  /** A word from the file that lets a person check a guessed encoding. Undefined if the encoding was not guessed. */
+  /**
+   * A sample word from the file, decoded with the guessed text encoding, so that the user can check the guess.
+   * Undefined if the encoding was not guessed.
+   */
   readonly example: string | undefined;
   /** Maps each item field that the file supplies to its column's heading. */
   readonly columns: ReadonlyMap<ItemColumn, string>;
@@ -76,15 +82,15 @@ export interface ItemFile {
    * size, that distinguishes variants.
    */
   readonly possibleOptions: readonly string[];
-  /** Whether the quantities are only 0 and 1, and may mean no and yes. */
+  /** Whether all quantities are 0 or 1, so that the column may really mean "in stock: no or yes". */
   readonly mayBeYesNo: boolean;
   /** Warnings about ignored data that the user may have meant to import. Complete only after all rows have been read. */
   readonly doubts: readonly string[];
   /** Collects warnings while the rows are read. */
   readonly notes: FileNotes;
   /**
-   * Set if the skus come from a column such as `Product ID`. Another system may have given the same ids to different
-   * items.
+   * Set if the skus come from a column of internal ids, such as `Product ID`. Such skus are unreliable, because another
+   * system may use the same ids for different items.
    */
   readonly hasMereIds: boolean;
   /**
@@ -253,8 +259,8 @@ async function hasRepeatedItems(
 }
 
 /**
- * Drops the `Location` column, with a warning, because in many lists it names a shelf. A market's locations can never
- * be removed, so none is created on a guess.
+ * Drops the `Location` column, with a warning, because in many files it names a shelf and not a stock location.
+ * Guessing wrong would be costly, since a market's locations can never be removed.
  */
 function dropLocationColumn(header: TableHeader): TableHeader {
   const columns = new Map(header.columns);

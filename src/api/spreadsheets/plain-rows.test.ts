@@ -43,7 +43,7 @@ for (const [what, [file, rows, warning]] of Object.entries(adjustedTableCases))
     assert.match(read.warnings.join("\n"), warning);
   });
 
-test("a row that names a parent keeps its own name if the parent has a price, and so is an item itself", async () => {
+test("a row whose parent has its own price is imported under its own name, and not as a variant of that parent", async () => {
   const { rows, warnings } = await summarizeFile("name,sku,parent,size,price\nTop,T,,,5\nSmall top,T1,T,S,5");
   assert.deepEqual([rows, warnings], [["Top [T] 500", "Small top [T1] 500"], []]);
 });

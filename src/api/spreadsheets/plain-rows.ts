@@ -1,7 +1,7 @@
 /**
- * Adjusts the rows of a generic table (one that is not a known shop platform's export) so that a market accepts them,
- * with a warning for each change. A name is changed only if the market would refuse it, and the new name never depends
- * on the sequence of the rows.
+ * Adjusts the rows of a generic table (one that is not a known shop platform's export) so that a market accepts them.
+ * Each adjustment produces a warning. A name is changed only if the market would refuse it, and the new name is the
+ * same however the rows are ordered.
  */
 
 import { requestLimits } from "../../market/values/request-limits.ts";
@@ -50,8 +50,8 @@ export class PlainRows {
   }
 
   /**
-   * The first pass: collects the names and parents in a record. Must be called for all records before the first call of
-   * `read`.
+   * The first of two passes over the file: notes one row's item name, and its parent product if it is a variant. Call
+   * it for every row before the first call of `read`.
    */
   survey(record: readonly string[], { name, sku = "", price }: ColumnCells): void {
     if (name === undefined || this.#isExport || this.#rowsByName.size > requestLimits.itemsMax) return;
@@ -74,7 +74,8 @@ export class PlainRows {
   }
 
   /**
-   * If some rows make sense only as variants of other rows, returns a shop format with which to read the table instead.
+   * Detects a table in which some rows make sense only as variants of other rows. Such a table must be read like a shop
+   * platform's export, and this returns the format to use. Otherwise it returns `undefined`.
    */
   toShopFormat(): ShopHeader | undefined {
     const hasVariants =
@@ -87,7 +88,8 @@ export class PlainRows {
     if (this.#isExport) return { ...given, cells };
     const { name, sku, title = "" } = cells;
     let identity: RowCells["identity"] = {};
-    // A name above `textCharactersMax` is not shortened. It suggests a missing quotation mark, and is refused later.
+    // Leave a name unchanged if it is longer than `textCharactersMax`. Such a length suggests a missing quotation mark
+    // in the file, so the row is refused later instead of being shortened.
     if (name && name.length <= textCharactersMax) {
       if (sku && this.#rowsByName.get(rowNameKey(name))?.hasSeveralSkus) {
         note("Rows with different skus have this name, so the sku is added to it.");

@@ -31,7 +31,7 @@ export async function rowLimitProblem(
     else count++;
     if (count > itemsMax)
       return {
-        problem: `The file has more than ${itemsMax} rows, and a market cannot have as many items. Delete the rows that you do not need, or split the file if many of them are not items.`,
+        problem: `The file has more than ${itemsMax} rows, which is the maximum number of items in a market. Delete the rows that you do not need, or split the file if many of them are not items.`,
       };
   }
   return undefined;

@@ -38,7 +38,10 @@ import { withoutNumberMarker } from "./xlsx/workbook-cells.ts";
 
 const { optionsPerItem } = requestLimits;
 
-/** Makes names unique. The first item keeps its name. A code is appended to duplicates, and to names that have only digits. */
+/**
+ * Makes item names unique. The first item with a name keeps it. Later ones get a distinguishing code appended, such as
+ * their sku or id. A name that has only digits gets a code too.
+ */
 class UniqueNames {
   readonly #ownerByName = new Map<string, string>();
 
@@ -54,7 +57,10 @@ class UniqueNames {
   }
 }
 
-/** Identifies the variant in a row of a generic table: by the row's own name, or else by its product's name. */
+/**
+ * For a table that is not a known shop platform's export: returns what identifies a row's variant. That is the row's
+ * own name, or else its product's name, together with its options.
+ */
 function identifyTableVariant(
   { variant, options = [], beside }: ShopItem,
   { name }: ColumnCells,
@@ -77,7 +83,10 @@ export class ShopRows {
   ])[];
   readonly #committedHeadings: readonly string[];
   readonly #reader: ShopReader;
-  /** A second reader, for the `addSource` pass. A reader may remember the previous row, so passes cannot share one. */
+  /**
+   * A separate reader for the pass over the file that `addSource` makes. A reader may remember the previous row, so it
+   * cannot also serve the pass that `read` makes.
+   */
   readonly #sourceReader: ShopReader;
   readonly #productNames = new UniqueNames();
   readonly #itemNames = new UniqueNames();
@@ -99,8 +108,8 @@ export class ShopRows {
   }
 
   /**
-   * The first pass: lets the format's readers see a record. Must be called for all records before the first call of
-   * `read`.
+   * The first pass over the file: shows a record to the format's readers, because a row may depend on later ones. Must
+   * be called for all records before the first call of `read`.
    */
   survey(record: readonly string[], cells: ColumnCells): void {
     const row = this.#cellLookup(record);
@@ -175,8 +184,8 @@ export class ShopRows {
   }
 
   /**
-   * Writes the item's final name, sku, product and components into `cells`. Returns the names that the item would get
-   * if an earlier row had the same name.
+   * Writes the item's final name, sku, product and components into `cells`. Returns the alternative names, with a
+   * distinguishing code appended, that the item would get if an earlier row had the same name.
    */
   #assignNames(cells: ColumnCells, item: ShopItem, note: AddRowWarning): CodedNames | undefined {
     const { id: given, hint = given, variant, pool } = item;

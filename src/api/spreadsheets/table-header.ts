@@ -21,8 +21,8 @@ export interface TableHeader extends ColumnChoice {
   readonly shop: ShopHeader | undefined;
   readonly restrictions: readonly Restriction[];
   /**
-   * The heading that the user chose with `--column options=`, if its column has the bare values of one option, such as
-   * `XL`. An empty string means that the user chose no column.
+   * The heading of a column whose cells are plain option values, such as `XL` instead of `size=XL`, if the user chose
+   * it with `--column options=HEADING`. An empty string means that the user turned the options column off.
    */
   readonly namedOption: string | undefined;
 }

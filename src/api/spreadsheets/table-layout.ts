@@ -10,14 +10,20 @@ const optionColumns = (...lines: readonly string[]) =>
     .split(" ")
     .map((heading) => ["", heading] as const);
 
-/** The usual option columns, in the order in which they appear in a variant's name. */
+/**
+ * The common headings of columns with a variant's options, such as size or colour. A variant's name lists its options
+ * in this order.
+ */
 const commonOptionColumns = [
   ...numberedOptionHeadings("Option # Name", "Option # Value", [..."123"]),
   ...numberedOptionHeadings("Option Name #", "Option Value #", [..."123"]),
   ...optionColumns("Variant Variation Size Color Colour Variante Größe Farbe Taille Couleur"),
 ];
 
-/** The headings for size and colour in further languages. An empty `--column options=` turns their recognition off. */
+/**
+ * Headings for size and colour in more languages. A user can turn their recognition off with an empty `--column
+ * options=`.
+ */
 const foreignOptionColumns = optionColumns(
   "Talla Tamaño Taglia Misura Tamanho Maat Grösse Groesse Pointure Storlek Størrelse Koko Rozmiar Velikost",
   "Méret Mărime Beden Ukuran Μέγεθος Размер Розмір サイズ 尺码 사이즈",

@@ -1,5 +1,6 @@
 /**
- * Gives a row of a generic table with option columns, such as `Size`, an identity that depends only on its own cells.
+ * Identifies product variants in an imported table that is not a shop platform's export. A variant's identity depends
+ * only on its own row: its product, and its option columns such as `Size`.
  */
 import type { ItemSource } from "../../features/imports/sources.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
@@ -21,13 +22,15 @@ export const optionDigests = (options: readonly Pair[]): readonly Pair[] =>
     value: sourceDigest([value]).slice(0, 8),
   }));
 
-/** Extracts the `optionDigests` from the stored source of an item that was imported from a generic table. */
+/**
+ * Returns the hashed option names and values (see `optionDigests`) that were stored with an item when it was imported.
+ */
 export const storedOptionDigests = ({ variant }: ItemSource): readonly Pair[] =>
   Array.from(variant.matchAll(/(.{4})(.{8})/g), ([, name = "", value = ""]) => ({ name, value }));
 
 /**
- * Builds the identity and possible names of a variant in a generic table. `handle` is empty if the table has no such
- * column.
+ * Builds the stored identity and the candidate item names for a variant in an imported table. `given` has the row's
+ * options. `handle` is the row's `Handle` cell, which identifies the product, or "" if the table has no such column.
  */
 export function tableVariant(product: string, given: readonly Pair[], handle: string): TableVariant {
   const name = toStoredName(product);

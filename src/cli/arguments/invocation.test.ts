@@ -47,7 +47,7 @@ test("a command is refused if npm swallowed its flags because the user left out 
   assert.equal(refusal(["up"], { npm_lifecycle_event: "start", npm_config_cache: "/x" }), undefined, "npm's");
 });
 
-test("the warning that npm printed a banner before the output appears only under npm run without --silent", () => {
+test("Bazaar warns about npm's banner in its output only when started by `npm run` without --silent", () => {
   const run = { npm_package_name: "bazaar", npm_lifecycle_event: "bazaar" };
   assert.match(npmBannerWarning(run) ?? "", /use `npx --no-install bazaar`/);
   for (const other of [

@@ -160,7 +160,7 @@ test("every subcommand is implemented, either as a request to the supervisor or 
     assert.equal(typeof (request ?? (await loadProgram(name)).run), "function", name);
 });
 
-test("the edit distance counts a transposition as one edit", () => {
+test("the edit distance counts swapping two adjacent characters as one edit", () => {
   assert.equal(editDistance("status", "status"), 0);
   assert.equal(editDistance("statsu", "status"), 1);
   assert.equal(editDistance("", "up"), 2);

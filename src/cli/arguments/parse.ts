@@ -110,8 +110,8 @@ function checkOperands(subcommand: string, names: readonly string[], operands: r
 }
 
 /**
- * Flag names that npm also has. If npm kept one of these for itself, the user may have intended that, so it is not an
- * error.
+ * Flag names that are also npm's own flags. If npm consumed one of these instead of passing it on, the user may have
+ * intended that, so it is not an error.
  */
 const npmFlags: ReadonlySet<string> = new Set(["all", "cache", "json", "name", "only", "p"]);
 

@@ -76,7 +76,7 @@ export const processSubcommands = {
     request: ([change, name]) => {
       if (change === "add" && name === undefined) return { verb: "member-add" };
       if (change === "remove" && name !== undefined) return { verb: "member-remove", name };
-      throw usageFailure("Usage: `member add` or `member remove NAME`.");
+      throw usageFailure("`member` got unexpected arguments. Usage: `member add` or `member remove NAME`.");
     },
   }),
   repair: subcommand({

@@ -73,7 +73,8 @@ test("every flag of the up subcommand can also be set by its own environment var
       [{ [envVariableOf(name)]: "1" }, envVariableOf(name)],
       [environmentWithSettingsFile({ [name]: 1 }), "line 1"],
     ] as const) {
-      // An error about an invalid value also proves that the variable was read.
+      // The value "1" is invalid for some flags. The error then names where the value came from, which also proves that
+      // it was read.
       const said = await resolveCommand("up", environment).then(
         ({ settings }) => settings.find((setting) => setting.name === name)?.origin,
         ({ advice }: CommandFailure) => advice.find((line) => line.includes(" is set by ")),

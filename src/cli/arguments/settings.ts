@@ -104,7 +104,10 @@ function readSettingFromEnvironment(name: string, environment: Environment): Raw
   return { texts, source: "variable", origin };
 }
 
-/** Resolves a value against `directory` if the flag's placeholder shows that the value is a path. */
+/**
+ * If the flag takes a path (its help shows `FILE` or `DIR`), resolves the value against `directory`. Other values are
+ * returned unchanged.
+ */
 function resolveIfPath(directory: string, { placeholder = "" }: Flag, text: string): string {
   const isName =
     text === "" || text.includes("://") || (placeholder === "NAME|FILE" && builtinMarkets.has(text));
@@ -128,8 +131,9 @@ async function readSettingsFromFile({
 }
 
 /**
- * `--log` and `--join` both say where the market's log is kept. If they come from different sources, only the one with
- * higher precedence is kept. A subcommand that has no `--join` flag treats that setting as `--log`.
+ * Resolves a conflict between `--log` and `--join`, which both say where the market's log is kept. If they come from
+ * different sources (flag, environment variable or config file), only the one with higher precedence is kept. A
+ * subcommand without a `--join` flag treats that setting as `--log`.
  */
 function reconcileLogAndJoin(given: Map<string, RawSetting>, flags: Flags): void {
   const [log, join] = [given.get("log"), given.get("join")];

@@ -76,7 +76,7 @@ test("doctor reports a warning about a sale's settings as a notice, the lowest s
   ]);
 });
 
-test("doctor's report is unchanged if it cannot read the access settings or the retired items", () => {
+test("doctor reports no extra problem if it cannot read the access settings or the retired items", () => {
   assert.deepEqual(
     diagnose({ ...healthyFacts, access: "no answer", retiredItems: "no answer" }),
     diagnose(healthyFacts),

@@ -31,8 +31,8 @@ export interface DoctorFacts {
   /** The API keys, or an error message if they could not be listed. */
   readonly keys: readonly { readonly status: string; readonly scopes: readonly string[] }[] | string;
   /**
-   * `access` and `retiredItems` only lead to suggestions. If they could not be fetched, `doctor` does not report a
-   * topic as unchecked.
+   * The market's access settings, or an error message if they could not be fetched. `doctor` ignores such an error,
+   * here and in `retiredItems`, because it uses both only for suggestions.
    */
   readonly access: { readonly kind: string; readonly hideSalesFigures?: boolean } | string;
   readonly retiredItems: readonly { readonly name: string; readonly hidden?: boolean }[] | string;
@@ -172,8 +172,8 @@ const checkVisibleRetiredItems: Check = ({ access, retiredItems }) => {
 };
 
 /**
- * Reports questionable sale settings. They are only notices, which do not change the exit code: the settings may be
- * intended, and scripts rely on the exit code.
+ * Reports questionable sale settings. The findings have the severity `notice`, which does not affect `doctor`'s exit
+ * code, because the settings may be intended and scripts rely on that code.
  */
 const checkSaleSettings: Check = ({ saleWarnings }) =>
   (typeof saleWarnings === "string" ? [] : saleWarnings).map(({ title, meaning, advice }) => ({
@@ -408,8 +408,8 @@ export function diagnose(facts: DoctorFacts): DoctorReport {
   const findings = [...distinct.values()].sort(bySeverity).map(problemToFinding);
   const unchecked = uncheckedTopics(facts);
   const named = new Set([...findings, ...unchecked].map(({ topic }) => topic));
-  // If any replica reports an archive problem, such as a failing full copy, "archive" is not listed as passed, even if
-  // the cause is reported under another topic.
+  // Do not list the topic "archive" as passed while a replica reports an archive problem, such as a failing full
+  // backup. That holds even if the problem's cause is listed under another topic.
   if (facts.cluster.processes.some(({ archive }) => archive?.problem !== undefined)) named.add("archive");
   return {
     findings,

@@ -32,7 +32,7 @@ test("a host is drained once its front-ends have no requests in progress and, if
     assert.deepEqual(drainBlockers(cluster), pending);
 });
 
-test("a drain waits a few seconds for other hosts to announce that they can lead", () => {
+test("draining a host waits five seconds for another host to announce that it can lead", () => {
   const rows = { "order-1": { host: "b" }, "frontend-1": { requests: 0 } };
   const pendingAfter = (forMs: number) =>
     drainBlockers(makeClusterStatus(rows, { drain: { forMs, hasSuccessor: false } }));

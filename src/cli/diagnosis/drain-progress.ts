@@ -8,8 +8,8 @@ import { countWithNoun } from "../../protocol/process-events.ts";
 type Row = ClusterStatus["processes"][number];
 
 /**
- * How long a drain waits for another host to announce that it can become the leader. A host that has just started needs
- * a few status messages to do so.
+ * When a host is drained, how long to wait for another host to announce that it can become the leader. A host that has
+ * just started needs a few status messages to do so.
  */
 const successorDiscoveryMs = 5_000;
 

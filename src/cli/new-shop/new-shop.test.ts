@@ -72,7 +72,7 @@ test("init overwrites no file, and leaves no partial shop after a failure", (t) 
   assert.equal(readFileSync(join(directory, "bazaar.json"), "utf8"), "mine");
 });
 
-test("the warning about a start without --config appears only for the data directory of a shop that init prepared", (t) => {
+test("starting without --config causes a warning only in a data directory that `init` prepared", (t) => {
   const directory = createTempDirectory(t);
   assert.equal(unusedSettingsWarning(join(directory, "data")), undefined);
   writeShop(directory, shopChoices);

@@ -69,7 +69,7 @@ test("cache invalidations are not shown if no front-end holds a cache lease", ()
   assert.deepEqual(printedLines([eventAt(1_000, "order-1", idle)], 2_000), []);
 });
 
-test("pending summary lines of a process are printed before the line that reports that it was killed", () => {
+test("when a process is killed, its buffered events are printed before the line that reports the kill", () => {
   const invalidated: Event = { kind: "items-invalidated", entries: 3, holders: 2 };
   const events = [
     eventAt(1_000, "order-1", invalidated),
@@ -126,7 +126,7 @@ test("the event sorter orders events by their timestamps, even if an earlier eve
   assert.deepEqual(eventTimes(order.takeReady(110)), [5.1, 5.2]);
 });
 
-test("the event sorter holds back recently arrived events, and takeAll returns all that remain", () => {
+test("the event sorter delays recent events so that it can sort them by time, and takeAll releases them at once", () => {
   const order = new EventSorter();
   order.add(diskFullEventAt(1), 0);
   order.add(diskFullEventAt(90), 90);

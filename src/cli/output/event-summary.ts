@@ -64,7 +64,10 @@ export interface CommitProgress {
   readonly orders: number;
 }
 
-/** Reads the commit progress from a cluster status. Without a status, the progress is zero. */
+/**
+ * Returns the highest commit index and the highest order count that any process reports. Both are 0 if no status is
+ * given.
+ */
 export function commitProgressFromStatus({ processes = [] }: Partial<ClusterStatus> = {}): CommitProgress {
   return {
     entry: Math.max(0, ...processes.map(({ commitIndex = 0 }) => commitIndex)),
@@ -86,18 +89,20 @@ export interface Summary extends TimelineEvent {
  */
 export class EventSummary {
   #reportedProgress: CommitProgress;
-  /** The newest commit that was not shown yet. */
+  /** The newest "entries committed" event that has not been printed yet. */
   #pendingCommit: EventOf<"entries-committed"> | undefined;
   #commitsShownMs = Number.NEGATIVE_INFINITY;
   /** All cache invalidations that were not shown yet. */
   #pendingInvalidations: EventOf<"items-invalidated"> | undefined;
   #invalidationsShownMs = Number.NEGATIVE_INFINITY;
-  /** Replicas that were last shown without a leader. */
+  /** The replicas whose most recently printed event said that they know no leader. */
   readonly #leaderlessReplicas = new Set<string>();
   readonly #warnings = new WarningDeduplicator();
   #newestEventAt = 0;
 
-  /** `committed` is the last committed entry and the order count at the time when watching begins. */
+  /**
+   * `committed` gives the index of the last committed entry and the number of orders at the time when watching begins.
+   */
   constructor(committed: CommitProgress) {
     this.#reportedProgress = committed;
   }
@@ -127,7 +132,7 @@ export class EventSummary {
           mergePeerEvent(shown, given, event);
           break;
         case "process-killed":
-          // The postponed summaries of the process are shown before the kill, not after it.
+          // Print any pending summaries of the killed process first, so that they do not appear after its death.
           if (this.#pendingInvalidations?.process === process)
             shown.push(...this.#flushInvalidations(nowMs, at));
           if (this.#pendingCommit?.process === process) shown.push(...this.#flushCommits(nowMs, at));
@@ -137,7 +142,7 @@ export class EventSummary {
           if (this.#shouldShow(given) && !this.#warnings.isRepeated(given)) shown.push(given);
       }
     }
-    // A summary has the time of the newest event, so that the times of the lines never decrease.
+    // Give each summary line the timestamp of the newest event, so that the printed timestamps never decrease.
     if (nowMs - this.#invalidationsShownMs >= summaryIntervalMs)
       shown.push(...this.#flushInvalidations(nowMs, this.#newestEventAt));
     if (nowMs - this.#commitsShownMs >= summaryIntervalMs)

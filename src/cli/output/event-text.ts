@@ -60,7 +60,7 @@ function nameColour(name: string): string {
 
 const nameWidth = 10;
 
-/** Formats a summary as one line, without a trailing newline. */
+/** Formats an event, or several combined events, as one line without a trailing newline. */
 export function eventLine(summary: Summary, coloured: boolean, time = timeOfDay(summary.at)): string {
   const { process: name, text, tone } = eventParts(summary);
   const padded = name.padEnd(nameWidth);

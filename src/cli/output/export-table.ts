@@ -27,7 +27,7 @@ export async function exportTable(flags: FlagsOf<"export">, name: string): Promi
   const { from, to, format = "csv", decimal, bom, raw, through, data } = flags;
   if (raw || through !== undefined)
     throw usageFailure(
-      `--raw and --through apply only to the orders of one replica, such as \`export leader\`.`,
+      `--raw and --through apply only when you export the orders that one replica stores, as in \`export leader\`.`,
     );
   if (name === "items" && (from !== undefined || to !== undefined))
     throw usageFailure(

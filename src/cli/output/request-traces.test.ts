@@ -22,7 +22,7 @@ const sentStep: ReportedEvent = [
 ];
 const answeredEvent = { kind: "request-answered", request, route: "POST /orders", status: 200 } as const;
 
-test("a request's trace lists its steps in time order, the cache invalidations that it caused, and the likely reason for a delay", () => {
+test("a request's trace shows its steps, the cache invalidations that it caused, and the likely reason for a delay", () => {
   const traces = collectTraces(
     [
       300,
@@ -58,7 +58,7 @@ test("a request's trace lists its steps in time order, the cache invalidations t
   );
 });
 
-test("traces are printed in the order of the answers, even if an earlier write's trace still waits for late replica acknowledgements", () => {
+test("traces are printed in the order in which requests were answered, even if an earlier trace is still incomplete", () => {
   const read = "frontend-1#2";
   const traces = collectTraces(
     receivedStep,
@@ -74,7 +74,7 @@ test("traces are printed in the order of the answers, even if an earlier write's
   );
 });
 
-test("an unanswered request's trace is printed when its front-end exits, and a trace without a request-received step is dropped", () => {
+test("a pending request's trace is printed when its front-end exits; a trace whose first step is missing is dropped", () => {
   const traces = collectTraces(
     receivedStep,
     sentStep,

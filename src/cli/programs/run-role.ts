@@ -16,9 +16,9 @@ import type { ProcessConfig, ProcessHost, RunningProcess } from "../../protocol/
 const compileCacheFlushDelayMs = 3_000;
 
 /**
- * V8 flags that are set at run time, after the process has started. If they were passed on the command line, like those
- * in supervisor/children/layout.ts, V8 would reject the precompiled code of Node's own modules, in every thread.
- * Setting them late works because V8 rereads both at each garbage collection.
+ * V8 flags that the process sets after it has started. Passing them on the command line would make V8 reject the
+ * precompiled code of Node's own modules, in every thread. Setting them late works, because V8 rereads these flags at
+ * each garbage collection.
  */
 const garbageCollectorFlags = [
   // Without this flag, V8 would allocate order and reply objects directly in the old generation, because many survive

@@ -5,7 +5,7 @@ import { storedTokenHash } from "../../processes/supervisor/data-directory/acces
 import { readClusterFile, readSecret } from "../../processes/supervisor/data-directory/data-directory.ts";
 import type { MarketOrigin } from "../../storage/backup/metadata.ts";
 
-/** Throws `CommandFailure` if the data directory cannot be backed up. */
+/** Reads the market's identity for a backup. Throws `CommandFailure` if the data directory cannot be backed up. */
 export function readOrigin(directory: string): MarketOrigin {
   const parsed = readClusterFile(directory);
   const secret = readSecret(directory);

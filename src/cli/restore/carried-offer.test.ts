@@ -5,7 +5,7 @@ import { longTest } from "../../lib/depth.test-support.ts";
 import { ArchivedShop } from "./archived-shop.test-support.ts";
 
 longTest(
-  "after a point-in-time restore, an exchange's returned units stay recorded, and the hold for its new units can be confirmed again",
+  "a point-in-time restore to before an exchange keeps the return, and the customer's waiting-list offer can be confirmed again",
   async (t) => {
     let keys = 0;
     const command = (kind: Command["kind"], fields: object) =>

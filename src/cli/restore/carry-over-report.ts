@@ -8,7 +8,9 @@ import type { ArchiveRestoreResult } from "../../storage/archive/restore/restore
 import { openArchiveNotes, raiseWarning } from "../../storage/archive/shipping/local-notes.ts";
 import { RecordFile } from "./record-file.ts";
 
-/** Reasons for which a change is applied to the restored market, but must be checked by the operator. */
+/**
+ * In these cases the restore did apply a later change to the restored market, but the operator must review the result.
+ */
 const reasonsToReview: readonly UncarriedChange["reason"][] = [
   "written-off-elsewhere",
   "not-undone",
@@ -27,8 +29,8 @@ const riskDescriptions: Readonly<Record<UncarriedChange["reason"], string>> = {
 };
 
 /**
- * Advice for when the restored stock is higher than the real one. The restore cannot write off units that open orders
- * need, because only the shop can choose which buyer goes without.
+ * Advice for when the restored market shows more stock than the shelves have. If open orders need the missing units,
+ * the restore cannot correct this, because only the shop can choose which order to cancel.
  */
 const shortageAdvice =
   'If the shelves lack the units of an open order, cancel it with `"restock": false`. A plain cancellation would put the shipped units on sale.';

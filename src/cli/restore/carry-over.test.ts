@@ -110,7 +110,7 @@ test("after a point-in-time restore, later shipments and refunds stay recorded, 
 });
 
 longTest(
-  "if a restore drops an order that was shipped, its units are deducted from the stock once, unless they were returned",
+  "if a restore drops a shipped order, the shipped units are deducted from the stock exactly once, unless they were returned",
   async (t) => {
     const [shop, moment] = await createShopWithOrders(t);
     const free = async (restored: ArchivedShop) => (await summarizeOrders(restored)).split("; ")[1];
@@ -151,7 +151,7 @@ test("a restore reports no gap in the archive when the newest full copy is newer
   );
 });
 
-test("retrying a shipment, return or refund that a restore has re-applied returns the stored reply, even after a second restore", async (t) => {
+test("after one or two restores, retrying a re-applied shipment, return or refund gets its stored reply", async (t) => {
   const [shop, moment] = await createShopWithOrders(t);
   const requests = [ship(0, oneUnit), returnUnits(1), refund(2, 100)];
   await shop.run(...requests);
@@ -164,7 +164,7 @@ test("retrying a shipment, return or refund that a restore has re-applied return
 });
 
 longTest(
-  "if two markets restored from one archive accept a refund with the same idempotency key, a later restore applies both",
+  "if two related markets each accept a refund under the same idempotency key, a later restore applies both refunds",
   async (t) => {
     const [shop, moment] = await createShopWithOrders(t);
     const other = await shop.restore(moment);
@@ -178,7 +178,7 @@ longTest(
 );
 
 longTest(
-  "a refund recorded in both the original and a restored market counts twice in the next restore, with a warning, until it is reversed",
+  "a restore warns about a refund that two related markets both recorded, and counts it twice until one copy is reversed",
   async (t) => {
     const [shop, moment] = await createShopWithOrders(t);
     await shop.run(refund(1, 50));
@@ -211,7 +211,7 @@ longTest(
 );
 
 longTest(
-  "when a restore re-applies later refunds under new ids, a refund reversal still cancels the right refund",
+  "if a restore re-applies refunds under new ids, a re-applied reversal still reverses the right refund",
   async (t) => {
     const [shop, moment] = await createShopWithOrders(t);
     const reverse = (order: number, refundId: number) => command("reverse-refund", { order, refundId });
@@ -268,7 +268,7 @@ longTest(
 );
 
 longTest(
-  "if two markets in the archive changed an order in conflicting ways, a restore applies what fits and stores a warning",
+  "if two archived markets changed an order in conflicting ways, a restore applies the compatible changes and warns about the rest",
   async (t) => {
     const [shop, moment] = await createShopWithOrders(t);
     const other = await shop.restore();
@@ -297,7 +297,7 @@ longTest(
 );
 
 longTest(
-  "a restore omits the changes made in a trial restore if --undo names that market, or the operator has already accepted their loss",
+  "a restore omits the changes made in a trial restore if --undo names it, or if the operator has accepted losing them",
   async (t) => {
     const [shop] = await createShopWithOrders(t);
     const trial = await shop.restore();
@@ -326,7 +326,7 @@ longTest(
 );
 
 longTest(
-  "a return that a restore re-applies keeps its location, refund amount and exchange, even if the order's shipment is undone",
+  "a restore re-applies a return with its location, refund amount and exchange, even if it undoes the order's shipment",
   async (t) => {
     const [shop, moment] = await createShopWithOrders(t);
     await shop.run(
@@ -385,7 +385,7 @@ longTest(
 );
 
 longTest(
-  "a shipment that a restore re-applies keeps its corrected tracking number, and its location if that still has the stock",
+  "a restore re-applies a shipment with its corrected tracking number, from the same location if that still has the stock",
   async (t) => {
     const [shop] = await createShopWithOrders(t);
     const deliver = () => command("edit-item", { item: lamp, location: "south", delta: 2 });

@@ -1,6 +1,6 @@
 /**
- * Writes files that list the orders and changes which a point-in-time restore drops, so that the shop can settle them
- * with its buyers and suppliers.
+ * A point-in-time restore drops all later orders and changes. This module lists them in files, so that the shop can
+ * sort them out with its buyers and suppliers.
  */
 import { renderChanges } from "../../api/http/pages/render-change-page.ts";
 import { csvHeader, csvRows } from "../../api/routes/orders/orders-csv.ts";
@@ -70,8 +70,8 @@ export class DroppedFiles implements DroppedHistorySink {
   }
 
   /**
-   * Writes the dropped orders, and the earlier orders with later changes, to the CSV files. Returns the numbers of the
-   * dropped orders that were shipped.
+   * Writes two CSV files: the orders that the restore drops, and the older orders whose later changes it drops. Returns
+   * the numbers of the dropped orders that were already shipped.
    */
   #writeAffectedOrders(newest: string, position: number): readonly number[] {
     const shipped: number[] = [];

@@ -55,7 +55,7 @@ export function incompatibleSourceFailure(
 
 const wrongMarketFailure = (source: string, { data, origin }: MarketToRebuild): CommandFailure =>
   usageFailure(
-    `${source} has no copy of the market in ${data}, whose id is ${origin.cluster}. Nothing was changed.`,
+    `${source} belongs to another market: it has no copy of the market in ${data} (id ${origin.cluster}). Nothing was changed.`,
     "Name a backup or the archive of this market. A restored market has a new id.",
   );
 
@@ -86,7 +86,8 @@ async function fillFromBackupFile(
     const { cluster, secret, restorations } = market.origin;
     const isOwn = origin.cluster === cluster;
     // Also accept the backup file that this market was restored from, because it reproduces the market's initial state.
-    // An empty `accepted` shows that the market came from a file: only a restore from an archive fills that field.
+    // To tell that the market was restored from a file, check that `restoration.accepted` is empty: only a restore from
+    // an archive fills that field.
     const restoration = restorations.at(-1);
     const isFirstState =
       origin.secret === secret &&
@@ -129,7 +130,7 @@ async function fillFromArchiveFolder(
   if (copy.backup.origin.cluster !== origin.cluster) throw wrongMarketFailure(location, market);
   const comparison = await compareLogWithArchive(inventory, readLog);
   if (comparison === "ahead" || comparison === "forked")
-    throw incompatibleSourceFailure(folder.location, data, "has entries that the log lacks");
+    throw incompatibleSourceFailure(folder.location, data, "has log entries that the market's own log lacks");
   const segments = inventory.segments.filter(
     ({ first }) => first <= neededThrough && copy.copy.index < neededThrough,
   );
@@ -143,8 +144,8 @@ async function fillFromArchiveFolder(
     throw incompatibleSourceFailure(
       folder.location,
       data,
-      `cannot be replayed up to the beginning of the log: ${problem}`,
-      "That market would lack all later orders.",
+      `cannot be replayed up to the point where the market's own log begins: ${problem}`,
+      "A market restored in that way would lack all later orders.",
     );
   return { ...last, time: replayed.time };
 }

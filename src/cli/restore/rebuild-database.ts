@@ -52,7 +52,7 @@ export async function rebuildDatabases(
   const first = uncompactedLog ?? present(logs[0], "a replica");
   if (uncompactedLog !== undefined && uncompactedLog.base.index > 0)
     throw usageFailure(
-      `${source} begins after entry ${uncompactedLog.base.index}.`,
+      `The log ${source} cannot rebuild the database by itself, because its entries up to ${uncompactedLog.base.index} have been compacted away.`,
       "Name a backup or the archive.",
     );
   if (isLogTruncated(first))
@@ -76,8 +76,8 @@ export async function rebuildDatabases(
     if (why !== undefined)
       throw incompatibleSourceFailure(source, data, why, dataLossNote(state, first, data));
     for (const log of logs) {
-      // Skips replicas whose logs cannot be replayed onto the restored state. After the start, they copy a peer's state
-      // if they need to.
+      // Skip a replica whose log cannot be replayed onto the restored state. Once the market starts, that replica
+      // copies a peer's state if it needs to.
       if (log === first || isLogTruncated(log) || (await replayProblem(state, log)) !== undefined) continue;
       await duplicateStoreForReplica(
         scratchDirectoryOf(first),
@@ -97,7 +97,7 @@ async function requireEngineHasMarketLog(url: string, cluster: string): Promise<
   const record = await withEngine(url, (engine) => engine.read());
   if (record === undefined || isOtherMarketsLog(record, cluster))
     throw usageFailure(
-      "The engine does not have the log of this market.",
+      "The etcd or PostgreSQL at the --log address does not have the log of this market.",
       "Give --log the same address as for `up`.",
     );
 }
@@ -130,10 +130,11 @@ async function sharesHistoryWithLog(
   { base, read }: ReplicaLog,
 ): Promise<boolean> {
   if (index === base.index) return term === base.term;
-  // Rules version 1 does not record the market's time, so a time of 0 is accepted without comparison.
+  // A state written under rules version 1 has the time 0, because that version records no time. Skip the time check for
+  // it.
   let [hasTerm, hasTime] = [false, time === 0];
-  // Try the state's last entry first, then the whole log: if the system clock was set back, the market's time is the
-  // timestamp of an earlier entry.
+  // Look for a log entry whose timestamp equals the state's time. Normally that is the state's last entry, so try it
+  // first. If the system clock was set back, it is an earlier entry, so then search the whole log.
   for (const from of [index, 0]) {
     await read(from, (entry) => {
       const isLast = entry.index === index;

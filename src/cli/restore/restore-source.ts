@@ -80,7 +80,7 @@ export function isDirectory(path: string): boolean {
   try {
     return statSync(path).isDirectory();
   } catch {
-    // The error is reported later, when the path is opened as a file.
+    // Ignore the error here. It is reported later, when the path is opened as a file.
     return false;
   }
 }
@@ -158,8 +158,8 @@ async function openArchiveSource(
   const spans = restorableSpans({ ...archive.inventory, copies, segments });
   for (const line of describeSpans(spans, archive.inventory.segments.at(-1)?.last ?? 0)) print(`${line}\n`);
   /**
-   * Adds to an error the advice to take a new full copy. Only if the newest state was requested, because a new copy
-   * cannot make earlier points in time restorable.
+   * Rethrows an error with the advice to take a new full copy. The advice is added only if the newest state was
+   * requested, because a new copy cannot make earlier points in time restorable.
    */
   const adviseCopy = (error: unknown): never => {
     if (!(error instanceof CommandFailure) || untilMs !== untilNewest) throw error;
@@ -170,7 +170,7 @@ async function openArchiveSource(
   const current = await readCurrentMetadata(archive.objects);
   if (current === undefined)
     warn(
-      "The archive's market.json is missing or damaged, so a BAZAAR_TOKEN that was set or changed after the full copy is unknown. Start the restored market with it.",
+      "The archive's market.json is missing or damaged, so the restored market may not know your current BAZAAR_TOKEN. If you have set or changed that variable since the archive's full copy, set it when you start the restored market.",
     );
   const origin = { ...rest, ...(current ?? (tokenHash && { tokenHash })) };
   const moment = (atMs: number): string => `as of       ${isoTime(atMs)}\n`;

@@ -65,7 +65,7 @@ const kindsInJsonLines = (lines: string): readonly string[] =>
     .split("\n")
     .map((line) => JSON.parse(line).kind);
 
-test("a point-in-time restore reuses no dropped order number, and lists every dropped change in a file", async (t) => {
+test("a point-in-time restore never reuses the number of an order that it drops, and lists all dropped changes in a file", async (t) => {
   const shop = await ArchivedShop.create(t, 8);
   await shop.run(buy());
   const moment = Date.now();
@@ -94,7 +94,7 @@ test("a point-in-time restore reuses no dropped order number, and lists every dr
   assert.deepEqual((await restored.state.store.digest()).problems, []);
 });
 
-test("a restore that drops no orders does not raise the rules version, so the previous Bazaar release can still run the market", async (t) => {
+test("a restore that drops no orders keeps the rules version, so the previous release can still run the market", async (t) => {
   const shop = await ArchivedShop.create(t, 8);
   const moment = Date.now();
   await shop.run(deliver("Rope"));
@@ -105,7 +105,7 @@ for (const [rules, afterRestore] of [
   [8, "notice"],
   [latestRules, "warning"],
 ] as const)
-  test(`with rules version ${rules}, a sale paused by a restore is reported as a ${afterRestore}, and one paused by an operator as a notice`, async (t) => {
+  test(`rules version ${rules}: the status shows a ${afterRestore} for a sale that a restore paused, and a notice for one that an operator paused`, async (t) => {
     const severities = ({ state }: ArchivedShop) =>
       sales.paused(state.market).map(({ severity = "warning" }) => severity);
     const change = (name: string, state: "running" | "paused"): Command => ({
@@ -130,7 +130,7 @@ for (const [rules, afterRestore] of [
     assert.deepEqual(severities(restored), ["notice", "notice"]);
   });
 
-test("a late payment that was marked refund-due stays so after a point-in-time restore, whatever state its hold had at the restore point", async (t) => {
+test("a late payment that must be refunded is still reported as refund-due after a point-in-time restore", async (t) => {
   const shop = await ArchivedShop.create(t, latestRules);
   const [active, ended, waiting, later, ofLaterItem] = [1, 2, 3, 4, 5] as const;
   const all = [active, ended, waiting, later, ofLaterItem];
@@ -156,7 +156,7 @@ test("a late payment that was marked refund-due stays so after a point-in-time r
   assert.deepEqual(await runForOutcomes(await restored.restore(), ...all.map(settle)), refunds);
 });
 
-test("after a restore, a payment with a wrong amount or a duplicate payment is still refused, and the correct payment confirms the hold", async (t) => {
+test("after a restore, wrong and duplicate payments are still refused, and the correct payment confirms the hold", async (t) => {
   const shop = await ArchivedShop.create(t, latestRules);
   const [active, ended, later] = [1, 2, 3] as const;
   const payAll = (values: object) => [active, ended, later].map((word) => ({ ...settle(word), ...values }));
@@ -181,7 +181,7 @@ test("after a restore, a payment with a wrong amount or a duplicate payment is s
   assert.deepEqual((await store.digest()).problems, []);
 });
 
-test("a restore skips the order numbers and applies the customer erasures that lie beyond a damaged archive segment", async (t) => {
+test("a restore still reads past a damaged archive segment, to avoid later order numbers and repeat later customer erasures", async (t) => {
   const shop = await ArchivedShop.create(t, latestRules);
   const moment = Date.now();
   await shop.run(hold(1), release(1), { ...buy("Lamp", 10), customer: "customer-1" }, settle(1));
@@ -208,7 +208,7 @@ test("a restore skips the order numbers and applies the customer erasures that l
   assert.doesNotMatch(JSON.stringify([files, marketState(restored.state.market)]), /customer-1|payment-1/);
 });
 
-test("a second restore from an archive reuses no order numbers of the first restored market, and keeps its refunds", async (t) => {
+test("a second restore does not reuse order numbers issued after the first restore, and still knows which refunds are due", async (t) => {
   const original = await ArchivedShop.create(t, latestRules);
   await original.run(hold(1));
   const moment = Date.now();
@@ -223,10 +223,10 @@ test("a second restore from an archive reuses no order numbers of the first rest
   assert.deepEqual(await runForOutcomes(await first.restore(begun), buy(), settle(1)), [2, "refund-due"]);
   const again = await original.restore();
   assert.deepEqual(await runForOutcomes(again, buy(), settle(1)), [3, "refund-due"]);
-  assert.match(again.restoreOutput, /descends from the same market/);
+  assert.match(again.restoreOutput, /is another copy of the same market/);
 });
 
-test("a point-in-time restore warns about items that become visible again because they were hidden after the restore point", async (t) => {
+test("a point-in-time restore warns if it makes hidden items visible again", async (t) => {
   const shop = await ArchivedShop.create(t, latestRules);
   const hide = (name: string): Command => ({
     kind: "edit-item",

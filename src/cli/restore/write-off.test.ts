@@ -103,7 +103,7 @@ test("a restore ends a hold whose units were shipped after the restore point, ev
 });
 
 longTest(
-  "to deduct shipped units after a restore, holds that the buyer later gave up are ended first, including holds on bundles",
+  "when a restore must end holds to cover shipped units, it first ends those that their buyers later gave up",
   async (t) => {
     const pair = { name: "Pair", priceMinor: 1, quantity: 0, hasNoStock: true, uses: [{ item, units: 2 }] };
     const restored = await restoreDroppingCommands(
@@ -116,7 +116,7 @@ longTest(
 );
 
 longTest(
-  "after a restore, units shipped later are not offered to the waiting list, and the customer who received them leaves the list",
+  "a restore does not offer already shipped units to the waiting list, and removes their recipient from the list",
   async (t) => {
     const restored = await restoreDroppingCommands(
       t,
@@ -128,7 +128,7 @@ longTest(
 );
 
 longTest(
-  "if a restore must withdraw a waiting-list offer to deduct shipped units, the customer keeps their place on the list",
+  "a customer keeps their place on the waiting list if a restore withdraws their offer because the units were already shipped",
   async (t) => {
     const restored = await restoreDroppingCommands(
       t,
@@ -152,18 +152,21 @@ longTest(
   },
 );
 
-longTest("restore --undo keeps an order cancelled if its units were shipped to another buyer", async (t) => {
-  const kept = [buy(4), buy(4), hold(1, 2)];
-  const restored = await restoreDroppingCommands(
-    t,
-    kept,
-    [cancel(0), cancel(1), buy(3), ship(2)],
-    "cancellations",
-  );
-  assert.equal(summarizeStock(restored), "1 at default, hold 1");
-  assert.match(restored.restoreOutput, /despite --undo.*: 1, such as order 0/);
-  assert.match(restored.readRestoredFile("not-carried.jsonl"), /^.*"order":1.*"undone"}\n$/);
-});
+longTest(
+  "restore --undo does not undo a cancellation if the freed units were shipped to another buyer",
+  async (t) => {
+    const kept = [buy(4), buy(4), hold(1, 2)];
+    const restored = await restoreDroppingCommands(
+      t,
+      kept,
+      [cancel(0), cancel(1), buy(3), ship(2)],
+      "cancellations",
+    );
+    assert.equal(summarizeStock(restored), "1 at default, hold 1");
+    assert.match(restored.restoreOutput, /despite --undo.*: 1, such as order 0/);
+    assert.match(restored.readRestoredFile("not-carried.jsonl"), /^.*"order":1.*"undone"}\n$/);
+  },
+);
 
 longTest(
   "a restore deducts shipped units even if an item import was only half uploaded at the restore point",
@@ -186,7 +189,7 @@ longTest(
 );
 
 longTest(
-  "a restore deducts units that another restored market shipped for a cancelled order, but counts a shipment recorded in both only once",
+  "a restore deducts the units that another restored market has shipped, and counts a shipment that both recorded only once",
   async (t) => {
     const shop = await createShopAndRun(t, buy(3), buy(2));
     const other = await shop.restore();
@@ -236,7 +239,7 @@ test("repeating the payment for a shipped order that a restore dropped causes ne
 });
 
 longTest(
-  "retrying an order that a restore dropped is refused if it was shipped, unless the shipment was cancelled or undone",
+  "after a restore drops an order that was shipped, a retry of that order is refused unless its shipment was cancelled or undone",
   async (t) => {
     const vase = command("add-item", {
       item: { name: "Vase", priceMinor: 1, quantity: 1, terms: shippingTerms },
@@ -276,7 +279,7 @@ longTest(
 );
 
 longTest(
-  "after a restore, cancelling an order without restocking, as the warning advises, keeps units that another market shipped off sale",
+  "if another restored market has shipped an order's units, cancelling the order without restocking keeps them off sale",
   async (t) => {
     const shop = await createShopAndRun(t, hold(1, 10));
     const other = await shop.restore();

@@ -6,8 +6,8 @@ import { commandToType } from "../arguments/invocation.ts";
 import type { UpOutput } from "./up-output.ts";
 
 /**
- * Creates an admin API key and returns its secret, but only if the market has never had a key. So a restart does not
- * replace a key that was revoked.
+ * Creates an admin API key and returns its secret, but only if the market has never had a key. That way, a restart does
+ * not create a replacement for a key that was revoked on purpose.
  */
 async function addFirstKey(data: string): Promise<string | undefined> {
   const keys = await callAsOperator<readonly unknown[]>(data, { method: "GET", path: "-/keys" });
@@ -19,7 +19,8 @@ async function addFirstKey(data: string): Promise<string | undefined> {
 export async function announceOffice(url: string, data: string, output: UpOutput): Promise<void> {
   const command = `\`${commandToType("key", process.env)} add NAME --scope admin --data ${quoteForShell(data)}\``;
   output.announce("office", `office      ${url}/office`, { message: `back office: ${url}/office` });
-  // Do not create an API key if its secret would end up in collected JSON logs, or if the log level would hide it.
+  // Do not create an API key if printing its secret is unsafe or impossible: JSON output usually ends up in collected
+  // logs, and a log level above `info` would hide the secret.
   if (output.isJson || !output.showsLevel("info")) return;
   try {
     const secret = await addFirstKey(data);

@@ -106,7 +106,10 @@ export function startWarnings(
   ].filter((warning) => warning !== undefined);
 }
 
-/** Waits until a replica leads, so that orders can be placed, or until `leaderPolling` is over. */
+/**
+ * Waits until a replica leads, so that orders can be placed. Prints a warning if there is still no leader after
+ * `leaderPolling.withinMs`.
+ */
 async function waitForLeader({ supervisor }: RunningSystem, output: UpOutput): Promise<void> {
   const { leader } = await poll(
     leaderPolling,
@@ -156,7 +159,7 @@ export async function announceConsole(
     const { openConsole } = await import("./open-console.ts");
     output.announce("console", `console     ${await openConsole(directory, flags)}`, {});
   } catch (error) {
-    // The market can run without the console.
+    // Only warn, because the market can run without the console.
     output.say(
       "warn",
       "warning",

@@ -46,7 +46,8 @@ export async function autoRestore(
 ): Promise<void> {
   const { data } = start;
   const notes = openArchiveNotes(data);
-  // Repeat only an automatic restore: one that an operator began may have used another source or point in time.
+  // After an interrupted restore, start again only if that restore was automatic. An operator's restore may have used
+  // another source or point in time.
   const wasAutomatic = [...(await readStandingWarnings(notes)).keys()].some((key) =>
     key.includes(warningName),
   );
@@ -102,8 +103,8 @@ async function listArchivedMarkets({ location, name, ignored }: StartContext): P
     location,
   )) {
     if (await isIgnored(folder, ignored)) {
-      // Skip a market that is stored at the archive's root. It has no folder named after its id, and a restore never
-      // re-applies changes from it anyway.
+      // `ignoredIds` tells the restore whose later changes not to re-apply. A market stored at the archive's root is
+      // left out of it: it has no folder named after its id, and a restore never re-applies its changes anyway.
       if (folder.location !== location) ignoredIds.push(folder.id);
       continue;
     }
@@ -153,7 +154,7 @@ async function requireArchivedMarketStopped({ objects, location, lastMs = 0 }: M
   );
   if (later === undefined) return;
   throw usageFailure(
-    `The market of ${location} still runs, and a restored copy would sell its units again.`,
+    `Nothing was restored, because a running market still writes to ${location}. A restored copy would sell the same units a second time.`,
     "Stop it first, or correct --data. To add a host to it, use --join.",
   );
 }

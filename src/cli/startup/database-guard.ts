@@ -1,4 +1,7 @@
-/** A market whose replicas have all lost their databases would wait forever, so `up` either exits or rebuilds the databases. */
+/**
+ * Detects at startup that all replicas have lost their databases. Such a market would wait forever, so `bazaar up`
+ * either rebuilds the databases or exits.
+ */
 import { present } from "../../lib/assert.ts";
 import { CommandFailure, exitCodes } from "../../lib/command-line/command-failure.ts";
 import {
@@ -21,8 +24,8 @@ import { StoreDamage } from "../../storage/sqlite/file/damage.ts";
 type Warn = (message: string) => void;
 
 /**
- * Returns the files of all replicas, or none if the log is on an external engine (etcd or PostgreSQL): there, another
- * host that is down may still have a database.
+ * Returns the files of all replicas. Returns none if the log is in etcd or PostgreSQL, because another host, currently
+ * down, may then still have a usable database.
  */
 const embeddedLogReplicas = (data: string): readonly ReplicaFiles[] =>
   usesEmbeddedLog(data) ? allReplicaFiles(data) : [];
@@ -72,8 +75,8 @@ async function detectDamageOnOpen(
     await store.close();
     return undefined;
   } catch (error) {
-    // Errors other than database damage are left for the replica to report when it starts. They need not keep the other
-    // replicas from starting.
+    // Report only database damage here. Any other error need not keep the remaining replicas from starting, and the
+    // affected replica reports it when it starts.
     return error instanceof StoreDamage ? { directory, cause: error.message, isDamaged: true } : undefined;
   }
 }

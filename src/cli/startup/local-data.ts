@@ -23,8 +23,8 @@ import { openReadOnlyView, type ReadOnlyView } from "../../storage/sqlite/read-o
 const leaderPolling = { withinMs: 3_000, everyMs: 150 };
 
 /**
- * Calls `use` with the logs and databases of this host's replicas. Does nothing if the external log engine lacks the
- * market's log: the market then cannot sell, and a later startup step reports why.
+ * Calls `use` with the logs and databases of this host's replicas. Does nothing if the market's log is missing from
+ * etcd or PostgreSQL: the market then cannot sell, and a later startup step reports why.
  */
 export async function withLocalData(
   { data, engineUrl }: { readonly data: string; readonly engineUrl?: string | undefined },
@@ -40,7 +40,8 @@ export async function withLocalData(
     const files = { directory: join(data, orderName(id)), identity: { cluster, replica: replicaId(id) } };
     return { readLog: sharedLog ?? fileLogReader(files), database: openDatabase(files.directory) };
   });
-  // A host that is joining the market has no replica yet, so only the shared log on the engine is compared.
+  // A host that is joining the market has no replica yet. Then only the shared log in etcd or PostgreSQL is compared
+  // with the archive.
   const replicas: readonly StoredReplica[] =
     sharedLog && own.length === 0 ? [{ readLog: sharedLog, database: undefined }] : own;
   const scratch = join(data, "comparison.tmp");

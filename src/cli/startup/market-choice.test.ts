@@ -107,7 +107,8 @@ describe("the --market flag", () => {
     "a large market file is compared with the existing market, and is parsed again only if it was edited",
     async () => {
       const item = { name: "Rose", priceMinor: 450, quantity: 1 };
-      // "EUE" is not a valid currency, so this file is accepted only if it is recognized as the existing market's file.
+      // "EUE" is not a valid currency, so parsing this file would fail. The file is accepted only if it is recognized
+      // as unchanged, and is therefore not parsed.
       const market = { ...garden, currency: "EUE", sides: ["buy"], items: [item] } as const;
       const cluster = { format: 1, cluster: "0".repeat(32), engine: "embedded", orders: 3 };
       writeFileSync(

@@ -1,4 +1,7 @@
-/** `--market`: the name of a built-in market, or a market file. */
+/**
+ * Loads the market definition that `--market` selects: either the name of a built-in market, or the path of a market
+ * file.
+ */
 
 import { once } from "node:events";
 import { createReadStream } from "node:fs";
@@ -65,8 +68,8 @@ async function isLargeMarketFile(path: string): Promise<boolean> {
 }
 
 /**
- * Compares a market file with the stored market in a worker thread. The comparison needs ten times the file's size in
- * memory, which the supervisor would keep, but a thread frees when it ends.
+ * Compares a market file with the stored market. The comparison needs ten times the file's size in memory, so it runs
+ * in a worker thread, which frees that memory when it ends. The supervisor's main thread would keep it.
  */
 async function matchesInThread(stored: StoredMarket, path: string): Promise<boolean> {
   const { startThread } = await import("../../lib/threads/start-thread.ts");

@@ -1,4 +1,4 @@
-/** Compares a market file with the market of a data directory. */
+/** Checks whether a market definition file matches the market that is stored in a data directory. */
 import { parseHash } from "../../lib/hash128.ts";
 import { isDefinitionOf } from "../../market/definition/definition-file.ts";
 import type { ClusterFile } from "../../processes/supervisor/data-directory/cluster-file.ts";
@@ -6,7 +6,10 @@ import { decodeTextFile } from "../arguments/json-file.ts";
 
 export type StoredMarket = Pick<ClusterFile, "market" | "definitionHash">;
 
-/** Whether the market was created with this file, perhaps by an earlier version that parsed it less strictly. */
+/**
+ * Whether `bytes` is the market definition file from which the stored market was created. It also matches if an earlier
+ * version of Bazaar parsed the file less strictly.
+ */
 export function matchesStoredMarket(
   { market, definitionHash: whole }: StoredMarket,
   bytes: Uint8Array,

@@ -1,4 +1,7 @@
-/** Opens the console's port for `up`. This happens after the market is ready, so that it does not delay startup. */
+/**
+ * Opens the port of the browser console for `bazaar up`. This happens after the market is ready, so that it does not
+ * delay startup.
+ */
 import { randomBytes } from "node:crypto";
 import { fileURLToPath } from "node:url";
 import { programFolder } from "../../lib/module-url.ts";

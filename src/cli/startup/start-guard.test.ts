@@ -30,10 +30,10 @@ test("`up` finds an earlier market in the archive and refuses to create a new on
     firstMs ??= performance.now();
     return performance.now() < firstMs + 1_300 ? { kind: "refused", status: 503 } : undefined;
   };
-  await assert.rejects(up(), /none was created/);
+  await assert.rejects(up(), /No new market was created/);
 });
 
-test("if S3 lists an archived market but answers 403 to reads, `up` starts and stores a warning that it could not compare it", async (t) => {
+test("if S3 lists an archived market but refuses to read it, `up` starts anyway and records a warning", async (t) => {
   const { s3, data, up } = await setUpArchivedMarket(t);
   s3.fault = ({ method }) =>
     method === "GET" ? { kind: "refused", status: 403, code: "AccessDenied" } : undefined;

@@ -92,21 +92,27 @@ async function checkForMissingSales(
   for (const { location: place, verdict } of earlier)
     if (verdict.kind === "unchecked")
       warn(
-        `The previous archive ${place} was not checked for sales that this market lacks: ${verdict.reason}.`,
+        `The previous archive ${place} could not be compared with this market, so it may have orders that the market's data lacks: ${verdict.reason}.`,
       );
   try {
     for (const finding of findings) await recordFinding({ notes, location }, finding, true);
     if (!isDeepStrictEqual(note, { location, ignored })) await writeStartNote(notes, { location, ignored });
   } catch (error) {
     if (!(error instanceof ArchiveFailure)) throw error;
-    // Normally the replicas print these warnings from the stored notes. Storing them failed, so print them here.
-    warn(`The comparison with the archive cannot be stored: ${error.message}.`);
+    // Normally the findings are stored, and the replicas print their warnings. Storing failed, so print the warnings
+    // here.
+    warn(
+      `The data was compared with the archive, but the result cannot be saved in the data directory: ${error.message}.`,
+    );
     for (const { title, meaning } of findings.flatMap((finding) => warningForFinding(finding) ?? []))
       warn(`The archive ${title}. ${meaning}`);
   }
 }
 
-/** A market whose archive has moved away from S3 may no longer have S3 credentials in its environment. */
+/**
+ * An error handler for the check of a market's previous archive. If that archive was in S3 and the new one is not, the
+ * S3 credentials may be gone from the environment, and the check is skipped.
+ */
 function ignoreMissingCredentials(error: unknown): readonly ComparisonFinding[] {
   if (error instanceof CommandFailure) return [];
   throw error;
@@ -157,8 +163,8 @@ function marketAlreadyArchivedFailure(
   missing: readonly ComparisonFinding[],
 ): CommandFailure {
   return usageFailure(
-    `${data} has no market, but the archive has the market ${JSON.stringify(name)}. A new one would sell its units again, so none was created.\n${formatFindings(missing)}`,
-    "If its data is elsewhere, mount that volume or correct --data.",
+    `${data} has no market, but the archive has the market ${JSON.stringify(name)}. No new market was created, because it would sell units that the archived market has already sold.\n${formatFindings(missing)}`,
+    "If the market's data directory is elsewhere, mount that volume or correct --data.",
     missing.every(lacksFullCopy)
       ? notRestorableAdvice
       : `If the data is lost, run \`bazaar restore ${restoreSourceArgument(missing)} --data ${quoteForShell(data)}\`, or start with --auto-restore.`,
@@ -175,7 +181,7 @@ function outdatedDataFailure(
   const which = missing.length > 1 ? " Name the folder of the market that served your clients last." : "";
   const newArchive = missing.some(({ of }) => of === "own") ? ", and give the market a new --archive" : "";
   return usageFailure(
-    `The archive ${has} sales that the market in ${data} lacks. It could sell, ship or refund them again, so it was not started.\n${formatFindings(missing)}`,
+    `The archive ${has} sales that the market in ${data} lacks. The market was not started, because it could sell, ship or refund the same goods again.\n${formatFindings(missing)}`,
     "If newer data is elsewhere, mount that volume or correct --data.",
     missing.every(lacksFullCopy)
       ? notRestorableAdvice

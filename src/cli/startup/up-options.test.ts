@@ -15,7 +15,7 @@ test("`up --guard-sells` is refused if the market has no token", () => {
   requireTokenFlags(flags(false), false);
 });
 
-test("`up` warns if the market has a token, but anyone can place orders of type sell without it", () => {
+test("`up` warns if the market has an API token, but sell orders do not require it", () => {
   assert.match(unprotectedSellsWarning(stocks, false, true) ?? "", /--guard-sells/);
   assert.equal(unprotectedSellsWarning(stocks, true, true), undefined, "it is guarded");
   assert.equal(unprotectedSellsWarning(stocks, false, false), undefined, "there is no token");

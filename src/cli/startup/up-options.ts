@@ -1,6 +1,6 @@
 /**
- * Validates the flags of `up` against each other, against the market's definition, and against what browsers and
- * clients send.
+ * Validates the flags of `up`: that they are consistent with each other and with the market's definition, and that
+ * browsers and clients can work with them.
  */
 
 import { join } from "node:path";
@@ -88,8 +88,8 @@ export function accessText(
 }
 
 /**
- * Throws `CommandFailure` if `--no-token` is combined with BAZAAR_TOKEN, or if `--guard-sells` is given for an open
- * market without a token.
+ * Throws `CommandFailure` if `--no-token` is combined with BAZAAR_TOKEN. Also throws if `--guard-sells` is given, but
+ * the market has neither a token nor API keys with which to protect sell orders.
  */
 export function requireTokenFlags(
   flags: Pick<FlagsOf<"up">, "no-token" | "guard-sells" | "data"> & {
@@ -112,7 +112,7 @@ export function requireTokenFlags(
   );
 }
 
-/** A warning if there is a token, but orders of type `sell` do not require it. */
+/** Returns a warning if the market has an API token, but orders of type `sell` do not require it. */
 export function unprotectedSellsWarning(
   { sides }: MarketDefinition,
   guardsSells: boolean,
@@ -152,7 +152,10 @@ export function marketOfDialect(dialect: DialectName): MarketDefinition {
   return present(builtinMarkets.get(market), market);
 }
 
-/** Throws `CommandFailure` if the market lacks the path or the types of order that the dialect's clients use. */
+/**
+ * Throws `CommandFailure` if the market cannot serve the clients of this dialect (a published system's API). It must
+ * use the same resource name for items, and accept the same order types (buy, sell).
+ */
 export function requireMarketFitsDialect(dialect: DialectName, market: MarketDefinition): void {
   const expected = marketOfDialect(dialect);
   const takesSides = expected.sides.every((side) => market.sides.includes(side));

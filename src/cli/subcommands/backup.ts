@@ -48,8 +48,8 @@ async function filesIfReplicaUnavailable(data: string, name: string): Promise<Re
 }
 
 /**
- * If full disks prevent a live backup, returns the replica whose files to read: the named one, or else the one with the
- * newest log.
+ * If the replicas' disks are too full for a live backup, returns the replica whose files to back up instead: the one
+ * named by `from`, or else the one with the newest log.
  */
 async function findReplicaOnFullDisk(
   data: string,

@@ -93,7 +93,10 @@ function evaluateDigests(digests: readonly NamedDigest[]): DigestFindings {
 async function recomputeDigests(data: string): Promise<DigestFindings> {
   const reply = await ask(data, { verb: "digests" });
   if (reply.kind !== "digests")
-    throw new CommandFailure(exitCodes.failure, "The supervisor did not return any digests.");
+    throw new CommandFailure(
+      exitCodes.failure,
+      "The supervisor did not return the databases' checksums, so the replicas cannot be compared.",
+    );
   return evaluateDigests(reply.digests);
 }
 
@@ -158,8 +161,8 @@ function checkExitCode(observed: CollectedHashes, deep: DigestFindings | undefin
   }
   if (observed.comparison.kind === "no-common-position" || isOnlyOneReplicaUp(observed))
     return exitCodes.unreachable;
-  // With `--deep`, the check is incomplete if a live replica returned no digest. Replicas that are down do not affect
-  // the exit code: the output lists them as not compared.
+  // With `--deep`, the check is incomplete if a running replica returned no recomputed hash. Replicas that are down do
+  // not affect the exit code: the output lists them as not compared.
   return deep !== undefined && deep.sightings.length < observed.live.length
     ? exitCodes.unreachable
     : exitCodes.ok;
@@ -172,7 +175,7 @@ export async function run(flags: FlagsOf<"check">): Promise<ExitCode> {
   if (observed.live.length === 0) {
     throw new CommandFailure(
       exitCodes.unreachable,
-      `No order replica can be compared: ${observed.down.join(", ")}.`,
+      `No order replica can be compared, because none answers: ${observed.down.join(", ")}.`,
       ["Run `bazaar status` to see why."],
     );
   }

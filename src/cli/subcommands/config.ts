@@ -49,7 +49,7 @@ async function readRunningConfig(directory: string): Promise<RunningConfig | und
   );
 }
 
-/** Validates the flags as `up` would, except for the checks that need a port or an engine. */
+/** Validates the flags as `up` would, except for the checks that must open a port or connect to etcd or PostgreSQL. */
 async function validateUpFlags(flags: Flags, directory: string): Promise<void> {
   runSettingsFromFlags(flags);
   (await openCertificateFiles(flags))?.close();
@@ -62,8 +62,8 @@ async function validateUpFlags(flags: Flags, directory: string): Promise<void> {
 }
 
 /**
- * Some settings, such as the number of replicas, are stored in the data directory. Replaces defaults, and configured
- * values that have no effect, by the stored values.
+ * Returns the settings with the values that are stored in the data directory, such as the number of replicas. A stored
+ * value replaces a default, and also a configured value that `up` would ignore.
  */
 function withStoredValues(
   settings: readonly EffectiveSetting[],

@@ -57,7 +57,7 @@ function createEventReader(cluster: ClusterStatus | undefined): EventReader {
  * Returns the command line that the console suggests to the user for this market, with the placeholder `SUBCOMMAND`.
  */
 function commandTemplate(data: string): string {
-  // Under `npm start`, the user has a checkout, so commands are shown as in the documentation.
+  // A user who ran `npm start` has a source checkout, so suggest `npm run bazaar -- …`, as the documentation does.
   const script = process.env.npm_lifecycle_event === "start" ? "bazaar" : process.env.npm_lifecycle_event;
   const command = commandToType("SUBCOMMAND", { npm_lifecycle_event: script });
   return data === "data" ? command : `${command} --data ${data}`;
@@ -77,7 +77,10 @@ function currentMarketClient(data: string): MarketRequest {
   };
 }
 
-/** Serves the connections that the supervisor passes on, until the supervisor exits or the console is idle. */
+/**
+ * Serves the browser connections that the supervisor accepts and passes to this process, until the supervisor exits or
+ * the console is idle.
+ */
 async function serveForwardedConnections(server: Server, live: LiveMarket): Promise<void> {
   const { promise, resolve: end } = Promise.withResolvers<void>();
   let usedAt = performance.now();

@@ -51,7 +51,7 @@ export async function run({ data, undo, grace, timeout }: FlagsOf<"drain">): Pro
   if (pending.length > 0)
     throw new CommandFailure(
       exitCodes.failure,
-      `Not drained after ${grace + timeout} s: ${pending.join("; ")}.`,
+      `This host is not drained after ${grace + timeout} s: ${pending.join("; ")}.`,
       [
         "The host is still draining. Run `bazaar drain` again to wait longer, or stop it anyway.",
         "If requests keep arriving, check that the load balancer asks GET /readyz.",

@@ -39,11 +39,11 @@ export async function run(
   );
   if (unshipped.length > 0 && !flags.json)
     console.error(
-      `Paid and not yet shipped: #${unshipped.join(", #")}. Their metadata is erased. Cancel and refund these orders, unless you have the address elsewhere.`,
+      `These orders of the customer are paid and not yet shipped: #${unshipped.join(", #")}. Their metadata, including any address, is now erased. Cancel and refund these orders, unless you have the address elsewhere.`,
     );
   if (orders === 0 && !flags.json)
     console.error(
-      "No order named this customer. Their holds and entries of waiting lists, if any, are erased. Customer names are case-sensitive, except for e-mail addresses.",
+      "This customer has no orders. Any holds and waiting-list entries of the customer were erased. Customer names are case-sensitive, except for e-mail addresses.",
     );
   return exitCodes.ok;
 }

@@ -25,7 +25,7 @@ interface ImportResult {
   readonly keptStocks: number;
   readonly problemCount: number;
   readonly problems: readonly Problem[];
-  /** This and the other optional fields are absent if the market runs an older version of Bazaar. */
+  /** The optional fields, starting with this one, are absent if the market runs an older version of Bazaar. */
   readonly format?: string;
   readonly sheet?: string;
   readonly skipped?: number;

@@ -57,7 +57,8 @@ async function performKeyAction(
     ];
   }
   if (action !== "revoke" && action !== "resume") throw usageFailure(usage);
-  if (!/^\d+$/.test(operand)) throw usageFailure(usage, "`key list` shows the IDs.");
+  if (!/^\d+$/.test(operand))
+    throw usageFailure("The ID of a key must be a number. `key list` shows the IDs.", usage);
   const path = `-/keys/${operand}`;
   const key = await callAsOperator<ApiKey>(
     data,

@@ -52,12 +52,12 @@ async function restoreKeepingLog(
     );
   if (!containsCluster(data))
     throw usageFailure(
-      `${data} has no market whose log could be kept.`,
+      `--keep-log needs an existing market, but ${data} has none.`,
       "Correct --data, or leave --keep-log out.",
     );
   if (usesEmbeddedLog(data) !== (engineUrl === undefined))
     throw usageFailure(
-      `The market in ${data} uses a different kind of log.`,
+      `--log does not match the place where the market in ${data} keeps its log (on its own disks, or in etcd or PostgreSQL).`,
       "Give the same --log as for `up`.",
     );
   const lock = lockDirectory(data);

@@ -1,4 +1,7 @@
-/** `sale`: creates, lists, shows, paces, pauses, resumes and ends sales over the API of the running market. */
+/**
+ * `sale`: creates, lists, shows, pauses, resumes and ends sales, and sets how they admit buyers. It uses the API of the
+ * running market.
+ */
 
 import type { saleSubcommands } from "../../features/waiting-room/subcommands.ts";
 import {
@@ -136,7 +139,7 @@ async function performSaleAction(
     const sales = await fetchAllSales(await createOperatorClient(data));
     return [sales, formatSaleTable(sales)];
   }
-  // No sale is named "", "." or "..", and in a URL these names would address another path.
+  // Reject "", "." and "..": no sale has such a name, and in a URL it would address another path.
   if (name === undefined || /^\.{0,2}$/.test(name)) throw usageFailure(usage);
   const path = `-/sales/${encodeURIComponent(name)}`;
   if (action === "show") {

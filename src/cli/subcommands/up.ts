@@ -194,7 +194,7 @@ async function buildSystemOptions(
 function fileWriters(engine: SystemOptions["engine"], runSettings: RunSettings): FileWriters {
   return {
     format: async (replica, identity) => {
-      // If the replica does not keep Bazaar's built-in log, it needs only an empty directory.
+      // A replica whose log is not the built-in Raft log needs only an empty directory.
       if (engine !== "embedded") await mkdir(replica, { mode: 0o700 });
       else
         await (await import("../../processes/replica/format-replica.ts")).formatReplica(
@@ -207,7 +207,10 @@ function fileWriters(engine: SystemOptions["engine"], runSettings: RunSettings):
   };
 }
 
-/** Prepares the coordination with other hosts. Its module is loaded only if the log is on an external engine. */
+/**
+ * Prepares the coordination with other hosts. The code for that is loaded only if the log is stored in etcd or
+ * PostgreSQL.
+ */
 async function createHostSetup(
   flags: FlagsOf<"up">,
   url: string,

@@ -27,7 +27,10 @@ function parseTopicsFlag(only: string | undefined): ReadonlySet<string | undefin
   const chosen = only.split(",").map((word) => word.trim());
   const unknown = chosen.find((word) => !all.has(word));
   if (unknown === undefined) return new Set(chosen);
-  throw usageFailure(`There is no topic ${unknown}.`, `The topics are ${watchTopics.join(", ")}.`);
+  throw usageFailure(
+    `--only names the unknown topic ${unknown}.`,
+    `The topics are ${watchTopics.join(", ")}.`,
+  );
 }
 
 /**

@@ -55,7 +55,8 @@ function buildWebhookRequest(
   if (operand === undefined) throw usageFailure(usage);
   if (action === "add")
     return { method: "POST", path: "webhooks", body: { url: operand }, text: formatAddedWebhook };
-  if (!/^\d+$/.test(operand)) throw usageFailure(usage, "`webhook list` shows the IDs.");
+  if (!/^\d+$/.test(operand))
+    throw usageFailure("The ID of a webhook must be a number. `webhook list` shows the IDs.", usage);
   const path = `webhooks/${operand}`;
   if (action === "remove") return { method: "DELETE", path, text: () => `webhook ${operand} is removed\n` };
   if (action === "rotate")

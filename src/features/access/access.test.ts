@@ -16,8 +16,8 @@ const [item = assert.fail(), other = assert.fail()] = goods.items.map(({ name })
 const outcome = (reply: Reply): string => (reply.kind === "refused" ? reply.refusal.reason : reply.kind);
 
 /**
- * Creates a market with access `shop` and one API key. Its `run` gives each command a new request id, unless it has
- * one.
+ * Creates a market with the access mode `shop` and one API key. The returned `run` function gives a command a new
+ * request id if it has none.
  */
 function shopWithApiKey(limits: object = {}) {
   const shop = openShop();
@@ -64,7 +64,7 @@ test("a market that requires API keys refuses writes without a key or with a rev
   assert.equal(outcome(run(place, { key })), "unauthorized");
 });
 
-test("a command that names its caller needs rules version 6, and a retry with another note or buyer is refused", () => {
+test("recording a command's caller needs rules version 6, and a retry that differs in its note or buyer is refused", () => {
   const { key, run } = shopWithApiKey();
   const again = { ...place, id: inSession(500) };
   assert.equal(requiredRules({ ...again, by: operator }), 6);
@@ -84,7 +84,7 @@ test("the number of API keys is limited, and revoking a key frees a slot", () =>
   assert.equal(outcome(run({ kind: "change-key", key: key.id, status: "revoked" })), "key-not-found");
 });
 
-test("`up --access` is applied once per run, so repeating it does not undo a later change of the access mode", () => {
+test("replaying the command that `up --access` issued at startup does not undo a later change of the access mode", () => {
   const { shop, run } = shopWithApiKey();
   const start: Command = { kind: "start-access", access: "private", run: 7 };
   shop.run([start]);
@@ -125,7 +125,7 @@ test("a hold beyond a buyer's unit limit is refused, and the same request succee
   assert.equal(outcome(run(more, buyer("ann"))), "hold");
 });
 
-test("a buyer who has held an item for the time limit must wait equally long to hold it again", () => {
+test("a buyer who has used up the hold time for an item must wait just as long before holding it again", () => {
   const { run, buyer, hold, wait } = shopWithApiKey({ secondsPerItem: 100 });
   assert.equal(hold("ann", 60).seconds, 60);
   wait(61);
@@ -162,7 +162,7 @@ test("releasing a hold gives its unused time back to the buyer's time limit, exc
   assert.equal(rowsOf(shop.market, buyersTable).size, 0);
 });
 
-test("a buyer cannot reset an item's time limit by holding many other items", () => {
+test("a buyer cannot reset their time limit for holding an item by holding many other items", () => {
   const { run, buyer, hold, wait } = shopWithApiKey({ secondsPerItem: 20 });
   hold("ann", 20);
   wait(21);
@@ -186,12 +186,12 @@ test("a market that requires API keys refuses an anonymous request to erase a cu
   ]);
 });
 
-test("a market with access `open` does not enforce the per-buyer limits on units and hold time", () => {
+test("in the access mode `open`, the per-buyer limits on held units and hold time are not enforced", () => {
   const { hold } = shopWithApiKey({ kind: "open", unitsPerBuyer: 1, secondsPerItem: 5 });
   assert.deepEqual([hold("ann", 60).seconds, hold("ann", 60).seconds], [60, 60]);
 });
 
-test("once an item is retired or no longer on sale, the shop can extend a hold of it but the buyer cannot", () => {
+test("once an item is no longer on sale, the shop can still extend a hold on it, but the buyer cannot", () => {
   for (const [terms, reason] of [
     [{ retired: true }, "item-retired"],
     [{ availableUntil: 1 }, "not-on-sale"],

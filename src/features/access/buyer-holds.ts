@@ -1,6 +1,6 @@
 /**
- * Tracks how long each buyer has kept each item in holds. A buyer may keep an item for `secondsPerItem` in all, however
- * many holds that takes. The count resets once the buyer has not held the item for the same period.
+ * Tracks how long each buyer has held each item. A buyer may hold an item for `secondsPerItem` in total, over any
+ * number of holds. The count resets once the buyer has not held the item for another `secondsPerItem`.
  */
 import { type Described, list, record, varint } from "../../lib/codec.ts";
 import type { ItemId } from "../../lib/units.ts";
@@ -17,15 +17,18 @@ import { accessSettingsOf } from "./tables.ts";
  */
 const buyersMax = 200_000;
 /**
- * Maximum number of items whose hold time is tracked for one buyer. Holds of further items are refused: if old counters
- * were evicted instead, a buyer could reset one by holding other items.
+ * Maximum number of items whose hold time is tracked for one buyer. Holds of further items are refused. Evicting old
+ * counters instead would let a buyer reset a counter by holding other items.
  */
 export const itemsPerBuyerMax = 200;
 const evictionsPerTick = 2_000;
 
 const itemHoldTime = record("a kept item", {
   id: existingItemId,
-  /** The ticks charged to the buyer for this item, up to `until`. */
+  /**
+   * For how many ticks (seconds) in total the buyer has held this item, counting a running hold up to its end at
+   * `until`.
+   */
   used: varint(),
   /** The tick at which the buyer's last hold of the item ends or ended. */
   until: varint(),
@@ -72,7 +75,7 @@ function isUnexpired(market: Market, { until }: ItemHoldTime): boolean {
   return market.ticks < until + accessSettingsOf(market).secondsPerItem;
 }
 
-/** Returns the buyer's unexpired hold-time counters, keyed by item. */
+/** Returns the records of how long this buyer has held each item, keyed by item id. Expired records are left out. */
 export function holdTimesOf(market: Market, customer: string): Map<ItemId, ItemHoldTime> {
   const { items = [] } = indexOf(market, buyersTable).byCustomer.get(customer) ?? {};
   return new Map(items.filter((item) => isUnexpired(market, item)).map((item) => [item.id, item]));

@@ -62,8 +62,8 @@ export function checkBuyerUnitLimit(
 }
 
 /**
- * Returns how many of the `requested` ticks the buyer's time limit allows for these items, counted from now. Returns a
- * refusal if the hold could not last beyond the tick `heldUntil`.
+ * Returns for how many of the `requested` ticks (about a second each) the buyer may hold these items, counted from now.
+ * Returns a refusal if the buyer's time limit does not reach beyond the tick `heldUntil`.
  */
 function allowedTicks(
   market: Market,
@@ -103,8 +103,8 @@ function allowedTicks(
 }
 
 /**
- * Returns the items that a hold is charged for, including the components of its bundles. Otherwise a buyer could hold a
- * shared component for ever by alternating between bundles.
+ * Returns the items for which a hold uses up its buyer's time limit. They include the components of bundles. Otherwise
+ * a buyer could hold a component for ever by alternating between two bundles that contain it.
  */
 const heldItemIds = ({ lines }: HoldRow): readonly ItemId[] => [
   ...new Set(partsOf(lines).map(({ id }) => id)),
@@ -139,8 +139,9 @@ function chargeHoldTime(transaction: Transaction, buyer: string, id: Hash128): v
 }
 
 /**
- * Gives a hold's unused time back to its buyer's time limit. The current tick stays charged; otherwise a buyer could
- * hold an item for free by making a new hold in every tick.
+ * Each buyer may hold an item only for a limited total time. This gives back the time that a hold did not use. The
+ * current tick (about a second) is not given back, or a buyer could hold an item for ever by making a new hold in every
+ * tick.
  */
 function creditUnusedHoldTime(transaction: Transaction, hold: HoldRow): void {
   const { market } = transaction;
@@ -178,7 +179,8 @@ export const buyerLimits: Policy<HoldCommand<"hold">, typeof buyerLimit> = {
   refusals: [buyerLimit],
   decide(transaction, command, decide) {
     const { market, actor: { buyer } = {} } = transaction;
-    // A hold that exceeds the maximum duration is refused by the command, and not shortened.
+    // If the requested duration exceeds the market's maximum, do not shorten it. Pass the command on, so that it is
+    // refused.
     if (buyer === undefined || command.ticks > command.ticksMax) return decide(command);
     const items = requestedItemIds(market, command);
     const ticks =

@@ -112,7 +112,7 @@ const addKey = command({
   describe: ({ name, scopes }) => `add key ${name} for ${scopes.join(", ")}`,
 });
 
-/** Revokes or resumes an API key. A revoked key cannot be resumed. */
+/** Revokes an API key, or makes a suspended key active again. Revocation is permanent. */
 const changeKey = command({
   ...commandDefaults,
   kind: "change-key",
@@ -140,7 +140,8 @@ function changeAccess(transaction: Transaction, changes: AccessChange): AccessRo
 
 const setAccess = command({
   ...commandDefaults,
-  // Invalidate every item, so that front-ends of older versions stop answering from their caches.
+  // Invalidate every item. Otherwise front-ends of older versions would keep answering from their caches, regardless of
+  // the new access settings.
   affects: allItemsAffected,
   kind: "set-access",
   code: 36,
@@ -194,7 +195,7 @@ const startAccess = command({
   describe: ({ access, isMinimum }) => `start with access ${access}${isMinimum ? " or stricter" : ""}`,
 });
 
-/** Everything that a front-end needs to authorise a request. */
+/** The access settings and API keys: everything that a front-end needs to authorise a request. */
 export const accessState = record("the access and its keys", {
   access: accessRow,
   keys: list(keyRow, 0, apiKeyRowsMax, "a number of keys"),
@@ -209,8 +210,8 @@ const accessQuery = query({
 });
 
 /**
- * Returns the commands with which a point-in-time restore keeps the newest access mode, limits and revocations of API
- * keys.
+ * A point-in-time restore rolls the market back, but must not roll back its access control. Returns the commands that
+ * give the restored `market` the access mode, limits and API key revocations of `newest`.
  */
 function carryOver(market: Market, newest: Market): readonly AnyCommand[] {
   const settingsOf = (of: Market): AccessChange => {
@@ -250,7 +251,8 @@ export const access = {
     refusal: unauthorized,
     // The front-end has already checked the API key, but the key may have been revoked while the command was in flight.
     admits(market, { kind, id, by }) {
-      // `forget-customer` is the only command from a client that has no request id.
+      // Tell clients' commands from the market's own. A client's command has a request id, with the single exception of
+      // `forget-customer`.
       const isRequest = id !== undefined || kind === "forget-customer";
       if (by?.key === undefined) return !isRequest || accessSettingsOf(market).kind === "open";
       return by.key.id === 0 || rowsOf(market, apiKeysTable).get(by.key.id)?.status === "active";

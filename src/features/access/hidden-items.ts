@@ -1,7 +1,7 @@
 /**
- * Policies that make a hidden item look nonexistent to buyers. They come first in their lists, because any other
- * refusal would reveal the item. Anonymous callers need no such policy: they can send commands only to an open market.
- * No item is hidden before version 9 of the rules.
+ * Policies (checks that wrap commands) that make a hidden item look nonexistent to buyers. They run before all other
+ * policies, because any other refusal would reveal the item. Anonymous callers need no such check: they can send
+ * commands only to a market that requires no API keys. Items can be hidden since rules version 9.
  */
 import type { ValueOf } from "../../lib/codec.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
@@ -40,8 +40,9 @@ function hideComponentInShortage(market: Market, refusal: Shortage, reference: I
 }
 
 /**
- * Refuses a buyer's lines for hidden items as "item not found". Each such line gets an id that no item has, so it
- * passes through the same checks as any unknown item. Units that the hold already has can stay.
+ * Refuses a buyer's request for a hidden item as "item not found". It replaces the item by an id that does not exist,
+ * so that the request fails exactly like one for an unknown item. An edited hold may keep the hidden units that it
+ * already has.
  */
 export const hiddenLines: Policy<
   AnyCommand & Pick<LinesRequest, "lines"> & { readonly hold: Hash128 },

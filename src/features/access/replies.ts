@@ -65,8 +65,8 @@ export const keyRevoked = refusal("key-revoked", 44, {});
 export const tooManyKeys = refusal("too-many-keys", 42, {});
 
 /**
- * Refuses a hold that exceeds a per-buyer limit. `allowed` is the limit, and `available` is its unused part. More
- * becomes available after at most `ticks` ticks.
+ * Refuses a hold that exceeds a per-buyer limit. `allowed` is the limit, and `available` is how much of it the buyer
+ * has left. The buyer regains some allowance within `ticks` seconds.
  */
 export const buyerLimit = transient(
   refusal(

@@ -37,7 +37,10 @@ export const accessLimitMax = 1_000_000;
 
 const limit = integer(0, accessLimitMax, "a limit");
 
-/** These limits do not apply to an open market. The value 0 disables a limit. */
+/**
+ * The limits on buyers and anonymous callers. They apply only if the market requires API keys. The value 0 disables a
+ * limit.
+ */
 export const limitFields = {
   /** Maximum requests per second from one buyer, counted at each front-end. */
   requestsPerBuyer: limit,
@@ -55,7 +58,10 @@ const originalAccessRow = record("the access", {
   ...limitFields,
   /** The position of the last command that changed this row or any API key. */
   changed: varint<Position>(),
-  /** The ids of the latest runs of `up` that have applied their `--access` flag, so that no run applies it twice. */
+  /**
+   * Each start of `bazaar up` has an id. These are the ids of the latest starts whose `--access` flag has been applied,
+   * so that no start applies its flag twice.
+   */
   runs: list(varint(), 0, rememberedRunsMax, "a number of runs"),
 });
 export const accessRow = extendedRecord(originalAccessRow, 1, {
@@ -64,8 +70,8 @@ export const accessRow = extendedRecord(originalAccessRow, 1, {
 export type AccessRow = Described<typeof accessRow>;
 
 /**
- * The access settings of a market that has never changed them. The first change stores all limits, so later releases
- * can change these defaults.
+ * The access settings of a market that has never changed them. The first change stores a value for every limit, so new
+ * defaults in a later release do not affect a market that has been configured.
  */
 export const defaultAccess: AccessRow = {
   id: 1,

@@ -36,7 +36,8 @@ const forgetCustomerCommand = command({
   },
   loads: ({ orders, changes }) => ({ orders, journal: changes }),
   affects(_, writeSet) {
-    // Any item may change: a policy releases the customer's offers, including offers that pending commands will make.
+    // Declare that any item may change. Erasing a customer releases their waiting-list offers, and commands that are
+    // still pending may yet make such offers for any item.
     writeSet.all = true;
   },
   work: workPerTurn,

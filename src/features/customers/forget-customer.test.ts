@@ -56,7 +56,7 @@ test("erasing a customer removes their name from orders, holds and purchase coun
   assert.equal(formatHash(counters(shop.market).hash), shop.recomputedHash());
 });
 
-test("cancelling an order that an erasure missed does not make the customer's purchase count negative", () => {
+test("after a customer is partly erased, cancelling their remaining order does not make their purchase count negative", () => {
   const shop = openShop();
   shop.runOne({ kind: "edit-item", id: inSession(0), item: lamp, terms: { maxPerCustomer: 3 } });
   const buy = (sequence: number, quantity: number): Command => ({

@@ -1,11 +1,11 @@
 /**
- * Erases a customer on request. The customer's name and references are removed from their orders and from their rows in
- * tables marked `isPersonal`. The rows themselves and all amounts stay. The state hash changes, in the same way on all
- * replicas.
+ * Erases a customer's personal data on request. The customer's name and references are removed from their orders, and
+ * from their rows in tables marked `isPersonal`. The rows themselves and all amounts stay. The state hash changes, in
+ * the same way on all replicas.
  *
- * The command lists the orders and journal rows to erase, because the market does not keep those in memory. The journal
- * then records what was erased, so that every store can find the affected rows, including rows copied from another
- * replica.
+ * The market keeps neither orders nor the journal (its history of changes) in memory, so the command itself lists which
+ * of them to erase. The erasure is then recorded in the journal, so that every replica's database can find the affected
+ * rows, even rows copied from another replica.
  */
 
 import type { OrderNumber, Position } from "../../lib/units.ts";
@@ -40,7 +40,8 @@ export function forgetCustomer(
   const { schema } = market;
   const id = customerId(market, customer);
   const isTheirs = (row: PersonalRow | undefined): row is PersonalRow =>
-    // Skip rows that this log entry has created: they did not exist when the erasure was requested.
+    // Match the customer's rows, except those that the current log entry has created: they did not exist when the
+    // erasure was requested.
     row?.customer !== undefined &&
     customerId(market, row.customer) === id &&
     (row.rank ?? row.position) <= positionBefore;

@@ -15,9 +15,9 @@ export type LimitKey = ItemId | string;
 export interface LimitSubject {
   readonly key: LimitKey;
   readonly terms: StoredTerms;
-  /** The line's item, or one of its components. */
+  /** The ordered item or, if that is a bundle, possibly one of its components. */
   readonly item: Item;
-  /** Present if the subject is the product of `item`. */
+  /** The product's name, if the terms of sale belong to the product of `item` and not to `item` itself. */
   readonly product?: string;
 }
 
@@ -40,9 +40,11 @@ export function limitSubjectsOf(market: Market, { id, uses = [] }: OrderLine): r
 }
 
 /**
- * Whether `item` is the subject itself or, for a product, one of its variants. With `takenAt`, its purchases must also
- * have been counted at that position. Each variant has its own `countedSince`, because it may have joined its product
- * later.
+ * Whether purchases of `item` count towards the subject's purchase limit: `item` must be the subject itself or, if the
+ * subject is a product, one of its variants.
+ *
+ * With `takenAt`, the position of a purchase, counting must also have begun by that position. Each variant has its own
+ * start (`countedSince`), because it may have joined the product later.
  */
 function countsTowardsSubject(
   { item: own, product }: LimitSubject,
@@ -56,9 +58,11 @@ function countsTowardsSubject(
 }
 
 /**
- * Returns how many units one unit of the line counts against the subject's purchase limit. A pack that is a variant of
- * the same product as its contents counts only as those contents. With `takenAt`, an item counts only if its purchases
- * were being counted at that position.
+ * Returns how many units count against the subject's purchase limit for each unit of this order line. If a multi-pack
+ * and its contents are variants of the same product, only the contents count.
+ *
+ * `takenAt` is the log position of the purchase. If it is given, items whose purchases were not yet counted at that
+ * position are ignored.
  */
 export function limitedUnitsPerUnit(
   market: Market,

@@ -50,7 +50,7 @@ test("all spellings of a customer's name share one purchase limit, and orders ke
   assert.equal(buy("Lamp", "A@example.org"), "placed");
 });
 
-test("rules version 4 counts purchases per spelling of a customer's name, and adopting version 5 merges the counts", () => {
+test("upgrading from rules version 4 to 5 merges the purchase counts of different spellings of a customer's name", () => {
   const { shop, buy, cancel } = limitedShop(4);
   for (const customer of spellings) assert.equal(buy("Lamp", customer, 2), "placed");
   shop.runOne({ kind: "adopt-rules", version: 5 });
@@ -63,7 +63,7 @@ test("rules version 4 counts purchases per spelling of a customer's name, and ad
   assert.equal(buy("Lamp", "A@EXAMPLE.ORG"), "placed");
 });
 
-test("from rules version 5, erasing a customer finds every spelling of the name, even in orders placed earlier", () => {
+test("from rules version 5, erasing a customer covers every spelling of the name, even in orders from before the upgrade", () => {
   for (const [rules, left] of [
     [4, spellings.slice(0, 2)],
     [5, []],
@@ -81,7 +81,7 @@ test("from rules version 5, erasing a customer finds every spelling of the name,
   }
 });
 
-test("a full table of purchase counts refuses new customers, until a tick evicts the counts of an item whose sale has ended", () => {
+test("when the table of per-customer purchase counts is full, new customers are refused until obsolete counts are evicted", () => {
   const endings: TermsChange[] = [{ retired: true }, { maxPerCustomer: null }, { availableUntil: at }];
   for (const ending of endings) {
     const { shop, setTerms, buy } = limitedShop();
@@ -96,7 +96,7 @@ test("a full table of purchase counts refuses new customers, until a tick evicts
   }
 });
 
-test("purchase counts of ended sales are evicted oldest first and only as needed, even after a restart", () => {
+test("per-customer purchase counts of retired items are evicted oldest first, and identically after a restart", () => {
   const { shop, setTerms, buy } = limitedShop();
   for (const name of ["Rope", "Lamp"]) {
     for (const customer of ["a", "b"]) buy(name, customer);

@@ -25,7 +25,8 @@ export const customerRules = ruleSet(
      */
     purchaseCountsMax: 250_000,
     /**
-     * Above this number of purchase counts, each tick evicts the counts of items that are no longer sold or limited.
+     * When there are more purchase counts than this, each tick deletes counts for items that are no longer on sale or
+     * no longer have a purchase limit.
      */
     purchaseCountsKept: Number.POSITIVE_INFINITY,
     /**
@@ -91,8 +92,8 @@ function addToPurchaseCount(
 ): void {
   const units =
     (rowsOf(transaction.market, purchaseTableFor(limited)).get(limited, customer)?.units ?? 0) + more;
-  // The result can be negative if the count was reset after the units were taken, by an erasure or at the end of a
-  // sale.
+  // Delete the count if it is zero or negative. It goes negative if units are given back after the count was reset, by
+  // erasing the customer or at the end of a sale.
   if (units <= 0) removeRows(transaction, purchaseTableFor(limited), limited, customer);
   else if (typeof limited === "number")
     putRow(transaction, purchasesTable, { item: limited, customer, units });
@@ -100,9 +101,11 @@ function addToPurchaseCount(
 }
 
 /**
- * Adds the units of `lines` to a customer's purchase counts, or subtracts them if `sign` is -1. `since` is the position
- * at which the customer took the units; limits that were set later do not count them. With `countedAt`, limits that
- * existed at that position are skipped, because they have already counted these units.
+ * Adds the units of `lines` to a customer's purchase counts, or subtracts them if `sign` is -1.
+ *
+ * `since` is the log position at which the customer took the units. Purchase limits that were set after it ignore these
+ * units. `countedAt` is a log position at which the units were already counted: limits that existed then do not count
+ * them again.
  */
 export function countPurchases(
   transaction: Transaction,

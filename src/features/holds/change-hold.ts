@@ -83,7 +83,8 @@ export function changeHold(
   if (tooLarge !== undefined) return tooLarge;
   for (const line of dropped) moveLine(transaction, line, "held", "free");
   for (const line of added) moveLine(transaction, line, "free", "held");
-  // Recount all lines, because a purchase limit may be newer than the hold.
+  // Update the customer's purchase counts by removing all old lines and adding all new ones. Counting only the
+  // difference would be wrong if a purchase limit was set after the hold was made.
   countPurchases(transaction, hold.lines, hold.customer, -1, basket.since);
   countPurchases(transaction, lines, hold.customer, 1, market.position);
   const changed: HoldRow = {
@@ -117,8 +118,8 @@ function expiryAfterAdding(
 }
 
 /**
- * Assigns the units that a hold already has to the requested lines of the same item, in order. Returns the leftover
- * units as `dropped`.
+ * Distributes the units that a hold already has over the requested lines for the same item, earliest line first. Units
+ * that no line needs are returned as `dropped`.
  */
 function matchLines(
   market: Market,

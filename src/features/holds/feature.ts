@@ -82,7 +82,8 @@ const expiredLinesMax = 2_000;
 
 export function affectsHeldItems({ hold }: { readonly hold: Hash128 }, writeSet: WriteSet): void {
   const found = indexOf(writeSet.market, holdsTable).find(hold);
-  // An unknown hold may be created by an earlier command that is not applied yet.
+  // If the hold is not found, a pending command may be about to create it. Its items are then unknown, so all items
+  // count as affected.
   if (found === undefined && writeSet.shortestTimer < Number.POSITIVE_INFINITY) writeSet.all = true;
   if (writeSet.mayHoldBeChanged(hold[0])) writeSet.all = true;
   for (const { id } of partsOf(found?.lines ?? [])) writeSet.items.add(id);
@@ -104,8 +105,8 @@ function affectsExpiredHolds(writeSet: WriteSet): void {
 }
 
 /**
- * The write set of commands that can withdraw an offer: all items. The offer returns to its waiting list, and any later
- * command may offer its units again.
+ * Marks all items as possibly changed by a command that can withdraw a waiting-list offer. The offer's customer goes
+ * back on the list, so any later command may offer them the units again.
  */
 function affectsWithdrawnOffers(_: unknown, writeSet: WriteSet): void {
   writeSet.all = true;
@@ -206,7 +207,8 @@ const changeHoldCommand = command({
     affectsHeldItems(request, writeSet);
     affectsLines(request, writeSet);
     writeSet.forecast.revised.push(request.hold[0]);
-    // Adding units to a waiting-list offer may make it expire earlier.
+    // Adding units to a hold that was offered from a waiting list may shorten it. So the prediction of cache
+    // invalidations must assume that it can expire at the next tick.
     if (indexOf(writeSet.market, holdsTable).find(request.hold)?.marks?.isOffer)
       writeSet.forecast.shortestTimer = Math.min(writeSet.forecast.shortestTimer, 1);
   },
@@ -233,7 +235,10 @@ const extendCommand = command({
   describe: ({ hold, ticks }) => `extend ${describeHold(hold)} by ${ticks} s`,
 });
 
-/** Ends holds that have expired, when there are too many for one tick. */
+/**
+ * Ends expired holds. A tick normally does that, and the leader adds this command if more holds have expired than one
+ * tick can end.
+ */
 const expireCommand = command({
   ...commandDefaults,
   kind: "expire-holds",

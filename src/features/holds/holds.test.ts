@@ -130,7 +130,7 @@ test("a hold that is too long or too large is refused, and the refusal states th
   assert.equal(asked(2, 5, named("Lamp", 2), named("Rope", 2)), "hold");
 });
 
-test("a retried request returns the original hold, although it carries a new hold id", () => {
+test("a retried request for a hold returns the original hold, even if the retry proposes a different hold id", () => {
   const shop = openShop();
   const command = { ...hold(0, firstHoldId, 3, named("Lamp", 1)), id: idempotencyKeyId(7) };
   const made = shop.runOne(command);
@@ -154,7 +154,7 @@ test("repeating a hold or an extension returns the stored reply, even if the ope
   assert.equal(shop.runOne({ ...longer, ticksMax: 1 }).kind, "replayed");
 });
 
-test("held units count as stock for the restock rule and the stock maximum", () => {
+test("held units count as stock, both for automatic restocking and for the limit on an item's stock", () => {
   const shop = openShop();
   shop.run([hold(0, firstHoldId, 50, named("Lamp", 10)), tick, tick, tick]);
   assert.deepEqual(stockOf(shop), [0, 10, 0, 10]);
@@ -168,7 +168,7 @@ test("held units count as stock for the restock rule and the stock maximum", () 
   );
 });
 
-test("when many holds expire at once, each command ends only some of them, and ended holds are later evicted", () => {
+test("when many holds expire at once, each command ends only a limited number, and ended holds are later dropped from memory", () => {
   const shop = openShop();
   shop.overrideRules({
     expiredLinesPerCommand: 2,
@@ -205,7 +205,7 @@ test("metadata that is added to a hold counts towards the market's limit on the 
   assert.equal(reasonOf(annotate(2, "b")), "too-many-holds");
 });
 
-test("rules version 3 refuses holds and writes no journal", () => {
+test("a market under rules version 3 refuses holds, and records no changes in its journal", () => {
   const shop = openShop(goods, 3);
   assert.equal(reasonOf(shop.runOne(hold(0, firstHoldId, 5, named("Lamp", 1)))), "too-many-holds");
   shop.run([tick, tick, tick]);

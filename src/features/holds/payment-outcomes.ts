@@ -1,6 +1,7 @@
 /**
- * Tracks the outcome of each payment for a hold. Outcomes are stored in the hold's `marks`, and so stay in the journal
- * for ever. A payment is identified by a digest of its reference, which survives the customer's erasure.
+ * Tracks the outcome of each payment for a hold. Outcomes are stored in the hold's `marks` field, and so stay in the
+ * history of changes for ever. A payment is identified by a hash of its reference, because the reference itself is
+ * deleted when the customer is erased.
  */
 import { formatHash, hash128 } from "../../lib/hash128.ts";
 import type { HoldRow } from "./tables.ts";

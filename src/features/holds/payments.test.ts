@@ -37,7 +37,7 @@ function settle(shop: Shop, word: number, searched = 0, recorded = 0, payment = 
   return reply.kind === "refused" ? reply.refusal.reason : reply.kind;
 }
 
-test("a late payment is refused as `hold-unloaded` if the hold may have changed and been evicted since the journal was searched", () => {
+test("a late payment for an evicted hold is refused as `hold-unloaded` if the payment's copy of the hold may be outdated", () => {
   const shop = openShop();
   shop.overrideRules({ endedHoldLinesMax: 1 });
   const recorded = holdAndRelease(shop, 1);

@@ -1,9 +1,9 @@
 /**
- * Settles the payment for a hold. However late or often the payment is reported, it has one outcome: an order, or a
- * refund that is due. The outcome is stored with the hold.
+ * Settles the payment for a hold. However late or often the payment is reported, it has one outcome: it becomes an
+ * order, or it must be refunded. The outcome is stored with the hold.
  *
- * The market keeps ended holds in memory only for a while. For an older hold, the front-end finds the hold's newest row
- * in the journal, and the command names that row.
+ * The market keeps ended holds in memory only for a while. For an older hold, the front-end looks up the hold's latest
+ * state in the journal (the stored history of changes), and names that journal row in the command.
  */
 import { type RecordOf, varint } from "../../lib/codec.ts";
 import type { OrderNumber, Position } from "../../lib/units.ts";
@@ -63,14 +63,23 @@ import { type TakenLine, takenLines } from "./taken-lines.ts";
 
 const settlementBody = {
   ...confirmationBody,
-  /** The position up to which the front-end has searched the journal for the hold, or 0 if it has not searched. */
+  /**
+   * The log position up to which the front-end has searched the journal (the stored history of changes) for the hold,
+   * or 0 if it has not searched.
+   */
   searched: outsideBody(varint<Position>()),
-  /** The position of the hold's newest journal row that the search found, or 0 if it found none. */
+  /**
+   * The front-end searches the journal (the stored history of changes) for a hold that is no longer in memory. This is
+   * the position of the newest row that it found for the hold, or 0 if it found none.
+   */
   recorded: outsideBody(varint<Position>()),
 };
 export type Settlement = RecordOf<typeof settlementBody>;
 
-/** Decides whether a late payment may take an ended hold's units from stock again. Returns a refusal if not. */
+/**
+ * Decides whether a hold's units may be taken from stock again when its payment arrives after the hold has ended.
+ * Returns a refusal if they may not.
+ */
 export type RetakeCheck = (
   market: Market,
   lines: readonly TakenLine[],
@@ -79,8 +88,9 @@ export type RetakeCheck = (
 type CheckedSettlement = AnyCommand & Settlement & { readonly retakeCheck?: RetakeCheck };
 
 /**
- * Makes a policy for `settle-hold` whose `check` runs only if the hold has ended and its units must be taken again. The
- * policy passes `check` to the command, because the command must record a refusal as a refund that is due.
+ * Adds a check to the command `settle-hold`, for payments that arrive after their hold has ended. `check` runs just
+ * before the hold's units are taken from stock again. The returned policy does not run `check` itself, but passes it to
+ * the command, which must record a refusal as a refund that is due.
  */
 export const beforeRetake = (check: RetakeCheck): Policy<CheckedSettlement> => ({
   refusals: [],
@@ -96,8 +106,9 @@ const holdRetaken = keyedByHold(holdChange("hold-retaken", 120, 0));
 const holdUnloaded = { reason: "hold-unloaded" } as const;
 
 /**
- * Loads a hold from the journal row that the front-end found. Refuses with `hold-unloaded` if a newer state of the hold
- * may have been evicted from memory since the front-end's search.
+ * Loads a hold that is no longer in memory from the journal (the stored history of changes), at the row that the
+ * front-end's search found. Refuses with `hold-unloaded` if that row may be outdated: since the search, the hold may
+ * have changed and been evicted from memory again.
  */
 function holdFromJournal(
   transaction: Transaction,
@@ -105,8 +116,8 @@ function holdFromJournal(
 ): HoldRow | typeof holdUnloaded | undefined {
   const { market } = transaction;
   const [oldest] = indexOf(market, holdsTable).ended.byId.values();
-  // If no ended hold is in memory, the last one was evicted at least `endedHoldTicks` ticks ago, and so ended at least
-  // that many positions ago.
+  // Find the latest position at which an evicted hold can have ended. If no ended hold is left in memory, use this
+  // bound: a hold is evicted `endedHoldTicks` ticks after it ends, and each tick takes a position.
   const forgottenThrough = oldest?.end?.position ?? market.position - holdRules.of(market).endedHoldTicks;
   if (searched === 0 || searched < forgottenThrough) return holdUnloaded;
   const changes =
@@ -115,14 +126,18 @@ function holdFromJournal(
       : (loadJournalRow(transaction, recorded)?.entries ?? []);
   const found = changes.findLast((each) => changeHasKey(market.schema, each, id));
   const hold = found && holdInChange(found);
-  // A journal row from before the hold ended is outdated.
+  // Only ended holds are evicted from memory. So if the journal row shows the hold as still active, the row is
+  // outdated.
   return hold !== undefined && hold.end === undefined ? holdUnloaded : hold;
 }
 
 const markSettled = (hold: HoldRow, reference: string | undefined): HoldRow =>
   reference === undefined ? hold : { ...hold, marks: { ...hold.marks, isSettled: true } };
 
-/** Returns a string that identifies the components of one unit of the line, ignoring their locations. */
+/**
+ * Returns a string that identifies which items, and how many of each, make up one unit of the order line. Stock
+ * locations are ignored.
+ */
 const componentSignature = ({ from, uses = [] }: OrderLine): string =>
   [from?.length === 0, ...uses.map(({ id, units }) => `${id}×${units}`).sort()].join();
 
@@ -177,8 +192,8 @@ function retakeEndedHold(
 }
 
 /**
- * Decides a hold's outcome, or returns the outcome that it already has. `payment` is the digest to store with a new
- * outcome.
+ * Decides whether a payment for a hold results in an order or a refund. If that was decided earlier, returns the
+ * earlier outcome. `payment` is the payment's digest, which is stored with a new outcome.
  */
 function settleHold(transaction: Transaction, found: HoldRow, request: CheckedSettlement, payment?: number) {
   const { market } = transaction;
@@ -197,8 +212,8 @@ function settleHold(transaction: Transaction, found: HoldRow, request: CheckedSe
 }
 
 /**
- * Returns the answer for a payment that must be refunded. A second payment gets the number of the first payment's
- * order, unless a restore has dropped that order.
+ * Returns the answer for a payment that must be refunded. If another payment has already turned the hold into an order,
+ * the answer gives that order's number, unless the order was lost in a restore from backup.
  */
 function answerForRefusedPayment(hold: HoldRow, cause: string) {
   const { end, marks } = hold;
@@ -209,8 +224,8 @@ function answerForRefusedPayment(hold: HoldRow, cause: string) {
 }
 
 /**
- * Settles one payment. A payment that was settled before gets the same outcome, whatever amount and version the retry
- * names.
+ * Decides whether one payment for a hold becomes an order or must be refunded. If the same payment was decided before,
+ * it gets the same outcome, even if the retry states another amount or hold version.
  */
 function settlePayment(transaction: Transaction, hold: HoldRow, request: CheckedSettlement) {
   const { reference } = request;
@@ -220,12 +235,13 @@ function settlePayment(transaction: Transaction, hold: HoldRow, request: Checked
   if (reference === undefined || !holdRules.of(transaction.market).keepsPayments)
     return changed ?? settleHold(transaction, hold, request);
   const payment = paymentDigest(hold, reference);
-  // If the hold's outcome has no payment digest, assume that it belongs to this payment. The client can tell from the
-  // order's reference.
+  // `first` is the digest of the payment that decided the hold's outcome. If none was recorded, assume that it was this
+  // payment. The client can still detect a different payment by comparing the order's reference.
   const { payment: first = payment, refundCause, refused = [] } = hold.marks ?? {};
   if (hasFinalOutcome(hold) ? first === payment : changed === undefined)
     return settleHold(transaction, hold, request, payment);
-  // Invalid amounts are a bug in the shop's program, so the payment stays undecided and can be sent again.
+  // Invalid amounts indicate a bug in the shop's program. Record no outcome for the payment, so that the shop can send
+  // it again with correct amounts.
   if (changed?.reason === "invalid-adjustments") return changed;
   if (refused.length >= refusedPaymentsMax) return { reason: "too-many-payments" } as const;
   const cause = changed?.reason ?? refundCause ?? "paid-twice";
@@ -243,7 +259,8 @@ const settleCommand = command({
   affects(request, writeSet) {
     affectsHeldItems(request, writeSet);
     const hold = indexOf(writeSet.market, holdsTable).find(request.hold);
-    // A late payment takes the current components of the hold's items.
+    // A payment after the hold has ended takes the units from stock again. It uses each bundle's current components,
+    // which may differ from the held ones.
     for (const { id } of hold?.lines ?? []) writeSet.addItem({ kind: "id", id });
     if (request.recorded !== 0) writeSet.all = true;
     writeSet.forecast.orders++;

@@ -1,6 +1,7 @@
 /**
- * The change that records that a payment must be refunded. The shop then pays the money back, which cannot be undone,
- * so a point-in-time restore keeps this change.
+ * Defines the change-feed record which says that a payment for a hold must be refunded. The shop then pays the money
+ * back, and that cannot be undone. So a point-in-time restore keeps these records even if they come after its target
+ * time.
  */
 
 import { type Codec, optional, record, type ValueOf } from "../../lib/codec.ts";
@@ -55,8 +56,8 @@ const holdWithPayment: Codec<HoldRow & { readonly payment?: string }> = {
 };
 
 /**
- * The change that records that the hold's latest refused payment must be refunded. The hold's own outcome does not
- * change.
+ * The change-feed record which says that a payment for a hold was refused, and must be refunded. It does not change the
+ * state of the hold itself.
  */
 export const paymentRefused = keyedByHold(
   change({
@@ -80,7 +81,10 @@ const latePaymentTicksMax = 30 * 24 * 60 * 60;
 export const latePaymentDeadline = ({ marks }: HoldRow, end: HoldEnd): number =>
   marks?.retakeBefore ?? end.tick + latePaymentTicksMax + 1;
 
-/** Moves a hold's end to the current position and tick, so that the hold stays in memory as if it had just ended. */
+/**
+ * Returns a hold's `end` with the market's current position and tick. Ended holds are evicted oldest first, so this
+ * keeps the hold in memory as if it had just ended.
+ */
 export const renewedEnd = (market: Market, end: HoldEnd): HoldEnd => ({
   ...end,
   position: market.position,
@@ -96,7 +100,10 @@ function withRefusedPayment(hold: HoldRow, payments: readonly RefusedPayment[] =
   return { ...hold, marks: { ...hold.marks, refused: [...(hold.marks?.refused ?? []), ...added] } };
 }
 
-/** Records that a payment is refused. Another payment can still buy the hold until the original deadline. */
+/**
+ * Records that a payment for the hold was refused, and must be refunded. The deadline for late payments does not move,
+ * and until then another payment can still turn the hold into an order.
+ */
 export function refusePayment(
   transaction: Transaction,
   hold: HoldRow,
@@ -117,8 +124,9 @@ export function refusePayment(
 }
 
 /**
- * Adapts a hold to a restored market, in which no row may be newer than the market itself. `tick` and `expires` move
- * back together, so that the hold's `expiresAt` does not change.
+ * Adjusts a hold's position and tick for a restored market, where no row may be newer than the market's own position
+ * and tick. If `tick` moves back, `expires` is adjusted so that the expiry time shown to clients (`expiresAt`) stays
+ * the same.
  */
 function restoredHold(market: Market, hold: HoldRow, position = market.position): HoldRow {
   const ahead = Math.max(0, hold.tick - market.ticks);
@@ -127,8 +135,8 @@ function restoredHold(market: Market, hold: HoldRow, position = market.position)
 }
 
 /**
- * Records again a refund that a point-in-time restore dropped. In the restored market the hold may be active, ended,
- * evicted or not yet made.
+ * The command that re-records a due refund which a point-in-time restore dropped. It must handle every state of the
+ * hold in the restored market: active, ended, evicted from memory, or not yet created.
  */
 export const keepRefund = command({
   kind: "keep-refund",
@@ -137,8 +145,8 @@ export const keepRefund = command({
   from: "leader",
   body: {
     /**
-     * The hold from the `refund-due` change that the restore dropped. With `refused`, it is used only if the market
-     * lacks the hold.
+     * The hold as it was in the `refund-due` change that the restore dropped. If `refused` is set, this is only a
+     * fallback for when the restored market does not have the hold.
      */
     refunded: holdRow,
     /** The payment and its reference, from a `payment-refused` change that the restore dropped. */
@@ -182,8 +190,8 @@ export const refundKeptByRestore: FinalChange<ValueOf<typeof refundDue>> = {
 };
 
 /**
- * Converts a hold that was created after the restore point into a released hold, which only records refused payments.
- * No payment can buy it.
+ * Returns a released version of a hold that was created after the restore point. It is kept only to record its refused
+ * payments: no later payment can turn it into an order.
  */
 function droppedHold(hold: HoldRow): HoldRow {
   const { position, at, tick } = hold.end ?? hold;
@@ -197,7 +205,7 @@ export const refusedPaymentKeptByRestore: FinalChange<ValueOf<typeof paymentRefu
     const last = own.map(holdInChange).at(-1);
     if (refused === undefined || hasRecordedPayment(last, refused)) return undefined;
     const row = last?.end === undefined ? droppedHold(hold) : last;
-    // The customer may have been erased after the restore point.
+    // If the customer's data was erased after the restore point, do not bring it back.
     const refunded = row.customer === hold.customer ? row : withoutCustomer(row);
     return { kind: keepRefund.name, refunded, refused, ...(reference !== undefined && { reference }) };
   },

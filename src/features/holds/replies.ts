@@ -38,8 +38,9 @@ export const showHold = ({ hold }: { readonly hold: HoldRow }, renderer: Rendere
 });
 
 /**
- * Declares a change of a hold. `sign` is 1 if it reserves the hold's units, -1 if it frees them, and 0 if no stock
- * moves. A confirmation frees the units, and the order's own change takes them.
+ * Declares a kind of change-feed record about a hold. `sign` is 1 if the change reserves the hold's units, -1 if it
+ * frees them, and 0 if no stock moves. Confirming a hold counts as freeing its units, because the new order's own
+ * record then takes them.
  */
 export const holdChange = <const Kind extends string>(kind: Kind, code: number, sign: number) =>
   change({
@@ -138,8 +139,8 @@ export const holdTooLong = refusal(
 );
 
 /**
- * Refuses to add units, because the hold lasts longer than this client may hold new units. `ticks` is the duration that
- * is allowed.
+ * Refuses to add units to a hold whose remaining time is longer than this client may reserve units for. `ticks` is the
+ * allowed duration.
  */
 export const holdCannotGrow = refusal(
   "hold-cannot-grow",
@@ -171,7 +172,10 @@ export const inactiveHoldRefusals = [
   refusal("hold-confirmed", 15, { order: varint<OrderNumber>() }, ({ order }) => `${order}`),
 ] as const;
 
-/** Returns the hold that a journal change contains, if any. The reference of a refused payment is removed. */
+/**
+ * Returns the hold that a journal record is about, if any. The result omits the extra `payment` field that the record
+ * of a refused payment has.
+ */
 export function holdInChange({
   hold,
 }: AnyChange & { readonly hold?: HoldRow & { readonly payment?: string } }): HoldRow | undefined {

@@ -9,7 +9,10 @@ import { metadata } from "../../market/values/metadata.ts";
 import { integritySince, journalSince, salesSince } from "../../market/versions.ts";
 import { linesBody, requestedLines } from "../orders/order-request.ts";
 
-/** Entries of existing logs are validated against these limits, so they may rise but never fall. */
+/**
+ * Limits on hold requests. They may be raised but never lowered, because commands in existing logs are validated
+ * against them too.
+ */
 export const holdRequestLimits = {
   /** How long units can be held, extensions included. */
   ticksMax: 14 * 24 * 60 * 60,
@@ -21,17 +24,20 @@ export const holdRequestLimits = {
 
 const ticks = integer(1, holdRequestLimits.ticksMax, "a hold's length");
 /**
- * The longest hold that the operator allows this client. It is not compared when a request is repeated, so a retry gets
- * the original reply even if the limit has changed.
+ * The longest hold that the operator allows this client. This field is ignored when a retry is compared with the
+ * original request, so the retry gets the original reply even if the limit has changed.
  */
 const ticksMax = outsideBody(ticks);
 const unitsMax = outsideBody(integer(1, holdRequestLimits.unitsMax, "a limit on a hold's units"));
 
 export const holdBody = {
   ...linesBody,
-  /** How long the units are held. */
+  /** How long the units are held, in ticks (seconds). */
   ticks,
-  /** A retry carries a new random hold id, but gets the original hold. */
+  /**
+   * The new hold's random id. It is ignored when a retry is compared with the original request, because each attempt
+   * generates a new id.
+   */
   hold: outsideBody(hash),
   ticksMax,
   unitsMax,
@@ -65,8 +71,8 @@ export const changeHoldBody = {
   unitsMax,
   admission: linesBody.admission,
   /**
-   * For how many ticks from now this client may hold added units. If absent, added units are held as long as the rest
-   * of the hold.
+   * The longest time, in ticks (seconds) from now, for which this client may hold the units that it adds. If absent,
+   * they are held as long as the rest of the hold.
    */
   ticksMax: outsideBody(optional(2, ticks)),
 };
@@ -91,20 +97,24 @@ export const holdRules = ruleSet(
     /** How long ended holds stay in memory, and how many lines they may have in total. The oldest are evicted first. */
     endedHoldTicks: 24 * 60 * 60,
     endedHoldLinesMax: 100_000,
-    /** One command expires holds until it has returned this many lines to stock. The next command continues. */
+    /**
+     * A command that expires holds stops when it has returned this many hold lines to stock. The next command
+     * continues.
+     */
     expiredLinesPerCommand: 500,
-    /** A bulk release stops once it has returned this many lines to stock. */
+    /** A command that releases many holds at once stops when it has returned this many hold lines to stock. */
     releasedLinesPerCommand: 2_000,
     /** Whether a hold keeps the outcome of each of its payments. */
     keepsPayments: false,
     /**
-     * Whether a late payment is refunded if a bundle's contents have changed since the hold, or if a newer sale of its
-     * items has a queue.
+     * A payment that arrives after its hold has expired normally takes the units again. If this is true, the payment is
+     * refunded instead in two cases: a bundle's contents have changed since the hold, or a newer sale of its items has
+     * a queue.
      */
     retakesOnlyAsHeld: false,
     /**
-     * Whether a buyer's time limit applies to all units that `change-hold` adds. Otherwise it applies only to items
-     * that are new to the hold.
+     * Whether the limit on how long a buyer may hold an item applies to all units that `change-hold` adds. If false, it
+     * applies only to items that are new to the hold.
      */
     limitsAddedUnits: false,
     /** Whether an order also stores its hold's reference when the confirmation supplies a different one. */

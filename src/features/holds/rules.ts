@@ -122,7 +122,8 @@ export function sellHeldUnits(
   place: () => PlacedDecision,
 ): PlacedDecision {
   for (const line of hold.lines) tradeLine(transaction, line, "held", "customers");
-  // Recount the units: every current purchase limit applies to the order, even a limit that is newer than the hold.
+  // Count the units towards the customer's purchase limits again, because a limit may have been set after the hold was
+  // made.
   countPurchases(
     transaction,
     hold.lines,
@@ -139,8 +140,8 @@ export function sellHeldUnits(
 export interface ReleaseOptions {
   readonly writeOff?: true;
   /**
-   * A policy sets this callback, which is called when a released hold was a waiting-list offer. It adds a row keyed by
-   * the command's position, so one command may call it only once.
+   * Called if the released hold was an offer to a customer on a waiting list, to put that customer back on the list. It
+   * may be called only once per command, because the new waiting-list entry is keyed by the command's position.
    */
   readonly onOfferWithdrawn?: (offer: HoldRow) => void;
 }
@@ -258,7 +259,9 @@ export function storeEndedHold(transaction: Transaction, kind: HoldChange, hold:
   return held;
 }
 
-/** Evicts the oldest ended holds from memory until the remaining ones fit `endedHoldLinesMax`. */
+/**
+ * Evicts the oldest ended holds from memory, until the remaining ones have at most `endedHoldLinesMax` lines in total.
+ */
 export function evictOldestEndedHolds(transaction: Transaction): void {
   const { market } = transaction;
   const { ended } = indexOf(market, holdsTable);

@@ -1,6 +1,7 @@
 /**
- * A restore can drop an order whose goods were shipped. If its request were decided again, the shop would ship the goods
- * twice or refund them. So the restore makes the market refuse that request, by its hold or by its idempotency key.
+ * A restore from backup can drop an order whose goods were already shipped. If a client then repeated the order's
+ * request, the shop would ship the goods twice or refund them. So the restore makes the market refuse that request,
+ * which it recognises by its hold or its idempotency key.
  */
 import { type Described, record, type ValueOf, varint } from "../../lib/codec.ts";
 import { formatHash } from "../../lib/hash128.ts";
@@ -41,8 +42,9 @@ class ShippedHoldIndex implements TableIndex<ShippedHold> {
 }
 
 /**
- * The holds whose shipped orders a restore has dropped. Only a restore adds rows, at most one per dropped order. Rows
- * are never deleted, because a payment callback may arrive at any time.
+ * Lists the holds that became an order which was shipped, and then lost in a restore from backup. Only a restore adds
+ * rows, at most one per lost order. Rows are never deleted, because a payment callback for the hold may arrive at any
+ * time.
  */
 export const shippedHoldsTable = table({
   name: "shipped_holds",
@@ -54,8 +56,9 @@ export const shippedHoldsTable = table({
 });
 
 /**
- * Refuses to confirm or settle a hold whose order was shipped and then dropped by a restore. `known` is the hold, if
- * the market has it. If that hold already stores an outcome for this payment, the outcome takes precedence.
+ * Returns a refusal to confirm or pay for a hold whose order was shipped and then dropped by a restore. `known` is the
+ * hold, if the market still has it. If that hold already stores an outcome for this payment, the stored outcome applies
+ * instead.
  */
 export function checkShippedBeforeRestore(
   market: Market,
@@ -79,8 +82,8 @@ const commandDefaults = {
 } as const;
 
 /**
- * Records that a restore dropped this hold's shipped order. In the restored market the hold may be active, ended,
- * evicted or not yet made.
+ * The command with which a restore records that it has dropped a shipped order that came from this hold. The command
+ * works whether the restored market's hold is active, ended, no longer in memory, or not made yet.
  */
 export const keepShippedHold = command({
   ...commandDefaults,
@@ -98,8 +101,9 @@ export const keepShippedHold = command({
 });
 
 /**
- * Always refuses with `shipped-before-restore`. A restore applies this command under the dropped order's idempotency
- * key, so that a retry of the order gets the refusal as its stored reply.
+ * A command that is always refused with `shipped-before-restore`. A restore submits it with the idempotency key of each
+ * shipped order that it drops. The refusal is stored under that key, so a client that retries the order gets the
+ * refusal, and no second order.
  */
 export const keepShippedKey = command({
   ...commandDefaults,

@@ -34,8 +34,8 @@ const holdEnd = checked(
 export type HoldEnd = Described<typeof holdEnd>;
 
 /**
- * A payment that must be refunded. `payment` is its `paymentDigest`. `cause` is `hold-changed`, `paid-twice`, or the
- * hold's `refundCause`.
+ * A payment that the market refused, and that the shop must refund. `payment` is a hash of the payment's reference
+ * (`paymentDigest`). `cause` is `hold-changed`, `paid-twice`, or the hold's `refundCause`.
  */
 export const refusedPayment = record("a refused payment", { payment: varint(), cause: text("a reason") });
 export type RefusedPayment = Described<typeof refusedPayment>;
@@ -58,20 +58,32 @@ export const holdRow = record("a hold", {
   end: optional(1, holdEnd),
   /** When the hold was last extended. */
   extended: optional(32, record("an extension", { at: varint(), tick: varint<Ticks>() })),
-  /** The locations from which added units may be taken. */
+  /** The locations that may supply the extra units if the hold is enlarged. */
   sourcing: optional(16, sourcing),
   /** The last change of the hold's lines. */
   revision: optional(64, record("a revision", { version: varint(), position: commandPosition })),
   marks: optional(
     128,
     record("a hold's marks", {
-      /** Set if the hold is an offer for a waiting-list entry. The hold then has the entry's `position`. */
+      /**
+       * Set if the hold offers units to a customer on a waiting list. The hold's `position` is then that of the
+       * waiting-list entry.
+       */
       isOffer: optional(1, constant(true)),
-      /** Why the units could not be taken again for a payment that arrived after the hold had ended. */
+      /**
+       * Set if a payment arrived after the hold had ended, and must be refunded. It says why the hold's units could not
+       * be sold any more.
+       */
       refundCause: optional(2, text("a reason")),
-      /** Set if `settle-hold` confirmed the hold, so the reference of its order identifies a payment. */
+      /**
+       * Set if a payment confirmed the hold (the command `settle-hold`). The order's `reference` is then that payment's
+       * id.
+       */
       isSettled: optional(4, constant(true)),
-      /** The `paymentDigest` of the settlement that led to the hold's order or `refundCause`. */
+      /**
+       * Identifies the payment that led to the hold's order, or to its `refundCause`. It is a hash of the payment's
+       * reference (`paymentDigest`).
+       */
       payment: optional(16, varint()),
       /** The hold's other payments, which must be refunded, oldest first. */
       refused: optional(32, list(refusedPayment, 1)),
@@ -83,7 +95,10 @@ export const holdRow = record("a hold", {
       retakeBefore: optional(512, varint()),
       /** The ids of the sales whose waiting rooms admitted the buyer for this hold. */
       sales: optional(2048, list(commandPosition, 1)),
-      /** The data needed to put an offer's entry back on its waiting list if the shop withdraws the offer. */
+      /**
+       * For a hold that is an offer to a waiting customer: the original waiting-list entry. It is put back on the list
+       * if the shop withdraws the offer.
+       */
       entry: optional(
         8,
         record("an offer's entry", {
@@ -109,13 +124,18 @@ export function withMetadata({ marks: before, ...hold }: HoldRow, pairs: Metadat
 /** A hold's version increases with each change of its lines. */
 export const holdVersion = ({ revision }: HoldRow): number => revision?.version ?? 1;
 
-/** Returns the position at which a hold's units were last added to its customer's purchase counts. */
+/**
+ * Returns the position at which a hold's units were last counted towards its customer's purchase limits: the hold's
+ * last edit, or else its creation.
+ */
 export const purchasesCountedAt = ({ revision, position }: HoldRow): Position =>
   revision?.position ?? position;
 
 /**
- * Returns a hold's size, in lines, for the limits on memory. One line is counted for each stock (an item at a location)
- * that it takes from, for every ten allowed locations, and for every 512 bytes of metadata.
+ * Estimates how much memory a hold takes, measured in lines. It counts one line:
+ * - for each item and location from which the hold takes units;
+ * - for every ten locations that it may take units from;
+ * - for every 512 bytes of metadata.
  */
 export function holdSizeInLines({
   lines,
@@ -129,7 +149,10 @@ export function holdSizeInLines({
 }
 
 interface HoldGroup {
-  /** The holds, keyed by their formatted ids, in the order in which they were made or last ended. */
+  /**
+   * The holds, keyed by their ids as text. Active holds are in the order of their creation, and ended ones in the order
+   * in which they last ended.
+   */
   readonly byId: Map<string, HoldRow>;
   /** The sum of `holdSizeInLines` over these holds. Lines take most of a hold's memory. */
   lines: number;
@@ -213,7 +236,8 @@ export const holdsTable = table({
     marks: ["hold_marks", "position", "marks"],
   },
   isPersonal: true,
-  // Active holds sort first. A command that ends several holds ends them in the order of their positions.
+  // Sorts the active holds first, by creation, and then the ended holds in the order in which they ended. Holds that
+  // one command ended are sorted by creation.
   compare: (a, b) => (a.end?.position ?? 0) - (b.end?.position ?? 0) || a.position - b.position,
   index: (rows) => new HoldIndex(rows),
   reserves: ({ end, lines }) => (end === undefined ? partsOf(lines) : []),
@@ -240,7 +264,8 @@ export const partialTick = 1;
 /** Until when the buyer can rely on the hold, in Unix milliseconds. It may end up to a second later. */
 export function heldUntil(hold: HoldRow): number {
   const { expires } = hold;
-  // Ticks can be late or skipped, so count from the latest tick whose clock time the hold has recorded.
+  // A tick lasts a second, but ticks can be late or skipped. So count from the latest moment for which the hold has
+  // both the tick and the clock time: its last extension, or else its creation.
   const { at, tick } = hold.extended ?? hold;
   return at + 1_000 * (expires - tick - partialTick);
 }

@@ -24,7 +24,10 @@ export interface TakenLine {
 
 export interface UnitsToTake {
   readonly admission: LinesRequest["admission"];
-  /** The requested lines, minus the units that a changed hold already has, and without unknown items. */
+  /**
+   * The units that the request would newly take. Units that a changed hold already has are subtracted, and lines for
+   * unknown items are left out.
+   */
   readonly lines: readonly TakenLine[];
   readonly customer: string | undefined;
   /** The existing hold, if the command is `change-hold`. */
@@ -36,10 +39,7 @@ export interface UnitsToTake {
 
 interface TakenUnitsCheck<Refusals> {
   readonly refusals: readonly Refusals[];
-  /**
-   * Whether the check is needed at all. It is called first, so that a market that does not use the feature skips the
-   * check.
-   */
+  /** Whether this market needs the check at all. It lets a market that does not use the feature skip `decide`. */
   applies(market: Market): boolean;
   decide<Decision extends AnyDecision>(
     transaction: Transaction,
@@ -87,7 +87,7 @@ export function policiesForTakenUnits<Refusals>({
     decide(transaction, command, decide) {
       const { market, actor: { buyer } = {} } = transaction;
       const hold = applies(market) ? findActiveHold(market, command.hold) : undefined;
-      // The command itself refuses an unknown or ended hold.
+      // Skip the check if the hold is unknown, has ended or belongs to another buyer. Such a command is refused anyway.
       if (hold === undefined || "reason" in hold || (buyer !== undefined && buyer !== hold.customer))
         return decide(command);
       const lines = takenLines(market, command.lines, hold);
@@ -107,7 +107,8 @@ export function policiesForTakenUnits<Refusals>({
   const exchanging: Policy<AnyCommand & ExchangeRequest, Refusals> = {
     refusals,
     decide(transaction, command, decide) {
-      // An exchange for a waiting-list offer takes no free units.
+      // Skip the check if the exchange uses a waiting-list offer. The offer's units are already held, so no free units
+      // are taken.
       if (command.offer !== undefined) return decide(command);
       const exchange = applies(transaction.market) ? planExchange(transaction, command) : undefined;
       if (exchange === undefined || "reason" in exchange) return decide(command);

@@ -1,4 +1,4 @@
-/** Removes the staged parts of an import. */
+/** Discards the uploaded parts of an import that will not be applied. */
 import { indexOf, rowsOf } from "../../market/state/market.ts";
 import { removeRows, type Transaction } from "../../market/state/transaction.ts";
 import { ImportReservations } from "./reserved.ts";
@@ -12,8 +12,8 @@ export function dropImport(transaction: Transaction): void {
 }
 
 /**
- * Discards a staged dry run, so that it does not block item edits or a real import. Before rules version 9, staged
- * parts are not marked as a dry run, so nothing is discarded.
+ * Discards the uploaded parts of an import's dry run, so that they do not block item edits or a real import. Before
+ * rules version 9, a dry run's parts cannot be recognised, so nothing is discarded.
  */
 export function dropDryRun(transaction: Transaction): void {
   const { parts, isAccepted } = indexOf(transaction.market, stagedPartsTable);

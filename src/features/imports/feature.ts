@@ -28,9 +28,15 @@ import { importerTable, stagedPartsTable } from "./tables.ts";
 
 const commandDefaults = { since: journalSince, loads: nothing, replies: [importReply] } as const;
 
-/** Decoding and checking this many bytes of an import's rows counts as one unit of work. */
+/**
+ * Estimates the cost of an import: decoding and checking this many bytes of its rows is one work unit (about a
+ * microsecond).
+ */
 const bytesPerWorkUnit = 10;
-/** The leader applies this many parts per tick, as separate commands, so that orders can run between them. */
+/**
+ * How many uploaded parts of an import the leader applies per tick. Each is a separate command, so that orders can run
+ * between them.
+ */
 const partsPerTick = 20;
 
 /** Stages the next part of an import without changing any item. The first part begins the import. */
@@ -43,7 +49,7 @@ const stageCommand = command({
   body: {
     /** The import's random id. */
     import: hash,
-    /** The number of parts before this one. */
+    /** The index of this part within the import, counted from 0. */
     part: varint(),
     rows: importRows,
   },

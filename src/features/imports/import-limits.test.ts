@@ -24,7 +24,7 @@ const commitCommand = (parts: number) =>
   ({ kind: "commit-import", id: inSession(9), import: [1, 2, 3, 4], parts }) as const;
 const marketWithStores = { ...goods, locations, items: makeItems(30, { stocks }) };
 
-test("an import part whose items have many locations is applied in several commands, even after a restart", () => {
+test("a chunk of an import whose items have many locations is applied in several commands, even across restarts", () => {
   let shop = openShop(marketWithStores);
   const late = editRows(1, { priceMinor: 3 });
   shop.run([
@@ -70,7 +70,7 @@ test("an import that edits a product's existing variants does not count them twi
   assert.equal(shop.runOne(stageImportCommand(inSession(1), 1, [add("One more")])).kind, "refused");
 });
 
-test("many locations raise an order's estimated work, and a market definition too large for one log entry is refused", () => {
+test("an order costs more work in a market with many locations, and an oversized market definition is refused", () => {
   assert.match(
     validateNewDefinition({ ...marketWithStores, items: makeItems(1_000, { stocks }) })[0]?.problem ?? "",
     /bazaar import/,

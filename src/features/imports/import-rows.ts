@@ -39,7 +39,10 @@ const originalEditRow = member("kind", "edit-item", 17, {
   supplied: optional(1, signed(2)),
 });
 
-/** Stock changes at locations other than `default`. Each includes the `supplied` counter from which it was computed. */
+/**
+ * Stock changes at locations other than `default`. Each includes the location's `supplied` counter at the time the
+ * change was computed, to detect a stock edit in between.
+ */
 const otherLocationChanges = checked(
   perLocation(record("a change of stock", { ...stockChangeFields, supplied: signed(2) })),
   (all) =>
@@ -57,8 +60,8 @@ const rowKinds = [
     stocks: optional(4, otherLocationChanges),
     source: optional(16, itemSource),
     /**
-     * How many of the units that `stocks` adds are moved from the location `default` (moved-units.ts). `delta` does not
-     * include them.
+     * How many of the units added at other locations (`stocks`) are taken from the location `default` (moved-units.ts).
+     * They are not included in `delta`, the change at `default`.
      */
     moved: optional(32, varint()),
   }),
@@ -103,7 +106,10 @@ export function stockChangesOfRow({
     : [{ location: defaultLocation, delta, supplied }, ...others];
 }
 
-/** Returns an import row's edit without its stock reductions, which `commit-import` applies earlier. */
+/**
+ * Returns an import row's edit without its stock reductions. The `commit-import` command applies those separately,
+ * before the other edits.
+ */
 export function editWithoutRemovals({
   kind: _,
   item: __,

@@ -47,7 +47,7 @@ const itemSummaries = (shop: Shop): readonly string[] =>
   );
 const initialSummaries = ["Lamp 10 500", "Rope 50 150", "Äpfel 0 3"];
 
-test("a staged import changes nothing until it is accepted, and is then applied part by part", () => {
+test("an uploaded import changes nothing until it is committed, and is then applied one batch of rows at a time", () => {
   const shop = openShop();
   shop.run([firstPart, secondPart]);
   assert.deepEqual(itemSummaries(shop), initialSummaries);
@@ -72,7 +72,7 @@ test("a dry run of an import changes no items, and leaves no staged parts behind
   assert.equal(shop.rowsOf(stagedPartsTable).size, 0);
 });
 
-test("if units are sold just before an import moves them to another location, that location receives fewer", () => {
+test("an import that moves stock to another location moves fewer units if some were sold meanwhile", () => {
   const shop = openShop();
   const stocks = [{ location: "north", delta: 12, supplied: 0 }];
   const move = { kind: "edit-item", item: lamp, delta: 0, supplied: 10, stocks, moved: 10 } as const;
@@ -113,7 +113,7 @@ test("if one row of an import is refused, the whole import is dropped and no ite
   }
 });
 
-test("an import is refused if it would remove units that were sold meanwhile", () => {
+test("an import is refused if it would remove units that were sold after it was planned", () => {
   const shop = openShop();
   shop.run([firstPart, order(inSession(1), "buy", named("Lamp", 7))]);
   const reply = shop.runOne(commitCommand(1));
@@ -125,7 +125,7 @@ test("an import is refused if it would remove units that were sold meanwhile", (
   );
 });
 
-test("an import does not add units if the stock has changed since it computed the difference", () => {
+test("an import does not add units if the item was restocked after the import was planned", () => {
   const add = stageCommand(0, { kind: "edit-item", item: lamp, delta: 5, supplied: 10 });
   const again = stageImportCommand(inSession(50), 0, [
     { kind: "edit-item", item: lamp, delta: 5, supplied: 10 },
@@ -137,7 +137,7 @@ test("an import does not add units if the stock has changed since it computed th
   assert.equal(findItem(shop.market, lamp)?.quantity, 13);
 });
 
-test("a staged import blocks item edits and other imports, until it is dropped for being idle", () => {
+test("an uploaded but uncommitted import blocks item edits and other imports, until it times out", () => {
   const shop = openShop();
   const edit = (sequence: number): Command => {
     return { kind: "change-item", id: inSession(sequence), item: lamp, priceMinor: 1 };

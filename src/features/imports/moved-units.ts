@@ -1,15 +1,15 @@
 /**
- * Importing a shop's inventory file moves the units of every item from the location `default` to the shop's stores.
- * Each move happens when its row is applied, so the limit on stock reductions does not apply. A move cannot fail: if
- * units were sold meanwhile, the stores receive fewer.
+ * When a shop's per-store inventory file is imported, each item's units move from the location `default` to those
+ * stores. A row's move is computed when the row is applied, so it is exempt from the import's limit on stock
+ * reductions. A move cannot fail: if some units were sold meanwhile, the stores receive fewer.
  */
 import { stockAt } from "../../market/items/item-stock.ts";
 import type { Item } from "../../market/state/market.ts";
 import type { ItemEdit } from "../items/edit-fields.ts";
 
 /**
- * Extends `additions`, an edit that only adds units, so that it also takes `moved` units from the default location. If
- * fewer are left there, the other locations receive fewer.
+ * `additions` is an edit that adds units at some locations. This returns an edit that also takes `moved` units from the
+ * default location. If the default location has fewer, the additions are reduced by the shortfall.
  */
 export function withMovedUnits(item: Item, additions: ItemEdit, moved = 0): ItemEdit {
   if (moved === 0 || additions.stocks === undefined) return additions;

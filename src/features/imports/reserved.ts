@@ -1,13 +1,16 @@
 /**
- * Tracks the names, links and units that an import's staged rows reserve. It is derived from the rows alone, so a
- * restarted replica computes the same result.
+ * Tracks what an import reserves while its rows are staged (uploaded but not yet applied): names, product and bundle
+ * memberships, and units. All this is derived from the rows alone, so a restarted replica computes the same result.
  */
 import type { ItemId } from "../../lib/units.ts";
 import type { LocationDefinition } from "../../market/definition/definition.ts";
 import { foldName } from "../../market/values/names.ts";
 import { type ImportRow, nameAndSkuOf, stockChangesOfRow } from "./import-rows.ts";
 
-/** What the staged rows of an import reserve. All names are case-folded, except those in `possibleComponents`. */
+/**
+ * What an import's uploaded but not yet applied rows reserve. All names are case-folded, except those in
+ * `possibleComponents`.
+ */
 export class ImportReservations {
   addedItemCount = 0;
   readonly names = new Set<string>();
@@ -15,7 +18,10 @@ export class ImportReservations {
   readonly locations = new Map<string, LocationDefinition>();
   /** The ids of the items that will join each product. New items are listed as 0. */
   readonly joiningVariants = new Map<string, number[]>();
-  /** The names of the new items that are not bundles, and so can be components. */
+  /**
+   * The names of the newly added items that a bundle may use as components. New bundles are left out, because a bundle
+   * cannot be a component.
+   */
   readonly possibleComponents = new Set<string>();
   /** `newBundles` has the existing items that will become bundles, and `newComponents` those that will become components. */
   readonly newBundles = new Set<ItemId>();
@@ -23,7 +29,7 @@ export class ImportReservations {
   /** The units to be removed from each item, by location. */
   readonly removals = new Map<ItemId, Map<string, number>>();
 
-  /** The number of stocks (one item at one location) that the import lowers. */
+  /** The number of pairs of an item and a location whose stock the import lowers. */
   get removalCount(): number {
     return [...this.removals.values()].reduce((sum, { size }) => sum + size, 0);
   }

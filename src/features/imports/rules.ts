@@ -1,8 +1,10 @@
 /**
- * Decides imports, which add and change many items, all or none. A front-end compares the file with the items, and
- * stages the differences in parts. Meanwhile no other command may edit items, so a validated part stays valid. Only
- * orders continue, and they can sell units that the import wants to remove. So `commitImport` makes all stock
- * reductions at once, and the remaining changes are then certain to succeed.
+ * The rules for imports, which add and change many items atomically.
+ *
+ * A front-end compares the file with the current items, and submits the differences in chunks (`parts`). Each chunk is
+ * validated and stored. Meanwhile, no other command may edit items, so the chunks stay valid. Orders continue, however,
+ * and can sell units that the import wants to remove. So `commitImport` makes all stock reductions at once. The
+ * remaining changes are then certain to succeed.
  */
 
 import { assert } from "../../lib/assert.ts";
@@ -32,13 +34,20 @@ import { importerTable, isImporting, stagedPartsTable } from "./tables.ts";
 export const importRules = ruleSet(
   {
     importBytesMax: 0,
-    /** Maximum number of stocks (one item at one location) that an import may lower. A single command lowers them all. */
+    /**
+     * The maximum number of stock counts that an import may lower, with one count per item and location. It is limited
+     * because a single command lowers them all.
+     */
     importRemovalsMax: 5_000,
-    /** An import is dropped if its next part does not arrive within this many ticks. */
+    /**
+     * An import is uploaded in chunks. It is discarded if the next chunk does not arrive within this many ticks (about
+     * a second each).
+     */
     importIdleTicks: 10,
     /**
-     * Limits the total size of the locations and components of the items that one import command changes. The journal
-     * stores each changed item in full, and one position's changes must fit into a page of the feed.
+     * These two limits apply to the items that one import command changes. They bound the characters that those items'
+     * locations and components take. The change feed reports each changed item in full, and all changes of one command
+     * must fit into one page of it.
      */
     importRemovalCharactersMax: 2_000_000,
     importCharactersPerCommand: 100_000,
@@ -46,7 +55,9 @@ export const importRules = ruleSet(
   { [journalSince]: { importBytesMax: 64 * 1024 * 1024 } },
 );
 
-/** The reply to the import commands. `parts` is the number of parts that are staged, or still to be applied. */
+/**
+ * The reply to the import commands. `parts` is the number of the import's chunks that are stored and not yet applied.
+ */
 export const importReply = reply({
   kind: "import",
   code: 30,
@@ -55,10 +66,10 @@ export const importReply = reply({
   describe: ({ parts }) => `${parts} parts to carry out`,
 });
 
-/** The refusals of import commands. If one concerns the import in progress, that import is also dropped. */
+/** The refusals of import commands. If the import in progress is itself refused, it is also discarded. */
 export const importRefusals = [
   ...rowRefusals,
-  /** The import is no longer staged, because its next part came too late or an earlier part was refused. */
+  /** The import was discarded while it was being uploaded, because a chunk came too late or was refused. */
   refusal("import-dropped", 31, {}),
 ] as const;
 
@@ -70,7 +81,7 @@ const tooManyRemovals = {
   what: "the number of items whose stock one import lowers",
 } as const;
 
-/** Estimates how many characters the item's locations and components add to its row. */
+/** Estimates how many characters the item's locations and components add to its stored record. */
 function stockDataSize(market: Market, { places = [], links }: Item): number {
   const used = (links?.uses ?? []).map(({ id }) => itemWithId(market, id).name);
   return [...places.map(({ location }) => location), ...used].reduce(
@@ -106,7 +117,7 @@ export function stageImport(
   return { kind: "import", parts: part + 1 };
 }
 
-/** Whether this import is the staged one, and has exactly the given number of parts. */
+/** Whether the import that is being uploaded has this id, and exactly `count` stored chunks. */
 export function isStagedWithParts(market: Market, id: Hash128, count: number): boolean {
   const { parts, isAccepted } = indexOf(market, stagedPartsTable);
   return parts[0] !== undefined && equalHash(parts[0].import, id) && parts.length === count && !isAccepted;
@@ -125,8 +136,8 @@ function checkAndReserveRows(market: Market, rows: Uint8Array): Refusal | undefi
 }
 
 /**
- * Accepts a staged import, and makes all its stock reductions. A dry run makes the same checks, and then drops the
- * import.
+ * Accepts an import whose chunks are all stored, and makes all its stock reductions. A dry run makes the same checks,
+ * and then discards the import.
  */
 export function commitImport(transaction: Transaction, id: Hash128, parts: number, isDryRun = false): Result {
   const { market } = transaction;
@@ -160,7 +171,10 @@ export function commitImport(transaction: Transaction, id: Hash128, parts: numbe
   return { kind: "import", parts };
 }
 
-/** Applies rows from the next part of the accepted import. Returns how many parts remain. */
+/**
+ * Applies the next rows of the accepted import. An import is stored in chunks (`parts`); returns how many of them
+ * remain.
+ */
 export function applyImport(transaction: Transaction): number {
   const { market } = transaction;
   const { parts, isAccepted } = indexOf(market, stagedPartsTable);
@@ -180,7 +194,8 @@ export function applyImport(transaction: Transaction): number {
     return parts.length;
   }
   removeRows(transaction, stagedPartsTable, part.position);
-  // The last part has no rows. It only marks the import as accepted.
+  // If only one stored chunk remains, the import is complete: the last chunk has no rows, and only marks the import as
+  // accepted.
   if (parts.length === 1) dropImport(transaction);
   return parts.length;
 }
@@ -196,14 +211,17 @@ function applyRow(transaction: Transaction, row: ImportRow): Item | undefined {
     );
     return itemWithId(market, addItem(transaction, row.item).id);
   }
-  // Only additions remain, because `commitImport` has already removed units.
+  // Apply the row's edit without its stock reductions, because `commitImport` has already applied those.
   const item = itemWithId(market, row.item.id);
   const edit = withMovedUnits(item, editWithoutRemovals(row), row.moved);
   if (Object.keys(edit).length > 0) applyEdit(transaction, item, edit);
   return item;
 }
 
-/** Drops a stalled import. Otherwise an import whose front-end has died would block item edits for ever. */
+/**
+ * Discards an import whose upload has stalled. Otherwise an import whose front-end has died would block item edits for
+ * ever.
+ */
 export function dropIdleImport(transaction: Transaction): void {
   const { market } = transaction;
   const { parts, isAccepted } = indexOf(market, stagedPartsTable);

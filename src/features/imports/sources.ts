@@ -14,7 +14,10 @@ import { integritySince } from "../../market/versions.ts";
 
 export const itemSource = record("an item's source", {
   system: text("a shop system"),
-  /** A digest of the source system's name and the product's handle or id in that system. */
+  /**
+   * A digest of two values: the name of the shop system that the item was imported from, and the product's id (or
+   * "handle") in that system.
+   */
   handle: text("a handle"),
   /** A digest of the variant's option values, or of the item's own id in the source system. */
   variant: text("a variant"),
@@ -26,7 +29,10 @@ type SourceRow = Described<typeof sourceRow>;
 
 class SourceIndex implements TableIndex<SourceRow> {
   readonly #rowsByHandle = new Map<string, readonly SourceRow[]>();
-  /** Item ids by variant digest. Most digests match a single item, whose id is then stored without a set. */
+  /**
+   * Maps the digest that identifies a variant in its shop system to the ids of the items imported with it. Usually
+   * there is only one item, whose id is then stored without a set.
+   */
   readonly #itemsByVariant = new Map<string, ItemId | Set<ItemId>>();
 
   constructor(rows: readonly SourceRow[]) {
@@ -61,7 +67,9 @@ class SourceIndex implements TableIndex<SourceRow> {
   }
 }
 
-/** This table has at most one row for each item. */
+/**
+ * Stores each imported item's identity in the shop system that it came from. There is at most one row for each item.
+ */
 export const sourcesTable = table({
   name: "item_sources",
   since: integritySince,
@@ -101,8 +109,9 @@ const sourcesQuery = query({
 });
 
 /**
- * Returns the import sources of the items with one of the digests in `variants`, and of all variants of the `products`.
- * Send this query only from rules version 10.
+ * Finds items that may match imported rows, and returns each one's source (its identity in the shop system that it was
+ * imported from). It selects the items whose variant digest is in `variants`, and all variants of the `products`. The
+ * query requires rules version 10 or later.
  */
 const relatedItemsQuery = query({
   kind: "item-relatives",

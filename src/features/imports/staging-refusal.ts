@@ -42,7 +42,8 @@ export function checkImportRow(market: Market, row: ImportRow): Refusal | undefi
   }
   const item = market.items[row.item.id - 1];
   if (item === undefined) return { reason: "item-not-found", item: referenceText(row.item) };
-  // Orders and holds do not change `supplied`, so a difference means that somebody has edited the stock.
+  // The row carries the value of `supplied` that the import expects. Orders and holds do not change that value, so a
+  // mismatch means that somebody has edited the stock meanwhile.
   for (const { location, supplied } of stockChangesOfRow(row)) {
     const stock = stockAt(item, find(location)?.name ?? location);
     if (supplied !== stock.supplied)
@@ -71,8 +72,8 @@ function checkRowLinks(
   const key = foldName(product?.name ?? "");
   const given = joining.get(key) ?? [];
   const isNew = (id: number): boolean => foldName(market.items[id - 1]?.links?.product?.name ?? "") !== key;
-  // The first check may count existing variants twice, but is cheap. The exact, slower check runs only if the first
-  // fails.
+  // Check that the product has room for another variant. The first call is cheap, but may count existing variants
+  // twice. The exact, slower call runs only if the first one finds no room.
   const full =
     product &&
     checkRoomInProduct(market, item, product, given.length) &&

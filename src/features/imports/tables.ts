@@ -1,6 +1,7 @@
 /**
- * The tables for the import in progress. Its parts are *staged*: every replica keeps them until the import is accepted
- * or dropped. Accepted parts are applied one at a time, so that no command blocks the replicas for long.
+ * The tables for the import in progress. An import is uploaded in parts, which every replica stores ("stages") until
+ * the whole import is accepted or dropped. The parts of an accepted import are applied one at a time, so that no
+ * command blocks the replicas for long.
  */
 
 import type { Described } from "../../lib/codec.ts";
@@ -19,11 +20,14 @@ import { decodeImportRows, importRows } from "./import-rows.ts";
 import { ImportReservations } from "./reserved.ts";
 
 const originalPartRow = record("a part of an import", {
-  /** The position of the command that staged this part. */
+  /** The log position of the command that uploaded this part of the import. */
   position: commandPosition,
   import: hash,
   tick: varint<Ticks>(),
-  /** A final part without rows marks the import as accepted. */
+  /**
+   * The import's encoded rows in this part. When the import is accepted, one more part without rows is added as a
+   * marker.
+   */
   rows: importRows,
 });
 const partRow = extendedRecord(originalPartRow, 1, { isDryRun: optional(1, constant(true)) });
@@ -47,11 +51,13 @@ function linksOfRows(rows: Uint8Array): PartLinks {
 class ImportIndex implements TableIndex<StagedPart> {
   /** The parts that are not applied yet, in order. */
   readonly parts: StagedPart[] = [];
-  /** The product and bundle links that each element of `parts` changes. */
+  /** For each element of `parts`: its changes to which product an item belongs to, and to which items a bundle uses. */
   readonly links: PartLinks[] = [];
   /** The total size of the rows of `parts`. */
   bytes = 0;
-  /** What the staged rows reserve. It is not needed once the import is accepted. */
+  /**
+   * The names, product and bundle memberships, and units that the uploaded rows reserve until the import is accepted.
+   */
   reserved = new ImportReservations();
 
   constructor(parts: readonly StagedPart[]) {
@@ -72,7 +78,7 @@ class ImportIndex implements TableIndex<StagedPart> {
   }
 }
 
-/** Storing this many bytes of a part costs as much as storing one short row. */
+/** Converts an import part's size into a storage cost: this many bytes count as one short table row. */
 const bytesPerRow = 100;
 
 export const stagedPartsTable = table({

@@ -1,6 +1,6 @@
 /**
- * The commands that add, edit, count and restock items. The items table itself is in src/market, because the stock
- * ledger there changes it.
+ * The commands that add, edit, count and restock items. The items table itself is declared in src/market, because the
+ * stock accounting there changes it.
  */
 
 import type { RecordOf } from "../../lib/codec.ts";
@@ -64,7 +64,10 @@ const addCommand = command({
 });
 
 export interface EditRequest extends ItemEdit {
-  /** A policy can set this callback. It runs just before the edit is applied, after all checks have passed. */
+  /**
+   * Called just before the edit is applied, after all checks have passed. It lets another feature's policy act only on
+   * edits that succeed.
+   */
   readonly beforeEdit?: () => void;
   readonly item: ItemReference;
   /** The location to which `delta` or `count` applies. */
@@ -202,7 +205,10 @@ const changeItemCommand = command({
   describe: (request) => describeEdit(toEditRequest(request)),
 });
 
-/** Returns three booleans: whether an export needs the `hidden` column, the shipping columns, and `covers bundles`. */
+/**
+ * Tells an export which optional columns it needs. Returns three booleans, for `hidden`, the shipping columns, and
+ * `covers bundles`.
+ */
 const exportColumnsQuery = query({
   kind: "export-columns",
   code: 140,

@@ -45,8 +45,8 @@ const setDefaultsCommand = command({
     coversBundles: optional(2, boolean),
     saleUnitsPerBuyer: optional(4, nullable(saleUnitsPerBuyerCodec)),
     /**
-     * Set if the request omitted `requiresShipping`, whose old value then stays. The encoding cannot leave that field
-     * out.
+     * Tells the market to ignore `requiresShipping` above and keep its current value. This flag exists because the
+     * encoding cannot omit that field.
      */
     keepsShipping: optional(8, constant(true)),
   },

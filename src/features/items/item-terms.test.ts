@@ -78,7 +78,7 @@ test("the time that sale dates are checked against does not go back when the lea
   assert.equal(buy(6, at + 1_500), "not-on-sale");
 });
 
-test("from rules version 5, the market's time goes back when a clock that was 30 seconds or more ahead is corrected", () => {
+test("from rules version 5, the market's time moves back when a clock that was at least 30 seconds fast is corrected", () => {
   const [day, year] = [86_400_000, 365 * 86_400_000];
   const shop = openShop(goods, 4);
   shop.runOne(editLampCommand(0, { terms: { availableUntil: at + day } }));

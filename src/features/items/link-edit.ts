@@ -8,11 +8,14 @@ import type { ItemEdit } from "./edit-fields.ts";
 export const linkRules = ruleSet(
   {
     /**
-     * Whether an edit of an item's product or components is checked, so that it cannot bypass a sale, a product's
-     * limits or a shared quota (waiting-room/link-plan.ts).
+     * Whether to refuse edits of an item's product or components that would let buyers bypass a sale's queue, a
+     * purchase limit or a shared quota (waiting-room/link-plan.ts).
      */
     protectsLinks: false,
-    /** How many variants and purchase counts one command may move to new product names. */
+    /**
+     * The most rows that one command may rewrite when it renames products. Each variant and each record of a customer's
+     * purchases is one row.
+     */
     renamedRowsMax: 100_000,
   },
   { [integritySince]: { protectsLinks: true } },

@@ -12,7 +12,7 @@ import { requestLimits } from "../../market/values/request-limits.ts";
 const describeByName = ({ name }: { readonly name: string }): string => name;
 
 export const linkRefusals = [
-  /** The item `name` would be both a bundle and a component. */
+  /** The refusal for a bundle within a bundle: the item `name` would be both a bundle and a component. */
   refusal("uses-nested", 54, { name: itemName }, describeByName),
   refusal("uses-repeated", 55, { name: itemName }, describeByName),
   unknownItem,
@@ -22,8 +22,8 @@ export const linkRefusals = [
 type Refusal = OneOf<typeof linkRefusals>;
 
 /**
- * Refuses if the product has no room for another variant. `item` is undefined for a new item. `others` is the number of
- * items that will join the product first.
+ * Returns a refusal if the product already has the maximum number of variants. `item` is the item that wants to join,
+ * or undefined for a new item. `others` is the number of further items that will join before it.
  */
 export function checkRoomInProduct(
   market: Market,

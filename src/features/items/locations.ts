@@ -33,7 +33,10 @@ import { changeStocks, checkStockChanges, stockChangeRefusals } from "./stock-ch
 
 const { linesPerOrder, stockMax } = requestLimits;
 
-/** An import relies on the locations and stocks that it has checked, so both commands are refused during an import. */
+/**
+ * The settings that `add-location` and `transfer` share. Both commands are refused during an import (app/policies.ts),
+ * because the import relies on the locations and stocks that it has checked.
+ */
 const commandDefaults = { since: stockSince, from: "client", loads: nothing } as const;
 
 const addCommand = command({

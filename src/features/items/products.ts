@@ -65,8 +65,8 @@ export const unknownProduct = refusal(
 );
 
 /**
- * Changes a product's terms of sale and its name, in all its variants. No other product may have `newName`. Returns
- * undefined if there is no such product.
+ * Changes a product's terms of sale, and optionally its name, in all its variants. The caller must ensure that no other
+ * product is named `newName`. Returns undefined if there is no such product.
  */
 export function changeProduct(
   transaction: Transaction,

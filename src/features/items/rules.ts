@@ -125,12 +125,15 @@ function unitsToRestock(rule: RestockRule, item: Market["items"][number]): numbe
   return item.supplied + units > Number.MAX_SAFE_INTEGER ? 0 : units;
 }
 
-/** If a tick may restock more items than this, the write set invalidates all cached items instead of listing them. */
+/**
+ * The most restocked items that are invalidated in the caches one by one. If a tick may restock more, all cached items
+ * are invalidated.
+ */
 const listedRestocksMax = 1_000;
 
 /**
- * Adds to the write set the items that a tick may restock: those that are low now, and those that pending entries may
- * change first.
+ * Adds to the write set the items that a tick may restock: those whose stock is low now, and those that unapplied log
+ * entries may change before the tick.
  */
 export function addRestockedItems(writeSet: WriteSet): void {
   const rule = restockRuleAt(writeSet.market, writeSet.tick);

@@ -15,7 +15,7 @@ export const skipItems = command({
   code: 126,
   since: integritySince,
   from: "leader",
-  /** New items get ids above this one. */
+  /** Items added afterwards get ids above `through`. */
   body: { through: integer(1, requestLimits.itemsMax, "an item's id") },
   loads: nothing,
   affects(request, writeSet) {

@@ -1,6 +1,6 @@
 /**
- * An admission is a buyer's place in a sale's queue, as it appears in `place` and `hold` commands. A front-end copies
- * it from the buyer's ticket, after verifying the signature.
+ * An admission describes a buyer's place in a sale's queue, inside a `place` or `hold` command. A front-end copies it
+ * from the signed ticket that the waiting room gave to the buyer, after verifying the signature.
  */
 import { type Described, integer, record } from "../../lib/codec.ts";
 import { hash, text } from "../../market/values/field-codecs.ts";
@@ -13,7 +13,7 @@ export const lotBits = 52;
 export const arrivalMax = 2 ** 25 - 2;
 
 export const admission = record("an admission", {
-  /** The random nonce that identifies the sale. */
+  /** The random value that identifies the sale for which this admission is valid. */
   sale: hash,
   customer: text("a customer"),
   arrival: integer(0, arrivalMax, "an arrival"),

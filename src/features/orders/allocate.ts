@@ -23,18 +23,18 @@ const tooManyParts = { reason: "out-of-range", what: "parts" } as const;
 /** The units of one item that a request needs, over all its lines. */
 interface Demand {
   readonly item: Item;
-  /** The first line that needs the item. */
+  /** The index of the request's first order line that needs the item. */
   readonly line: number;
   units: number;
-  /** The units that are still free at each location read so far. */
+  /** The item's units that are still free, by location. Locations are added when they are first looked up. */
   readonly free: Map<string, number>;
   /** Whether `free` covers all of the item's locations. */
   isComplete: boolean;
 }
 
 /**
- * Returns the item's free units at a location, minus those already allocated. Locations are read lazily, because most
- * requests are filled from the first few.
+ * Returns the item's free units at a location, minus those already allocated to this request. A location's stock is
+ * looked up only when it is needed, because the first few locations can fill most requests.
  */
 function freeUnitsAt(demand: Demand, location: string): number {
   const { item, free } = demand;
@@ -113,7 +113,10 @@ export function componentOfLine(
   };
 }
 
-/** Converts a choice of locations that `allocateUnits` has accepted to its stored form. */
+/**
+ * Normalises a request's choice of stock locations for storing, by using their canonical names. `allocateUnits` must
+ * have accepted that choice.
+ */
 export function canonicalSourcing(market: Market, { from, isWhole }: Sourcing): Sourcing {
   return from === undefined
     ? { isWhole }
@@ -159,8 +162,8 @@ function bestStockedLocation(demands: readonly Demand[], locations: readonly str
 }
 
 /**
- * Builds the `insufficient-stock` refusal for the given locations. Units that a changed hold keeps are reported as
- * requested and available, not as held by others.
+ * Builds the `insufficient-stock` refusal for the given locations. If the request changes a hold, the units that stay
+ * in that hold are added to both `requested` and `available`, and are not reported as `held`.
  */
 function shortageRefusal(
   demand: Demand,

@@ -32,7 +32,10 @@ export const metadataTooLarge = refusal("metadata-too-large", 220, {});
 export const checkEventLimit = (state: OrderState, kind: OrderEvent["kind"]) =>
   eventsOfKind(state, kind).length < eventsOfKindMax ? undefined : ({ reason: "too-many-changes" } as const);
 
-/** Returns the fields that link an event to this customer, so that erasing the customer erases the event's texts. */
+/**
+ * Returns the fields that tie an order event to its customer. With them, erasing the customer's personal data also
+ * erases the event's texts.
+ */
 export const erasureFieldsFor = ({ market }: Transaction, customer: string | undefined) => ({
   position: market.position,
   ...(customer !== undefined && { customer }),
@@ -72,7 +75,8 @@ const refundCommand = command({
     const state = loadOrderState(transaction, order);
     if (state === undefined) return { reason: "order-not-found", order } as const;
     const available = state.order.side === "buy" ? refundableAmount(state) : 0;
-    // A cancellation refunds everything, so a cancelled order can be refunded again only after a refund was reversed.
+    // A cancellation refunds the whole amount. So a cancelled order has something left to refund only if a refund was
+    // reversed since.
     if (state.cancellation && available === 0) return { reason: "already-cancelled", order } as const;
     if (line !== undefined && line >= state.order.lines.length)
       return { reason: "line-not-found", line } as const;

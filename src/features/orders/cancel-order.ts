@@ -84,7 +84,7 @@ function checkStockForCancellation(
   return undefined;
 }
 
-/** Refuses to put cancelled units back only if the stock would no longer be a safe integer. */
+/** Returns a refusal if putting the cancelled units back would make the stock exceed the largest safe integer. */
 function checkStockOverflow({ quantity, requested }: Item): Refusal | undefined {
   return Number.isSafeInteger(quantity + requested)
     ? undefined

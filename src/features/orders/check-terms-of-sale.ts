@@ -14,18 +14,20 @@ import { isPurchaseTableFull, unitsBought } from "../customers/purchases.ts";
 import type { termsRefusals } from "./replies.ts";
 
 /**
- * The units that the customer already has: in the hold that a request changes, or in the order from which it exchanges
- * units.
+ * The units that the customer already has before a request: the lines of the hold that is being changed, or of the
+ * order in which units are being exchanged.
  */
 export interface Basket {
   readonly kept: readonly OrderLine[];
   readonly dropped: readonly OrderLine[];
   /**
-   * Set only in an exchange: the returned lines. They are subtracted from the customer's purchase counts, instead of
-   * `dropped`.
+   * The lines that the customer gives back, if this is an exchange. If set, they are subtracted from the customer's
+   * purchase counts in place of `dropped`.
    */
   readonly returned?: readonly OrderLine[];
-  /** The position at which these units were added to the customer's purchase counts. */
+  /**
+   * The log position at which the units in `kept` and `dropped` were counted towards the customer's purchase limits.
+   */
   readonly since: Position;
 }
 
@@ -60,13 +62,16 @@ export function checkTermsOfSale(market: Market, request: TermsRequest, line: nu
 }
 
 /**
- * Returns a key that is equal for items that can replace each other in an exchange: variants of one product, or items
- * without a product whose sale ends at the same time.
+ * Returns a value that is equal for items that count as interchangeable in an exchange. All variants of one product are
+ * interchangeable. So are items without a product that have the same `availableUntil` date.
  */
 const exchangeGroupOf = ({ links, terms }: Item): string | number | undefined =>
   links?.product?.name ?? terms?.availableUntil;
 
-/** Whether the request is an exchange that returns at least as many units of the item's exchange group as it takes. */
+/**
+ * Whether the request is an exchange that gives back at least as many units as it takes, counting only items that are
+ * interchangeable with `item` (see `exchangeGroupOf`).
+ */
 function isEvenExchange(market: Market, { lines, basket }: TermsRequest, item: Item): boolean {
   if (basket?.returned === undefined || !market.rules.allowsLateExchanges) return false;
   const isAlike = (id: ItemId): boolean => exchangeGroupOf(itemWithId(market, id)) === exchangeGroupOf(item);
@@ -112,8 +117,8 @@ function checkPurchaseLimits(
 }
 
 /**
- * Builds the fields of a refusal for an exceeded purchase limit. A hidden component's limit is restated in units of the
- * bundle, so that buyers do not learn of the component.
+ * Builds the fields of a refusal for an exceeded purchase limit. If the limit belongs to a hidden component of an
+ * ordered bundle, the refusal names the bundle and counts in bundles, so that buyers do not learn of the component.
  */
 function limitRefusalFields(
   market: Market,

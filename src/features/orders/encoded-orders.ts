@@ -19,7 +19,7 @@ import { orderBody, placeCommandCode } from "./order-request.ts";
 /** A buffer that all instances of `EncodedOrders` reuse for encoding. */
 const scratchWriter = new ByteWriter(4_096);
 
-/** The encoding of an order without its request id, which follows it in the `place` command. */
+/** Encodes an order without its request id. In a `place` command, the id comes after these bytes. */
 const orderBodyCodec = record("an order", orderBody);
 
 /** Decodes the bytes that `EncodedOrders.bodies` returns. */
@@ -35,18 +35,18 @@ export function decodeOrderRequests(bytes: Uint8Array): readonly OrderRequest[] 
 
 export class EncodedOrders {
   readonly #bodies = new ByteWriter(4_096);
-  /** The end offset of each order's body. */
+  /** The offset at which each encoded order ends in `#bodies`. */
   readonly #bodyEndOffsets: number[] = [];
   readonly #workPerOrder: number[] = [];
   readonly #orderHashes = new ByteWriter(256);
-  /** The estimated cost of applying all orders (market/values/work.ts). */
+  /** The estimated processor time for applying all orders, in units of about a microsecond (market/values/work.ts). */
   work = 0;
 
   get count(): number {
     return this.#bodyEndOffsets.length;
   }
 
-  /** Appends an order, and returns its estimated cost. */
+  /** Appends an order, and returns the estimated processor time for applying it. */
   add(order: OrderRequest): number {
     scratchWriter.reset();
     scratchWriter.u8(placeCommandCode);

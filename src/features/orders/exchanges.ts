@@ -66,7 +66,8 @@ const exchangeBody = {
   /** The price difference agreed with the buyer. The exchange is refused if the actual difference is not the same. */
   expected: optional(1024, record("an expected difference", differenceFields)),
   /**
-   * The id of a waiting-list offer to this customer. The new order then takes the offer's units instead of free ones.
+   * The id of an offer (units reserved for a customer on a waiting list) that was made to this order's customer. The
+   * replacement order then takes the reserved units instead of free stock.
    */
   offer: optional(2048, hash),
 };
@@ -74,8 +75,8 @@ export type ExchangeRequest = RecordOf<typeof exchangeBody>;
 
 export interface OfferedUnits {
   /**
-   * Set by the policy that has checked `offer`. `sell` moves the offer's units, adds them to the purchase counts, calls
-   * `place`, and ends the offer.
+   * Set if the exchange uses a waiting-list offer, once that offer has been validated. `sell` turns the offer into the
+   * new order: it moves the offer's units, counts them towards purchase limits, calls `place`, and ends the offer.
    */
   readonly offered?: {
     readonly lines: readonly OrderLine[];
@@ -172,7 +173,8 @@ const exchangeCommand = command({
   affects(request, writeSet) {
     writeSet.addItemsOfOrder(request.order);
     affectsLines(request, writeSet);
-    // An offer may hold components that its bundle no longer has, so the affected items are unknown.
+    // With a waiting-list offer, invalidate all items. The offer may reserve components that have since been removed
+    // from its bundle, so the affected items are unknown.
     if (request.offer !== undefined) writeSet.all = true;
     writeSet.forecast.orders++;
   },

@@ -1,6 +1,6 @@
 /**
- * The commands that place and cancel orders. Orders grow without bound, so they are not kept in memory, but in
- * hand-tuned tables of the store.
+ * The commands that place and cancel orders. The number of orders grows without bound, so orders are not kept in
+ * memory. They are stored in dedicated, hand-tuned database tables.
  */
 
 import { bytes, varint } from "../../lib/codec.ts";
@@ -98,8 +98,8 @@ const cancelCommand = command({
 });
 
 /**
- * Estimates the stock-dependent cost of each order in `EncodedOrders.bodies`, one row per order. It needs version 5 of
- * the protocol.
+ * For each encoded order in a batch (`EncodedOrders.bodies`), estimates the part of its processing cost that depends on
+ * the market's stock. Returns one row per order. Replicas answer this query from protocol version 5 on.
  */
 const orderWorkQuery = query({
   kind: "stock-work",

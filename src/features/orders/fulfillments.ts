@@ -1,6 +1,7 @@
 /**
- * The commands for fulfillments. Shipping takes an order's committed units off the shelf. Shipping, or undoing it, does
- * not change how many units can be bought, unless the parcel leaves from a location that does not sell.
+ * The commands that record an order's parcels (fulfillments), and undo them. A parcel's units were already sold, so
+ * neither normally changes how many units can be bought. The exception is a parcel shipped from a location whose stock
+ * is not for sale.
  */
 
 import { constant, optional, varint } from "../../lib/codec.ts";
@@ -36,8 +37,8 @@ const totalQuantity = (lines: readonly { readonly quantity: number }[]): number 
   lines.reduce((sum, { quantity }) => sum + quantity, 0);
 
 /**
- * Refuses if the order has too many shipping events. Each event lists every item and location that it moved, so a large
- * order is allowed fewer events.
+ * Refuses if the order's history of shipping events is too large. The limit counts the item-and-location pairs in all
+ * those events, so a large order is allowed fewer events.
  */
 function checkShippingEventLimit(state: OrderState, kind: OrderEvent["kind"]) {
   const { events = [] } = state;
@@ -132,7 +133,8 @@ const fulfillCommand = command({
     if (named !== undefined && location === undefined)
       return { reason: "location-not-found", location: named } as const;
     const parcel = packParcel(market, state, lines, location);
-    // A parcel that a restore reapplies has already been shipped, so the restored stock is not checked.
+    // Skip the stock check when a restore from backup records a parcel again, because that parcel has really been
+    // shipped.
     const missing = actor?.carriedFrom === undefined && checkParcelStock(market, parcel);
     if (missing) return missing;
     const kind = "order-fulfilled";

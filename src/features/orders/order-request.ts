@@ -1,6 +1,6 @@
 /**
- * The fields of an order request, which holds and exchanges share, and the estimate of what such a request costs to
- * apply.
+ * The request fields that orders, holds and exchanges have in common, and an estimate of such a request's processing
+ * cost.
  */
 
 import type { Described, RecordOf } from "../../lib/codec.ts";
@@ -22,14 +22,14 @@ import { admission } from "./admission.ts";
 const lineRequest = record("a line", {
   item: itemReference(1, 4),
   quantity,
-  /** Price limit per unit: the most a buyer pays, or the least a seller accepts. */
+  /** The price limit per unit: the most that a buyer will pay, or the least that a seller will accept. */
   limitMinor: optional(2, varint()),
 });
 export type LineRequest = Described<typeof lineRequest>;
 
 export const requestedLines = list(lineRequest, 1, requestLimits.linesPerOrder, "a number of lines");
 
-/** Where the units of a purchase may come from. */
+/** A buyer's choice of the locations from which the units may be taken. */
 export const sourcing = record("a choice of locations", {
   /**
    * The locations to take units from, in order of preference. The default is all selling locations, in the order of
@@ -74,8 +74,8 @@ export function affectsLines({ lines }: Pick<LinesRequest, "lines">, writeSet: W
 }
 
 /**
- * Estimates the cost of taking `units` from an item's locations. Assumption: a line that takes some fraction of the
- * item's units touches the same fraction of its locations.
+ * Estimates the processing cost of taking `units` from an item's locations. It assumes, for example, that taking half
+ * of the item's units touches half of its locations.
  */
 function workForLocations(item: Item | undefined, units: number): number {
   if (item?.places === undefined) return 0;
@@ -84,7 +84,10 @@ function workForLocations(item: Item | undefined, units: number): number {
   return length / locationsPerWorkUnit + workPerPart * parts;
 }
 
-/** Estimates the cost of allocating the lines' components and locations. */
+/**
+ * Estimates the extra processing cost of the lines that take units from a bundle's components or from several
+ * locations.
+ */
 export function stockWork(market: Market, { lines }: Pick<LinesRequest, "lines">): number {
   if (!hasBundlesOrLocations(market)) return 0;
   let work = 0;
@@ -110,11 +113,16 @@ export const describeLines = ({
 export const orderRules = ruleSet(
   {
     totalMinorMax: Number.MAX_SAFE_INTEGER,
-    /** Whether a cancellation may lift a stock above its maximum. Otherwise it is refused. */
+    /**
+     * Whether cancelling an order may raise an item's stock above the maximum. If not, such a cancellation is refused.
+     */
     cancellationMayExceedMaximum: false,
     /** Whether orders store an item's canonical name. Otherwise they store the caller's spelling. */
     ordersUseCanonicalNames: false,
-    /** Whether a return stores its refund. Otherwise the refund is the price of its units. */
+    /**
+     * Whether the refunded amount is stored with each return. If not, it is taken to be the price of the returned
+     * units.
+     */
     returnsRecordRefunds: false,
   },
   {

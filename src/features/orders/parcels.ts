@@ -1,6 +1,6 @@
 /**
- * Decides which committed units a parcel takes, and from which location it ships. market/stock/rebooking.ts explains
- * what happens if that is not where the units are booked.
+ * Decides which of an order's unshipped units go into a parcel, and from which location the parcel ships. The units may
+ * have been reserved at another location: see market/stock/rebooking.ts.
  */
 import {
   committedParts,
@@ -26,15 +26,17 @@ import type { LinePart } from "../../market/tables/order-line.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 
 interface Parcel {
-  /** The parcel's units, with the locations at which they are booked. */
+  /** The parcel's units, each with the location that the order took it from. */
   readonly moved: readonly LinePart[];
-  /** The location from which the parcel ships. If absent, each unit ships from where it is booked. */
+  /**
+   * The location from which the parcel ships. If absent, each unit ships from the location that the order took it from.
+   */
   readonly location?: string;
 }
 
 /**
- * Refuses a shipment because its location has too few units. `available` counts all units physically there, including
- * those sold to others.
+ * The refusal for a shipment whose location has too few units. `available` counts all units physically there, including
+ * those that are sold but not yet shipped.
  */
 export const notAtLocation = refusal("not-at-location", 246, {
   ...itemRefusalFields,
@@ -42,7 +44,7 @@ export const notAtLocation = refusal("not-at-location", 246, {
   location: locationName,
 });
 
-/** Returns a refusal if a shelf has fewer units than the parcel takes from it. */
+/** Returns a refusal if a location has fewer units on hand than the parcel takes from it. */
 export function checkParcelStock(market: Market, parcel: Parcel) {
   const taken = parcel.moved.map((part) => ({
     ...part,
@@ -60,9 +62,11 @@ export function checkParcelStock(market: Market, parcel: Parcel) {
 }
 
 /**
- * Chooses the units of a parcel and its location. By default, units ship from where they are booked. But earlier
- * parcels may have emptied that location, leaving their own booked units elsewhere. If those are all at one location
- * that can fill this parcel, it ships from there.
+ * Chooses the units of a parcel, and the location from which it ships. Unless `location` is given, units ship from
+ * where the order took them.
+ *
+ * That location may have run out, because parcels of other orders were sent from it instead of from their own location.
+ * If exactly one location has a surplus for that reason, and can fill the parcel, the parcel ships from there.
  */
 export function packParcel(
   market: Market,
@@ -84,8 +88,8 @@ export function packParcel(
 }
 
 /**
- * Records that a parcel left from (`sign` -1) or came back to (`sign` 1) another location than where its units are
- * booked.
+ * Adjusts the stock when a parcel uses another location than the one that the order took its units from. `sign` is -1
+ * when the parcel leaves, and 1 when it comes back.
  */
 export function displaceParcel(transaction: Transaction, { moved, location }: Parcel, sign: 1 | -1): void {
   if (location === undefined) return;
@@ -93,7 +97,7 @@ export function displaceParcel(transaction: Transaction, { moved, location }: Pa
     displaceUnits(transaction, itemWithId(transaction.market, id), sign * quantity, booked, location);
 }
 
-/** Puts returned units back on the shelves from which their parcels left. `state` is the order before the return. */
+/** Restocks returned units at the locations from which they were shipped. `state` is the order before the return. */
 export function restockAtParcelOrigin(
   transaction: Transaction,
   state: OrderState,

@@ -245,7 +245,7 @@ test("applying a log entry lists each changed item once, in its final state", ()
   );
 });
 
-test("later commands do not mutate a row that an earlier entry returned", () => {
+test("an item's row returned from applying one log entry is not mutated by later commands", () => {
   const shop = openShop();
   const before = findItem(shop.market, lampId);
   const copy = structuredClone(before);

@@ -32,8 +32,9 @@ type Refusal = OneOf<typeof lineRefusals>;
 export type InvalidAdjustments = ValueOf<typeof invalidAdjustments>;
 
 /**
- * Decides an order that has passed the policies of `place` in app/policies.ts, such as those of waiting lists and
- * sales. If there are several reasons to refuse it, the first failing check wins, and within a check the first line.
+ * Decides an order, after the checks of other features, such as waiting lists and sales, have passed (app/policies.ts).
+ * If there are several reasons to refuse it, the refusal comes from the first failing check, and names the first line
+ * that fails it.
  */
 export function placeOrder(
   transaction: Transaction,
@@ -174,8 +175,8 @@ function checkPrice(side: Side, item: Item, request: LineRequest, line: number):
 }
 
 /**
- * Sums the prices of the lines. The result is exact up to `totalMinorMax`. Rounding cannot bring a larger total below
- * that limit, because it has the form 2^n − 1.
+ * Sums the prices of the lines. The floating-point sum is exact up to `totalMinorMax`. That limit has the form 2^n − 1,
+ * so a larger total is never rounded down to it, and callers can safely compare with it.
  */
 export function totalPriceOf(lines: readonly OrderLine[]): number {
   let sum = 0;

@@ -36,7 +36,8 @@ export const cancelledReply = reply({
 });
 
 /**
- * The reply to a return, or to the cancellation of an order that has returns. Only the cancellation sets `cancelledAt`.
+ * The reply to a return. It is also the reply to cancelling an order that has returns, and only then includes
+ * `cancelledAt`.
  */
 export const returnedReply = reply({
   kind: "returned",
@@ -47,7 +48,10 @@ export const returnedReply = reply({
     `order ${order.number} has ${returns.length} returns${cancelledAt === undefined ? "" : ", and is cancelled"}`,
 });
 
-/** The reply to any change of an order that has events, such as shipments or refunds. */
+/**
+ * The reply to a command that changes an order, used if the order's history includes events such as shipments or
+ * refunds.
+ */
 export const orderStateReply = reply({
   kind: "order-state",
   code: 190,
@@ -114,7 +118,7 @@ export const allocationRefusals = [
   refusal("location-not-selling", 53, { location: locationName }, ({ location }) => location),
 ] as const;
 
-/** The refusals for requests whose lines cannot be filled. */
+/** The refusals for a request with a line that cannot be bought or sold as requested. */
 export const lineRefusals = [
   ...termsRefusals,
   ...allocationRefusals,
@@ -138,8 +142,8 @@ export const missingOrCancelledRefusals = [
 ] as const;
 
 /**
- * Refuses a repeated request whose original order was shipped and then dropped by a restore. See
- * holds/shipped-orders.ts.
+ * The refusal for a retried order request, if a restore has dropped the original order although it was already shipped.
+ * See holds/shipped-orders.ts.
  */
 export const shippedBeforeRestore = refusal(
   "shipped-before-restore",

@@ -74,7 +74,7 @@ export const returnRefusals = [
 
 export const returnBody = {
   lines: lineQuantities,
-  /** Whether the units can be sold again. */
+  /** Whether the returned units go back into stock. If not, they are written off. */
   restock: flag(1),
   /** The location that receives the units. By default they go back to where they came from. */
   location: optional(2, locationName),
@@ -150,8 +150,8 @@ function planReturnLine(
 }
 
 /**
- * Whether the return takes back all shipped or all committed units of its lines. Such a return is allowed even if the
- * order has reached `returnedPartsPerOrder`, because a cancellation cannot replace it.
+ * Whether, for each of its lines, the return takes back all shipped units or all unshipped units. Such a return is
+ * exempt from the size limit `returnedPartsPerOrder`, because cancelling the order would not have the same effect.
  */
 function returnsAllRemainingUnits(state: OrderState, lines: readonly PlannedLine[]): boolean {
   const units = unitsByLine(state);
@@ -162,7 +162,10 @@ function returnsAllRemainingUnits(state: OrderState, lines: readonly PlannedLine
   );
 }
 
-/** Validates a return and computes its effects, without changing anything. The order must not be cancelled. */
+/**
+ * Validates a return and computes its effects, without changing anything. The caller must have checked that the order
+ * is not cancelled.
+ */
 export function planReturn(
   market: Market,
   state: OrderState,
@@ -227,8 +230,8 @@ export function applyReturn(
 }
 
 /**
- * Moves the returned units of one line into stock, or writes them off. Returns the movements and the location to store
- * in the return's row.
+ * Moves the returned units of one order line into stock, or writes them off. The result has the fields to store with
+ * the return: the stock movements and the receiving location.
  */
 function moveReturnedUnits(
   transaction: Transaction,
@@ -268,8 +271,8 @@ const returnUnitsCommand = command({
     order: varint<OrderNumber>(),
     ...returnBody,
     /**
-     * The replacement order of an exchange. Only a restore sets this, when it keeps the return of an exchange but drops
-     * the new order.
+     * The number of the order for which the returned units were exchanged. Only a restore from a backup sets this
+     * field, when it keeps an exchange's return but drops that new order.
      */
     exchangedFor: optional(16, varint<OrderNumber>()),
   },

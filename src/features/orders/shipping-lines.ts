@@ -4,7 +4,10 @@ import { itemWithId, type Market } from "../../market/state/market.ts";
 import type { OrderDetails } from "../../market/tables/order-details.ts";
 import { type OrderLine, partsOf } from "../../market/tables/order-line.ts";
 
-/** Returns the lines of a new purchase that need shipping. A component is committed if it or its bundle requires shipping. */
+/**
+ * Returns the lines of a new purchase that need shipping, each with the items to ship. A bundle's component is included
+ * if either the component or the bundle requires shipping.
+ */
 export function shippingLines(market: Market, lines: readonly OrderLine[]): OrderDetails["shipping"] {
   let shipping: { line: number; items: ItemId[] }[] | undefined;
   for (let i = 0; i < lines.length; i++) {

@@ -1,6 +1,6 @@
 /**
- * Write-offs: releasing a hold or cancelling an order can remove the freed units from stock in the same command, before
- * a waiting list is offered them.
+ * A write-off removes units from stock for good. A command that releases a hold or cancels an order can write off the
+ * units that it frees, so that they are never offered to a waiting list.
  */
 import { constant, optional, varint } from "../../lib/codec.ts";
 import { change } from "../../market/changes/change.ts";
@@ -27,8 +27,8 @@ export const unitsWrittenOff = change({
 });
 
 /**
- * Removes from stock the units that the current command has just freed. `number` is the order's number, or the hold's
- * position.
+ * Removes from stock the units that the current command has just freed. `number` identifies where they came from: it is
+ * a cancelled order's number, or a released hold's log position.
  */
 export function writeOff(transaction: Transaction, number: number, freed: readonly OrderLine[]): void {
   const lines = freed.filter(({ quantity }) => quantity > 0);

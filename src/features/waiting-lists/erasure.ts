@@ -1,4 +1,7 @@
-/** An erased customer cannot be notified of their offers, so the units go to the next waiting customers at once. */
+/**
+ * Releases the waiting-list offers of an erased customer, who can no longer be notified of them. The units then go to
+ * the next waiting customers at once.
+ */
 import type { AnyCommand } from "../../market/core/command.ts";
 import type { Policy } from "../../market/core/policy.ts";
 import { indexOf } from "../../market/state/market.ts";
@@ -8,8 +11,9 @@ import { holdsTable } from "../holds/tables.ts";
 import { waitingListLimits, waitingListRules } from "./tables.ts";
 
 /**
- * When a customer is erased, releases their waiting-list offers. It does so after the erasure, so that the recorded
- * changes do not name the customer. Offers beyond `removalsPerCommand` are left to expire.
+ * When a customer is erased, this policy releases the holds that waiting lists have offered to that customer. It runs
+ * after the erasure, so that the recorded releases do not name the customer. It releases at most `removalsPerCommand`
+ * holds, and any others simply expire.
  */
 export const endErasedOffers: Policy<AnyCommand & { readonly customer: string }> = {
   refusals: [],

@@ -1,6 +1,7 @@
 /**
- * Lets a customer exchange units of an order for the units of their waiting-list offer. The same command confirms the
- * offer. If the offer were released first, its units would go to the next customer on the list.
+ * Lets a customer exchange units of an order for units that a waiting list has offered to them (and holds for them).
+ * One command does both the exchange and the acceptance of the offer. Releasing the offer first would pass its units to
+ * the next customer on the list.
  */
 import type { AnyCommand } from "../../market/core/command.ts";
 import type { Policy } from "../../market/core/policy.ts";
@@ -45,7 +46,7 @@ export const exchangeForOffer: Policy<
   decide(transaction, request, decide) {
     if (request.offer === undefined) return decide(request);
     const plan = planExchange(transaction, request);
-    // The exchange command itself refuses an invalid return.
+    // If the units cannot be returned, pass the request on to the ordinary exchange command, which refuses it.
     if ("reason" in plan) return decide(request);
     const offer = findActiveHold(transaction.market, request.offer);
     if ("reason" in offer) return offer;
@@ -54,7 +55,8 @@ export const exchangeForOffer: Policy<
     const { reference = "" } = request;
     const cause = paymentRefusalCause(offer, reference);
     if (cause !== undefined) return { reason: "refund-due", cause };
-    // The exchange counts as the offer's payment, so any other payment for the offer must be refunded.
+    // Record the exchange as the payment for the offered units. If a real payment for them arrives later, it is then
+    // treated as a duplicate and must be refunded.
     const paid = { ...offer, marks: { ...offer.marks, payment: paymentDigest(offer, reference) } };
     return decide({
       ...request,

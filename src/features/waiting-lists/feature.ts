@@ -55,7 +55,10 @@ import {
 
 const commandDefaults = { since: salesSince, loads: nothing } as const;
 
-/** Returns the refusal that the item's terms of sale would give this customer even if the item were in stock. */
+/**
+ * Checks an item's terms of sale, such as purchase limits, as if it were in stock. Returns a refusal if this customer
+ * may not buy `quantity` units.
+ */
 function checkTermsIgnoringStock(market: Market, item: Item, quantity: number, customer: string) {
   const { id, name, priceMinor, links } = item;
   const uses = links?.uses?.map((use) => componentOfLine(market, use));
@@ -64,8 +67,8 @@ function checkTermsIgnoringStock(market: Market, item: Item, quantity: number, c
 }
 
 /**
- * Whether the customer already holds units of the stock that they want to wait for. Such a customer could keep the
- * units for ever, because each expiry of their hold would bring them a new offer.
+ * Whether the customer already holds units of the item that they want to wait for. Such a customer could keep the units
+ * for ever: whenever their hold expired, the waiting list would offer them the same units again.
  */
 function alreadyHoldsAwaitedUnits(market: Market, item: Item, quantity: number, customer: string): boolean {
   const missing = stocksTakenPerUnit(item).filter(
@@ -173,8 +176,8 @@ const leaveCommand = command({
 });
 
 /**
- * Makes the offers that could not be made when the units were freed, because of the limit on offers per command, a sale
- * date, or a sale's queue.
+ * Offers free units to customers on waiting lists, if that was not possible when the units were freed. Such a delay is
+ * caused by the limit on offers per command, by a sale date, or by a sale's queue.
  */
 const makeOffersCommand = command({
   ...commandDefaults,

@@ -5,7 +5,7 @@ import { formatHash } from "../../lib/hash128.ts";
 import { orderNumber } from "../../lib/units.ts";
 import { counters } from "../../market/state/market.ts";
 
-test("an offer appears only in the journal row of the command that freed its units, not in earlier rows of the same caller", () => {
+test("a waiting-list offer is recorded with the command that freed its units, and not with earlier commands of the same caller", () => {
   const shop = openShop();
   const by = { key: { id: 0, name: "local" } };
   const entry = {

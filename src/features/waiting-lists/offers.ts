@@ -1,6 +1,7 @@
 /**
- * Offers free units to waiting customers as holds, oldest waiting-list entry first. Pending offers are not stored.
- * Instead, free units are withheld from other buyers for as long as they could fill some entry.
+ * Offers free units to the customers on waiting lists, oldest entry first. An offer is a hold for that customer. The
+ * market keeps no list of offers still to be made. Instead, it withholds free units from other buyers for as long as
+ * they could fill some waiting-list entry.
  */
 
 import { firstIndexWhere } from "../../lib/binary-search.ts";
@@ -41,7 +42,8 @@ import {
 type EntryGroup = readonly EntryRow[];
 
 /**
- * Returns the items with a waiting list that are among `stocks` or have a component among them, in no particular order.
+ * Returns the items that have a waiting list and draw on any of the items in `stocks`, either directly or as a bundle.
+ * The result is in no particular order.
  */
 export function waitlistedItemsUsing(market: Market, stocks: ReadonlySet<ItemId>): readonly Item[] {
   const { byItem } = indexOf(market, waitingListTable);
@@ -64,8 +66,8 @@ function entryGroupsWithinStock(market: Market, item: Item): readonly EntryGroup
 }
 
 /**
- * Returns the lines that a waiting-list entry would be offered now. If no offer is possible, returns who is blocked:
- * only this `customer`, or `anybody` who wants this quantity.
+ * Returns the order lines that a waiting-list entry would be offered now. If no offer is possible, returns "customer"
+ * if the obstacle concerns only this entry's customer, or "anybody" if it concerns every entry for this quantity.
  */
 function linesFor(market: Market, row: EntryRow): readonly OrderLine[] | "customer" | "anybody" {
   const { item: id, quantity, customer = "" } = row;
@@ -113,8 +115,8 @@ const hasFillableEntry = (market: Market, group: EntryGroup): boolean =>
   fillableEntries(market, [group]).next().done !== true;
 
 /**
- * Whether no offers may be made now: an operator has paused them, or an import is being applied. A half-applied import
- * may have added units before setting their new price or limits.
+ * Whether waiting-list offers are suspended, because an operator has paused them or an import is being applied. A
+ * half-applied import may have added units before setting their new price or limits.
  */
 const areOffersSuspended = (market: Market): boolean =>
   areOffersPaused(market) ||
@@ -145,8 +147,9 @@ export function makeOffers(transaction: Transaction, items: readonly Item[]): vo
     for (const line of lines) moveLine(transaction, line, "free", "held");
     countPurchases(transaction, lines, row.customer, 1, market.position);
     const hold: Mutable<HoldRow> = {
-      // Holds are keyed by position, and one command can make many offers. So an offer takes the position of its
-      // waiting-list entry, and `revision` records when its units were added to the purchase counts.
+      // A hold is normally keyed by the position of the command that made it, but one command can make many offers. So
+      // use the position of the waiting-list entry instead. `revision` keeps the current position, at which the units
+      // were added to the customer's purchase counts.
       ...{ hold: row.hold, position: row.position, revision: { version: 1, position: market.position } },
       ...{ shape: "single", lines, totalMinor: totalPriceOf(lines), marks: { isOffer: true } },
       ...{ at, tick: market.ticks, expires: ticks(market.ticks + row.ticks + partialTick) },
@@ -165,9 +168,9 @@ export function makeOffers(transaction: Transaction, items: readonly Item[]): vo
 }
 
 /**
- * Refuses a request that needs units which are withheld for waiting customers. If one entry can be filled, all entries
- * for the same item and quantity are assumed to be fillable. Only the waiting lists of items for which `isServed` is
- * true withhold units.
+ * Refuses a request that needs units which are withheld for customers on waiting lists. Only the waiting lists of items
+ * for which `isServed` returns true count. As a simplification, if one waiting-list entry can be filled, all entries
+ * for the same item and quantity are assumed to be fillable.
  */
 export function checkWithheldUnits(
   market: Market,
@@ -223,8 +226,8 @@ export function checkWithheldUnits(
 }
 
 /**
- * Returns an upper bound on how many of a sale's free units would go to waiting lists, if the sale's queue did not come
- * first.
+ * Returns an upper bound on how many of a sale's free units the waiting lists would take, if the buyers in the sale's
+ * queue did not have priority.
  */
 export function unitsWantedByWaitingLists(market: Market, sale: SaleGoods): number {
   const { byItem } = indexOf(market, waitingListTable);

@@ -1,6 +1,6 @@
 /**
- * An operator can pause all waiting-list offers. Meanwhile, free units that could fill an entry are still withheld from
- * other buyers.
+ * Lets an operator pause the offers of units to customers on waiting lists. During the pause, the units that those
+ * customers wait for are not sold to other buyers either.
  */
 import { flag, integer, record, varint } from "../../lib/codec.ts";
 import { change } from "../../market/changes/change.ts";
@@ -13,7 +13,7 @@ import { table } from "../../market/tables/table.ts";
 import { smallWork } from "../../market/values/work.ts";
 import { integritySince } from "../../market/versions.ts";
 
-/** The table has one row while offers are paused. */
+/** Records that waiting-list offers are paused. The table has one row during a pause, and is empty otherwise. */
 export const pauseTable = table({
   name: "offer_pause",
   since: integritySince,

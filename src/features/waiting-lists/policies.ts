@@ -18,8 +18,8 @@ import { holdOffered, waitingListLeft } from "./replies.ts";
 import { waitingListTable } from "./tables.ts";
 
 /**
- * Policies that keep other buyers from taking units that a waiting-list entry could get, unless a sale's queue has
- * priority.
+ * Policies that give waiting lists priority: other buyers may not take units that could be offered to a waiting
+ * customer. Units reserved for a sale's queue are exempt.
  */
 export const {
   making: waitingListPriority,
@@ -34,15 +34,16 @@ export const {
 });
 
 /**
- * Refuses a late payment the units that a waiting list could get. A late payment has no place in a sale's queue, so
- * this applies even during a sale.
+ * Prevents a late payment (one whose hold has ended) from taking units that a waiting list could get. This applies even
+ * during a sale, because a late payment has no place in the sale's queue.
  */
 export const waitingListsFirst: RetakeCheck = (market, lines) =>
   checkWithheldUnits(market, lines, () => true);
 
 /**
- * When a restore keeps the refund of an offer, removes the offer's waiting-list entry. Otherwise the restored market
- * would make that offer again, under the same id.
+ * An offer is a hold made for a customer on a waiting list. When a restore carries over the refund of an offer, this
+ * policy removes the customer's waiting-list entry. Otherwise the restored market would make the same offer again,
+ * under the same id.
  */
 export const dropRefundedEntry: Policy<ValueOf<typeof keepRefund>> = {
   refusals: [],
@@ -55,7 +56,7 @@ export const dropRefundedEntry: Policy<ValueOf<typeof keepRefund>> = {
   },
 };
 
-/** Prevents a buyer from extending an offer, because other customers are waiting. */
+/** Prevents a buyer from extending a hold that was offered from a waiting list, because other customers are waiting. */
 export const offerDeadline: Policy<AnyCommand & RecordOf<typeof extensionBody>> = {
   refusals: [],
   decide({ market, actor }, request, decide) {
@@ -66,7 +67,10 @@ export const offerDeadline: Policy<AnyCommand & RecordOf<typeof extensionBody>> 
   },
 };
 
-/** Adds to the write set what offers may change: every stock of an offered item, and a new expiry timer. */
+/**
+ * Predicts what offers to waiting lists may change, and adds that to the `writeSet` (the items that a log entry may
+ * affect). An offer changes every stock that its item uses, and starts an expiry timer.
+ */
 function affectsOffers(writeSet: WriteSet): void {
   const { market, forecast, items } = writeSet;
   forecast.shortestTimer = Math.min(

@@ -28,14 +28,14 @@ export const entriesOfCustomer = (market: Market, customer: string): readonly En
   indexOf(market, waitingListTable).byCustomer.get(customerKey(customer)) ?? [];
 
 /**
- * A cache for one query: the items on sale that have waiting lists, keyed by the ids of the stocks that they compete
- * for.
+ * Caches the results of `competingItemsOf` during one query. The key is a list of ids of items whose stock is
+ * contested. The value lists the items on sale that have a waiting list and draw on that stock.
  */
 type CompetingItemsCache = Map<string, readonly Item[]>;
 
 /**
- * Returns the other items whose waiting lists compete for a stock that is too low to fill this entry. If no stock is
- * too low, all stocks of the entry's item are considered.
+ * Returns the other items whose waiting lists compete with this entry for units, as bundles with a common component do.
+ * If some of the entry's components are too scarce to fill it, only competition for those counts.
  */
 function competingItemsOf(
   market: Market,
@@ -94,7 +94,10 @@ const entryQuery = query({
   },
 });
 
-/** `customer` matches any spelling of the name, and `buyer` only the exact spelling. */
+/**
+ * Selects waiting-list entries. `customer` matches any spelling of a customer's name, while `buyer` matches only the
+ * exact spelling.
+ */
 export const entryFilter = {
   name: optional(1, itemName),
   customer: optional(2, text("a customer")),

@@ -1,6 +1,6 @@
 /**
- * Removes waiting-list entries: after a purchase or an erasure, when the lists are nearly full, and at an operator's
- * request.
+ * Removes entries from waiting lists: after the customer has bought the item or was erased, when the lists are nearly
+ * full, and at an operator's request.
  */
 import { varint } from "../../lib/codec.ts";
 import type { ItemId } from "../../lib/units.ts";
@@ -23,8 +23,8 @@ export function removeEntry(transaction: Transaction, row: EntryRow): void {
 }
 
 /**
- * Whether an item's waiting-list entries may be evicted, because it is retired or past its `availableUntil`. Both can
- * be undone, so the entries stay until their room is needed.
+ * Whether an item's waiting-list entries may be evicted, because it is retired or past its `availableUntil`. The item
+ * may go on sale again, so they are evicted only when the lists are nearly full.
  */
 export function isEvictable(market: Market, id: ItemId): boolean {
   const { retired, availableUntil = Number.POSITIVE_INFINITY } = effectiveTerms(
@@ -35,8 +35,8 @@ export function isEvictable(market: Market, id: ItemId): boolean {
 }
 
 /**
- * Removes the entries of erased customers. If the waiting lists are nearly full, it also evicts the oldest entries for
- * items that are no longer sold.
+ * Removes erased customers from the waiting lists. If there are none and the lists are nearly full, it evicts the
+ * oldest entries for items that are no longer sold.
  */
 export function dropObsoleteEntries(transaction: Transaction): void {
   const { market } = transaction;

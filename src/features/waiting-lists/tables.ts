@@ -38,7 +38,9 @@ export const waitingListRules = ruleSet(
     entriesBeforeEviction: waitingListLimits.entries - waitingListLimits.removalsPerCommand,
     offersWaitForImports: false,
     offersStoreEntries: false,
-    /** Whether a customer's place in line also counts entries for other items that need the same stock. */
+    /**
+     * Whether a customer's reported place in line also counts people who wait for other items that use the same stock.
+     */
     placesSpanItems: false,
     erasureEndsOffers: false,
   },
@@ -55,7 +57,7 @@ export const waitingListRules = ruleSet(
 );
 
 export const entryFields = {
-  /** The entry's random id, which also becomes the id of its offer. */
+  /** The waiting-list entry's random id. The hold that is later offered to the customer gets the same id. */
   hold: hash,
   position: commandPosition,
   at: varint(),
@@ -63,12 +65,12 @@ export const entryFields = {
   /** The item's name when the entry was created. */
   name: itemName,
   quantity: integer(1, waitingListLimits.quantity, "a quantity"),
-  /** How long the entry's offer lasts. */
+  /** The duration, in ticks, of the hold that the customer is offered when units become available. */
   ticks: integer(1, holdRequestLimits.ticksMax, "an offer's length"),
   /** Set if the entry was created with a buyer's token, so that the limits for buyers apply. */
   isBuyer: flag(1),
   reference: orderFields.reference,
-  /** The customer is absent only after an erasure. */
+  /** The waiting customer. Absent only if the customer's data was erased. */
   customer: orderFields.customer,
   /**
    * If the entry replaces a withdrawn offer, the position of the customer's original entry, so that they keep their
@@ -118,7 +120,10 @@ class EntryIndex implements TableIndex<EntryRow> {
   readonly byCustomer = new Map<string, EntryRow[]>();
   /** The entries whose customer was erased, keyed by position. They are in none of the other maps. */
   readonly erasedEntries = new Map<number, EntryRow>();
-  /** A lower bound on the duration of any entry's offer. It is reset only when all lists are empty. */
+  /**
+   * A lower bound on the duration, in ticks, of the offer that any entry would get. Removing an entry does not raise
+   * it, until all lists are empty.
+   */
   shortestOfferTicks = Number.POSITIVE_INFINITY;
 
   constructor(rows: readonly EntryRow[]) {

@@ -34,7 +34,7 @@ for (const [rules, price] of [
   [salesSince, 5],
   [integritySince, 70],
 ])
-  test(`under rules version ${rules}, an import that adds units and then raises the price from 5 to 70 leads to a waiting-list offer at ${price}`, () => {
+  test(`under rules version ${rules}, a waiting-list offer has the price ${price} when an import adds units and then raises the price from 5 to 70`, () => {
     const { shop, id, join } = soldOutShop(rules);
     shop.run([
       {
@@ -85,7 +85,7 @@ test("waiting-list entries for items that are no longer sold are evicted only wh
   assert.deepEqual(firstItems(), [1, 4, 5]);
 });
 
-test("writing off an offer that was made under rules version 8 gives the customer their waiting-list place back", () => {
+test("if the units of an offer made under rules version 8 are written off, the customer gets their waiting-list place back", () => {
   const { shop, id, join, entries } = soldOutShop(salesSince);
   join(1, "ann");
   const { position, hold } = entries()[0] ?? assert.fail();
@@ -97,7 +97,7 @@ test("writing off an offer that was made under rules version 8 gives the custome
   assert.partialDeepStrictEqual(entries(), [{ customer: "ann", rank: position, quantity: 1, ticks: 9 }]);
 });
 
-test("an erased customer whose offer is written off does not return to the waiting list, whichever happens first", () => {
+test("an erased customer does not return to the waiting list, whether their offered units are written off before or after the erasure", () => {
   for (const isErasedFirst of [true, false]) {
     const { shop, id, join, entries } = soldOutShop();
     join(1, "ann");
@@ -122,14 +122,15 @@ test("when a customer is erased, their offer is released and goes to the next wa
   assert.doesNotMatch(JSON.stringify(shop.journal.at(-1)), /"ann"/);
 });
 
-test("repeating an erasure removes the customer from journal rows that a write-off added after the first search", () => {
+test("erasing a customer a second time also cleans the journal rows that were written during the first erasure", () => {
   const { shop, id, join, entries } = soldOutShop();
   const search = () =>
     shop.journal.filter((row) => JSON.stringify(row).includes('"ann"')).map((row) => row.position);
   const erase = () => ({ kind: "forget-customer", customer: "ann", orders: [], changes: search() }) as const;
   join(1, "ann");
   const { hold } = entries()[0] ?? assert.fail();
-  // The second unit is offered to the new entry at once.
+  // Add two units: one for the first offer, and one that is offered to Ann as soon as the write-off puts her back on
+  // the list.
   shop.run([{ kind: "edit-item", id: id(), item: byId(1), delta: 2 }]);
   shop.run([{ kind: "release-hold", id: id(), hold, writeOff: true }, erase()]);
   assert.equal(search().length, 1);
@@ -137,7 +138,7 @@ test("repeating an erasure removes the customer from journal rows that a write-o
   assert.deepEqual([search(), rowsOf(shop.market, holdsTable).all((row) => "customer" in row)], [[], []]);
 });
 
-test("a notice for `status` and `doctor` is reported while waiting-list offers are paused", () => {
+test("while waiting-list offers are paused, the market reports a notice for the `status` and `doctor` subcommands to show", () => {
   const { shop, id } = soldOutShop();
   const notesAfter = (isPaused: boolean) => {
     shop.runOne({ kind: "set-offers", id: id(), isPaused });

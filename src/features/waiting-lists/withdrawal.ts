@@ -39,7 +39,8 @@ function returnToWaitingList(transaction: Transaction, offer: HoldRow): void {
     return;
   const { name } = itemWithId(market, former.item);
   const entry: Mutable<EntryRow> = { ...former, hold, name, position: market.position };
-  // The new id is a hash that includes the old id, so it is equally hard to guess.
+  // Give the waiting-list entry a new id. An id is a secret, so derive it from a hash that includes the old id, which
+  // makes it equally hard to guess.
   entry.hold = waitingListTable.hash(entry);
   setOrderTexts(entry, offer);
   putRow(transaction, waitingListTable, entry);
@@ -47,8 +48,9 @@ function returnToWaitingList(transaction: Transaction, offer: HoldRow): void {
 }
 
 /**
- * Puts the customer back on the waiting list if the shop withdraws their offer: by a write-off, or by a bulk release
- * while offers are paused. Any other release counts as declining the offer.
+ * Puts a customer back on the waiting list if the shop withdraws the hold that was offered to them. The shop does that
+ * by writing off the held units, or by a bulk release of holds while offers are paused. Any other release means that
+ * the customer has declined.
  */
 export const requeueWithdrawnOffer: Policy<AnyCommand & ReleaseOptions> = {
   refusals: [],

@@ -18,6 +18,9 @@ export const clockLagMs = 2_000;
 export const arrivalAt = (time: number, opensAt: number): number =>
   time < opensAt ? 0 : Math.min(arrivalMax, 1 + Math.floor((time - opensAt) / 1_000));
 
-/** Returns the first arrival second in which every rank is at least `rank`. */
+/**
+ * Converts a queue rank to an arrival second (see `arrivalAt`). Every buyer who arrives in the returned second, or
+ * later, has a rank of at least `rank`.
+ */
 export const firstArrivalFromRank = (rank: number): number =>
   Math.min(arrivalMax, Math.ceil(rank / 2 ** rankedBits));

@@ -1,8 +1,8 @@
 /**
- * Barriers let the buyers of a long queue poll less often. A barrier is a promise, stored in the log, that no buyer
- * from a given rank on is admitted before a given tick. A front-end tells a buyer to wait long between polls only if
- * that wait ends before a barrier ahead of the buyer expires (api/routes/waiting-room/pauses.ts). So the buyer polls,
- * and is counted, again before their turn can come, whichever processes die meanwhile.
+ * Barriers let the buyers in a long queue poll less often. A barrier is a promise, stored in the log, that no buyer
+ * from a given rank on is admitted before a given tick. A front-end may then tell those buyers not to poll until
+ * shortly before that tick (api/routes/waiting-room/pauses.ts). So every buyer polls again, and is counted as present,
+ * before their turn can come, even if processes die meanwhile.
  *
  * The leader places the barriers from estimates. A wrong estimate slows the sale or causes more polls, but never
  * changes the order of admission.
@@ -17,38 +17,64 @@ import { admissionThresholdOf, type Barrier, type SaleRow, saleLimits } from "./
 
 export const barrierRules = ruleSet(
   {
-    /** The longest time for which a barrier may block admissions. */
+    /**
+     * The longest time, in ticks (seconds), for which the sale may promise not to admit buyers far back in the queue.
+     */
     barrierTicksMax: 0,
-    /** Barriers are planned and expire at multiples of this many ticks, which bounds their number. */
+    /**
+     * A sale's barriers (promises not to admit later ranks yet) are planned and expire only at multiples of this many
+     * ticks. That bounds how many barriers a sale has.
+     */
     barrierEveryTicks: 10,
-    /** Barriers are sized so that the tail of the queue sends each front-end about this many polls per tick. */
+    /**
+     * Buyers far back in the queue are told to poll less often, so that together they send each front-end about this
+     * many polls per tick (second).
+     */
     farPollsPerTick: 250,
-    /** The target poll rate before the sale opens. It is higher, because early barriers delay the first admissions. */
+    /**
+     * The target number of polls per front-end and tick before the sale opens. It is higher than `farPollsPerTick`,
+     * because slowing polls at that stage delays the first admissions.
+     */
     earlyPollsPerTick: 1_000,
-    /** For each unit in stock, this many buyers stay ahead of all barriers, so that they can be admitted at once. */
+    /**
+     * For each unit in stock, this many buyers at the front of the queue are never blocked by a barrier, so that they
+     * can be admitted at once.
+     */
     unbarredPerUnit: 2,
-    /** In addition, this many buyers per front-end stay ahead of a barrier for each tick that it lasts. */
+    /**
+     * A barrier blocks the admission of buyers far back in the queue for some ticks (seconds). For each tick that it
+     * lasts, it leaves this many more buyers per front-end unblocked.
+     */
     unbarredPerTick: 100,
   },
   { [correctionsSince]: { barrierTicksMax: saleLimits.barrierTicks } },
 );
 
 /**
- * Returns the longest polling interval, in seconds, that is allowed without a barrier. A buyer who learns this late of
- * their admission still has most of its time left.
+ * Returns the longest polling interval, in seconds, for a buyer who might be admitted at any moment. A buyer who learns
+ * of their admission this late still has most of the admission period left.
  */
 export const maxPollSecondsWithoutBarrier = ({ admissionSeconds }: SaleRow): number =>
   Math.min(30, admissionSeconds / 4);
 
-/** Returns the lowest rank that a barrier blocks from admission at this tick, or infinity if no barrier is in force. */
+/**
+ * Returns the lowest queue rank that may not be admitted at this tick, because of a barrier (a promise not to admit
+ * later ranks yet). Returns infinity if there is none.
+ */
 export const lowestBlockedRank = ({ barriers }: SaleRow, ticks: number): number =>
   barriers?.find(({ until }) => until > ticks)?.rank ?? Number.POSITIVE_INFINITY;
 
-/** Returns the first tick at which the sale's barriers allow a buyer of this rank to be admitted. */
+/**
+ * Returns the first tick at which a buyer of this rank may be admitted, given the sale's barriers (promises not to
+ * admit later ranks yet).
+ */
 export const firstAdmissibleTick = ({ barriers }: SaleRow, rank: number): number =>
   barriers?.findLast((barrier) => barrier.rank <= rank)?.until ?? 0;
 
-/** Adds barriers to the sale. Drops those that have expired, and those that another one implies. */
+/**
+ * Adds barriers (promises not to admit later ranks before some tick) to the sale. Drops those that have expired, and
+ * those that a stricter one makes redundant.
+ */
 export function withBarriers(
   { barriers = [], ...sale }: SaleRow,
   added: readonly Barrier[],
@@ -61,8 +87,8 @@ export function withBarriers(
 }
 
 /**
- * Returns the barriers that the leader adds to a sale at this tick. `threshold` is the rank below which it proposes to
- * admit buyers in the same command.
+ * Returns the new barriers for a sale at this tick: promises not to admit buyers far back in the queue for a while, so
+ * that they can poll less often. `threshold` is the rank below which the leader admits buyers in the same command.
  */
 export function planBarriers(
   market: Market,
@@ -74,8 +100,8 @@ export function planBarriers(
   const every = rules.barrierEveryTicks;
   if (market.ticks % every !== 0) return [];
   const frontends = Math.max(1, sale.frontends.length);
-  // Before the sale opens, one barrier applies to everybody. Otherwise the polling interval would reveal a buyer's
-  // lottery number.
+  // Before the sale opens, block admission for all buyers equally, so that all are told the same polling interval.
+  // Different intervals would reveal each buyer's place in the lottery.
   const isEarly = market.time < sale.opensAt && admissionThresholdOf(sale) === 0;
   const pollsPerTick = frontends * (isEarly ? rules.earlyPollsPerTick : rules.farPollsPerTick);
   const waiting = countWaitingAhead(census, threshold, Number.MAX_SAFE_INTEGER);

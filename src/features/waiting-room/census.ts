@@ -1,25 +1,29 @@
 /**
- * A census lists the ranks of the buyers who are polling a sale's queue. Each front-end reports one, and the leader
- * merges them. It lists ranks instead of counting buyers, so that a buyer who polls several front-ends counts once.
+ * A census lists the buyers who are polling a sale's queue, by their ranks (places in the queue). Each front-end
+ * reports one, and the leader merges them. It lists ranks instead of counting buyers, so that a buyer who polls several
+ * front-ends counts once.
  */
 import { firstIndexWhere } from "../../lib/binary-search.ts";
 import { boolean, type Described, integer, list, record, varint } from "../../lib/codec.ts";
 import { rankedBits } from "./admission.ts";
 
 /**
- * Maximum numbers of ranks that a census lists: of admitted buyers, of waiting buyers, and in the sample of the whole
- * queue.
+ * The maximum number of ranks (places in the queue) that a front-end's report lists for admitted buyers, for waiting
+ * buyers, and in its sample of the whole queue.
  */
 const listedRanksMax = { admitted: 10_000, waiting: 4_000, sample: 1_000 } as const;
 
 export const census = record("a census", {
-  /** The ranks of the last admitted buyers and of the first waiting ones, in ascending order and without omissions. */
+  /**
+   * The ranks (places in the queue) near the front: those of the last admitted buyers and of the first waiting ones.
+   * They are in ascending order, and none in this range is left out.
+   */
   near: list(varint(), 0, listedRanksMax.admitted + listedRanksMax.waiting, "a number of ranks"),
-  /** Whether more buyers wait behind the ranks in `near`. */
+  /** Whether `near` is cut short, so that more buyers may be waiting behind the last one that it lists. */
   isCut: boolean,
   /**
-   * The waiting ranks that are multiples of 2^`level`, ascending. This is a random sample, because a rank's low bits
-   * are random.
+   * A sample of the waiting buyers' ranks (places in the queue), in ascending order. It contains the ranks that are
+   * multiples of 2^`level`, which is a random choice because a rank's low bits are random.
    */
   sample: list(varint(), 0, listedRanksMax.sample, "a number of ranks"),
   level: integer(0, 53, "a sample's level"),
@@ -41,7 +45,8 @@ function sampleRanks(waiting: readonly number[], level: number): Pick<Census, "s
 }
 
 /**
- * Selects the few ranks of a long queue that a census needs: all ranks up to `bound`, and all multiples of 2^`level`.
+ * Selects the few places (ranks) in a long queue that a front-end needs for its report to the leader: all ranks up to
+ * `bound`, and all multiples of 2^`level` as a sample.
  */
 export interface RankSelection {
   readonly bound: number;
@@ -51,8 +56,8 @@ export interface RankSelection {
 export const allRanks: RankSelection = { bound: Number.POSITIVE_INFINITY, level: 0 };
 
 /**
- * Estimates from the last census which ranks the next one needs. If the estimate is too low, the next census lists
- * fewer ranks, but skips none.
+ * Estimates, from a front-end's last report of waiting buyers (`last`), which places in the queue its next report must
+ * cover. If the estimate is too low, that report ends earlier, but has no gaps.
  */
 export function nextRankSelection(last: Census, threshold: number): RankSelection {
   const bound = rankWithBuyersAhead(last, threshold, 1.25 * listedRanksMax.waiting);
@@ -60,7 +65,8 @@ export function nextRankSelection(last: Census, threshold: number): RankSelectio
 }
 
 /**
- * Builds a census from `ranks`: the selected buyers who are still polling, in any order. Ranks below `threshold` are
+ * Builds a census: a front-end's report on which buyers are polling a sale's queue. `ranks` has their places in the
+ * queue, in any order, and may be limited to a `RankSelection`. Buyers with a rank below `threshold` are already
  * admitted.
  */
 export function takeCensus(
@@ -79,7 +85,10 @@ export function takeCensus(
   };
 }
 
-/** Merges the front-ends' censuses, from the rank `from` up to the highest rank that all of them cover. */
+/**
+ * Merges the front-ends' reports of polling buyers. The result lists the ranks (places in the queue) from `from` up to
+ * the highest rank that all reports cover.
+ */
 export function mergeCensuses(parts: readonly Census[], from: number, threshold: number): Census {
   const end = Math.min(
     ...parts.map(({ near, isCut }) => (isCut ? (near.at(-1) ?? 0) : Number.POSITIVE_INFINITY)),
@@ -106,7 +115,10 @@ export function mergeCensuses(parts: readonly Census[], from: number, threshold:
   };
 }
 
-/** Returns the rank that has about `ahead` waiting buyers before it, or undefined if the queue is shorter. */
+/**
+ * Returns the rank (place in the queue) of the buyer who has about `ahead` waiting buyers in front of them, or
+ * undefined if the queue is shorter.
+ */
 export function rankWithBuyersAhead(
   { near, isCut, sample, level }: Census,
   threshold: number,

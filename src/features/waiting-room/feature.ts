@@ -1,13 +1,17 @@
 /**
- * A sale puts a waiting room in front of some items. Waiting buyers are not stored in the log. Instead, front-ends sign
- * their tickets (api/routes/waiting-room/ticket.ts), the leader logs the rank below which buyers are admitted
- * (pace.ts), and policies compare a ticket's rank with that threshold (gate.ts).
+ * The waiting room, which makes buyers queue for the items of a sale.
+ *
+ * Waiting buyers are not stored in the log. Each buyer has a ticket, signed by a front-end, with their rank in the
+ * queue (api/routes/waiting-room/ticket.ts). The leader logs only a threshold (pace.ts), and buyers with a lower rank
+ * may buy (gate.ts).
  *
  * Each front-end remembers who has polled recently (api/routes/waiting-room/room.ts), and reports their ranks to the
- * leader (census.ts). A buyer who stops polling counts as gone, but keeps their place. The leader admits as many
- * present buyers as there are free units, minus the admitted buyers who may still take some. With `unitsPerBuyer`, it
- * reserves that many units for each admitted buyer (promised-units.ts). The leader logs the threshold together with its
- * tick, and also the barriers that let buyers poll less often (barriers.ts).
+ * leader (census.ts). A buyer who stops polling counts as absent, but keeps their rank. The leader admits one present
+ * buyer per free unit, less the admitted buyers who may still buy. With `unitsPerBuyer`, it reserves that many units
+ * for each admitted buyer (promised-units.ts).
+ *
+ * The threshold is logged with the leader's once-a-second tick. So are promises not to admit certain ranks before a
+ * given time, which let those buyers poll less often (barriers.ts).
  */
 
 import { constant, list, optional, varint } from "../../lib/codec.ts";
@@ -70,14 +74,14 @@ function storeSale(transaction: Transaction, sale: SaleRow): ReturnType<typeof r
 }
 
 /**
- * If a new sale's opening time is further in the past than this, the current time is used instead. Ranks can encode
- * arrivals only up to about a year after the opening.
+ * If a new sale's opening time is further in the past than this, the current time is used instead. A buyer's place in
+ * the queue encodes the time since the opening, and has room for only about a year.
  */
 const openingAgeMsMax = 24 * 3_600_000;
 
 /**
- * Finds a running sale that shares an item with these goods. Sales must not overlap, because a request carries only one
- * ticket.
+ * Finds a running sale that shares an item with `items`. Sales must not overlap, because a request can carry the
+ * admission ticket of only one sale.
  */
 function findOverlappingSale(
   market: Market,
@@ -208,8 +212,8 @@ const changeCommand = command({
 });
 
 /**
- * Changes the opening time of a sale that has not opened yet. Buyers keep their places, because a ticket from before
- * the opening depends only on the sale's nonce and the customer.
+ * Changes the opening time of a sale that has not opened yet. Buyers keep their places in the queue: the place of a
+ * buyer who arrives early depends on the sale's nonce and the customer, not on the opening time.
  */
 const rescheduleCommand = command({
   ...commandDefaults,
@@ -227,7 +231,7 @@ const rescheduleCommand = command({
     const sale = findSale(market, name);
     if (sale === undefined) return { reason: "sale-not-found", sale: name } as const;
     if (sale.state === "ended") return { reason: "sale-ended", sale: sale.name } as const;
-    // Check for admissions too, because the clock may have stepped back since the sale opened.
+    // A sale that has admitted buyers (`waves`) has opened, even if the clock was since set back to before `opensAt`.
     if (market.time >= sale.opensAt || sale.waves.length > 0)
       return { reason: "sale-opened", sale: sale.name } as const;
     return storeSale(transaction, { ...sale, opensAt: Math.max(opensAt, market.time) });
@@ -258,8 +262,8 @@ const changePacingCommand = command({
 });
 
 /**
- * The command with which the leader admits more buyers to its sales. The leader computed each step from an earlier
- * state, so `decide` checks it again.
+ * The command with which the leader admits more buyers from the queues of running sales. It has one step for each sale.
+ * The state may have changed since the leader computed the steps, so `decide` checks them again.
  */
 const admitCommand = (unitsAwaited: WaitingListDemand) =>
   command({
@@ -287,7 +291,8 @@ const admitCommand = (unitsAwaited: WaitingListDemand) =>
         const rises =
           isAdmitting && below > admissionThresholdOf(sale) && below <= lowestBlockedRank(sale, market.ticks);
         const expires = ticks(market.ticks + sale.admissionSeconds + partialTick);
-        // Keep the last expired wave of admissions, because it shows which ranks have missed their turn.
+        // Buyers are admitted in waves, each of which expires. Drop the expired waves except the last, which shows up
+        // to which place in the queue buyers have missed their turn.
         const first = Math.max(
           0,
           sale.waves.findLastIndex((wave) => wave.expires <= market.ticks),
@@ -318,8 +323,8 @@ const admitCommand = (unitsAwaited: WaitingListDemand) =>
   });
 
 /**
- * Creates the waiting-room feature. `unitsAwaited` is passed in, because it comes from the waiting lists, which import
- * this feature.
+ * Creates the waiting-room feature. `unitsAwaited` reports the demand on the waiting lists. It is a parameter to avoid
+ * an import cycle, because the waiting lists import this feature.
  */
 export const waitingRoom = (unitsAwaited: WaitingListDemand) =>
   ({

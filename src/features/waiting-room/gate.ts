@@ -1,6 +1,6 @@
 /**
- * Policies that decide who may take the units of a sale: an admitted customer, once per admission, and the market's
- * administrators.
+ * Restricts who may order or hold the items of a running sale. A customer needs an admission from the waiting room,
+ * which can be used once. The market's administrators need none.
  */
 import { choice, type ValueOf } from "../../lib/codec.ts";
 import { equalHash } from "../../lib/hash128.ts";
@@ -54,8 +54,8 @@ export function isReservedForSaleQueue(market: Market, item: Item): boolean {
 }
 
 /**
- * Returns the hold with the ids of the sales that cover the `taken` items added to `marks.sales`. late-payments.ts
- * reads these ids.
+ * Returns the hold with more ids in `marks.sales`: those of the sales that include any of the `taken` items.
+ * late-payments.ts reads these ids.
  */
 export function withSaleMarks(market: Market, hold: HoldRow, taken: readonly Item[]): HoldRow {
   const added = taken.flatMap((item) => salesCoveringItem(market, item)).map(({ id }) => id);
@@ -64,7 +64,7 @@ export function withSaleMarks(market: Market, hold: HoldRow, taken: readonly Ite
   return { ...hold, marks: { ...hold.marks, sales: [...new Set([...kept, ...added])] } };
 }
 
-/** If the command has created or changed a hold, records in that hold which sales it took units from. */
+/** If the command has created or changed a hold, stores in that hold the ids of the sales whose items it reserves. */
 function storeSaleMarks<Decision extends object>(
   transaction: Transaction,
   { lines }: UnitsToTake,
@@ -88,8 +88,8 @@ const saleUnitsInLines = (market: Market, sale: SaleRow, lines: readonly TakenLi
   );
 
 /**
- * Counts the sale's units in the request, minus those that an exchange returns. Returned lines count with their
- * original components.
+ * Counts the units that the request takes from the sale's items. For an exchange, the returned units are subtracted; a
+ * returned bundle counts with the components that it had when it was bought.
  */
 const netSaleUnitsRequested = (market: Market, sale: SaleRow, { requested, exchange }: UnitsToTake): number =>
   saleUnitsInLines(market, sale, takenLines(market, requested)) -
@@ -111,8 +111,10 @@ function isAdministrator({ market, actor }: Transaction): boolean {
 }
 
 /**
- * Looks up a ticket's admission. Returns its remaining ticks (or `waiting` or `missed`), the position at which its
- * customer last used an admission, and whether that use invalidates the ticket.
+ * Looks up the admission of a waiting-room ticket. Returns:
+ * - `standing`: the ticks for which the admission is still valid, or `waiting` or `missed`.
+ * - `position`: the log position at which the customer last used an admission.
+ * - `isUsed`: whether that use has spent this ticket.
  */
 function admissionStateOf(market: Market, sale: SaleRow, admission: Admission) {
   if (isPresaleAdmission(sale, admission)) {
@@ -129,9 +131,11 @@ function admissionStateOf(market: Market, sale: SaleRow, admission: Admission) {
 }
 
 /**
- * Checks a request's ticket, and returns `admitted`, `kept` or the reason for refusing it. `kept` means that the
- * request changes the hold for which the admission was already used. That hold can gain units of the sale only while
- * the admission lasts.
+ * Checks a request's waiting-room ticket. Returns one of:
+ * - `admitted`: the ticket has a valid, unused admission.
+ * - `kept`: the admission was already used for the hold that this request changes. Adding units to that hold (`grows`)
+ *   is allowed only until the admission expires.
+ * - the reason for refusing the request.
  */
 function admissionVerdict(
   market: Market,
@@ -149,8 +153,9 @@ function admissionVerdict(
 }
 
 /**
- * Policies that require an admission for taking a sale's units, and mark it as used if the command succeeds. An
- * exchange that takes no more units than it returns needs none.
+ * The checks that run when a command takes units of a sale: for a new order or hold, a changed hold, and an exchange.
+ * They require an admission from the waiting room, and mark it as used if the command succeeds. An exchange needs no
+ * admission if it takes no more units than it returns.
  */
 export const {
   making: saleAdmission,
@@ -167,8 +172,8 @@ export const {
       const requested = netSaleUnitsRequested(market, sale, taking);
       if (taking.exchange !== undefined && requested <= 0) continue;
       const grows = requested > saleUnitsAlreadyHeld(market, sale, taking);
-      // With the pacing `scarcest`, units of every item are reserved for admitted buyers, so swapping items counts as
-      // growing the hold.
+      // A sale whose `pacing` is `scarcest` sets aside units of every item for admitted buyers. There, swapping one
+      // item in a hold for another needs the same admission as enlarging the hold.
       const why = admissionVerdict(market, sale, taking, grows || sale.pacing === "scarcest");
       if (why === "admitted") spent = sale;
       else if (why !== "kept") return { reason: "not-admitted", sale: sale.name, why };
@@ -190,7 +195,8 @@ export const {
       putRow(transaction, issuedAdmissionsTable, { ...issued, position });
       return result;
     }
-    // Allow for a front-end's lagging clock, so that a ticket issued just after this admission was used is valid.
+    // From now on, this customer's tickets are valid only if they were issued at `validFrom` or later. Subtract
+    // `clockLagMs`, so that a new ticket from a front-end with a slow clock is still accepted.
     const validFrom = Math.max(admission.arrival + 1, arrivalAt(market.time - clockLagMs, spent.opensAt));
     const units = saleUnitsInLines(market, spent, taking.lines);
     const use = { sale: spent.id, lot: admission.lot, rank: rankOf(admission), validFrom, units };

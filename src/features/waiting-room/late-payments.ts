@@ -1,6 +1,6 @@
 /**
- * Keeps late payments from skipping a sale's queue. A late payment needs no ticket, but only if that sale had admitted
- * its hold.
+ * Keeps late payments (those that arrive after their hold has ended) from skipping a sale's queue. Such a payment may
+ * take the sale's units again only if the sale had admitted the buyer to make that hold.
  */
 import { type Market, rowsOf } from "../../market/state/market.ts";
 import type { RetakeCheck } from "../holds/payments.ts";
@@ -10,8 +10,9 @@ import { salesCoveringItem } from "./gate.ts";
 import { isPaused, type SaleRow, usedAdmissionsTable } from "./tables.ts";
 
 /**
- * Whether the sale had admitted this hold. A hold from rules version 8 does not list its sales, so the used admissions
- * are scanned for it. That is cheap enough, because a late payment retakes a hold at most once.
+ * Whether this hold was made with an admission from the sale's queue. A hold made under rules version 8 does not record
+ * its sales, so the sale's used admissions are scanned for it. That is cheap enough, because a late payment reserves a
+ * hold's units again at most once.
  */
 function wasHoldAdmitted(market: Market, sale: SaleRow, hold: HoldRow): boolean {
   if (hold.marks?.sales?.includes(sale.id)) return true;

@@ -1,8 +1,9 @@
 /**
- * Checks that edits of items' products and components do not remove what restricts an item: its sale, its product's
- * limits, or its quotas (components that several items share). The state before the edits is compared with the state
- * after. Only edits that make things worse are refused, because earlier rules versions may have left an item in two
- * sales.
+ * Checks that editing an item's product or components does not remove a restriction from the item. The restrictions are
+ * its sale, its product's purchase limits, and its quotas (components that several items share).
+ *
+ * The check compares the state before the edits with the state after, and refuses only edits that make things worse.
+ * That is because earlier rules versions may already have left an item in an invalid state, such as in two sales.
  */
 import { choice, type ValueOf } from "../../lib/codec.ts";
 import type { ItemId } from "../../lib/units.ts";
@@ -22,7 +23,7 @@ import { type SaleRow, salesTable } from "./tables.ts";
 const protectionFields = {
   name: itemName,
   why: choice(["leaves-sale", "two-sales", "loses-terms", "held", "too-large"]),
-  /** The name of the sale, product or quota that protects the item. */
+  /** The name of the sale, product or bundle component because of which the item's edit is refused. */
   by: itemName,
 };
 export const itemProtected = refusal(
@@ -42,11 +43,14 @@ interface LinkPlan {
   readonly market: Market;
   readonly edits: ReadonlyMap<ItemKey, LinkEdit>;
   readonly renames: Map<string, string>;
-  /** The reverse of `renames`, with both names case-folded. */
+  /** Maps the new name of each renamed product to its old name. Both names are case-folded. */
   readonly formerNames: Map<string, string>;
 }
 
-/** Renaming a product adds a change to the journal, so it counts as this many rows towards `renamedRowsMax`. */
+/**
+ * `renamedRowsMax` limits how many rows the product renames of one command may rewrite. Each rename counts as this many
+ * extra rows, because it also adds a change to the change feed.
+ */
 const rowsPerRename = 100;
 
 function newPlan(market: Market, all: readonly LinkEdit[]): LinkPlan {
@@ -85,7 +89,10 @@ function plannedComponentsOf(
   return edited ?? linksOf(market, key)?.uses ?? [];
 }
 
-/** Returns the sales that list the item or its product directly, not through a component. */
+/**
+ * Returns the sales that list this item or its product. A sale that lists only one of the item's bundle components is
+ * not included.
+ */
 function directSalesOf(plan: LinkPlan, key: ItemKey): readonly SaleRow[] {
   const { byGoods } = indexOf(plan.market, salesTable);
   const product = plannedProductOf(plan, key);
@@ -106,9 +113,9 @@ const firstSaleMissingFrom = (sales: readonly SaleRow[], from: readonly SaleRow[
   sales.find((sale) => !from.includes(sale));
 
 /**
- * Adds to `after` the products that the edits rename: those whose variants all move to one unused name. Only products
- * with terms of sale or in a sale count, because others have no state to preserve. Refuses if too many rows would
- * change.
+ * Detects which products the edits rename, and records them in `after`. A product counts as renamed if all its variants
+ * move to the same unused name. Only products that have terms of sale or are in a sale are considered, because others
+ * have no state to preserve. Returns a refusal if the renames would rewrite too many rows.
  */
 function findRenames(before: LinkPlan, after: LinkPlan): Refusal | undefined {
   const { market, edits, renames, formerNames } = after;
@@ -142,8 +149,9 @@ function findRenames(before: LinkPlan, after: LinkPlan): Refusal | undefined {
 function checkSaleMembership(before: LinkPlan, after: LinkPlan, key: ItemKey): Refusal | undefined {
   const [had, has] = [salesIncludingComponents(before, key), salesIncludingComponents(after, key)];
   const own = directSalesOf(after, key);
-  // An import may apply this item's row before the row that puts its new component into the sale. The item must stay in
-  // the sale meanwhile.
+  // A bundle belongs to the sales of its components. An import may apply the bundle's row before the row that puts its
+  // new component into a sale. `meanwhile` has the sales that the bundle would belong to between those two rows, when
+  // it must not drop out of a sale either.
   const meanwhile = plannedComponentsOf(after, key).flatMap(({ id }) =>
     directSalesOf(typeof id === "string" ? after : before, id),
   );
@@ -156,7 +164,7 @@ function checkSaleMembership(before: LinkPlan, after: LinkPlan, key: ItemKey): R
   return second && protectionRefusal(after.market, key, "two-sales", second.name);
 }
 
-/** Yields the edited items, and the bundles that contain an item which enters a sale. */
+/** Yields the edited items. If an edit adds an item to a sale, also yields the bundles that contain that item. */
 function* affectedItems(before: LinkPlan, after: LinkPlan): Iterable<ItemKey> {
   for (const key of after.edits.keys()) {
     yield key;
@@ -169,8 +177,8 @@ function* affectedItems(before: LinkPlan, after: LinkPlan): Iterable<ItemKey> {
 }
 
 /**
- * Returns the terms of sale that an item is certain to get by joining a product. There are none if all current variants
- * leave, because the product may then be deleted before the item joins.
+ * Returns the terms of sale that an item is certain to inherit when it joins a product. Returns `undefined` if the same
+ * edits remove all current variants, because the product may then be deleted before the item joins.
  */
 function termsOnJoining(after: LinkPlan, { name }: ProductRequest): ItemTerms | undefined {
   const product = foldName(name);
@@ -199,8 +207,8 @@ function checkLeavingProduct(after: LinkPlan, { item, product, terms = {} }: Lin
 }
 
 /**
- * Refuses edits that replace all variants of a product with terms of sale. Whether the new variants got those terms
- * would depend on the order of the import's rows.
+ * Refuses to add an item to a product if the product has terms of sale and the same edits remove all its existing
+ * variants. Whether the item inherited those terms would then depend on the order of the import's rows.
  */
 function checkJoiningProduct(after: LinkPlan, { item, product }: LinkEdit): Refusal | undefined {
   const link = product && variantsOf(after.market, product.name)[0]?.links?.product;
@@ -211,8 +219,8 @@ function checkJoiningProduct(after: LinkPlan, { item, product }: LinkEdit): Refu
 }
 
 /**
- * Refuses to add a component to an item that is in an active hold. The hold keeps only the units that it took when it
- * was made, so the new component's stock would not account for it.
+ * Refuses to add a bundle component to an item that is in an active hold. The hold would not reserve any units of the
+ * new component, so that component's stock would be overstated.
  */
 function checkHeldItems(before: LinkPlan, after: LinkPlan): Refusal | undefined {
   const { market } = after;
@@ -241,7 +249,8 @@ function checkHeldItems(before: LinkPlan, after: LinkPlan): Refusal | undefined 
 export function planLinks(market: Market, edits: readonly LinkEdit[]): Refusal | Renames {
   if (!linkRules.of(market).protectsLinks) return new Map();
   const hasSales = indexOf(market, salesTable).byName.size > 0;
-  // A new item can conflict only through `uses`. This keeps a large first import cheap.
+  // Skip the edits that add new items (identified by a name) unless some edit sets bundle components, because only then
+  // can a new item conflict with a sale. This keeps a large first import cheap.
   const checksAdditions = hasSales && edits.some(({ uses }) => uses !== undefined);
   const before = newPlan(market, []);
   const after = newPlan(

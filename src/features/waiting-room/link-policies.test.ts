@@ -66,13 +66,13 @@ test("from rules version 9, a product stays in its sale while an import that ren
   }
 });
 
-test("an import is refused if renaming a product would change more rows than one command may", () => {
+test("an import is refused if renaming a product would change more rows than the limit for one command", () => {
   const shop = shopWithStagedRename();
   shop.overrideRules({ renamedRowsMax: 101 });
   assert.partialDeepStrictEqual(shop.runOne(commitCommand), { refusal: { why: "too-large" } });
 });
 
-test("an import that gives an item a new component is refused if the item was held while the import was staged", () => {
+test("an import that gives an item a new component is refused if a buyer holds the item after the import's upload began", () => {
   const shop = openShop();
   shop.run([...partsAddingComponent, holdCommand(30)]);
   assert.partialDeepStrictEqual(shop.runOne(commitCommand), {
@@ -80,7 +80,7 @@ test("an import that gives an item a new component is refused if the item was he
   });
 });
 
-test("while an accepted import has yet to give an item its component, new sales and holds of that item are refused, even after a restart", () => {
+test("an item cannot be held or put into a new sale while a committed import has yet to add its component, even after a restart", () => {
   const first = openShop();
   first.run([...partsAddingComponent, commitCommand, { kind: "apply-import" }]);
   for (const shop of [new Shop(restoreMarket(marketState(first.market)), first), first]) {
@@ -91,7 +91,7 @@ test("while an accepted import has yet to give an item its component, new sales 
   }
 });
 
-test("a staged dry run of an import is discarded by an item edit, a new sale or a real import, even after a restart", () => {
+test("an unfinished dry run of an import is discarded by an item edit, a new sale or a real import, even after a restart", () => {
   const part = (sequence: number) => stageImportCommand(inSession(sequence), 0, [joinProductRow(2, "Old")]);
   const others: readonly Command[] = [
     { ...joinProductRow(3, "Old"), id: inSession(2) },

@@ -1,4 +1,7 @@
-/** Policies that run the checks of link-plan.ts for every command that can change an item's product or components. */
+/**
+ * Policies (checks that wrap a command) for every command that can change an item's product or components. They refuse
+ * edits that would free an item from its sale, its purchase limits or its shared stock. link-plan.ts has the checks.
+ */
 import type { Hash128 } from "../../lib/hash128.ts";
 import type { AnyCommand } from "../../market/core/command.ts";
 import type { Policy } from "../../market/core/policy.ts";
@@ -49,7 +52,7 @@ export const protectionOnEdit: ProtectionPolicy<EditRequest> = {
   decide(transaction, command, decide) {
     const { market } = transaction;
     const item = changesLinks(command) ? resolveItem(market, command.item) : undefined;
-    // The command itself refuses unknown items and invalid components.
+    // Skip this check for an unknown item or invalid components: the wrapped command refuses those itself.
     if (item === undefined || checkComponents(market, item, command.uses ?? [])) return decide(command);
     const plan = planLinks(market, [{ ...command, item: item.id }]);
     return "reason" in plan
@@ -64,8 +67,8 @@ export const protectionOnRename: ProtectionPolicy<{ readonly product: string; re
     const { market } = transaction;
     const { product, name } = command;
     if (name === undefined) return decide(command);
-    // If the new name already exists, no variant moves: it is either a new spelling of the old name, or the command
-    // refuses it.
+    // If a product already has the new name, there are no moved variants to check. Either only the name's case changes,
+    // or the rename will be refused.
     const moved = market.variants.has(foldName(name)) ? [] : variantsOf(market, product);
     const plan = planLinks(
       market,
@@ -79,8 +82,9 @@ export const protectionOnRename: ProtectionPolicy<{ readonly product: string; re
 };
 
 /**
- * Checks all product and component edits of an import when it is committed. Products are renamed at that point too,
- * because their variants may be in different parts. A refusal also discards the staged parts.
+ * When an import is committed, checks that its edits of products and bundles free no item from its sale, purchase
+ * limits or shared stock. If the check fails, the uploaded rows are discarded. Products are also renamed at the commit,
+ * because a product's variants may be spread over several uploaded parts.
  */
 export const protectionOnImport: ProtectionPolicy<{ readonly import: Hash128; readonly parts: number }> = {
   refusals: [itemProtected],
@@ -103,8 +107,8 @@ export const protectionOnImport: ProtectionPolicy<{ readonly import: Hash128; re
 };
 
 /**
- * Refuses a new sale while an import is in progress. An accepted import was not checked against that sale, and can no
- * longer be refused.
+ * Refuses to create a sale while an import is in progress. The import's edits may conflict with the new sale, and an
+ * import cannot be refused once it has been accepted.
  */
 export const importLockOnSale: typeof importLock = {
   ...importLock,
@@ -114,7 +118,10 @@ export const importLockOnSale: typeof importLock = {
       : decide(command),
 };
 
-/** Refuses to hold an item while an accepted import has yet to set its components. */
+/**
+ * Refuses a hold on an item that a running import is about to turn into a bundle, or whose components the import is
+ * about to change.
+ */
 export const { making: pendingQuotas, changing: pendingQuotasOnChange } = policiesForTakenUnits<
   typeof importInProgress
 >({

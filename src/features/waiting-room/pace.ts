@@ -32,15 +32,18 @@ const assumedBuyers = 5;
 const reportFreshTicks = 2;
 
 /**
- * How long the leader keeps a front-end's last report. If that front-end has died, its buyers have by then polled
- * another one, or are behind a barrier.
+ * How long the leader keeps a front-end's last report of waiting buyers. If the front-end dies, this gives its buyers
+ * time to poll another one. Buyers who poll less often than this are not admitted before their next poll (barriers.ts).
  */
 const reportLifetimeTicks = (sale: SaleRow): number => maxPollSecondsWithoutBarrier(sale) + 5;
 
 export const admissionStep = extendedRecord(
   record("a step of a sale", {
     sale: commandPosition,
-    /** The rank below which buyers are now admitted, and how many new buyers that admits. */
+    /**
+     * Buyers with a rank (place in the queue) under `below` are now admitted. `count` is how many of them are newly
+     * admitted.
+     */
     below: varint(),
     count: varint(),
     hasQueue: boolean,
@@ -51,31 +54,31 @@ export const admissionStep = extendedRecord(
 );
 type AdmissionStep = Described<typeof admissionStep>;
 
-/** What the leader knows about one sale. Times are in ticks. */
+/** What the leader tracks about one sale in order to decide how many buyers to admit. Times are in ticks. */
 interface PacingState {
-  /** The latest reports, keyed by the front-end's id. */
+  /** Each front-end's latest report of its waiting buyers, keyed by the front-end's id. */
   readonly reports: Map<number, { readonly tick: number; readonly census: Census }>;
   /**
-   * The merged census of waiting buyers. It is cached until the next tick, because any caller can query it. A report
-   * that lists a whole queue clears the cache sooner.
+   * The front-ends' reports of waiting buyers, merged. Anybody can request this result, so it is cached until the next
+   * tick, or until a report arrives that lists all of a front-end's waiting buyers.
    */
   queue: Census | undefined;
   /**
-   * `ledSince` is the tick since which this replica has led without a break, and `reportedSince` the tick since which
-   * it has had fresh reports.
+   * `ledSince` is the tick since which this replica has been the leader. `reportedSince` is the tick since which it has
+   * continuously had recent reports of waiting buyers from front-ends.
    */
   ledSince: number;
   reportedSince: number;
   lastStep: number;
   /**
-   * `idleSince` is the tick since which admitted buyers have taken none of the free units. `taken` is how many units
-   * they had taken by then.
+   * `idleSince` is the last tick at which admitted buyers were seen to take units, or at which the sale could admit
+   * nobody. `taken` is how many units they had taken by then.
    */
   idleSince: number;
   taken: number;
 }
 
-/** Creates the empty map from sale ids to the leader's pacing state. */
+/** Creates the empty map from sale ids to what the leader tracks for admitting each sale's buyers. */
 const newPacingStates = (): Map<number, PacingState> => new Map();
 
 function pacingStateOf(market: Market, sale: SaleRow): PacingState {
@@ -101,7 +104,10 @@ export function recordCensusReport(market: Market, sale: SaleRow, frontend: numb
   if (!census.isCut) watch.queue = undefined;
 }
 
-/** Merges the front-ends' latest reports into one census, starting at the rank `from`. */
+/**
+ * Merges the front-ends' latest reports of polling buyers into one list (a census), leaving out places in the queue
+ * before `from`.
+ */
 function mergedCensusOf({ reports }: PacingState, sale: SaleRow, from: number): Census {
   return mergeCensuses(
     Array.from(reports.values(), ({ census }) => census),
@@ -117,10 +123,12 @@ export function waitingCensusOf(market: Market, sale: SaleRow): Census {
 }
 
 /**
- * Returns how many admitted buyers should be shopping at once for the free units. The fewer admitted buyers have bought
- * so far, the higher the number. That factor is capped by the sale's age, because at first buyers who are still
- * choosing look like buyers who left. If nobody takes a unit for a whole admission period, as with a rare size, the
- * number keeps doubling.
+ * Returns how many admitted buyers should be shopping at once, so that the free units sell. The number is raised in two
+ * cases:
+ * - Few of the admitted buyers have bought so far. Early in the sale this increase is capped, because buyers who are
+ *   still choosing cannot be told from buyers who left.
+ * - Nobody has taken a unit for a whole admission period, as when only a rare size is left. The number then keeps
+ *   doubling.
  */
 function targetShopperCount(market: Market, sale: SaleRow, watch: PacingState, shoppers: number): number {
   const { buyers, admitted, opensAt, admissionSeconds } = toPublicSale(market, sale);
@@ -136,8 +144,9 @@ function targetShopperCount(market: Market, sale: SaleRow, watch: PacingState, s
 }
 
 /**
- * Returns how many more buyers can each get `unitsPerBuyer` of the free units. If fewer units are left, one more buyer
- * is admitted once none are promised to other buyers.
+ * Returns how many more buyers can be admitted so that each can get `unitsPerBuyer` units. `promised` of the `free`
+ * units are set aside for buyers who are already admitted. If nothing is promised, at least one buyer is admitted for
+ * any remaining units.
  */
 function countServableBuyers(free: number, promised: number, unitsPerBuyer: number): number {
   const fitting = Math.floor((Math.min(free, shoppersMax * unitsPerBuyer) - promised) / unitsPerBuyer);
@@ -145,9 +154,9 @@ function countServableBuyers(free: number, promised: number, unitsPerBuyer: numb
 }
 
 /**
- * Counts how many of the waiting `ranks` may be admitted now. Arrivals of the last few seconds may not: tickets for
- * those seconds are still being issued, and would be admitted without being counted. Arrivals far in the future come
- * from a wrong clock, and are not held back.
+ * Counts how many of the waiting buyers, given by their `ranks`, may be admitted now. Those who joined in the last few
+ * seconds must wait: others may still get the same join time, and would be admitted along with them without being
+ * counted. A join time far in the future comes from a wrong clock, and does not make a buyer wait.
  */
 function countAdmissibleRanks({ time }: Market, { opensAt }: SaleRow, ranks: readonly number[]): number {
   const countBefore = (ms: number): number =>
@@ -169,8 +178,9 @@ function nextAdmissionStep(
     Object.assign(watch, { ledSince: ticks, reportedSince: ticks });
   if (!hasFreshReport) watch.reportedSince = ticks;
   Object.assign(watch, { lastStep: ticks, queue: undefined });
-  // If a front-end's report is missing, admit nobody until its buyers have polled another front-end. They would
-  // otherwise be admitted without being counted.
+  // If a front-end's report of its waiting buyers is missing, admit nobody until those buyers have had time to poll
+  // another front-end. Otherwise they would be admitted along with the reported buyers, which would admit more buyers
+  // than planned.
   const isIncomplete =
     ticks - watch.reportedSince <= reportLifetimeTicks(sale) &&
     sale.frontends.some((id) => !watch.reports.has(id));
@@ -187,7 +197,8 @@ function nextAdmissionStep(
   const admits = isOpen && sale.state === "running" && hasFreshReport && !isIncomplete && waiting.length > 0;
   if (!admits) watch.idleSince = ticks;
   const { unitsPerBuyer } = sale;
-  // Without `unitsPerBuyer`, each admitted buyer is expected to take one unit.
+  // Estimate how many units the admitted buyers will still take. If the sale does not set `unitsPerBuyer`, assume one
+  // unit each.
   const expected =
     unitsPerBuyer === undefined
       ? shoppers + countOpenPresaleAdmissions(market, sale)
@@ -206,7 +217,8 @@ function nextAdmissionStep(
   const isShort =
     (isIncomplete && !isDeserted && sale.hasQueue) ||
     waiting.length > 0 ||
-    // Buyers behind a barrier may be in no report, because their front-end has died.
+    // Some buyers were told that they need not poll for a while. They are still waiting, but no report lists them if
+    // their front-end has died.
     Number.isFinite(barred) ||
     (expected > 0 && available - unitsAwaited(market, sale) < expected);
   const hasQueue = !isOpen || (isShort && available + held > 0);
@@ -222,7 +234,9 @@ function nextAdmissionStep(
   return isUnchanged ? undefined : next;
 }
 
-/** Computes the next admission step of every running sale. The leader calls this at every tick. */
+/**
+ * Decides, for every running sale, which further buyers to admit from its queue. The leader calls this at every tick.
+ */
 export function nextAdmissionSteps(
   market: Market,
   unitsAwaited: WaitingListDemand,

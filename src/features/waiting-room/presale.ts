@@ -18,8 +18,8 @@ import { saleChangeRefusals } from "./replies.ts";
 import { findSale, isPaused, publicSaleFields, type SaleRow, saleLimits, salesTable } from "./tables.ts";
 
 /**
- * Whether a ticket is a presale admission. Such tickets carry the highest arrival second, which no real queue reaches
- * within a year.
+ * Whether a ticket is a presale admission. A ticket states when its buyer arrived, in seconds after the opening.
+ * Presale tickets are marked by the maximum value, `arrivalMax`, which is over a year.
  */
 export const isPresaleAdmission = ({ issued }: SaleRow, { arrival }: Pick<Admission, "arrival">): boolean =>
   issued !== undefined && arrival === arrivalMax;
@@ -79,7 +79,7 @@ export const issueAdmission = command({
   code: 132,
   since: integritySince,
   from: "client",
-  /** `nonce` identifies the sale whose seed produced the customer's lottery number. */
+  /** `lot` is the customer's lottery number. `nonce` is the random id of the sale for which it was drawn. */
   body: {
     name: publicSaleFields.name,
     nonce: publicSaleFields.nonce,

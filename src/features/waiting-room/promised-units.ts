@@ -1,4 +1,7 @@
-/** In a sale with `unitsPerBuyer`, the leader keeps enough free units for everything that admitted buyers may still take. */
+/**
+ * Counts the units that a sale must keep free for its admitted buyers. In a sale with `unitsPerBuyer`, the leader keeps
+ * enough for everything that those buyers may still take.
+ */
 import { indexOf, type Market, rowsOf } from "../../market/state/market.ts";
 import { holdsTable } from "../holds/tables.ts";
 import { countOpenPresaleAdmissions, issuedAdmissionsTable } from "./presale.ts";
@@ -28,9 +31,11 @@ function* positionsOfRecentPurchases(market: Market, sale: SaleRow): Iterable<nu
 }
 
 /**
- * Counts the units that admitted buyers may still take or add to their holds. `shoppers` is the number of admitted
- * buyers without a purchase, as front-ends report it. The log has its own count, and the higher one is used: reports
- * miss the buyers of a dead front-end, and the log misses buyers who were not polling when admitted.
+ * Counts the units that admitted buyers may still take or add to their holds.
+ *
+ * `shoppers` is the number of admitted buyers without a purchase, as the front-ends report it. The replicated state has
+ * its own count, and the higher of the two is used. Either can be too low: the reports miss the buyers of a dead
+ * front-end, and the state misses buyers who were not polling when they were admitted.
  */
 export function promisedUnits(
   market: Market,
@@ -44,7 +49,8 @@ export function promisedUnits(
   for (const position of positionsOfRecentPurchases(market, sale)) {
     const hold = rowsOf(market, holdsTable).get(position);
     if (hold === undefined || hold.end !== undefined) continue;
-    // With the pacing `scarcest`, held units are not deducted, because a buyer can swap them all for the scarcest item.
+    // In the admission mode `scarcest`, the units that a buyer already holds are not deducted, because the buyer can
+    // still swap them all for the item with the least stock.
     const taken = sale.pacing === "scarcest" ? 0 : countSaleUnits(market, sale, hold.lines);
     units += Math.max(0, unitsPerBuyer - taken);
   }

@@ -29,7 +29,7 @@ export const saleView = record("a sale's state", {
   available: varint(),
   held: varint(),
   waiting: varint(),
-  /** The census of the waiting buyers. */
+  /** The queue ranks of the buyers who are currently polling, merged from the reports of all front-ends. */
   census: optional(1, census),
   /** The sale's items and products that strangers and buyers may see. Present only if some are hidden. */
   visible: optional(

@@ -1,4 +1,4 @@
-/** The replies and feed changes of the commands for sales. */
+/** Declares what the commands for sales return: their replies, their refusals, and their entries in the change feed. */
 import { varint } from "../../lib/codec.ts";
 import { change } from "../../market/changes/change.ts";
 import { refusal, reply } from "../../market/state/reply.ts";
@@ -35,7 +35,10 @@ export function renderSale(
   });
 }
 
-/** The fields of a sale's reply and change. `time` is the market's time, from which the sale's status is derived. */
+/**
+ * The fields that a sale command's reply and its entry in the change feed share. `time` is the market's clock, from
+ * which the sale's status is derived.
+ */
 const saleWithTimeFields = { sale: publicSaleRow, time: varint() };
 
 export const saleReply = reply({

@@ -1,4 +1,4 @@
-/** Counts how many of a sale's units a purchase takes. */
+/** Counts how many units of a sale's items a purchase takes, including units inside bundles. */
 import type { ItemId } from "../../lib/units.ts";
 import { type Item, itemWithId, type Market } from "../../market/state/market.ts";
 import { type SaleRow, saleOfItem } from "./tables.ts";
@@ -9,13 +9,16 @@ interface Line {
   readonly uses?: readonly { readonly id: ItemId; readonly units: number }[] | undefined;
 }
 
-/** Builds a line with the item's current components. */
+/**
+ * Builds an order line for `quantity` units of the item. For a bundle, the line includes the bundle's current
+ * components.
+ */
 export const lineForItem = ({ id, links }: Item, quantity = 1): Line => ({ id, quantity, uses: links?.uses });
 
 /**
- * Counts how many of the sale's units these lines take. A bundle counts as those of its components that are in the
- * sale. An item that is itself in the sale counts as at least one unit, and as exactly one if the sale has no
- * `unitsPerBuyer`.
+ * Counts how many units these order lines take from the sale. Each ordered unit counts as follows:
+ * - If its item is not in the sale: the units of its bundle components that are in the sale.
+ * - If its item is in the sale: the same, but at least 1. It is exactly 1 if the sale has no `unitsPerBuyer`.
  */
 export function countSaleUnits(market: Market, sale: SaleRow, lines: readonly Line[]): number {
   const isOfSale = (id: ItemId): boolean => saleOfItem(market, itemWithId(market, id))?.id === sale.id;

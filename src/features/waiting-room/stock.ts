@@ -25,9 +25,10 @@ export function itemsNeedingTicket(market: Market, sale: SaleGoods): readonly It
 }
 
 /**
- * Returns the items over which a sale's stock is counted: those that need its ticket and pass `isSold`. Items that take
- * the fewest component units come first. Finding the greatest possible count would be an integer packing problem; this
- * order gives an achievable count, which is 0 only if nothing is left.
+ * Returns the items that count as a sale's stock: those that need the sale's ticket and satisfy `isSold`.
+ *
+ * They are sorted for a greedy count, with the items that use the fewest component units first. The true maximum would
+ * require solving a packing problem. The greedy count can really be sold, and is 0 only if nothing is left.
  */
 function itemsCountedAsStock(
   market: Market,
@@ -35,8 +36,8 @@ function itemsCountedAsStock(
   isSold: (item: Item) => boolean,
 ): readonly Item[] {
   const shared = ({ links }: Item): number => links?.uses?.reduce((sum, { units }) => sum + units, 0) ?? 0;
-  // Hidden items count only if all are hidden. Such a sale is not sold out: its items are yet to be revealed, or the
-  // shop's server sells them.
+  // Ignore hidden items, unless all the sale's items are hidden. In that case the sale must not look sold out: its
+  // items are yet to be revealed, or the shop's server sells them.
   const sold = itemsNeedingTicket(market, sale).filter(isSold);
   return (sold.every(isHidden) ? sold : sold.filter((item) => !isHidden(item))).sort(
     (a, b) => shared(a) - shared(b) || a.id - b.id,
@@ -44,8 +45,8 @@ function itemsCountedAsStock(
 }
 
 /**
- * Counts how many units of these items can be bought together, filling them in the given order. `unitsOf` returns the
- * size of each stock.
+ * Counts how many units of these items can be bought in total. Items may share stock, as bundles do, so each item in
+ * turn takes as much as is left. `unitsOf` returns the units in each stock.
  */
 function countBuyableUnits(
   market: Market,
@@ -82,10 +83,11 @@ export const currentAndUpcomingItems = (market: Market, sale: SaleGoods): readon
   });
 
 /**
- * Finds the item that would run out first if all buyers chose it, and how many of the sale's units they could take
- * until then. No mix of items exhausts a stock sooner. Sold-out items are skipped. An item whose last units are held
- * counts as 0 units, which stops admissions: if those units come back, they must go to the first buyer in line, whose
- * admission must not have expired by then.
+ * Finds the item that would run out first if all buyers chose it, and how many units (as the sale counts them) they
+ * could buy until then. That is the worst case over all choices of items.
+ *
+ * Sold-out items are skipped. An item whose last units are held counts as 0 units, which stops admissions. If those
+ * units come back, they must go to the first buyer in line, and an earlier admission might have expired by then.
  */
 export function findScarcestItem(
   market: Market,
@@ -103,8 +105,9 @@ export function findScarcestItem(
 }
 
 /**
- * Counts the units that admitted buyers could take now. With `unitsPerBuyer`, buyers are assumed to choose the items
- * that take the most units. With the pacing `scarcest`, they are assumed to choose the scarcest item.
+ * Counts the units that admitted buyers could take now. The count depends on which items buyers are assumed to choose:
+ * - if the sale's `pacing` is `scarcest`, the item that would run out first;
+ * - if the sale sets `unitsPerBuyer`, the items that take the most units.
  */
 export function unitsOnSale(market: Market, sale: SaleRow): number {
   const items = itemsCountedAsStock(market, sale, (item) => isOnSale(market.items, item, market.time));
@@ -126,5 +129,8 @@ export function saleStockOf(
   return { available, held: Math.max(0, all - available) };
 }
 
-/** Counts a sale's free units that would go to waiting lists if the sale's queue had no priority. */
+/**
+ * A function that counts how many of a sale's free units would be offered to waiting lists, if the sale's queue did not
+ * have priority over them.
+ */
 export type WaitingListDemand = (market: Market, sale: SaleGoods) => number;

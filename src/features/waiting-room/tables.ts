@@ -1,6 +1,6 @@
 /**
- * The tables of sales and of used admissions. A sale stores up to which rank buyers are admitted, so a waiting buyer
- * needs no row.
+ * The tables of sales, and of the admissions that buyers have used. Waiting buyers are not stored: each has a rank (a
+ * place in the queue), and the sale stores only the rank up to which buyers are admitted.
  */
 import {
   boolean,
@@ -34,11 +34,14 @@ export const saleLimits = {
   admissionSecondsMax: 900,
   unitsPerBuyerMax: 1_000_000,
   admittedPerTick: 2_000,
-  /** The longest time for which a barrier may block admissions. Every buyer's polling interval is shorter. */
+  /**
+   * The longest time for which a sale may promise queued buyers that they will not be admitted yet (barriers.ts). Every
+   * buyer's polling interval is shorter.
+   */
   barrierTicks: 600,
-  /** Maximum number of front-ends whose reports the leader uses. */
+  /** Maximum number of front-ends whose reports of waiting buyers the leader uses. */
   frontends: 256,
-  /** Maximum number of used admissions of all running sales. */
+  /** Maximum number of admissions that buyers have used, summed over all running sales. Each is stored as a row. */
   uses: 1_000_000,
   /** Maximum number of customers with a presale admission, in all running sales. */
   issued: 250_000,
@@ -65,7 +68,10 @@ export const publicSaleFields = {
     saleLimits.admissionSecondsMax,
     "an admission's length",
   ),
-  /** The lottery's seed is derived from this random value and the market's secret. */
+  /**
+   * A random value. Together with the market's secret, it determines the seed of the lottery that orders the buyers in
+   * the queue.
+   */
   nonce: hash,
   seedHash: text("a hash"),
   /** How many buyers have been admitted from the queue. */
@@ -80,13 +86,15 @@ export const pacings = ["scarcest", "total"] as const;
 export const pacing = choice(pacings);
 
 const optionalSaleFields = {
-  /** How many admissions the shop's server has issued. Only a presale has this field. */
+  /**
+   * How many customers the shop's server has allowed to skip the queue. Only a sale with `presale` set has this field.
+   */
   issued: optional(1, varint()),
   /** How many units one admission can take. */
   unitsPerBuyer: optional(2, unitsPerBuyer),
   /**
-   * Whether the scarcest item's stock or the total stock limits admissions. If the operator has not chosen, the field
-   * is absent and `total` applies.
+   * Which stock determines how many buyers are admitted: that of the sale's scarcest item, or the total of all its
+   * items. If the operator has not chosen, the field is absent and `total` applies.
    */
   pacing: optional(8, pacing),
 };
@@ -96,29 +104,35 @@ export type PublicSale = Described<typeof publicSaleRow>;
 
 export const frontendIds = list(varint(), 0, saleLimits.frontends, "a number of front-ends");
 
-/** A promise that no buyer from `rank` on is admitted before the tick `until` (barriers.ts). */
+/**
+ * A promise that no buyer at place `rank` or further back in the queue is admitted before the tick `until`, so that
+ * those buyers can poll less often (barriers.ts).
+ */
 const barrier = record("a barrier", { rank: varint(), until: varint<Ticks>() });
 export type Barrier = Described<typeof barrier>;
 
-/** A sale's barriers, sorted so that both `rank` and `until` increase. */
+/**
+ * A sale's promises that buyers from place `rank` on are not admitted before the tick `until`. They are sorted so that
+ * both `rank` and `until` increase.
+ */
 export const barriersField = { barriers: optional(16, list(barrier, 1)) };
 
 /** The fields of a sale that front-ends receive. */
 const frontendSaleFields = {
   ...publicSaleFields,
   /**
-   * Buyers are admitted in waves, listed oldest first. A wave admits the ranks from the previous wave's `below` up to
-   * its own, and its admissions last until the tick `expires`.
+   * The groups of buyers that were admitted together, oldest first. A wave covers the places in the queue from the
+   * previous wave's `below` up to its own. Its admissions last until the tick `expires`.
    */
   waves: list(record("a wave", { below: varint(), expires: varint<Ticks>() })),
   /**
-   * Whether, at the leader's last step, buyers were waiting or admitted buyers needed all free units. Waiting lists
-   * then get no offers.
+   * Whether the sale still needed its free units when the leader last updated it, either for queued buyers or for
+   * admitted ones. If so, no units are offered to waiting lists.
    */
   hasQueue: boolean,
   /**
-   * The front-ends that were reporting waiting buyers at the leader's last step. This tells a new leader whose reports
-   * to wait for.
+   * The ids of the front-ends that had waiting buyers when the leader last updated the sale. A new leader waits for
+   * their reports before it admits anybody.
    */
   frontends: frontendIds,
 };
@@ -139,7 +153,10 @@ const saleRow = extendedRecord(
   1,
   {
     ...optionalSaleFields,
-    /** How many buyers each wave has admitted. Only a sale with `unitsPerBuyer` has this field. */
+    /**
+     * For each of `waves` (groups of buyers admitted together), the number of buyers in it. Only a sale with
+     * `unitsPerBuyer` has this field.
+     */
     waveCounts: optional(4, list(varint(), 1)),
     ...barriersField,
   },
@@ -148,14 +165,20 @@ export type SaleRow = Described<typeof saleRow>;
 
 export const isPaused = ({ state }: SaleRow): boolean => state === "paused" || state === "suspended";
 
-/** Returns a sale's admission threshold: every rank below it has been admitted at some time. */
+/**
+ * Returns how far a sale's queue has advanced: all buyers with a rank (place in the queue) below this have been
+ * admitted.
+ */
 export const admissionThresholdOf = ({ waves }: SaleRow): number => waves.at(-1)?.below ?? 0;
 
-/** Returns the rank below which all admissions have expired. */
+/** Returns the place in the queue (rank) below which all buyers' admissions have expired by the tick `ticks`. */
 export const missedRankThreshold = ({ waves }: SaleRow, ticks: number): number =>
   waves.findLast(({ expires }) => expires <= ticks)?.below ?? 0;
 
-/** Returns the remaining ticks of the rank's admission, or that the rank is still waiting or has missed its turn. */
+/**
+ * Returns the status of the buyer at this place in the queue (`rank`): the number of ticks until their admission
+ * expires, "waiting" if they are not admitted yet, or "missed" if it has expired.
+ */
 export function admissionStatusOf(
   { waves }: SaleRow,
   rank: number,
@@ -209,11 +232,12 @@ export const salesTable = table({
   weight: ({ items, waves, barriers = [] }) => 1 + (items.length + waves.length + barriers.length) / 10,
   restored: (sale, { rules, ticks }): SaleRow => ({
     ...sale,
-    // A restore pauses a running sale. Admissions that were used after the backup would be valid again, and the
-    // operator may have ended the sale since.
+    // Pause a running sale after a restore, for two reasons: admissions that buyers used after the backup would be
+    // valid again, and the operator may have ended the sale after the backup.
     ...(sale.state === "running" && { state: rules < suspendedSince ? "paused" : "suspended" }),
-    // Barriers that were added after the backup are lost, but buyers may still rely on them. So block all admissions
-    // for a barrier's longest duration.
+    // A barrier is a promise to queued buyers that they will not be admitted before a certain tick. Promises made after
+    // the backup are lost, but buyers may still rely on them. So admit nobody for the longest time that can be
+    // promised.
     ...(sale.barriers?.some(({ until }) => until > ticks) && {
       barriers: [{ rank: 0, until: asTicks(ticks + saleLimits.barrierTicks) }],
     }),
@@ -243,16 +267,20 @@ const usedAdmissionRow = record("a used admission", {
   lot: varint(),
   rank: varint(),
   /**
-   * The first arrival second of a valid ticket: this customer's tickets with an earlier arrival can no longer be used.
+   * A queue ticket records the second in which its buyer joined the queue. This customer's tickets from before this
+   * second can no longer be used.
    */
   validFrom: varint(),
-  /** The position of the order or hold that used the admission. */
+  /** The log position of the order or hold for which the buyer used their admission to the sale. */
   position: commandPosition,
   units: varint(),
 });
 type UsedAdmissionRow = Described<typeof usedAdmissionRow>;
 
-/** Indexes the used admissions by the sale's id, for the leader's estimates. */
+/**
+ * For each sale's id: which admitted buyers have used their admission, and how many units they took. The leader
+ * estimates from this how many more buyers to admit.
+ */
 class UsedAdmissionIndex implements TableIndex<UsedAdmissionRow> {
   readonly bySale = new Map<number, { readonly ranks: Set<number>; units: number }>();
 
@@ -261,7 +289,7 @@ class UsedAdmissionIndex implements TableIndex<UsedAdmissionRow> {
   }
 
   replace(before: UsedAdmissionRow | undefined, after: UsedAdmissionRow | undefined): void {
-    // Rows are removed only when their sale ends.
+    // Rows are removed only when their sale ends, so drop everything about that sale.
     if (after === undefined) return void this.bySale.delete(before?.sale ?? 0);
     const used = this.bySale.get(after.sale) ?? { ranks: new Set<number>(), units: 0 };
     used.ranks.add(after.rank);

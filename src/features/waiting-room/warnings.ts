@@ -28,7 +28,7 @@ export const warningRow = record("a warning", {
     "separate-stocks",
     "slow-pacing",
   ]),
-  /** The name of the sale, or of the bundle's component for `bypassed-terms`. */
+  /** The name of the sale. For the warning `bypassed-terms`, it is the name of the bundle's component instead. */
   name: itemName,
   /** The name of the first item that has the problem. */
   item: itemName,
@@ -49,7 +49,8 @@ function* pacingWarnings(market: Market, sale: SaleRow): Iterable<Warning> {
   if (scarcest === undefined) return;
   const { item, units } = scarcest;
   const { available } = saleStockOf(market, sale);
-  // Do not warn if the stock besides the scarcest item's is too small for even one more unit of that item.
+  // Warn only if the sale's other items have enough stock to matter: at least as many units as one purchase of the
+  // scarcest item takes.
   if (available - units < countSaleUnits(market, sale, [lineForItem(item)])) return;
   const rounds = available / Math.max(units, unitsPerBuyer);
   if (pacing === undefined) yield { kind: "separate-stocks", name, item: item.name };

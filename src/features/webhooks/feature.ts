@@ -139,8 +139,8 @@ const reportCommand = command({
   from: "frontend",
   body: {
     /**
-     * The reporting front-end's number. It stays the same after a restart, so the front-end keeps the webhooks that it
-     * has claimed.
+     * The number of the front-end that reports. It stays the same after a restart, so the front-end remains responsible
+     * for delivering the same webhooks.
      */
     frontend: varint(),
     reports: list(webhookReport, 1, 1_000, "a number of reports"),
@@ -170,8 +170,9 @@ const webhooksQuery = query({
 });
 
 /**
- * Returns the commands with which a point-in-time restore removes the webhooks that were removed later, and rotates the
- * secrets that were rotated later.
+ * Keeps a point-in-time restore from reviving removed webhooks or old secrets. `market` is the restored state, and
+ * `newest` is the latest known state. Returns commands that repeat on `market` the webhook removals and secret
+ * rotations that happened in between.
  */
 function carryOver(market: Market, newest: Market): readonly AnyCommand[] {
   return rowsOf(market, webhooksTable)

@@ -1,7 +1,7 @@
 /**
- * Records the front-ends' reports of webhook deliveries. A report also claims the webhook for that front-end for a
- * while, so that usually only one delivers to it. If two did, the receiver would only get duplicates: each front-end
- * starts after `delivered` and continues in order.
+ * Records the front-ends' reports of webhook deliveries. A report also reserves the webhook for that front-end for a
+ * while, so that usually only one front-end delivers to it. If two did, the receiver would get duplicates but miss
+ * nothing, because each front-end continues in order from the last reported position.
  */
 import type { Described } from "../../lib/codec.ts";
 import { flag, optional, record, varint } from "../../lib/codec.ts";
@@ -24,14 +24,17 @@ export const webhookReport = record("a report on a webhook", {
   isFinal: flag(2),
   /** Set if the front-end stops delivering to this webhook, so that another one may take over. */
   releases: flag(4),
-  /** The receiver has accepted a change since the last report, perhaps one of many at the same position. */
+  /**
+   * Set if the receiver has accepted a change since the last report. `delivered` may not show that, because one
+   * position can have many changes.
+   */
   accepted: flag(8),
 });
 export type WebhookReport = Described<typeof webhookReport>;
 
 /**
- * Applies a front-end's delivery report. It is ignored if the webhook was removed, has failed for good, or is claimed
- * by another front-end.
+ * Applies a front-end's report on its webhook deliveries. The report is ignored if the webhook was removed, has failed
+ * permanently, or is now delivered by another front-end.
  */
 export function recordReport(transaction: Transaction, frontend: number, report: WebhookReport): void {
   const row = rowsOf(transaction.market, webhooksTable).get(report.webhook);

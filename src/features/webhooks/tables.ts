@@ -10,7 +10,10 @@ import { journalSince } from "../../market/versions.ts";
 export const webhookRules = ruleSet(
   {
     webhooksMax: 0,
-    /** Another front-end may take over a webhook when the delivering one has reported nothing for this many ticks. */
+    /**
+     * Another front-end may take over a webhook's deliveries when the current one has reported nothing for this many
+     * ticks (about a second each).
+     */
     webhookClaimTicks: 15,
     /** How long a delivery is retried before the webhook is marked as failed. */
     webhookRetryTicks: 3 * 24 * 60 * 60,
@@ -30,9 +33,12 @@ export const webhookRow = record("a webhook", {
   id: commandPosition,
   url: webhookUrl,
   at: varint(),
-  /** The receiver has every change up to this position. */
+  /** The receiver has acknowledged every change up to this log position. */
   delivered: varint<Position>(),
-  /** The delivering front-end, if any, and the tick from which another front-end may take over. */
+  /**
+   * The front-end that currently delivers this webhook, if any. From the tick `until` on, another front-end may take
+   * over.
+   */
   claim: optional(1, record("a claim", { frontend: varint(), until: varint<Ticks>() })),
   /** Present while a change cannot be delivered. */
   failure: optional(
@@ -47,7 +53,10 @@ export const webhookRow = record("a webhook", {
       isFinal: flag(1),
     }),
   ),
-  /** The latest change of the secret. A secret is identified by the position of the command that made it. */
+  /**
+   * The latest rotation of the webhook's signing secret. Each secret is identified by the log position of the command
+   * that created it.
+   */
   rotation: optional(
     4,
     record("a rotation", {
@@ -60,7 +69,9 @@ export const webhookRow = record("a webhook", {
 });
 export type WebhookRow = Described<typeof webhookRow>;
 
-/** The position from which the webhook's current secret is derived. */
+/**
+ * The log position of the command that created the webhook's current secret. The secret is derived from this position.
+ */
 export const currentSecretPosition = ({ id, rotation }: WebhookRow): Position => rotation?.current ?? id;
 
 export const webhooksTable = table({
@@ -94,13 +105,13 @@ export const webhooksTable = table({
     );
     return isNewer ? "a webhook is newer than the state" : undefined;
   },
-  // A restore stops the webhook until it is resumed: the restored market may be a copy, and the original may still
-  // deliver to the receiver.
+  // After a restore, the webhook is stopped until an operator resumes it. The original market may still be running, and
+  // delivering to the same receiver.
   restored: ({ claim: _, ...row }, { ticks: tick }, at) => ({
     ...row,
     failure: { error: stoppedByRestoreError, tick, at, isFinal: true },
   }),
 });
 
-/** The error of a webhook that a restore has stopped. */
+/** The error message that a webhook shows after a restore has stopped its deliveries. */
 export const stoppedByRestoreError = "the market was restored";

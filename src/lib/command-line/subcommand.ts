@@ -10,21 +10,23 @@ export interface Subcommand<Given extends Flags = Flags> {
   readonly operands?: readonly string[];
   readonly flags: Given;
   /**
-   * Which settings of `bazaar up`, besides `data`, this subcommand reads from the environment and from the `--config`
-   * file. With `all`, the subcommand also accepts the flags of `up`. A subcommand that has this property receives every
-   * secret. Other subcommands receive only `BAZAAR_TOKEN`.
+   * The settings of `bazaar up` that this subcommand also reads from the environment and from the `--config` file.
+   * `data` need not be listed. With `all`, the subcommand reads every setting, and accepts the flags of `up` too.
+   *
+   * If this property is set, the subcommand is also given all configured secrets. Otherwise it is given only
+   * `BAZAAR_TOKEN`.
    */
   readonly settings?: "all" | readonly string[];
   /** Paragraphs below the flags in `--help`. */
   readonly notes?: readonly string[];
   /**
-   * For a feature's subcommand: the name of the subcommand that precedes it in `--help`. By default it is listed after
-   * the subcommands that operate a market.
+   * For a subcommand that a feature adds: `--help` lists it after the subcommand with this name. By default it follows
+   * the built-in subcommands that operate a market.
    */
   readonly after?: string;
 }
 
-/** The flags that most subcommands have. */
+/** `data`, `config` and `json` below are the flags that most subcommands have. */
 export const data = text("DIR", "the market's data directory", "data");
 /** `--config` is added automatically to every subcommand that has `--data`. */
 export const config = text("FILE", "read settings from this JSON file, see docs/configuration.md");

@@ -23,7 +23,7 @@ export function makeDirectory(dir: string, mode?: number): readonly string[] {
   for (let level = resolve(dir); !existsSync(level); level = dirname(level)) missing.unshift(level);
   // Node's recursive `mkdir` never returns if a file system refuses a new directory with ENOENT, as /proc does.
   for (const level of missing) makeSingleDirectory(level, mode);
-  // This throws if the path exists but is not a directory.
+  // The path exists by now. This call only serves to throw if it is not a directory.
   mkdirSync(dir, { recursive: true });
   const parents = missing.map((level) => dirname(level));
   for (const parent of parents) syncIfReadable(parent);

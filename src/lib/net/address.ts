@@ -3,7 +3,7 @@
 export interface Address {
   readonly host: string;
   readonly port: number;
-  /** For a process on another machine: the key of the encrypted connection, as hexadecimal digits. */
+  /** For a process on another machine: the pre-shared key that encrypts the connection to it, as hexadecimal digits. */
   readonly key?: string;
 }
 

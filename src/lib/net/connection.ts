@@ -1,13 +1,13 @@
 /**
- * A framed TCP connection between two processes of a market.
+ * A TCP connection between two processes of a market, which carries frames. A frame consists of the length of its body
+ * (u32), its kind (u8) and its body.
  *
- * A frame consists of the length of its body (u32), its kind (u8) and its body. All frames sent during one callback are
- * combined into one socket write, in the following microtask. The write does not wait for the end of the event loop's
- * turn. Callers that serve many sockets already batch their requests per turn, so waiting here too would add a whole
- * turn to every hop.
+ * All frames sent during one callback are combined into one socket write, in the following microtask. Waiting until the
+ * end of the event loop's turn would combine more, but callers already batch per turn, and it would delay every hop by
+ * a turn.
  *
  * Once the peer's name is known, injected network faults apply to the connection (link-faults.ts). Without faults, this
- * feature costs one boolean check per read and write.
+ * costs one boolean check per read and write.
  */
 import type { EventEmitter } from "node:events";
 import type { Socket } from "node:net";
@@ -58,8 +58,8 @@ export class Connection {
   readonly #sendBuffer = new ByteWriter(16 * 1024);
   #flushScheduled = false;
   /**
-   * The chunks received so far of an incomplete frame. The next two fields are their total size, and the size of the
-   * complete frame.
+   * The chunks received so far of an incomplete frame. `#partialFrameBytes` is their total size, and
+   * `#expectedFrameBytes` the size of the complete frame.
    */
   #partialFrameChunks: Buffer[] = [];
   #partialFrameBytes = 0;
@@ -128,7 +128,7 @@ export class Connection {
   /** Queues a frame to go out with the next `send`, so that this frame alone does not wake the peer. */
   sendWithNext<T>({ kind, write }: OutgoingFrame<T>, value: T): boolean {
     if (this.#closed || this.#socket.destroyed || this.queuedBytes > wireLimits.queuedBytes) {
-      // While an injected link cut hides that the socket has closed, pretend that the frame was sent.
+      // If the socket has closed but a simulated network partition hides that, pretend that the frame was sent.
       return this.#isCloseHidden;
     }
     const out = this.#sendBuffer;

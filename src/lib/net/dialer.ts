@@ -22,7 +22,7 @@ export interface DialedAddress extends Address {
 }
 
 export interface DialerEvents {
-  /** The connection was established. Frames that are sent during this call go out first. */
+  /** Called when the connection is established. Frames that are sent during this call go out before any others. */
   connected(connection: Connection): void;
   frame(kind: number, body: ByteReader): void;
   /** An established connection ended. */

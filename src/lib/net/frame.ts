@@ -1,4 +1,4 @@
-/** The kinds of frames that processes exchange. */
+/** Declares the types of the frames (binary messages) that processes send each other, and decodes received frames. */
 import { type ByteReader, DecodeError } from "../bytes.ts";
 import type { Codec, Described } from "../codec.ts";
 

@@ -121,7 +121,7 @@ test("cutting one direction of a link does not block frames in the other directi
   assert.deepEqual(link.arrived.kinds, [2, 3]);
 });
 
-test("an injected cut starts to affect an accepted connection once the peer's name is known", async (t) => {
+test("a simulated network cut applies to an incoming connection only once the peer's name is known", async (t) => {
   const { dial, arrived } = await startTestServer(t);
   const link = await dial();
   injectLinkRules(t, { cuts: [aToB, bToA] });
@@ -186,7 +186,7 @@ test("if the peer disconnects while the link is cut, the close is reported only 
   assert.equal(sendEmptyFrame(link.connection, 2), false);
 });
 
-test("a connection closed locally during a link cut reports its close, whether or not the peer has disconnected", async (t) => {
+test("during a simulated network cut, closing a connection locally still reports that it closed", async (t) => {
   const { dial } = await startTestServer(t);
   const [open, ended] = [await dial("b"), await dial("b")];
   injectLinkRules(t, { cuts: [aToB, bToA] });
@@ -251,11 +251,12 @@ for (const [what, cut] of [
   });
 }
 
-test("a dialer does not report a refused connection while the link is cut", async (t) => {
+test("while a simulated network cut lasts, a refused connection attempt is not reported", async (t) => {
   const address = { host: "127.0.0.1", port: await unusedPort() };
   const behind = startRecordingDialer(t, { ...address, name: "b" });
   injectLinkRules(t, { cuts: [aToB, bToA] });
-  // After two later dialers were refused, the first attempt of `behind` has certainly been refused too.
+  // Wait until two later connection attempts have been refused. By then the operating system has certainly refused the
+  // first attempt of `behind` too.
   await startRecordingDialer(t, address).refused;
   await startRecordingDialer(t, address).refused;
   assert.deepEqual(behind.seen, []);
@@ -278,7 +279,7 @@ test("an injected slow link delays frames in both directions without reordering 
   await arrived.waitForKind(50);
   assert.deepEqual(arrived.kinds, kinds);
   const thereMs = performance.now() - began;
-  // Timers use a coarser clock than `performance.now`.
+  // Allow 1 ms of tolerance, because timers use a coarser clock than `performance.now`.
   assert.ok(thereMs >= delayMs - 1, `${thereMs} ms`);
   sendEmptyFrame(link.accepted, 1);
   await link.arrived.waitForKind(1);

@@ -98,7 +98,7 @@ test("a fault queue delivers 5,000 delayed chunks once their delay is over", asy
   );
   for (let i = 0; i < count; i++) queue.push(Buffer.alloc(1));
   await all.promise;
-  // Timers use a coarser clock than `performance.now`.
+  // Allow 1 ms less than the injected delay, because timers use a coarser clock than `performance.now`.
   assert.ok(performance.now() - began >= 49);
   assert.equal(queue.heldBytes, 0);
 });

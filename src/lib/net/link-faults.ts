@@ -84,8 +84,8 @@ export class LinkFaults {
   #rules = noLinkRules;
   readonly #faultsByPeer = new Map<string, LinkFault | undefined>();
   /**
-   * The connections with a fault, which are notified of new rules. Other connections check for a fault themselves while
-   * `active` is true.
+   * The connections that currently have a fault. They are notified when the rules change. Healthy connections need no
+   * notification, because they look up their fault whenever `active` is true.
    */
   readonly #faultyLinks = new Set<FaultyLink>();
 

@@ -24,7 +24,7 @@ test("a RestingTimer with a busy owner ticks at its regular interval, however of
   assert.deepEqual(ticks, [10, 20, 30]);
 });
 
-test("an idle RestingTimer sleeps slightly longer than its owner asked, because Node timers may fire early", (t) => {
+test("an idle RestingTimer sleeps slightly longer than requested, because Node timers may fire early", (t) => {
   const { ticks, passUntil } = setUpMockedTimer(t, 48.5);
   passUntil(115);
   assert.deepEqual(ticks, [10, 60, 110]);

@@ -1,6 +1,7 @@
 /**
- * An actor says who sent a command, and why. Any command may carry one. If the command changes something, the journal
- * records the actor at the same position, and the feed shows it with each of these changes.
+ * An actor records who sent a command (API key and buyer), and the sender's note. Any command may carry an actor. If
+ * the command changes something, the actor is stored at the command's position, and the change feed shows it with each
+ * of the command's changes.
  */
 import type { ByteWriter } from "../../lib/bytes.ts";
 import { type Codec, type Described, flag, optional, record, type ValueOf, varint } from "../../lib/codec.ts";
@@ -16,7 +17,7 @@ const carriedFrom = optional(8, varint<Position>());
 
 export const actor = record("an actor", {
   key: optional(1, actingKey),
-  /** The buyer who sent the command, with a token signed by this API key. */
+  /** The buyer who sent the command, if any. The buyer's token was signed with the API key in `key`. */
   buyer: optional(2, text("a buyer")),
   note: optional(4, text("a note")),
   carriedFrom,
@@ -63,8 +64,8 @@ export const actorRecorded = change({
      */
     isBuyer: flag(2),
     /**
-     * The caller's note, whose text is in `reference`. `customer` is the affected order's customer; erasing that
-     * customer removes both fields.
+     * The note that the caller attached to the command. Its text is in `reference`, and `customer` names the customer
+     * of the affected order. Erasing that customer removes both fields.
      */
     note: optional(
       4,

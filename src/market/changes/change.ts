@@ -13,12 +13,15 @@ export interface AnyChange {
   readonly kind: string;
 }
 
-/** A row that may name a customer. The position of the command that created the row is its id. */
+/**
+ * A row that may contain a customer's personal data. Its id is `position`, the log position of the command that created
+ * it.
+ */
 export interface PersonalRow {
-  /** The payment's reference, if it differs from the row's reference. */
+  /** The shop's reference for a payment. It is set only if it differs from this row's `reference` field. */
   readonly payment?: string;
   readonly position: Position;
-  /** The position of the original row, if this row replaces an earlier one. */
+  /** If this row replaces an earlier one: the log position of the command that created the original. */
   readonly rank?: Position;
   readonly customer?: string;
   readonly reference?: string;
@@ -34,26 +37,40 @@ export interface RenderedChange {
 interface RenderContext {
   readonly position: Position;
   readonly at: number;
-  /** The extra JSON properties that the same command's other changes add to its order (see `orderFields` below). */
+  /**
+   * The extra JSON properties for an order, contributed by the other changes of the command that placed it (see
+   * `ChangeBehaviour.orderFields`).
+   */
   readonly orderFields?: string | undefined;
 }
 
 interface ChangeBehaviour<T> {
-  /** The name of the change's field that may name a customer (a `PersonalRow`), if any. Filters and erasure use it. */
+  /**
+   * The name of this change's field that holds a `PersonalRow` (a row that may name a customer), if it has one. It is
+   * used to filter changes by customer, and to erase a customer's data.
+   */
   readonly personal: string | undefined;
   movements(change: T): readonly StockMovement[];
   /** Renders the change for the feed. */
   show(change: T, renderer: Renderer, row: RenderContext): RenderedChange;
-  /** Fields that the feed adds to an order of the same command, as JSON without braces. */
+  /**
+   * Returns extra JSON properties, without braces, for the change feed to add to an order that the same command placed.
+   */
   orderFields?(change: T): string | undefined;
   /**
-   * Set if the change is a consequence of freed stock, such as a waiting-list offer. The feed shows it after the
-   * command's other changes, and without the caller.
+   * Set for a kind of change that happens automatically when stock is freed, such as a waiting-list offer. The change
+   * feed shows it after the command's other changes, and does not attribute it to the command's sender.
    */
   readonly followsStockRelease?: true;
-  /** Set if the caller asked for this change, so that the feed shows the caller even with `followsStockRelease`. */
+  /**
+   * Makes the change feed show who sent the command, even though `followsStockRelease` is set. It is for changes that
+   * the caller explicitly requested.
+   */
   readonly keepsActor?: true;
-  /** Returns a random id, such as a hold's id, under which the store indexes the change's journal row. */
+  /**
+   * Returns the id under which the store indexes this change's journal row, so that it can be looked up later. It must
+   * be a random id, such as a hold's id.
+   */
   key?(change: T): Hash128;
 }
 
@@ -74,8 +91,9 @@ export function change<const Kind extends string, F extends AnyFields>(
 }
 
 /**
- * The changes of one command, other than new orders and cancellations. The journal and the tables of those two together
- * record everything that happened since the market adopted rules version 4.
+ * One row of the journal: the changes that one command made. New orders and cancellations are left out, because they
+ * have tables of their own. Together, the three tables record everything that happened since the market adopted rules
+ * version 4.
  */
 export interface JournalRow<Change = AnyChange> {
   readonly position: Position;

@@ -10,7 +10,8 @@ export const customerErased = change({
   fields: {
     orders: list(varint<OrderNumber>()),
     /**
-     * The positions of the erased rows. Despite its name, this covers every table with personal data, not only holds.
+     * The positions of the rows from which the customer was erased. Despite the name `holds`, they may be in any table
+     * with personal data.
      */
     holds: list(varint<Position>()),
     /** The positions of the journal rows that contain copies of the erased rows. */
@@ -47,8 +48,8 @@ export function* erasuresIn(journal: readonly JournalRow[]): Iterable<Erasure> {
 const personalTexts = new Set(["customer", "reference", "payment", "tracking", "metadata"]);
 
 /**
- * Removes a row's customer and reference. It also erases the texts in an order's `details` and a hold's `marks`, and
- * removes these fields if nothing is left of them.
+ * Returns a copy of the row without its customer and reference. The personal texts inside an order's `details` and a
+ * hold's `marks` are removed too. Either of those fields is dropped if it is then empty.
  */
 export function withoutCustomer<Row extends Omit<PersonalRow, "position">>(
   row: Row,
@@ -63,8 +64,8 @@ export function withoutCustomer<Row extends Omit<PersonalRow, "position">>(
 }
 
 /**
- * Erases the personal texts of an order's events at the `erased` positions. Events are copies of journal rows, so they
- * must be erased too.
+ * Returns a copy of an order's state in which the events (such as shipments) at the `erased` positions have no personal
+ * texts. Events are copies of journal rows, so they must be erased along with those rows.
  */
 export function withErasedEvents<State extends Pick<OrderChanges, "events">>(
   state: State,
@@ -84,7 +85,10 @@ export interface PersonalFields {
   personalField(change: AnyChange): string | undefined;
 }
 
-/** Returns the row in `field` of a change or reply. That must be the field that its declaration names as `personal`. */
+/**
+ * Returns the row with personal data that a change or reply has in `field`. `field` must be the one named as `personal`
+ * in the declaration of that change or reply.
+ */
 export const personalRowAt = <Field extends string>(
   of: { readonly kind: string },
   field: Field,
@@ -96,8 +100,8 @@ export function personalRowOf(schema: PersonalFields, of: AnyChange): PersonalRo
 }
 
 /**
- * Returns a copy of a journal row without the customer's name and references in the rows whose positions are in
- * `erased`.
+ * Returns a copy of a journal row with a customer's personal data removed. A journal row contains copies of other rows,
+ * such as holds; only the copies whose positions are in `erased` are changed.
  */
 export function eraseFromJournalRow(
   schema: PersonalFields,

@@ -1,4 +1,7 @@
-/** The events of orders (order-events.ts) as changes in the journal and the feed. */
+/**
+ * Declares how later events on an order, such as shipments and refunds (order-events.ts), are stored as changes and
+ * shown in the change feed.
+ */
 import { eventFields, type OrderEvent, type RecordedEvent } from "../tables/order-events.ts";
 import { withCommitted } from "../tables/order-line.ts";
 import { metadataForApi } from "../values/metadata.ts";

@@ -67,8 +67,8 @@ export const amountsPaidPerLine = (order: PricedLines): readonly number[] =>
   lineAmounts(order).map(({ share }) => share);
 
 /**
- * Returns the part of a line's payment (`share`) that falls on `quantity` of its `ordered` units, given that `before`
- * units were already returned.
+ * Returns how much was paid for `quantity` units of an order line. The line has `ordered` units and cost `share` in
+ * total. `before` units were returned earlier, which matters for rounding.
  */
 export function shareOfUnits(share: number, ordered: number, before: number, quantity: number): number {
   const ofFirst = (units: number): number => Number((BigInt(share) * BigInt(units)) / BigInt(ordered));

@@ -8,17 +8,20 @@ interface CachedLine extends OrderLine {
   readonly text: string;
 }
 
-/** The cache is direct-mapped: each line has one possible slot. With short names a full cache takes 2 MB. */
+/**
+ * The number of slots in the cache, which is direct-mapped: each line has one possible slot. With short item names a
+ * full cache takes 2 MB.
+ */
 const cacheSlotCount = 8_192;
 /**
- * Lines of one item whose quantities differ by 1 are this many cache slots apart. It is odd, so that all slots are
- * used.
+ * The factor by which a line's quantity is multiplied to compute its cache slot. The factor is odd, so that all slots
+ * are used.
  */
 const quantityStride = 1_031;
 
 /**
- * Creates a function that writes order lines as JSON, with its own cache. `piecesOf` returns one line's JSON in pieces,
- * and must depend only on the line.
+ * Creates a function that serializes order lines as a JSON array, and caches each line's JSON. The callback `piecesOf`
+ * returns strings that concatenate to one line's JSON. Its result must depend only on the line.
  */
 export function createLinesSerializer(
   piecesOf: (line: OrderLine) => readonly string[],

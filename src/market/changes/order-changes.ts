@@ -1,4 +1,4 @@
-/** What happens to orders after they were placed: cancellations, and returns of some units. */
+/** Defines the change feed's entries for orders: placements, cancellations, and returns of units. */
 
 import { optional, varint } from "../../lib/codec.ts";
 import type { OrderNumber, Position } from "../../lib/units.ts";

@@ -39,7 +39,7 @@ const returnAt = (at: number, fulfilled?: true): ReturnRow => ({
   lines: [{ ...unit, ...(fulfilled && { fulfilled }) }],
 });
 
-test("for a line taken from two locations, shipments, undone shipments and returns each affect the correct location's unit", () => {
+test("if an order line has units from two locations, shipments and returns are attributed to the right location", () => {
   const cases: readonly [
     Omit<OrderHistory, "order">,
     state: string | undefined,

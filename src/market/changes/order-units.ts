@@ -1,7 +1,8 @@
 /**
  * Tracks which units of an order are shipped, unshipped or returned. A line's units are numbered, because they may come
- * from different locations. A fulfillment takes the lowest-numbered unshipped units, preferring those that are booked
- * at its location. A return takes the highest-numbered shipped or unshipped units.
+ * from different locations.
+ * - A fulfillment ships the lowest-numbered unshipped units. It prefers units that are reserved at its own location.
+ * - A return is either of shipped or of unshipped units, and takes the highest-numbered ones of that kind.
  */
 import { present } from "../../lib/assert.ts";
 import { joinLines, type LinePart, type OrderLine, partsOf, sliceLine } from "../tables/order-line.ts";
@@ -18,8 +19,8 @@ interface UnitRange {
 type UnitRanges = readonly UnitRange[];
 
 /**
- * The unshipped and the shipped units of one line, each as ascending ranges without returned units. A line that needs
- * no shipping has only unfulfilled units.
+ * The unshipped (`unfulfilled`) and shipped (`fulfilled`) units of one order line, as ascending ranges of unit numbers.
+ * Returned units are in neither. If the line needs no shipping, its units stay in `unfulfilled`.
  */
 export interface LineUnits {
   unfulfilled: UnitRanges;
@@ -49,8 +50,8 @@ const mergeRanges = (first: UnitRanges, second: UnitRanges): UnitRanges =>
   [...first, ...second].sort((a, b) => a.start - b.start);
 
 /**
- * Returns the range of a line's units for which everything that needs shipping, including components, is booked at
- * `location`. The range may be empty.
+ * Returns the range of a line's units that can be shipped entirely from `location`, because the order took them and
+ * their components from there. The range may be empty.
  */
 function unitsBookedAt(order: OrderRow, line: number, location: string): UnitRange {
   const whole = present(order.lines[line], "a line of the order");
@@ -144,13 +145,16 @@ export function unitsByLine({
   return all;
 }
 
-/** Returns a line that contains only these units, with their components and locations. */
+/** Returns a copy of an order line that contains only the units in `ranges`, with their components and locations. */
 export function lineOfUnits(order: OrderRow, line: number, ranges: UnitRanges): OrderLine {
   const whole = present(order.lines[line], "a line of the order");
   return joinLines(ranges.map(({ start, end }) => sliceLine(whole, start, end)))[0] ?? sliceLine(whole, 0, 0);
 }
 
-/** Returns the items, quantities and locations that are committed to these units of a line until they are shipped. */
+/**
+ * Returns the stock (item, quantity and location) that is set aside for shipping some units of an order line. `ranges`
+ * selects the units.
+ */
 export function committedParts(order: OrderRow, line: number, ranges: UnitRanges): readonly LinePart[] {
   const items = order.details?.shipping?.find((each) => each.line === line)?.items;
   if (items === undefined || ranges.length === 0) return [];
@@ -159,7 +163,7 @@ export function committedParts(order: OrderRow, line: number, ranges: UnitRanges
     .map(({ id, quantity, location }) => ({ id, quantity, ...(location !== undefined && { location }) }));
 }
 
-/** Returns all stock that is still committed to the order, ignoring any cancellation. */
+/** Returns the stock that is set aside for the order and not yet shipped. A cancellation of the order is ignored. */
 export function remainingCommittedParts(history: OrderHistory): readonly LinePart[] {
   if (history.order.details?.shipping === undefined) return [];
   return unitsByLine(history).flatMap(({ unfulfilled }, line) =>

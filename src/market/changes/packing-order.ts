@@ -11,8 +11,8 @@ import { committedParts, fulfillmentStateOf, unitsByLine } from "./order-units.t
 import { currentMetadata, fulfillmentsForApi, lineUnitsForApi } from "./shown-order.ts";
 
 /**
- * Whether the buyer has got the whole payment back. It is false for an order that cost nothing, and for an exchanged
- * order of which only a free gift is left to ship.
+ * Whether the buyer has got the whole payment back. Returns false in two cases where the order should still ship: it
+ * cost nothing, or its paid lines were exchanged and only a free gift remains.
  */
 export function isFullyRefunded(history: OrderHistory): boolean {
   const { order, returns = [] } = history;
@@ -22,7 +22,10 @@ export function isFullyRefunded(history: OrderHistory): boolean {
   return unshippedParts(history).some(({ line }) => shares[line] !== 0);
 }
 
-/** Returns the stock that the unshipped units need, at the locations where they are booked. */
+/**
+ * Returns the units that the order still has to ship, per line, item and location. Bundles are broken down into their
+ * components.
+ */
 function unshippedParts(history: OrderHistory) {
   const { order, cancellation } = history;
   const units = cancellation ? [] : unitsByLine(history);

@@ -1,6 +1,8 @@
 /**
- * Splits an order's payment into parts: each line, the shipping, and the fees. Each part has its own discount and taxes.
- * Like line-shares.ts, this file must import no codec.
+ * Splits an order's payment into parts: each line, the shipping, and the fees. Each part has its own discount and
+ * taxes.
+ *
+ * Like line-shares.ts, this file must not import any binary codec.
  */
 import type { Adjustment } from "../tables/order-details.ts";
 import { lineAmounts, type PricedLines, splitByWeight, sum, sumOfAdjustments } from "./line-shares.ts";
@@ -72,8 +74,8 @@ export function paymentParts(order: PricedLines): readonly PaymentPart[] {
   const includedWeights =
     [paidAmounts(lines), paidAmounts(parts)].find((weights) => sum(weights) > 0) ??
     order.lines.map(({ quantity }) => quantity);
-  // Each order-wide tax is spread over what earlier taxes have left of each line's tax share, so that the totals per
-  // tax and per line are both exact.
+  // Split each order-wide tax among the lines. `unlabelled` is each line's share of all order-wide taxes, minus the
+  // taxes split so far. Using it as the weight keeps both the total per tax and the total per line exact.
   let unlabelled = amounts.map(({ orderTax }) => orderTax);
   for (const group of groupTaxes(adjustments)) {
     const byPart = Map.groupBy(group, ({ line, of }) => (of === undefined ? line : lines.length));
@@ -97,8 +99,8 @@ export const paidAmounts = (parts: readonly PaymentPart[]): readonly number[] =>
   parts.map(({ paid }) => paid);
 
 /**
- * Deducts the part of a discount that exceeds the price of its lines. It is taken from the first group of payment
- * parts, then from the next, and so on.
+ * Deducts `amount`, the excess of a discount over the price of the lines that it applies to, from other parts of the
+ * payment. It uses up the first of the `groups`, then the next, and so on.
  */
 function deductDiscount(amount: number, groups: readonly (readonly PaymentPart[])[]): void {
   let left = amount;

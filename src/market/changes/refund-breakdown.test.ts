@@ -26,7 +26,10 @@ const refundStep = (refundMinor: number, target = {}) =>
   ({ kind: "refund", refundMinor, ...target }) as const;
 const amountsWithoutTaxes = ({ taxes: _, ...parts }: RefundBreakdown): number[] => Object.values(parts);
 
-/** Each case lists a refund step, followed by its expected goods, discount, shipping, fee and taxes. */
+/**
+ * Asserts how a series of refunds is broken down. Each case is a refund and its expected amounts, as text: goods,
+ * discount, shipping, fee and taxes.
+ */
 function assertBreakdowns(
   order: PricedLines,
   ...cases: readonly (readonly [Omit<Step, "refundId">, string])[]
@@ -59,7 +62,7 @@ test("a refund's breakdown includes the taxes of the lines or the shipping that 
   );
 });
 
-test("after a return's refund is reversed, the next refund is attributed to the returned units", () => {
+test("after the refund for a return is reversed, the next refund counts as paying for those returned units", () => {
   assertBreakdowns(
     orderWithTwoTaxRates,
     [returnStep(1, 1650), "1000 0 500 0 A=100 B=50"],
@@ -83,7 +86,7 @@ test("order-wide taxes are refunded in proportion to the returned lines, roundin
   );
 });
 
-test("a discount larger than the price of the goods is attributed to shipping, and so is an included tax", () => {
+test("when a discount exceeds the price of the goods, the excess and the included tax count against shipping", () => {
   assertBreakdowns(
     orderOf([100], [shipping, { kind: "discount", amountMinor: -300 }, tax("C", 64, { included: true })]),
     [returnStep(0, 0), "100 -100 0 0"],
@@ -111,7 +114,9 @@ const adjustment = fc.oneof(
 );
 type RefundRequest = readonly [amount: number, returnedLine: number, target: object, reverses: boolean];
 
-/** Turns the random requests into valid refund steps, and ends with a cancellation. */
+/**
+ * Turns randomly generated refund requests into a valid sequence of refunds that ends with the order's cancellation.
+ */
 function toRefundSteps(paid: number, wishes: readonly RefundRequest[]): readonly Step[] {
   const [steps, standing]: [Step[], Step[]] = [[], []];
   const left = (): number => paid - sum(steps.map(({ refundMinor }) => refundMinor));

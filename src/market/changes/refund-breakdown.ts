@@ -1,10 +1,11 @@
 /**
- * Breaks each refund down into goods, discount, shipping, fees and each tax. Breakdowns are computed from the order's
- * history and never stored, so orders from older releases have them too. A refund's breakdown depends only on the
- * refunds and reversals before it.
+ * Breaks each refund down into goods, discount, shipping, fees and each tax.
  *
- * Shops file their taxes with these results, so the arithmetic must not change. The back office uses this file, so it
- * must import no codec.
+ * Breakdowns are computed from the order's history and never stored, so orders from older releases have them too. A
+ * refund's breakdown depends only on the refunds and reversals before it. Shops file their taxes with these results, so
+ * the arithmetic must not change.
+ *
+ * The back office's browser code uses this file, so it must not import any binary codec.
  */
 import { present } from "../../lib/assert.ts";
 import { amountsPaidPerLine, type PricedLines, shareOfUnits, splitByWeight, sum } from "./line-shares.ts";
@@ -31,12 +32,15 @@ interface RefundedPortion extends PaymentPart {
 }
 
 /**
- * For each part of the payment that a refund prefers, the maximum that it takes from there before turning to other
- * parts.
+ * The parts of a payment (lines, shipping, fees) from which a refund should be taken first, each with the most that may
+ * be taken from it.
  */
 type LimitsByPart = ReadonlyMap<PaymentPart, number>;
 
-/** Adds a breakdown to each refund step of an order. The list of steps must be complete and in order. */
+/**
+ * Adds a breakdown (into goods, discount, shipping, fees and taxes) to each of an order's returns, refunds, reversals
+ * and cancellation. `steps` must list all of them, oldest first.
+ */
 export function withBreakdowns<Given extends Step>(
   order: PricedLines,
   steps: readonly Given[],
@@ -71,7 +75,10 @@ function deduct(from: PaymentPart, amounts: PaymentPart, scale: (amount: number)
   return { from, kind: from.kind, paid, discount, taxes };
 }
 
-/** Takes a fraction of each remaining amount of the part. Halves are rounded up. */
+/**
+ * Deducts the fraction `numerator / denominator` from each remaining amount of a payment part, and returns what was
+ * deducted. Amounts are rounded half up.
+ */
 function takeFraction(part: PaymentPart, numerator: number, denominator: number): RefundedPortion {
   const [times, by] = [BigInt(numerator), BigInt(denominator)];
   return deduct(part, part, (amount) => Number((2n * BigInt(amount) * times + by) / (2n * by)));
@@ -87,13 +94,18 @@ class UnrefundedBalance {
   readonly #paidPerLine: readonly number[];
   /** The returned units of each line. */
   readonly #returnedUnitsPerLine: number[] = [];
-  /** What each refund has taken, keyed by its id. */
+  /**
+   * The amounts that each refund took from each part of the payment (lines, shipping, fees), keyed by the refund's id.
+   */
   readonly #portionsByRefundId = new Map<number, readonly RefundedPortion[]>();
-  /** What was paid for the units of each return, keyed by its refund's id. */
+  /**
+   * For each return, the amounts that the buyer had paid for the returned units. Keyed by the id of the return's
+   * refund.
+   */
   readonly #returnValues = new Map<number, LimitsByPart>();
   /**
-   * What was paid for returned units whose refund was then reversed. The next refund is attributed to these amounts
-   * first.
+   * Money still owed for returned units because their refund was reversed, for each part of the payment. The next
+   * refund is attributed to these amounts first.
    */
   readonly #owedForReturns = new Map<PaymentPart, number>();
 
@@ -107,7 +119,8 @@ class UnrefundedBalance {
     const { kind, refundId, refundMinor } = step;
     if (kind === "reversal") return this.#applyReversal(refundId);
     const portions = kind === "return" ? this.#applyReturn(step) : this.#applyRefund(step);
-    // A fully discounted part still has a price and a discount. They are attributed to the final refund.
+    // Add whatever remains of each part to the order's last refund. Even a part for which nothing was paid, because it
+    // was fully discounted, has a price and a discount that must appear in some refund.
     if (kind === "cancellation" || (refundMinor > 0 && sum(paidAmounts(this.#parts)) === 0))
       portions.push(...this.#parts.map((part) => takeFraction(part, 1, 1)));
     this.#portionsByRefundId.set(refundId, portions);

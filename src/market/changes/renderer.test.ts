@@ -70,7 +70,7 @@ test("an order with several lines shows its lines, reference and customer, but n
   for (const field of ["name", "quantity", "price"]) assert.ok(!(field in shown));
 });
 
-test("a cancelled order shows its status and cancellation time, but the reply to a retried order does not", () => {
+test("a cancelled order is rendered with its cancellation, but the reply to a retry of the original request still shows it as filled", () => {
   const renderer = createRenderer("USD");
   const cancellation = {
     order: singleItemOrder.number,

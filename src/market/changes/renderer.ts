@@ -21,7 +21,10 @@ import { historyForApi, lineUnitsForApi } from "./shown-order.ts";
 
 type Purchase = Pick<OrderRow, "shape" | "lines" | "totalMinor" | "reference" | "customer" | "at">;
 
-/** Who reads a reply. Only `staff` sees hidden items. */
+/**
+ * The kind of caller that a reply is for. Only `staff` sees hidden items, and `public-without-figures` sees no sales
+ * figures.
+ */
 export type Audience = "staff" | "public" | "public-without-figures";
 
 /** Renders JSON for one market. The default audience is its staff. */
@@ -117,7 +120,7 @@ function audienceRenderer(currency: string, digits: number, audience: Audience):
   const money = quoteJson(currency);
   let lastAt = Number.NaN;
   let lastIso = "";
-  // The last result is cached, because all changes of one log entry have the same time.
+  // Formats a time in ISO 8601. The last result is cached, because all changes of one log entry have the same time.
   const iso = (at: number): string => {
     if (at !== lastAt) {
       lastAt = at;

@@ -15,8 +15,8 @@ export const currentMetadata = (history: OrderHistory): Metadata | undefined =>
   (eventsOfKind(history, "order-changed").at(-1)?.texts ?? history.order.details)?.metadata;
 
 /**
- * Returns the customer whose erasure removes the order's current metadata. During an erasure, the order may already
- * have lost its customer while its last metadata change still has one.
+ * Returns the customer to whom the order's current metadata belongs, so that erasing them removes it. In the middle of
+ * an erasure, the order may already lack its customer, while its last metadata change still names them.
  */
 export const metadataOwner = (history: OrderHistory): string | undefined =>
   history.order.customer ?? eventsOfKind(history, "order-changed").at(-1)?.texts.customer;

@@ -144,7 +144,10 @@ function decide(schema: Schema, transaction: Transaction, command: AnyCommand): 
   return reply;
 }
 
-/** Runs the `onStockReleased` handlers if the current command freed units. `from` is the index of its first movement. */
+/**
+ * Runs the `onStockReleased` handlers if the current command freed units. `from` is the index of the command's first
+ * stock movement in `transaction.movements`.
+ */
 function runOnStockReleased({ onStockReleased }: Schema, transaction: Transaction, from: number): void {
   let freed: Set<ItemId> | undefined;
   for (let i = from; i < transaction.movements.length; i++) {
@@ -160,8 +163,9 @@ function hasRecordedChanges({ market: { position }, orders, journal }: Transacti
 }
 
 /**
- * Records in the journal who sent the command. The sender's note is linked to a customer, so that erasing that customer
- * removes it: the customer of `order`, or else the one that the command names.
+ * Records in the journal who sent the command, with the sender's optional note. The note may contain personal data, so
+ * it is linked to a customer and erased with them. That is the customer of `order` if given, and otherwise the
+ * command's customer.
  */
 function recordActor(
   transaction: Transaction,
@@ -191,8 +195,9 @@ function recordActor(
 }
 
 /**
- * If the journal's last row has nothing but this same API key as its actor, adds a row that shares its list of changes,
- * and returns true. The store then copies and serialises that list only once for all orders of a batch.
+ * An optimisation for batches, whose orders all come from one API key. If the journal's last row records only that
+ * `key` sent a command, this appends a row that shares the same `entries` array, and returns true. The store then
+ * copies and serialises that array only once.
  */
 function reuseLastActorRow({ market, at, journal }: Transaction, key: NonNullable<Actor["key"]>): boolean {
   const { entries = [] } = journal.at(-1) ?? {};

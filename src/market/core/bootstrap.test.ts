@@ -37,7 +37,7 @@ test("a market bootstrapped by several commands has the items of the definition,
   assert.deepEqual(validateDefinition(shop.market.definition), []);
 });
 
-test("a bootstrap command is ignored if its items already exist, or if earlier items are still missing", () => {
+test("a command that adds initial items is ignored if they already exist, or if earlier initial items are still missing", () => {
   const shop = new Shop();
   shop.runOne(bootstrapCommandAfter());
   const counts = [6, 3, 3, 0, 6, 6, 7].map((there) => {
@@ -58,7 +58,7 @@ test("a market restored from a state saved during its bootstrap is still incompl
   assert.ok(isBootstrapped(restored));
 });
 
-test("a market with few items is bootstrapped by a single command, and then takes orders", () => {
+test("a market with few items is created by a single command, and then takes orders", () => {
   assert.deepEqual(bootstrapCommand(latestRules, sevenItemMarket, undefined), {
     kind: "found",
     rules: latestRules,

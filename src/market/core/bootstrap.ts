@@ -1,7 +1,9 @@
 /**
- * The commands that bootstrap a market. A large market needs several, so that each log entry has an ordinary size and a
- * replica can apply it between two heartbeats. Item i of the definition becomes item i of the market. So the
- * market's number of items determines the next command, whichever replica leads.
+ * The commands that create a market with its initial items. A large market needs several commands, so that each log
+ * entry is small enough to be applied between two heartbeats.
+ *
+ * The items are added in the order of the market's definition. So after a failover, the new leader can tell from the
+ * number of existing items which command comes next.
  */
 
 import type { MarketDefinition } from "../definition/definition.ts";

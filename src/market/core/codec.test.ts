@@ -75,7 +75,7 @@ test("replies and rows of every kind are the same after encoding and decoding", 
   fc.assert(
     fc.property(someCommands, (list) => {
       const shop = openShop();
-      // Add a valid cancellation, because most generated ones refer to no existing order.
+      // Add one cancellation that succeeds. Most randomly generated ones refer to no existing order.
       const first = order(inSession(40), "buy", named("Rope", 1));
       const cancel: Command = { kind: "cancel", id: inSession(41), order: orderNumber(0) };
       const second = order(inSession(48), "buy", named("Rope", 1));
@@ -86,7 +86,7 @@ test("replies and rows of every kind are the same after encoding and decoding", 
         lines: [{ line: 0, quantity: 1 }],
         restock: true,
       };
-      // Add a valid item, because most generated items have a name that is taken.
+      // Add one `add-item` command that succeeds. Most randomly generated ones are refused, because the name is taken.
       const item = { name: "Never drawn", priceMinor: 1, quantity: 1 };
       const add: Command = { kind: "add-item", id: inSession(42), item };
       const change: Command = {
@@ -95,7 +95,7 @@ test("replies and rows of every kind are the same after encoding and decoding", 
         item: named("Rope", 1).item,
         priceMinor: 7,
       };
-      // Add a valid hold, because most generated holds are too large.
+      // Add one hold that succeeds. Most randomly generated ones are too large.
       const hold: Command = {
         kind: "hold",
         id: inSession(44),
@@ -250,7 +250,8 @@ test("an item name of 128 emoji decodes, because the length limit counts code po
 });
 
 test("decoding accepts item names that would be rejected as new names, so that old logs stay readable", () => {
-  // A later version of Unicode may compose characters that an earlier one did not.
+  // This name is not in Unicode NFC. It must still decode, because a name that was in NFC when it was logged may not be
+  // under a later Unicode version.
   const item = { name: "A\u0308pfel ", title: "fo\u200bx", topic: "..", priceMinor: 1, quantity: 1 };
   for (const command of [
     { ...bootstrapGoods, definition: { ...goods, name: "A\u0308", currency: "EUE", items: [item] } },
@@ -270,8 +271,8 @@ test("decoding rejects a replayed reply that contains another replayed reply", (
   const command = order(idempotencyKeyId(1), "buy", named("Nix", 1));
   shop.runOne(command);
   const bytes = encodeReply(shop.runOne(command));
-  // The offset of the stored reply's kind, after the outer kind and position, the id, the body's hash, the tick and
-  // the position.
+  // Find the byte that holds the kind of the inner reply. Before it come the outer kind and position (2 bytes), the
+  // request id (17), the body's hash (16), and a tick and a position (2).
   const outcome = 2 + 17 + 16 + 2;
   assert.equal(bytes[outcome], 3);
   bytes[outcome] = 4;

@@ -47,34 +47,40 @@ interface CommandBehaviour<C, Replies, Refusals, Changes> {
    * version.
    */
   readonly since: number | { of(command: C): number }["of"];
-  /** Returns which orders and journal rows must be loaded from the store before `decide` runs. */
+  /**
+   * Returns which stored rows the command needs: orders, and rows of the history of changes (the journal). They are
+   * loaded from disk before `decide` runs.
+   */
   loads(command: C): Loads;
   /**
-   * Adds to the write set the items that the command may change. It also notes effects that make the write sets of
-   * later commands uncertain, such as renames.
+   * Adds the items that the command may change to `writeSet`, the set of items that its log entry may change. It must
+   * also note there any effect that makes this prediction unreliable for later commands, such as renaming an item.
    */
   affects(command: C, writeSet: WriteSet): void;
   /**
-   * The items that the submitting front-end stops serving from its cache before it sends the command, so that the
-   * leader need not wait for it to acknowledge their invalidation (docs/design/caches.md). Define this only for a
-   * command that names all the items it usually changes.
+   * Returns the items that the front-end *claims* for this command: it stops serving them from its cache before it
+   * sends the command. The leader then need not wait for that front-end to acknowledge their invalidation
+   * (docs/design/caches.md). Define this only for a command that names all the items that it usually changes.
    */
   claims?(command: C): readonly ItemReference[];
-  /** The estimated cost of applying the command (market/values/work.ts). */
+  /** The estimated cost of applying the command, in the units that market/values/work.ts defines. */
   readonly work: number | { of(command: C): number }["of"];
   readonly replies: readonly Replies[];
   readonly refusals: readonly Refusals[];
   /** The kinds of changes that the command may add to the feed. */
   readonly changes: readonly Changes[];
   /**
-   * Changes the market, or refuses without any change. It must be deterministic: no clock, no random numbers, no I/O.
-   * Returns a new object; a command without replies returns nothing, and is answered `done`.
+   * Executes the command: either changes the market, or returns a refusal and changes nothing. It must be
+   * deterministic: no clock, no random numbers, no I/O.
+   *
+   * The returned reply must be a new object. A command that declares no replies returns nothing, and its sender gets
+   * the reply `done`.
    */
   decide(
     transaction: Transaction,
     command: C,
   ): NoInfer<[Replies] extends [never] ? void : WithoutPosition<ValueOf<Replies>> | ValueOf<Refusals>>;
-  /** The command's line in `log show`. */
+  /** Describes the command in one line, for the output of `bazaar log show`. */
   describe(command: C): string;
 }
 
@@ -83,24 +89,39 @@ interface CommandDescription<Kind, From, Body, Later, C> {
   /** The first byte of the command's encoding. */
   readonly code: number;
   readonly from: From;
-  /** The fields of the request. Their hash tells a retry from a different request that reuses the same request id. */
+  /**
+   * The command's fields. If a request id is used again, the hash of these fields tells a retry from a different
+   * request.
+   */
   readonly body: Body;
-  /** A second encoding, for fields that are added after a release if `body` has no flag for them (see `extendedMember` in codec.ts). */
+  /**
+   * Fields that were added to the command after its release, when the encoding of `body` had no flag bit left for them.
+   * A command with any of these fields is encoded with `code` as its first byte (see `extendedMember` in codec.ts).
+   */
   readonly later?: { readonly code: number; readonly body: Later };
-  /** Validates the fields in combination. Decoding fails if this returns a message. */
+  /**
+   * Checks that the command's fields are valid in combination, and returns an error message if not. Decoding the
+   * command then fails.
+   */
   problem?(command: C): string | undefined;
   /**
-   * Additional cost that depends on the market's state, such as for the components of bundles. The leader includes it
-   * when it decides how many commands fit into a log entry.
+   * The part of the command's processing cost that depends on the market's state, such as on the number of components
+   * in a bundle. The leader adds it to `work` when it decides how many commands fit into a log entry.
    */
   workIn?(market: Market, command: C): number;
-  /** Whether an idle market logs this command too. Such a command does not count as activity, and is archived like a tick. */
+  /**
+   * Whether this is a background command that appears in the log even while the market is idle, as clock ticks do. Such
+   * a command does not count as activity, and the archive treats it like a tick.
+   */
   isRoutine?(command: C): boolean;
-  /** Returns how many copies of this command the leader should propose after a tick. The command must have no body. */
+  /**
+   * Returns how many copies of this command the leader should propose by itself after each clock tick. Only a command
+   * without fields may define this.
+   */
   due?(market: Market): number;
   /**
-   * Returns the body of a command that the leader should append to the same log entry as its tick, or undefined for
-   * none.
+   * Called at each clock tick. Returns the fields of a command that the leader should append to the same log entry as
+   * the tick, or undefined if none is needed.
    */
   propose?(market: Market): Omit<C, "kind"> | undefined;
 }
@@ -113,7 +134,10 @@ export interface CommandKind<
 > extends Member<C>,
     Omit<CommandBehaviour<C, Replies, Refusals, Changes>, "decide"> {
   readonly from: Sender;
-  /** The encoding of the command's body alone. */
+  /**
+   * The codec for only those fields that a retry must repeat unchanged. It omits the request id and the other fields
+   * marked with `outsideBody`.
+   */
   readonly body: Member<C>;
   decide(transaction: Transaction, command: C): AnyDecision | undefined;
   workIn?(market: Market, command: C): number;
@@ -125,8 +149,8 @@ export interface CommandKind<
 const codecsOutsideBody = new WeakSet<Codec<unknown>>();
 
 /**
- * Excludes a field from the body's hash, so that a retry may differ in it: a random id, or a limit that the operator may
- * change.
+ * Excludes a command's field from the hash that tells a retry from a different request. Use it for fields that may
+ * differ between retries, such as a random id, or a limit that the operator may change.
  */
 export function outsideBody<C extends Codec<unknown>>(codec: C): C {
   const marked = { ...codec };
@@ -166,10 +190,10 @@ export function command<
 
 const noLoads: Loads = {};
 
-/** The `loads` of a command that reads no stored rows. */
+/** Use this as the `loads` function of a command that needs no stored rows to be loaded. */
 export const nothing = (): Loads => noLoads;
 
-/** The `affects` of a command that changes no items. */
+/** Use this as the `affects` function of a command that changes no items. */
 export const noItems = (): void => {};
 
 export function allItemsAffected(_: unknown, writeSet: WriteSet): void {

@@ -1,4 +1,7 @@
-/** The description of a feature: everything that it adds to the market. app/features.ts lists them. */
+/**
+ * The type `Feature`, which declares everything that one feature adds to the market, such as tables, commands and
+ * queries. All features are listed in app/features.ts.
+ */
 
 import type { Settings } from "../../lib/command-line/setting.ts";
 import type { Subcommand } from "../../lib/command-line/subcommand.ts";
@@ -16,21 +19,21 @@ import type { WriteSet } from "./write-set.ts";
 /** The market's access control. Only one feature may define it. */
 export interface GateRules {
   /**
-   * Returns the summary of the access settings that replicas send to front-ends and catalogs in every leadership
-   * notice.
+   * Returns a summary of the access settings. Replicas include it in every message that tells front-ends and catalogs
+   * who the leader is.
    */
   state(market: Market): {
-    /** The position of the last change to access control, or 0 if there was none. */
+    /** The log position of the last change to the access settings, or 0 if there was none. */
     readonly changed: number;
-    /** How strict the access mode is, from 0 for an open market. */
+    /** How strict the access mode is: 0 for an open market, and higher for stricter modes. */
     readonly level: number;
-    /** The minimum rules version that a front-end must know for replicas and catalogs to serve it. */
+    /** Replicas and catalogs serve a front-end only if it supports at least this rules version. */
     readonly rules: number;
   };
   readonly refusal: RefusalKind;
   /**
-   * Whether the command may proceed; checked before its stored reply is looked up. If not, it gets `refusal`, which is not
-   * stored.
+   * Whether access control allows the command. This is checked first, even before a retry's stored reply is looked up.
+   * A command that is not allowed gets `refusal`, which is not stored for retries.
    */
   admits(market: Market, command: AnyCommand): boolean;
 }
@@ -42,14 +45,18 @@ export interface GateRules {
 export interface FinalChange<T = AnyChange> {
   readonly change: ChangeKind<T>;
   /**
-   * Returns the command that applies the `dropped` change again, or undefined if none is needed. `own` lists the
-   * restored market's changes with the same `key`, such as the same hold id.
+   * Returns the command that repeats `dropped`, a change that the restore would otherwise lose, or undefined if no
+   * command is needed. `own` lists the changes that the restored market already has for the same subject, such as the
+   * same hold.
    */
   keep(dropped: T, own: readonly AnyChange[]): AnyCommand | undefined;
 }
 
 interface PausedNote extends Readonly<Record<"title" | "meaning" | "advice", string>> {
-  /** Set if the operator may have intended the pause. Otherwise it is shown as a warning, which makes `doctor` fail. */
+  /**
+   * Set to `notice` if the operator may have paused the activity on purpose. Otherwise the pause is shown as a warning,
+   * which makes `doctor` fail.
+   */
   readonly severity?: "notice";
 }
 
@@ -66,7 +73,7 @@ export interface Feature {
   readonly settings?: Settings;
   /** The events that the feature's front-end code reports to `watch` and the logs, keyed by kind. */
   readonly events?: EventKinds;
-  /** The feature's periodic work, done at every tick. It runs under all versions of the rules. */
+  /** A task that the feature runs at every tick (once a second), under all rules versions. */
   readonly tick?: {
     readonly changes: readonly ChangeKind[];
     affects(writeSet: WriteSet): void;
@@ -75,11 +82,15 @@ export interface Feature {
   /** Called when the market has adopted newer rules. `before` is the previous rules. */
   adopted?(transaction: Transaction, before: Rules): void;
   /**
-   * Hooks that preserve state across a point-in-time restore. Each returns commands, without request ids, that the
-   * restored market applies first. `market` is the state at the restore point.
+   * Hooks that let the feature keep data which a point-in-time restore would otherwise lose. Each returns commands,
+   * without request ids, that the restored market applies before any others. `market` is the state at the restore
+   * point.
    */
   readonly rewind?: {
-    /** Returns the commands that carry over what must survive from the `newest` state. */
+    /**
+     * Returns the commands that copy the data that must survive the restore from `newest`, the market's latest archived
+     * state.
+     */
     carryOver?(market: Market, newest: Market): readonly AnyCommand[];
     /**
      * Called for each command that the restore drops. If that command's effect must survive, returns a command that
@@ -97,8 +108,8 @@ export interface Feature {
   readonly gauges?: Readonly<Record<string, { readonly help: string; of(market: Market): number }>>;
   readonly gate?: GateRules;
   /**
-   * Whether the feature has background work for front-ends, such as webhook deliveries. The leader tells the
-   * front-ends.
+   * Whether the feature currently has background work for front-ends, such as webhook deliveries. The leader passes
+   * this on to the front-ends.
    */
   needsFrontends?(market: Market): boolean;
 }

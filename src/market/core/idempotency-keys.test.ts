@@ -111,13 +111,14 @@ test("replies stored under rules version 1 are still replayed after the market a
   const again = batchCommands([lamp, rope], (place) => [earlierKey(place)]);
   assert.deepEqual(runEachForOutcome(shop, again), ["replayed", "replayed"]);
   assert.deepEqual(runEachForOutcome(shop, stored), ["replayed", "replayed"]);
-  // A new request in the form of rules version 1 is refused: it may already have arrived in the new form.
+  // After the upgrade, an unknown request id in the format of rules version 1 is refused. The same request may already
+  // have been executed under its id in the new format.
   const late = order({ kind: "key", key: earlierKey(9) }, "buy", lamp);
   assert.deepEqual(runEachForOutcome(shop, [late]), ["too-old"]);
   assert.equal(shop.orders.length, 2);
 });
 
-test("a restored market keeps its rules version, and the deadline for idempotency keys of version 1", () => {
+test("a market reloaded from its state keeps its rules version, and the time until which it accepts idempotency keys stored under version 1", () => {
   const shop = openShop(undefined, 1);
   shop.run([tick, { kind: "adopt-rules", version: 2 }, { kind: "adopt-rules", version: 2 }]);
   const { rules, earlierKeysUntil } = shop.market;

@@ -57,8 +57,9 @@ export function keysToLookUp(ids: Iterable<RequestId>): readonly Hash128[] {
 }
 
 /**
- * Returns the derived idempotency keys for a second look-up in the store. If a batch's key has a stored reply, its
- * other orders may have replies under derived keys. `stored` has the results of the first look-up.
+ * Returns the keys for a second look-up of stored replies. The replies to a batch's orders are stored under keys
+ * derived from the batch's idempotency key. They can exist only if the first look-up (`stored`) found a reply under
+ * that key.
  */
 export function batchKeysToLookUp(ids: Iterable<RequestId>, stored: StoredRows): readonly Hash128[] {
   const keys: Hash128[] = [];
@@ -90,9 +91,9 @@ export function deduplicate(
 }
 
 /**
- * Deduplicates by an idempotency key in the form of rules version 1. Under later versions, a request in that form
- * without a stored reply is refused: its retry could arrive in the new form, would not match, and would be applied
- * again.
+ * Deduplicates a request whose idempotency key is in the old encoding of rules version 1. Under later rules, such a
+ * request is refused unless it already has a stored reply. Otherwise its retry could arrive in the new encoding, fail
+ * to match, and be applied a second time.
  */
 function deduplicateLegacyKey(
   transaction: Transaction,
@@ -133,15 +134,16 @@ function deduplicateInBatch(
     return replayOrRefuse(market, existing, content);
   const own = batchOrderKey(key, place);
   const earlier = findUnexpiredReply(transaction, own);
-  // A reply that is older than the one under the batch's key belongs to an expired batch with the same idempotency key.
+  // Use this order's stored reply only if it is newer than the batch's first reply (`existing`). An older one is left
+  // over from an expired batch that had the same idempotency key.
   if (earlier !== undefined && earlier.position > existing.position)
     return replayOrRefuse(market, earlier, body);
   return { kind: "fresh", id: { kind: "key", key: own }, body };
 }
 
 /**
- * If this reply is stored under a batch's own key, returns its order's index in the batch. Otherwise returns
- * `undefined`.
+ * One reply of a batch is stored under the batch's own idempotency key. If this is such a reply, returns its order's
+ * index in the batch, and otherwise `undefined`.
  */
 function placeInBatch({ id }: StoredReply): number | undefined {
   return id.kind === "key" ? id.place : undefined;

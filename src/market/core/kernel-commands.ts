@@ -129,7 +129,7 @@ export function kernelCommands(features: readonly Feature[], latestRules: number
       decide: acknowledge,
       describe: ({ session, below }) => `acknowledge session ${session} below ${below}`,
     }),
-    /** One second has passed on the leader's monotonic clock. */
+    /** The tick command, which advances the market's time: one second has passed on the leader's monotonic clock. */
     command({
       ...commandDefaults,
       kind: "tick",

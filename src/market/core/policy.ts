@@ -8,19 +8,20 @@ import type { AnyCommand, CommandKind } from "./command.ts";
 import type { WriteSet } from "./write-set.ts";
 
 /**
- * Middleware around a command. A policy may refuse or amend the command, and may write rows before or after it, in the same
- * transaction. `C` has the fields of the command that the policy needs.
+ * Middleware around a command. A policy may refuse or amend the command. It may also write rows before or after the
+ * command runs, in the same transaction. The type `C` lists the command's fields that the policy needs.
  */
 export interface Policy<C extends AnyCommand, Refusals = never> {
   readonly refusals: readonly Refusals[];
-  /** The changes that the policy itself records. */
+  /** The kinds of change that the policy itself may add to the change feed. */
   readonly changes?: readonly ChangeKind[];
   /**
-   * Returns a refusal, or calls `decide` once, which runs the remaining policies and the command. The policy may pass an
-   * amended copy of the command, and may restate a refusal that `decide` returns.
+   * Either returns a refusal, or calls the `decide` argument once, which runs the remaining policies and then the
+   * command. The policy may pass it an amended copy of the command, and may replace a refusal that it returns with
+   * another one.
    *
-   * Nothing is rolled back. So a policy must not refuse after `decide` has succeeded, and whatever it writes before that call
-   * stays even if the command is refused.
+   * Nothing is rolled back. So a policy must not refuse after the command has succeeded. And whatever the policy writes
+   * beforehand stays, even if the command is refused.
    */
   readonly decide: <Decision extends AnyDecision>(
     transaction: Transaction,
@@ -29,7 +30,7 @@ export interface Policy<C extends AnyCommand, Refusals = never> {
   ) => Decision | ValueOf<Refusals>;
 }
 
-/** Any policy that accepts the command `C`. */
+/** A policy that can be applied to commands of the type `C`. */
 interface PolicyFor<C> extends Omit<Policy<AnyCommand, RefusalKind>, "decide"> {
   readonly decide: (
     transaction: Transaction,
@@ -38,15 +39,18 @@ interface PolicyFor<C> extends Omit<Policy<AnyCommand, RefusalKind>, "decide"> {
   ) => AnyDecision;
 }
 
-/** Runs after every command that frees units, at the same position of the log. */
+/**
+ * A hook that runs after every command that makes units available again. Its changes get the same log position as that
+ * command.
+ */
 export interface StockReleaseHandler {
   readonly changes: readonly ChangeKind[];
   /**
-   * Adds to the write set the items that `run` may change. It is called once before and once after the entry's commands
-   * are added.
+   * Adds the items that `run` may change to `writeSet`, the set of items that a log entry may change. It is called
+   * twice per entry: before and after the entry's commands add their own items.
    */
   affects(writeSet: WriteSet): void;
-  /** `items` are the items that have gained free units. */
+  /** Reacts to the freed stock. `items` are the items that have gained available units. */
   run(transaction: Transaction, items: ReadonlySet<ItemId>): void;
 }
 
@@ -59,7 +63,10 @@ export interface PolicyTable<C extends AnyCommand = AnyCommand> {
   readonly onStockReleased: readonly StockReleaseHandler[];
 }
 
-/** An untyped policy table for the kernel, which does not know the features' commands. */
+/**
+ * A `PolicyTable` without specific command types, for the market's core code, which does not know the features'
+ * commands.
+ */
 export interface AnyPolicyTable extends Omit<PolicyTable, "commands"> {
   readonly commands: Readonly<Record<string, readonly PolicyFor<never>[]>>;
 }

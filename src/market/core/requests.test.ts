@@ -94,7 +94,7 @@ test("two idempotency keys whose hashes share their first 32 bits are treated as
   );
 });
 
-test("an idempotency key is remembered for its whole lifetime, and can be reused one tick later", () => {
+test("an idempotency key is remembered until the end of its retention time, and can be reused one tick later", () => {
   const shop = openShop();
   const command = order(idempotencyKeyId(1), "buy", named("Lamp", 1));
   shop.runOne(command);
@@ -112,7 +112,7 @@ test("a request in an unknown session is refused as too old", () => {
   });
 });
 
-test("an acknowledged sequence number is refused as too old, and its stored reply is deleted", () => {
+test("once a front-end acknowledges a request's reply, the stored reply is deleted, and a repeat is refused as too old", () => {
   const shop = openShop();
   const command = order(inSession(0), "buy", named("Lamp", 1));
   shop.runOne(command);
@@ -122,7 +122,7 @@ test("an acknowledged sequence number is refused as too old, and its stored repl
   assert.equal(shop.orders.length, 1);
 });
 
-test("a sequence number that an acknowledgement lists as still open keeps its stored reply", () => {
+test("the market keeps a request's stored reply while the front-end's acknowledgements list that request as unanswered", () => {
   const shop = openShop();
   shop.run([0, 1, 2].map((i) => order(inSession(i), "buy", named("Lamp", 1))));
   shop.runOne(acknowledgement(3, [1]));
@@ -135,7 +135,7 @@ test("a sequence number that an acknowledgement lists as still open keeps its st
   assert.equal(shop.runOne(order(inSession(1), "buy", named("Lamp", 1))).kind, "too-old");
 });
 
-test("a delayed request is still applied if the session's acknowledgement listed its sequence number as open", () => {
+test("a delayed request is still applied if the front-end's acknowledgement of later requests listed it as unanswered", () => {
   const shop = openShop();
   shop.runOne(acknowledgement(5, [3]));
   assert.equal(shop.runOne(order(inSession(3), "buy", named("Lamp", 1))).kind, "placed");
@@ -143,7 +143,7 @@ test("a delayed request is still applied if the session's acknowledgement listed
   assert.equal(shop.runOne(order(inSession(2), "buy", named("Lamp", 1))).kind, "too-old");
 });
 
-test("a delayed acknowledgement cannot reopen a sequence number that was already acknowledged", () => {
+test("once a request's reply is acknowledged, a delayed acknowledgement that lists it as unanswered cannot make it run again", () => {
   const shop = openShop();
   const command = order(inSession(3), "buy", named("Lamp", 1));
   shop.runOne(command);
@@ -161,7 +161,7 @@ test("an acknowledgement with a lower sequence number does not undo an earlier, 
   assert.equal(shop.runOne(order(inSession(5), "buy", named("Lamp", 1))).kind, "placed");
 });
 
-test("an acknowledgement for an unknown session is answered with `done`", () => {
+test("the market answers `done` when a front-end acknowledges replies for a session that does not exist", () => {
   const shop = openShop();
   assert.equal(shop.runOne(acknowledgement(9, [], 50)).kind, "done");
 });
@@ -196,7 +196,7 @@ function formattedStateHash(shop: Shop): string {
     .join("");
 }
 
-test("a tick closes a session that was idle for longer than stored replies last, and deletes its replies", () => {
+test("a front-end's session expires with its stored replies once it has been idle for longer than their retention time", () => {
   const shop = openShop();
   shop.run([order(inSession(0), "buy", named("Lamp", 1)), { kind: "open-session" }]);
   const next = shopAfterTicks(shop, answerLifetimeTicks + 3_600 - (answerLifetimeTicks % 3_600) - 1);
@@ -207,7 +207,7 @@ test("a tick closes a session that was idle for longer than stored replies last,
   assert.equal(next.runOne(order(inSession(1, 4), "buy", named("Lamp", 1))).kind, "placed");
 });
 
-test("a session that was idle for exactly the lifetime of stored replies stays open", () => {
+test("a front-end's session does not expire when its idle time exactly equals the retention time of stored replies", () => {
   const next = shopAfterTicks(openShop(), answerLifetimeTicks - 1);
   next.runOne(tick);
   assert.deepEqual(next.closedSessions, []);

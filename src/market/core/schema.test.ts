@@ -49,7 +49,7 @@ const notes = makeFeature("notes", {
 const noPolicies = { commands: {}, onStockReleased: [] };
 const schema = assembleSchema([notes], noPolicies);
 
-/** Returns the parts of a second feature that has one command, with these properties overridden. */
+/** Returns a partial feature definition with a single command. `more` overrides properties of that command. */
 const withOneCommand = (more: Partial<CommandKind>): Partial<Feature> => ({
   commands: [makeCommand("other", 51, more)],
 });
@@ -69,7 +69,7 @@ function encodeAndVerify<T>(codec: Codec<T>, value: T): Uint8Array {
 const note = { kind: "note", text: "a", limit: 7 };
 const signedNote = { ...note, author: "b" };
 
-test("an encoded command starts with its code, or with its second code if it uses fields that were added later", () => {
+test("an encoded command starts with its type code, or with an alternative code if it uses fields added in a later version", () => {
   assert.deepEqual([...encodeAndVerify(schema.command, note)], [50, 1, 97, 7]);
   assert.deepEqual([...encodeAndVerify(schema.command, signedNote)], [150, 1, 97, 7, 1, 1, 98]);
   assert.equal(schema.kindOf(signedNote), notes.commands[0]);
@@ -82,7 +82,7 @@ test("the schema rejects command codes, reply codes and table names that no feat
   assert.throws(() => schema.tableNamed("cells"), /cells/);
 });
 
-test("a command's body hash covers its kind and all its fields, except those marked `outsideBody`", () => {
+test("the hash that identifies a repeated command covers its kind and all its fields, except those marked `outsideBody`", () => {
   const both = assembleWith(withOneCommand({}));
   const hashWith = (fields: object) => both.bodyHash({ ...note, ...fields });
   assert.deepEqual(hashWith({ limit: 8 }), hashWith({}));
@@ -109,7 +109,7 @@ test("stored replies of every kind survive encoding and decoding, and have disti
   assert.equal(schema.kindOfReply(refused).describe(refused), "refused, too-long: 9 letters");
 });
 
-test("a journal row can encode changes declared by a command and by a feature's tick", () => {
+test("a journal row can encode the kinds of change that a command declares, and those that a feature's periodic task declares", () => {
   const tick = { changes: [makeChange("ticked", 51)], affects: noItems, run() {} };
   const entries = [{ kind: "note-added" }, { kind: "ticked" }];
   encodeAndVerify(assembleWith({ tick }).journalRow, { position: position(1), at: 0, entries });
@@ -126,7 +126,7 @@ test("the latest rules version is the highest that any table, command or rule se
   for (const version of [0, next]) assert.throws(() => schema.rulesOf(version), /unknown rules version/);
 });
 
-test("a versioned rule keeps its value in later versions until one of them changes it", () => {
+test("a rule keeps its value in later rules versions, until one of them changes it", () => {
   const limits = [1, 2, 3, 4].map((version) => Reflect.get(schema.rulesOf(version), "notesMax"));
   assert.deepEqual(limits, [1, 1, 2, 2]);
 });

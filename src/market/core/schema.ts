@@ -1,4 +1,7 @@
-/** Joins the descriptions of the kernel and of all features into the codecs and look-ups that processes use. */
+/**
+ * Builds the market's schema: the codecs and look-up tables for all commands, replies and tables. They are collected
+ * from the market's core and from every feature.
+ */
 
 import { assert, present } from "../../lib/assert.ts";
 import { ByteWriter, DecodeError } from "../../lib/bytes.ts";
@@ -55,15 +58,16 @@ export interface Schema extends StateSchema {
 
 const byKind = ({ kind }: { readonly kind: string }): string => kind;
 
-/** Returns a function that finds a description by its name. */
+/** Returns a function that finds a declaration, such as a command's, by its name. */
 function createLookup<T extends { readonly name: string }>(described: readonly T[]): (name: string) => T {
   const byName = new Map(described.map((each) => [each.name, each]));
   return (name) => present(byName.get(name), name);
 }
 
 /**
- * Returns the newest rules version that any feature declares. A `since` that is a function cannot be inspected, so the
- * version that it returns must also appear in a rule set.
+ * Returns the newest rules version that any feature declares, in a rule set or in the `since` field of a table or
+ * command. A `since` that is a function is ignored here, so every version that it returns must also appear in a rule
+ * set.
  */
 function latestRulesOf(features: readonly Feature[]): number {
   const versions = [kernelRules, ...features.flatMap(({ rules }) => rules ?? [])].flatMap(({ changes }) =>
@@ -220,8 +224,8 @@ export function assembleSchema(features: readonly Feature[], policies: AnyPolicy
   const tables = [itemsTable, sessionsTable, ...featureTables];
   assertDistinct(features, tables, ruleSets);
   const queries = features.flatMap((each) => each.queries);
-  // This codec is built only to check that codes and names are unique. protocol/reads/read-request.ts builds the one
-  // that is used.
+  // Called only because it throws if two queries have the same code or name. The codec that is really used is built in
+  // protocol/reads/read-request.ts.
   union("a query", byKind, queries);
   const commands: readonly CommandKind[] = [
     ...kernelCommands(features, latestRules),
@@ -260,7 +264,7 @@ export function assembleSchema(features: readonly Feature[], policies: AnyPolicy
     bodyHash(command) {
       scratch.reset();
       body.write(scratch, command);
-      // The API key is not hashed, so that a request can be retried with another key.
+      // Hash who sent the command, except for the API key, so that a request can be retried with another API key.
       if ((command.by?.buyer ?? command.by?.note) !== undefined) {
         const { key: _, ...others } = command.by as Actor;
         actor.write(scratch, others);

@@ -31,7 +31,7 @@ export function openSession(transaction: Transaction): SessionId {
 
 function closeLongestIdle(transaction: Transaction): void {
   let idlest: Session | undefined;
-  // Ids ascend, so the oldest of equally idle sessions is found first.
+  // Sessions are iterated oldest first, so among equally idle sessions the oldest is closed.
   for (const session of transaction.market.sessions.values()) {
     if (idlest === undefined || session.tick < idlest.tick) idlest = session;
   }
@@ -69,8 +69,11 @@ export function limitStoredReplies(transaction: Transaction, session: Session): 
 }
 
 /**
- * Deletes the stored replies with a sequence number below `below`, except those in `open`. An acknowledged sequence
- * number stays acknowledged: if a delayed acknowledgement reopened it, its request could be applied twice.
+ * Deletes the session's stored replies with a sequence number below `below`, except those listed in `open`, which the
+ * front-end still needs.
+ *
+ * A number in `open` is ignored if it was already acknowledged. Otherwise a delayed message could make the market treat
+ * that request as new, and apply it twice.
  */
 function acknowledgeBelow(
   transaction: Transaction,
@@ -88,7 +91,7 @@ function acknowledgeBelow(
       if (!kept.has(sequence)) deleteSessionReply(transaction, session, sequence);
     }
   } else {
-    // The range of sequence numbers is larger than the number of stored replies, so iterate over the replies.
+    // There are fewer stored replies than sequence numbers in the range, so it is faster to iterate over the replies.
     for (const { sequence } of allAnswers(session.answers)) {
       if (sequence < below && !kept.has(sequence)) deleteSessionReply(transaction, session, sequence);
     }

@@ -18,13 +18,15 @@ export interface PendingEffects {
   renames: number;
   /** The number of commands that may change which items depend on each other, for example by editing `uses`. */
   relinks: number;
-  /** The holds whose lines these commands may replace. Each is identified by the first 32 bits of its id. */
+  /**
+   * The holds whose lines may be changed by the unapplied commands. Each is identified by the first 32 bits of its id.
+   */
   readonly revised: number[];
   /** The number of commands that may create an order. */
   orders: number;
   /**
-   * The shortest duration, in ticks, of any timer that these commands start and that will move stock, such as a hold's
-   * expiry. It is infinite if there is none.
+   * The shortest timer, in ticks, that the unapplied commands start and that will change stock when it fires, such as a
+   * hold's expiry. It is infinite if there is none.
    */
   shortestTimer: number;
 }
@@ -32,8 +34,8 @@ export interface PendingEffects {
 /** What is known about the earlier log entries that are not applied yet. */
 export interface UnappliedEntries extends Readonly<PendingEffects> {
   /**
-   * Returns the write sets of the unapplied entries, if known. It is a function so that write sets do not keep each
-   * other in memory.
+   * Returns the write sets of the unapplied entries, if known. It is a function rather than an array, so that each
+   * write set does not keep all earlier ones from being garbage-collected.
    */
   readonly writeSets?: () => readonly WriteSet[];
 }
@@ -56,12 +58,14 @@ export function sumForecasts(forecasts: Iterable<Readonly<PendingEffects>>): Pen
 export class WriteSet {
   /** The market's applied state, without this entry and the other unapplied ones. */
   readonly market: Market;
-  /** The possible effects of those commands of this entry that were added to the write set so far. */
+  /** The possible effects of the commands in this log entry that have been examined so far. */
   readonly forecast: PendingEffects = sumForecasts([]);
   readonly items = new Set<ItemId>();
-  /** Whether item lists, or the set of existing items, may change. */
+  /**
+   * Whether the log entry may change which items exist or appear in a list, so that cached lists must be invalidated.
+   */
   lists = false;
-  /** Whether any item may change. */
+  /** Whether the log entry may change any item at all, so that all cached items must be invalidated. */
   all = false;
   readonly #earlierEntries: UnappliedEntries;
   readonly #itemsOfOrder: (order: OrderNumber) => readonly ItemId[] | undefined;
@@ -82,28 +86,33 @@ export class WriteSet {
     return this.market.ticks + this.#earlierEntries.ticks + this.forecast.ticks;
   }
 
-  /** The shortest timer that any unapplied command before the current one sets, in ticks. */
+  /** The shortest timeout, in ticks, that any earlier command will start when it is applied. */
   get shortestTimer(): number {
     return Math.min(this.#earlierEntries.shortestTimer, this.forecast.shortestTimer);
   }
 
-  /** Whether any unapplied command before the current one may have this kind of effect. */
+  /**
+   * Whether an earlier command that is not applied yet may add items, rename items, or change their product or bundle
+   * links, depending on `what`.
+   */
   isPending(what: "additions" | "renames" | "relinks"): boolean {
     return this.#earlierEntries[what] + this.forecast[what] > 0;
   }
 
   /**
-   * Whether an unapplied command before the current one may replace the lines of the hold whose id starts with the 32
-   * bits `row`.
+   * Whether an earlier, unapplied command may change the lines of a hold. `row` identifies the hold: it is the first 32
+   * bits of the hold's id.
    */
   mayHoldBeChanged(row: number): boolean {
     return this.#earlierEntries.revised.includes(row) || this.forecast.revised.includes(row);
   }
 
   /**
-   * Adds the referenced item and its components to the write set, or sets `all` if pending commands make it uncertain
-   * which item is meant. While items are being added, only an id or an exact name is certain, because a new item may
-   * match better or take the SKU. While items are being renamed, only an id is certain.
+   * Adds the referenced item and its components to the write set. Sets `all` instead if earlier, unapplied commands
+   * could change which item the reference means:
+   * - If they add items, only an id or an exact name is reliable. A new item could match an inexact name better, or
+   *   take the SKU.
+   * - If they rename items, only an id is reliable.
    */
   addItem(reference: ItemReference): void {
     if (this.isPending("relinks")) this.all = true;
@@ -126,9 +135,12 @@ export class WriteSet {
     else for (const { items } of earlier) for (const item of items) this.items.add(item);
   }
 
-  /** Adds the items of an order to the write set. It must be the first order that the command's `loads` lists. */
+  /**
+   * Adds the items of an order to the write set. `order` must be the first order that the command loads from the store
+   * (see the command's `loads` function).
+   */
   addItemsOfOrder(order: OrderNumber): void {
-    // No such order can exist yet, so the command changes nothing.
+    // This order number will still be unassigned when the command is applied, so the command changes no item.
     if (order >= newOrderNumber(this.market) + this.#earlierEntries.orders + this.forecast.orders) return;
     const items = this.#itemsOfOrder(order);
     if (items === undefined) this.all = true;

@@ -1,6 +1,6 @@
 /**
- * The markets that need no market file. The items and prices are those of four published course projects, so that
- * their clients find what they expect. Six items of `stocksMarket` are our own.
+ * The built-in markets, which need no market file. Their items and prices come from the four published course systems,
+ * so that those systems' clients work unchanged. `stocksMarket` has six additional items.
  */
 import type { ItemDefinition, MarketDefinition } from "./definition.ts";
 
@@ -29,7 +29,8 @@ const stocksMarket: MarketDefinition = {
 };
 
 /**
- * The maximum stock equals the initial stock, because in the original project selling never raised a stock above that.
+ * `maxQuantity` equals the initial stock, because the course system that this market reproduces never let a sell order
+ * raise the stock above that.
  */
 const numberedStocksMarket: MarketDefinition = {
   name: "numbered-stocks",

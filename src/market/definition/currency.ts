@@ -5,9 +5,11 @@
 import type { MarketDefinition } from "./definition.ts";
 
 /**
- * Currency codes, grouped by their number of decimals. Metals and other codes for which ISO gives none have two. Remove
- * a withdrawn currency only if it has two decimals: existing markets must keep their decimals, and unknown codes get
+ * Currency codes, grouped by their number of decimals. Codes for which ISO defines no decimals, such as metals, get
  * two.
+ *
+ * Keep withdrawn currencies in this list unless they have two decimals. An unknown code gets two, so removing any other
+ * would change the amounts of existing markets.
  */
 const currencies: readonly (readonly [decimals: number, codes: string])[] = [
   [0, "BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX UYI VND VUV XAF XOF XPF"],
@@ -61,8 +63,8 @@ export function marketDecimals({ currency, decimals }: CurrencySettings): number
 }
 
 /**
- * Returns the currency fields of a new market's definition. `decimals` is stored only if earlier releases used another
- * number.
+ * Returns the currency fields of a new market's definition. They include `decimals` only if earlier Bazaar releases
+ * assumed a different number of decimals for this currency.
  */
 export function currencySettingsFor(currency: string): CurrencySettings {
   return formerDecimals.has(currency) ? { currency, decimals: currencyDecimals(currency) } : { currency };

@@ -78,7 +78,9 @@ const sidesCodec: Codec<readonly Side[]> = {
     const sell: readonly Side[] = flags & canSellFlag ? ["sell"] : [];
     if ((flags & sellFirstFlag) === 0) return [...buy, ...sell];
     if (buy.length + sell.length < 2)
-      throw new DecodeError("the definition's sell-first flag requires both the buy and the sell side");
+      throw new DecodeError(
+        "the encoded market definition lists sell before buy, but does not allow both types of order",
+      );
     return ["sell", "buy"];
   },
 };
@@ -99,8 +101,9 @@ const definitionWithoutLocations = record("a definition", {
 const locations = perLocation(record("a location", locationFields));
 
 /**
- * Encodes a definition with its optional locations. No flag bit is free for them, so they come first, after a 0 byte.
- * That is unambiguous: a definition's flags are never 0, because every market allows buying or selling.
+ * Encodes a definition with its optional locations. The definition's flags have no bit left to announce them, so the
+ * locations are written first, after a zero byte. This is unambiguous, because the flags are never zero: every market
+ * allows buying or selling.
  */
 const definitionWithLocations: Codec<MarketDefinition> = {
   write(writer, definition) {
@@ -125,8 +128,9 @@ export const itemDefaultsFields = {
 } satisfies Fields<ItemDefaults>;
 
 /**
- * Encodes a market's definition. Two leading zero bytes mark the form with the fields below. That is unambiguous,
- * because one zero byte starts a list of locations, whose length is never 0.
+ * Encodes a market's definition. If any of the optional fields below is present, the encoding starts with two zero
+ * bytes. This cannot be confused with `definitionWithLocations`, where a leading zero byte is followed by a non-zero
+ * number of locations.
  */
 export const marketDefinition: Codec<MarketDefinition> = checked<MarketDefinition>(
   extendedRecord(definitionWithLocations, 2, {

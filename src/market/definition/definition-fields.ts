@@ -51,7 +51,7 @@ export class FieldReader {
     return [];
   }
 
-  /** Reads and validates a text that will be stored. */
+  /** Reads the text field `name`, and validates it by the rules for texts that are newly stored in the market. */
   newText(name: string): string {
     const text = this.text(name);
     return typeof this.get(name) === "string" ? this.checkedText(name, text) : text;
@@ -103,7 +103,10 @@ export class FieldReader {
   }
 }
 
-/** Removes superfluous white space and normalises to NFC, because editors and file systems differ in both. */
+/**
+ * Removes superfluous white space and normalises to Unicode NFC, so that the result does not depend on the editor or
+ * file system that produced the text.
+ */
 export function cleanText(text: string): string {
   return cleanName(text).normalize("NFC");
 }

@@ -27,17 +27,17 @@ export type ParsedDefinition =
 export function parseDefinition(value: unknown): ParsedDefinition {
   const problems: DefinitionProblem[] = [];
   const definition = readMarket(value, currencySettingsFor, problems);
-  // Validate only if reading found no problems. Otherwise the placeholders for values of a wrong type would be reported
-  // again.
+  // Validate only if `readMarket` found no problems. It replaces values of a wrong type with placeholders, which
+  // validation would report as further problems.
   if (problems.length === 0)
     problems.push(...validateDefinition(definition), ...validateNewDefinition(definition));
   return problems.length === 0 ? { ok: true, definition } : { ok: false, problems };
 }
 
 /**
- * Whether the market file `value` (parsed JSON) is the one that `market` was created from. It must match even if an
- * earlier release stored its texts without normalising them, or allowed an unknown currency. If `market` has only the
- * first items, pass the hash of its whole definition as `hash`.
+ * Whether `market` was created from the market file `value` (parsed JSON). The comparison tolerates what earlier
+ * releases did: texts stored without normalisation, and unknown currencies. If `market` holds only the first items of a
+ * large definition, pass the hash of the whole definition as `hash`.
  */
 export function isDefinitionOf(market: MarketDefinition, value: unknown, hash?: Hash128): boolean {
   const problems: DefinitionProblem[] = [];

@@ -1,6 +1,7 @@
 /**
- * The head of a large definition: all fields, the first items, and the total number of items. Most components need
- * no more. The log's first command contains the head, and the commands of bootstrap.ts add the other items.
+ * Shortens a large market definition to its *head*: all settings, the first items, and the total number of items. Most
+ * components need no more than that. The log's first command contains the head, and further commands (bootstrap.ts) add
+ * the other items.
  */
 import type { MarketDefinition } from "./definition.ts";
 

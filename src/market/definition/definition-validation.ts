@@ -1,7 +1,10 @@
 /**
- * Validates market definitions beyond their types. The same checks apply to market files, where each problem is
- * reported with its path, and to log entries, where any problem means that the entry is damaged. So these checks must
- * never become stricter, nor depend on the version of Node. Checks for new markets only are in `validateNewDefinition`.
+ * Validates the values in a market definition, beyond checking their types. For a market file, each problem is reported
+ * with its path.
+ *
+ * The same checks run on the definition in the log, where a problem means that the entry is damaged. Existing logs must
+ * stay valid, so these checks must never become stricter, nor depend on the version of Node. Stricter checks for new
+ * markets belong in `validateNewDefinition`.
  */
 
 import { hasRepeatedName } from "../items/item-links.ts";
@@ -67,8 +70,8 @@ const restockTicksMax = 30 * 24 * 60 * 60;
 export const restockedItemsMax = 100_000;
 
 /**
- * Maximum characters of locations, components and options in the items of one bootstrap command, which must fit into a
- * log entry. That allows about 25 locations per item.
+ * Limits the size of the initial items in one bootstrap command, so that it fits into a log entry. It counts the
+ * characters of their locations, components and options, and allows about 25 locations per item.
  */
 const stockCharactersMax = 600_000;
 

@@ -302,7 +302,7 @@ for (const [what, [value, ...expected]] of Object.entries(invalidFiles)) {
   });
 }
 
-test("a market file that is no longer valid for new markets still matches the market that an earlier release created from it", () => {
+test("an existing market still matches the file that it was created from, even if this release would reject that file for a new market", () => {
   const item = { priceMinor: 1_799, quantity: 1 };
   const bootstrapped: MarketDefinition = {
     name: "old  shop",

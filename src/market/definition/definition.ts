@@ -28,7 +28,7 @@ export interface ItemDefinition {
   readonly quantity: number;
   /** The item's terms of sale, such as limits and sale dates. Supported since rules version 4. */
   readonly terms?: ItemTerms;
-  /** This and the following fields are supported since rules version 7. */
+  /** The product of which this item is a variant. This field and all fields below need rules version 7. */
   readonly product?: ProductRequest;
   readonly uses?: UsesRequest;
   /** Set for a bundle that has only components, and no stock of its own. It requires `uses`, and a quantity of 0. */
@@ -48,7 +48,7 @@ export function toStockFields(
   return { quantity: first?.quantity ?? 0, ...(stocks.length > 0 && { stocks }) };
 }
 
-/** Whether the item has fields that need rules version 7. */
+/** Whether the item has a product, bundle components or stock at other locations, which need rules version 7. */
 export const hasStockFields = ({ product, uses, stocks }: ItemDefinition): boolean =>
   (product ?? uses ?? stocks) !== undefined;
 
@@ -73,11 +73,11 @@ export interface ItemDefaults {
 }
 
 export interface MarketDefinition {
-  /** `stocks`, `toys`, `books`, or a name that the operator chose. */
+  /** The market's name: `stocks`, `toys`, `books`, or one that the operator chose. */
   readonly name: string;
   /** The path segment under which the API serves items: `GET /<resource>/<name>`. */
   readonly resource: string;
-  /** An ISO 4217 code. */
+  /** The market's currency, as an ISO 4217 code such as `EUR`. */
   readonly currency: string;
   /** Decimals of amounts. If unset, `marketDecimals` in currency.ts derives them from the currency. */
   readonly decimals?: number;
@@ -92,7 +92,10 @@ export interface MarketDefinition {
   readonly maxQuantity?: number;
   /** The maximum number of units of one item in one order. */
   readonly maxPerOrder?: number;
-  /** This and the following field are initial values, which commands can change. They need rules version 10. */
+  /**
+   * `itemDefaults` and `hideSalesFigures` are only initial values, which commands can change later. Both need rules
+   * version 10.
+   */
   readonly itemDefaults?: ItemDefaults;
   readonly hideSalesFigures?: true;
 }

@@ -13,8 +13,8 @@ interface ItemWithTerms {
 type Component = NonNullable<ItemLinks["uses"]>[number];
 
 /**
- * Whether the item's sale dates and limits apply to bundles that contain it. If the item or its product sets
- * `coversBundles`, the terms of both apply.
+ * Whether the item's sale dates and limits also apply to bundles that contain it. Setting `coversBundles` on either the
+ * item or its product passes on the terms of sale of both.
  */
 export const coversBundles = ({ terms, links }: ItemWithTerms): boolean =>
   (terms?.coversBundles ?? links?.product?.terms?.coversBundles) === true;
@@ -42,8 +42,9 @@ export const termsImposedOnBundles = (item: ItemWithTerms): ItemTerms | undefine
   coversBundles(item) ? inheritableTerms(item) : undefined;
 
 /**
- * Returns all terms of sale of an item: its own, its product's and its components'. A component's limits are converted
- * to units of the bundle. `covering` returns a component's `termsImposedOnBundles`.
+ * Returns all terms of sale of an item: its own, its product's and, for a bundle, its components'. A component's
+ * purchase limits are converted to units of the bundle. The callback `covering` returns the terms that a component
+ * passes on to its bundles, if any.
  */
 export function withInheritedTerms(
   item: ItemWithTerms,

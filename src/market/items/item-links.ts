@@ -26,12 +26,15 @@ const variantOptions = checked(
 
 export const productName = itemText("a product");
 
-/** The product that a request makes an item a variant of. */
+/** The product named in a request. The item becomes a variant of that product. */
 export const productRequest = record("a product", {
   name: productName,
   /** If absent, the item keeps its current options. */
   options: optional(1, variantOptions),
-  /** The product's terms of sale. They are used only if this item is its first variant. */
+  /**
+   * The product's terms of sale. They are used only if the request creates the product, by making this item its first
+   * variant.
+   */
   terms: optional(2, itemTerms),
 });
 export type ProductRequest = Described<typeof productRequest>;
@@ -48,9 +51,11 @@ export const usesRequest = list(
 export type UsesRequest = Described<typeof usesRequest>;
 
 /**
- * An item's product and components. The field `own`, and each component's `name`, `hidden` and `terms`, are added only
- * when a row is read for the API (`withComponentStock` in item-stock.ts). Stored rows lack them, so editing a component changes
- * no bundle's row.
+ * An item's product and components.
+ *
+ * Some fields are not stored, but filled in when the item is read for the API (`withComponentStock` in item-stock.ts):
+ * `own`, and each component's `name`, `hidden` and `terms`. So editing a component does not rewrite the rows of its
+ * bundles.
  */
 export const itemLinks = record("an item's links", {
   /** Each variant has a copy of its product's terms of sale, because catalogs and caches store only items. */
@@ -66,7 +71,9 @@ export const itemLinks = record("an item's links", {
         units: unitsPerBundle,
         name: optional(1, itemName),
         hidden: optional(2, constant(true)),
-        /** The terms that the component imposes on its bundles (`termsImposedOnBundles` in bundle-terms.ts). */
+        /**
+         * The component's terms of sale that also apply to its bundles (`termsImposedOnBundles` in bundle-terms.ts).
+         */
         terms: optional(4, itemTerms),
       }),
       1,
@@ -76,7 +83,7 @@ export const itemLinks = record("an item's links", {
   ),
   /** The item has no stock of its own. Its availability depends only on its components. */
   hasNoStock: optional(4, constant(true)),
-  /** The free units of the item's own stock. */
+  /** For an item that also uses components: how many units of its own stock are available. */
   own: optional(8, varint()),
 });
 export type ItemLinks = Described<typeof itemLinks>;

@@ -14,7 +14,7 @@ export interface ItemRankingQuery extends Omit<ItemFilter, "after"> {
   readonly sort: ItemSortOrder;
   /** Selects only items of which at most this many units can be bought. */
   readonly maxQuantity?: number;
-  /** Selects only items that sort after this position, for fetching the next page. */
+  /** Selects only items that sort after this one, for fetching the next page. */
   readonly after?: ItemRank;
 }
 

@@ -10,8 +10,8 @@ export type ItemReference =
   | { readonly kind: "sku"; readonly sku: string };
 
 /**
- * Creates a codec for an item reference. `byId` and `bySku` are the flag bits, in the enclosing record, that mark an id
- * or a SKU. Without either, the reference is a name.
+ * Creates a codec for a reference to an item by id, SKU or name. The kind of reference is stored in the flags of the
+ * enclosing record: the bit `byId` marks an id, `bySku` a SKU, and neither a name.
  */
 export function itemReference(byId: number, bySku: number): Codec<ItemReference> {
   const sku = text("a sku");

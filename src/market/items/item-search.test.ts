@@ -114,7 +114,7 @@ test("a search finds the same items as a simple reference implementation", () =>
   );
 });
 
-test("an item search that pauses while items change returns the matches as of the moment it finishes", () => {
+test("an item search that yields to other work while items change returns the items that match when it finishes", () => {
   const manyBlocks = 40;
   const change = fc.record({ at: fc.nat(manyBlocks * itemsPerBlock - 1), texts: someTitleAndTopic });
   fc.assert(

@@ -11,11 +11,11 @@ import {
   type TextQuery,
 } from "./text-block.ts";
 
-/** All given conditions must hold. */
+/** A filter for items. An item matches only if it meets all given conditions. */
 export interface ItemFilter {
   readonly topic?: string;
   readonly product?: string;
-  /** A part of the name or of the title. */
+  /** The text to search for in the item's name or title. */
   readonly q?: string;
   /** Selects only items with a higher id. */
   readonly after?: ItemId;
@@ -46,8 +46,8 @@ export class ItemSearch<I extends NamedItem> {
   readonly #filter: ItemFilter;
   readonly #query: TextQuery | undefined;
   /**
-   * The blocks searched so far, starting with the one that contains the first id above the filter's `after`. `#matchMasks`
-   * has a bit mask of each block's matching items.
+   * The blocks of items searched so far, in order of id, beginning where the filter's `after` cursor points. For each
+   * block, `#matchMasks` has a bit mask of its matching items.
    */
   readonly #searchedBlocks: TextBlock[] = [];
   readonly #matchMasks: number[] = [];

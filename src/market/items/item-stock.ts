@@ -39,8 +39,9 @@ const locationStock = record("an item's units at a location", {
   /** Sold units that are not shipped yet; absent if there are none. */
   committed: optional(8, varint()),
   /**
-   * Held or committed units that are physically here but booked at another location. It is negative in the opposite
-   * case, and absent if zero. The sum over all locations is zero. See market/stock/rebooking.ts.
+   * The number of held or committed units that are physically here, although their hold or order records another
+   * location. It is negative if such units are recorded here but are elsewhere, and absent if zero. The sum over all
+   * locations is zero. See market/stock/rebooking.ts.
    */
   displaced: optional(16, signed(32)),
 });
@@ -52,17 +53,20 @@ export const itemPlaces = perLocation(locationStock);
 /** A change of an item's stock. Its initial supply plus all its movements equals its current stock. */
 export interface StockMovement {
   readonly id: ItemId;
-  /** The change of the units that can be bought. */
+  /** The change in the number of units that can be bought. */
   readonly quantity: number;
-  /** The change of the units that are reserved. */
+  /** The change in the number of units that holds reserve. */
   readonly held: number;
   /** If absent, the location is `default`. */
   readonly location?: string;
-  /** The change of the units at a location that does not sell. */
+  /** The change in the number of units at a location whose stock is not for sale. */
   readonly aside?: number;
-  /** The change of the sold units that are not shipped yet. */
+  /** The change in the number of units that are sold but not shipped yet. */
   readonly committed?: number;
-  /** The change of the units that lie at this location but are booked at another (`displaced`). */
+  /**
+   * The change in the number of units that are physically at this location, but are recorded as stock of another
+   * location.
+   */
   readonly displaced?: number;
 }
 
@@ -143,9 +147,9 @@ export function stockByLocation(item: StockedItem): readonly LocationStock[] {
 }
 
 /**
- * Returns the item's stock at each location like `stockByLocation`, but counts held and committed units where they physically
- * lie, not where they are booked. If a location has fewer units than are booked there, its committed units are reduced
- * first, and then its held ones.
+ * Like `stockByLocation`, but counts held and committed units at the location where they physically are, which may
+ * differ from the location recorded in their hold or order. If a location has fewer units than are recorded there, the
+ * missing ones are deducted from its committed units first, and then from its held ones.
  */
 export function physicalStockByLocation(item: StockedItem): readonly LocationStock[] {
   const stocks = stockByLocation(item);
@@ -161,7 +165,9 @@ export function physicalStockByLocation(item: StockedItem): readonly LocationSto
   });
 }
 
-/** Returns the locations that physically have units of the item which are booked at another location. */
+/**
+ * Returns the locations that physically have units of the item which the records count as stock of another location.
+ */
 export const surplusLocations = (item: StockedItem): readonly string[] =>
   stockByLocation(item).flatMap(({ location, displaced = 0 }) => (displaced > 0 ? location : []));
 
@@ -169,8 +175,8 @@ const componentWithId = (items: readonly StockedItem[], id: number): StockedItem
   present(items[id - 1], "a used item");
 
 /**
- * Returns the stocks that one unit of the item takes from (its own and its components'), with the units taken from
- * each.
+ * Returns what selling one unit of the item takes from stock: the id and number of units for the item itself, if it has
+ * its own stock, and for each of its components.
  */
 export function stocksTakenPerUnit({
   id,

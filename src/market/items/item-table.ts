@@ -22,7 +22,7 @@ export interface NamedItem {
   topic: string | undefined;
   sku: string | undefined;
   terms: StoredTerms | undefined;
-  /** Only `setLinks` may change the links. */
+  /** The item's product and components. To keep the indexes right, change them only with `setLinks`. */
   links: ItemLinks | undefined;
 }
 
@@ -160,7 +160,8 @@ export function setTexts<I extends NamedItem>(
 /** Set the item's sku. The caller must ensure that no other item keeps it. */
 export function setSku<I extends NamedItem>(table: ItemTable<I>, item: I, sku: string | undefined): void {
   if (item.sku === sku) return;
-  // When several changes are applied in a row, another item may already have this sku.
+  // Remove the old sku from the index only if it still points to this item. When several changes are applied in a row,
+  // another item may already have taken it.
   if (item.sku !== undefined && table.itemsBySku.get(item.sku) === item) table.itemsBySku.delete(item.sku);
   item.sku = sku;
   if (sku !== undefined) table.itemsBySku.set(sku, item);

@@ -21,9 +21,15 @@ export interface ItemTerms {
   readonly unit?: string;
   /** The item is invisible to buyers, and to anonymous callers unless the market is open. */
   readonly hidden?: true;
-  /** Sold units are committed until they are shipped. `false` overrides a default for new items, and is not stored. */
+  /**
+   * If true, sold units stay committed until they are shipped. `false` only serves to override the default for new
+   * items, and is not stored.
+   */
   readonly requiresShipping?: boolean;
-  /** The item's sale dates and limits also apply to bundles that contain it. `false` overrides a default, and is not stored. */
+  /**
+   * Whether the item's sale dates and limits also apply to bundles that contain it. `false` only serves to override a
+   * default, and is not stored.
+   */
   readonly coversBundles?: boolean;
 }
 
@@ -51,7 +57,10 @@ export const itemTerms = checked(record("terms", termsFields), requireSomeField)
 export const storedTerms = checked(
   record("terms", {
     ...termsFields,
-    /** The position from which purchases count towards `maxPerCustomer`: the command that first set that limit. */
+    /**
+     * The log position of the command that first set `maxPerCustomer`. Only purchases from then on count towards that
+     * limit.
+     */
     countedSince: optional(64, varint<Position>()),
   }),
   requireSomeField,
@@ -90,7 +99,10 @@ export function minRulesForTerms({
   return has("hidden") || has("requiresShipping") ? integritySince : 1;
 }
 
-/** Applies an edit to terms of sale. Returns undefined if no field remains. `at` is the current position. */
+/**
+ * Applies an edit to an item's terms of sale. Returns undefined if no term remains. `at` is the log position of the
+ * editing command.
+ */
 export function applyTermsChange(
   terms: StoredTerms | undefined,
   change: TermsChange & { readonly countedSince?: null },
@@ -101,7 +113,7 @@ export function applyTermsChange(
     if (value === null || value === false) delete changed[name];
     else changed[name] = value;
   }
-  // The fields follow the codec's order, so that equal terms also serialise to equal text in the store.
+  // Copy the fields in a fixed order (the codec's), so that equal terms are always stored as identical text.
   const next: { maxPerCustomer?: number; countedSince?: Position } = {};
   for (const name of [...Object.keys(termsFields), "countedSince"])
     if (changed[name] !== undefined) Object.assign(next, { [name]: changed[name] });

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { NameIndex } from "./name-index.ts";
 
 for (const probesMax of [1, 3, undefined]) {
-  test(`the name index with ${probesMax ?? "many"} probes finds renamed items, even if two had the same name for a moment`, () => {
+  test(`the name index finds renamed items, even if two briefly had the same name (hash table probe limit: ${probesMax ?? "many"})`, () => {
     const items: { readonly id: number; name: string }[] = [];
     const index = new NameIndex(items, probesMax);
     for (let id = 1; id <= 1_000; id++) {

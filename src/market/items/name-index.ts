@@ -57,8 +57,8 @@ export class NameIndex<I extends Named> {
   }
 
   /**
-   * Adds an item, which must already be in `items`. Two items may have the same name for a while; `get` then returns
-   * either.
+   * Adds an item to the index. It must already be in `items`. Two items may briefly have the same name, and `get` then
+   * returns either one.
    */
   add({ id, name }: I): void {
     if (4 * ++this.#size > this.#slots.length) this.#grow();

@@ -34,11 +34,14 @@ export interface TextBlock {
 
 /** A search's text and topic, normalised and hashed once for all blocks. */
 export interface TextQuery {
-  /** A part of the name or title. */
+  /** The normalised text to search for in the item's name or title. */
   readonly part: string | undefined;
-  /** The topic, enclosed in separators. */
+  /** The topic to search for, with a separator at each end so that only a whole topic matches. */
   readonly topic: string | undefined;
-  /** The hashes of the query's character sequences. A block can match only if its Bloom filter has all of them. */
+  /**
+   * The hashes of the search text's short character sequences. A block of items can match only if its Bloom filter
+   * contains all these hashes.
+   */
   readonly hashes: readonly number[];
 }
 
@@ -46,7 +49,7 @@ export interface TextQuery {
 const separator = "\0";
 /** Separates an item's name from its title. */
 const lineBreak = "\n";
-/** Stands for a missing topic. */
+/** The placeholder in the index for an item that has no topic. */
 const noTopic = "\n";
 const separatorPattern = /[\0\n]/;
 
@@ -99,7 +102,7 @@ export function makeTextBlock(items: readonly SearchedTexts[]): TextBlock {
   return { texts, topics, signature };
 }
 
-/** Returns the right shift that turns a hash into a bit index of the signature. */
+/** Returns by how many bits a hash must be shifted right to become a bit index into this Bloom filter (`signature`). */
 function signatureShift(signature: Uint32Array): number {
   return Math.clz32(signature.length * 32 - 1);
 }
@@ -123,8 +126,8 @@ function trigramHashes(text: string): number[] {
 export function prepareTextQuery(q: string | undefined, topic: string | undefined): TextQuery | undefined {
   const part = q === undefined ? undefined : searchForm(q);
   const form = topic === undefined ? undefined : searchForm(topic);
-  // `part` is empty if `q` has only white space or invisible characters. No name or title consists of those, so nothing
-  // matches.
+  // Nothing can match a search text that is empty after normalisation (only white space or invisible characters), or a
+  // text or topic that contains one of the index's separator characters.
   if (part === "" || separatorPattern.test(part ?? "") || separatorPattern.test(form ?? "")) return undefined;
   const line = form === undefined ? undefined : separator + form + separator;
   return {
@@ -154,7 +157,7 @@ export function matchingItemsMask(block: TextBlock, { part, topic, hashes }: Tex
 function maskOfTextsContaining(joined: string, part: string): number {
   let items = 0;
   let item = -1;
-  /** The first separator not yet counted. */
+  /** The offset in `joined` of the first separator that has not been counted yet. */
   let next = 0;
   for (let at = joined.indexOf(part); at !== -1; at = joined.indexOf(part, next)) {
     for (; next <= at; next = joined.indexOf(separator, next + 1)) item++;

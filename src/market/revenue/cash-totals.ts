@@ -1,6 +1,7 @@
 /**
- * Sums a period's shipping charges, fees, discounts, taxes and refunds. A later refund does not change these sums for a
- * past period, as it does the revenue. So they can be compared with a payment provider's statements.
+ * Sums a period's shipping charges, fees, discounts, taxes and refunds. A refund counts in the period in which it is
+ * made, so these sums never change for a past period, unlike the revenue. They can therefore be compared with a payment
+ * provider's statements.
  */
 import { type Described, record } from "../../lib/codec.ts";
 import { grandTotal } from "../changes/order-amounts.ts";
@@ -14,9 +15,9 @@ export const cashTotals = record("totals of cash", {
   feeMinor: exactSum,
   taxMinor: exactSum,
   includedTaxMinor: exactSum,
-  /** The refunded amount, including all credit from exchanges. */
+  /** The refunded amount. It includes the value of returned units that was credited to a new order in an exchange. */
   refundedMinor: exactSum,
-  /** The value of returned units that exchanges have credited to their new orders. No money has moved for it. */
+  /** The value of returned units that was credited to a new order in an exchange, instead of being paid back. */
   exchangedMinor: exactSum,
 });
 export type CashTotals = Mutable<Described<typeof cashTotals>>;

@@ -21,13 +21,14 @@ export function addExact(a: ExactSum, b: ExactSum): ExactSum {
 }
 
 /**
- * The varint that announces a sum written as a string of digits. It is otherwise unused, because it would encode −0.
+ * This varint value marks a sum that follows as a decimal string. No ordinary sum uses the value, because it would
+ * encode −0.
  */
 const digitsMarker = 1;
 
 /**
- * A sum is encoded as twice the magnitude, plus 1 if the sum is negative. Sums that are too large for that are written
- * as digits.
+ * The codec for an exact sum. It writes one varint: twice the sum's magnitude, plus 1 if the sum is negative. A sum
+ * that is too large for that is written as a decimal string.
  */
 export const exactSum: Codec<ExactSum> = {
   write(writer, sum) {

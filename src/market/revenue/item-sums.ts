@@ -12,8 +12,8 @@ export interface ItemSum {
 }
 
 /**
- * Appends one item's sales to a piece, which may have several entries for the same item. This encoding is stored in
- * databases, so it must never change.
+ * Encodes one item's units and revenue, and appends them to `piece`, a buffer of such records. The same item may appear
+ * more than once. This encoding is stored in databases, so it must never change.
  */
 export function writeItemSum(piece: ByteWriter, id: number, units: ExactSum, revenueMinor: ExactSum): void {
   piece.varint(id);
@@ -25,18 +25,21 @@ export function writeItemSum(piece: ByteWriter, id: number, units: ExactSum, rev
 const idLimit = 2 ** 24;
 
 /**
- * Adds up encoded sales per item. It uses an array indexed by id, which is several times faster than a map of 100,000
- * items.
+ * Adds up units and revenue per item, from their binary encoding. It uses an array indexed by item id, which is several
+ * times faster than a `Map` of 100,000 items.
  */
 export class ItemSums {
   /** Two elements for each item id: the units and the revenue. */
   #sums = new Float64Array(0);
-  /** The amounts that would take a sum beyond the safe integers, keyed by the index in `#sums`. */
+  /** Holds the excess when a sum would exceed the safe integer range, keyed by that sum's index in `#sums`. */
   readonly #overflowAmounts = new Map<number, ExactSum>();
   /** The ids of the items that have sums. An id may appear twice if its sums returned to 0 in between. */
   #ids: number[] = [];
 
-  /** Adds the entries of an encoded piece. Throws `DecodeError` if it is damaged. */
+  /**
+   * Decodes the per-item records in `piece` (see `writeItemSum`), and adds them to the sums. Throws `DecodeError` if
+   * the bytes are damaged.
+   */
   add(piece: Uint8Array): void {
     for (const reader = new ByteReader(piece); reader.remaining > 0; ) {
       const id = reader.varint();
@@ -57,7 +60,10 @@ export class ItemSums {
     this.#ids = [];
   }
 
-  /** Adds the pieces, returns all accumulated sums as one piece, and resets the sums. */
+  /**
+   * Adds the encoded sums in `pieces` to the current sums. Returns the totals in the same encoding, and resets the
+   * sums.
+   */
   merge(pieces: readonly Uint8Array[]): Uint8Array {
     for (const piece of pieces) this.add(piece);
     const merged = new ByteWriter(8 * this.#ids.length + 8);

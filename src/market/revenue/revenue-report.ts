@@ -1,4 +1,4 @@
-/** Builds a revenue report from sums by quarters of an hour (revenue-sums.ts). */
+/** Builds a revenue report from the stored revenue totals of each quarter of an hour (revenue-sums.ts). */
 
 import { present } from "../../lib/assert.ts";
 import { firstIndexWhere } from "../../lib/binary-search.ts";
@@ -19,7 +19,10 @@ import { reportedTax, type TaxEntry, TaxSums } from "./tax-totals.ts";
 const periodsMax = 10_000;
 const bestSellersMax = 10;
 
-/** The first quarter-hour of each period, followed by the quarter-hour after the last period. */
+/**
+ * The boundaries of a report's periods, counted in quarter-hours: the start of each period, followed by the end of the
+ * last one.
+ */
 export const periodBounds = checked(list(varint(), 1, periodsMax + 1, "a number of bounds"), (bounds) =>
   bounds.every((bound, i) => bound > (bounds[i - 1] ?? -1))
     ? undefined
@@ -31,19 +34,25 @@ export const revenueReport = record("a report of sales", {
   /** The position of the last command that the report includes. */
   position: varint<Position>(),
   periods: list(revenueTotals),
-  /** The items with the most revenue, then with the most units, then with the lowest id. Each has its current name. */
+  /**
+   * The items with the most revenue, each under its current name. Ties go to the item with more units sold, and then to
+   * the lower id.
+   */
   bestSellers: list(
     record("a best seller", { id: varint(), name: string, units: exactSum, revenueMinor: exactSum }),
   ),
-  /** The cash totals of each period. They are sent only to a front-end that asks for them. */
+  /**
+   * For each period of the report, the totals of discounts, shipping, fees, tax and refunds. They are sent only to a
+   * front-end that asks for them.
+   */
   cash: optionalAtEnd(list(cashTotals)),
-  /** The tax totals. They are sent only to a front-end that asks for them, and only with `cash`. */
+  /** The tax totals. They are sent only to a front-end that asks for them, and only together with the field `cash`. */
   taxes: optionalAtEnd(list(reportedTax)),
 });
 export type RevenueReport = Described<typeof revenueReport>;
 
 export class RevenueReportBuilder {
-  /** The report covers the quarter-hours [`first`, `end`). */
+  /** The report covers the time from `first` up to, but not including, `end`. Both are counted in quarter-hours. */
   readonly first: number;
   readonly end: number;
   readonly #bounds: PeriodBounds;

@@ -1,7 +1,9 @@
 /**
- * Sums sales by the quarter of an hour in which each order was placed. In every time zone, hours and days consist of
- * whole quarter-hours. Returns and cancellations are subtracted from the quarter-hour of their order. So the sums for
- * any parts of the history can be added together, and the sums of one part may be negative.
+ * Sums revenue by the quarter-hour in which each order was placed. Quarter-hours are used because in every time zone,
+ * hours and days consist of whole ones.
+ *
+ * A return or cancellation is subtracted from the quarter-hour of its order. So sums over separate stretches of the log
+ * can simply be added, and the sums for one stretch may be negative.
  */
 
 import { present } from "../../lib/assert.ts";
@@ -17,7 +19,7 @@ import { addExact, exactSum } from "./exact-sum.ts";
 import { writeItemSum } from "./item-sums.ts";
 import { TaxSums } from "./tax-totals.ts";
 
-/** Quarter-hours are counted from the Unix epoch. */
+/** A quarter-hour in milliseconds. Revenue is summed per quarter-hour, counted from the Unix epoch. */
 export const quarterMs = 15 * 60_000;
 
 export const revenueTotals = record("totals of sales", {
@@ -25,7 +27,7 @@ export const revenueTotals = record("totals of sales", {
   /** The number of orders that are not cancelled. */
   orders: exactSum,
   units: exactSum,
-  /** The value of returned and cancelled units, which the revenue and the unit count exclude. */
+  /** The value of returned and cancelled units. They are not included in the revenue or in `units`. */
   returnedMinor: exactSum,
   returnedUnits: exactSum,
 });
@@ -45,7 +47,7 @@ export function addTotals(to: RevenueTotals, more: RevenueTotals): void {
 
 export interface QuarterSums {
   readonly totals: RevenueTotals;
-  /** The encoded sales per item, with an entry for each order line (item-sums.ts). */
+  /** The units and revenue per item, encoded with one entry for each order line (item-sums.ts). */
   readonly items: ByteWriter;
 }
 
@@ -54,8 +56,8 @@ export type SummedOrder = Pick<OrderRow, "side" | "at" | "lines" | "totalMinor" 
 export type SummedRefund = RefundStep & { readonly breakdown?: RefundBreakdown };
 
 /**
- * Returns an order's refunds and reversals for the revenue sums. Their breakdown is computed only if the order has a
- * tax.
+ * Returns an order's refunds, including reversals of refunds. If the order was taxed, each comes with a breakdown of
+ * its amount, which the tax sums need.
  */
 export const refundsForRevenue = (state: OrderState): readonly SummedRefund[] =>
   taxesOf(state.order).length === 0 ? refundSteps(state) : withBreakdowns(state.order, refundSteps(state));
@@ -64,8 +66,8 @@ export const refundsForRevenue = (state: OrderState): readonly SummedRefund[] =>
 export class RevenueSums {
   readonly quarters = new Map<number, QuarterSums>();
   /**
-   * The cash totals, keyed by the quarter-hour of each payment or refund. An order without adjustments or an exchange
-   * adds nothing.
+   * The totals of discounts, shipping, fees, taxes and refunds, keyed by the quarter-hour of the payment or refund. The
+   * prices of the goods are summed in `quarters` instead.
    */
   readonly cash = new Map<number, CashTotals>();
   readonly taxes = new TaxSums();
@@ -106,7 +108,7 @@ export class RevenueSums {
     for (const [i, line] of order.lines.entries()) subtractReturnedUnits(quarter, line, remaining[i] ?? 0);
   }
 
-  /** Adds an order with all its later changes. */
+  /** Adds an order, and the returns, refunds and cancellation that followed it. */
   addOrderWithHistory(state: OrderState): void {
     this.addOrder(state.order);
     for (const refund of refundsForRevenue(state)) this.addRefund(state, refund);

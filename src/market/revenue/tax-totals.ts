@@ -1,4 +1,4 @@
-/** Sums each collected or refunded tax by the time of the payment or refund. */
+/** Totals the collected and refunded taxes, per tax and per period of time. */
 import {
   boolean,
   constant,
@@ -30,7 +30,10 @@ const namedTaxesMax = 100;
 export const reportedTax = record("a tax of a report", {
   label: optional(1, string),
   included: boolean,
-  /** Marks the entry that sums the smallest taxes, if there are too many to list. */
+  /**
+   * Set on the catch-all entry. If there are too many taxes to list by name, the smallest ones are summed in that
+   * entry.
+   */
   other: optional(2, constant(true)),
   /** The tax's totals in each period in which it occurs. `period` is the index of the report's period. */
   periods: list(

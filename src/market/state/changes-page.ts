@@ -25,7 +25,7 @@ export interface ChangesFilter {
    * store no personal data.
    */
   readonly customer?: string;
-  /** Selects only the changes that are indexed under this id, such as a hold's id (`key` in change.ts). */
+  /** Selects only the changes that concern the thing with this id, such as a hold (`key` in change.ts). */
   readonly key?: Hash128;
   /** Selects only the commands that placed or changed this order. The order must exist. */
   readonly order?: OrderNumber;
@@ -48,7 +48,7 @@ export interface ChangeSources {
   readonly orders: Iterable<OrderRow>;
   readonly cancellations: Iterable<CancellationRow>;
   readonly journal: Iterable<JournalRow>;
-  /** Returns the cancelled order with its changes. */
+  /** Looks up the order that a cancellation refers to, with everything that has happened to that order. */
   orderOf(cancellation: CancellationRow): OrderState;
 }
 
@@ -129,7 +129,10 @@ function filterRow(row: ChangeRow, matches: (change: AnyChange) => boolean): Cha
 
 const isActor = ({ kind }: AnyChange): boolean => kind === actorRecorded.name;
 
-/** Adds the actor of the full `row` back to its filtered `part`, unless no change is left there. */
+/**
+ * `part` has some of the changes of `row`. Returns `part` with the record of who made the changes, which is copied from
+ * `row`. An empty `part` is returned as it is.
+ */
 function keepActor(row: ChangeRow, part: ChangeRow): ChangeRow {
   return part.changes.length === 0
     ? part
@@ -164,7 +167,8 @@ function* mergeByPosition(
       changes.push(...changesOf(row));
       from.advance();
     };
-    // The journal's changes come first, because a confirmed hold frees its units before its order takes them.
+    // At one position, list the journal table's changes before the order. When a hold is confirmed, the feed then shows
+    // the hold freeing its units before the order takes them.
     take(record, ({ entries }) => entries);
     take(order, (row) => [{ kind: "order-placed", order: row }]);
     take(cancellation, (row) => {

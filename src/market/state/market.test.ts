@@ -50,7 +50,7 @@ function splitIntoEntries(list: readonly Command[], lengths: readonly number[]):
   return entries;
 }
 
-test("after its state is replaced with another market's, a market gives the same results as that market", () => {
+test("a market whose state was replaced by another market's state then behaves exactly like that market", () => {
   fc.assert(
     fc.property(someCommands, someCommands, someCommands, (own, others, further) => {
       const replaced = openShop();
@@ -117,7 +117,8 @@ test("after any commands, the state hash equals the sum of the hashes of all row
 });
 
 test("how commands are grouped into log entries does not affect replies, state or published hashes", () => {
-  // Erasures are excluded: they depend on entry boundaries, because they erase only what earlier entries stored.
+  // Leave out customer erasures. An erasure affects only what earlier log entries stored, so its result does depend on
+  // the grouping.
   const command = someCommand.filter(({ kind }) => kind !== "forget-customer");
   const many = fc.array(command, { minLength: 1, maxLength: 60 });
   fc.assert(
@@ -221,7 +222,7 @@ test("the bootstrap command is accepted only as the first command", () => {
   assert.throws(() => apply(emptyMarket(), { at, commands: [tick] }, noStoredRows), /before the market/);
 });
 
-test("only the log entry that bootstraps a market returns its definition among the changed rows", () => {
+test("the market's definition is written to the store only by the log entry that creates the market", () => {
   const shop = new Shop();
   const { rows } = shop.run([{ kind: "found", rules: latestRules, definition: goods }]);
   assert.deepEqual(rows.definition, goods);
@@ -236,7 +237,7 @@ test("only the log entry that bootstraps a market returns its definition among t
   assert.equal("definition" in shop.run([tick]).rows, false);
 });
 
-test("restocking refills low stocks only at the scheduled ticks, and adds to the supply", () => {
+test("automatic restocking refills low stocks only at the scheduled times, and counts the new units as supplied", () => {
   const shop = openShop();
   shop.runOne(order(inSession(0), "buy", named("Lamp", 8)));
   shop.run([tick, tick]);
@@ -259,7 +260,7 @@ test("a log entry without commands changes nothing but the market's time", () =>
   assert.deepEqual(rows.counters, { ...before.counters, time: at });
 });
 
-test("items are found by id, and by name in any case of A to Z", () => {
+test("items are found by id, and by name regardless of the case of the letters A to Z", () => {
   const { market } = openShop();
   for (const name of ["Lamp", "lamp", "LAMP"]) assert.equal(findItem(market, { kind: "name", name })?.id, 1);
   assert.equal(findItem(market, { kind: "name", name: "ÄPFEL" })?.id, 3);
@@ -282,7 +283,7 @@ for (const [what, filter, ids] of [
     [],
   ],
 ] as const) {
-  test(`listing items ${what}`, () => {
+  test(`listing a market's items ${what}`, () => {
     const { market } = openShop();
     assert.deepEqual(
       listItems(market, filter).map((item) => item.id),

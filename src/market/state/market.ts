@@ -39,7 +39,7 @@ import type { MarketState } from "./state.ts";
 import { heldUnitsProblem } from "./state-checks.ts";
 import type { StateSchema } from "./state-schema.ts";
 
-/** Finds the item that a command refers to. From rules version 2, superfluous white space in a name is ignored. */
+/** Finds the item that a command refers to. From rules version 2 on, superfluous white space in a name is ignored. */
 export function resolveItem(market: Market, reference: ItemReference): Item | undefined {
   return market.rules.cleansReferencedNames
     ? lookUpByCleanName(market, reference)
@@ -63,13 +63,13 @@ export interface Item extends NamedItem {
   /** The item's immutable row, cached if it has been built since the last change. */
   row: ItemRow | undefined;
   /**
-   * The item's hash as included in the state hash. If undefined, it is computed from `row` on demand, because most
-   * items never change.
+   * The hash that this item contributes to the market's state hash. It is left undefined until it is needed, and is
+   * then computed from `row`. That saves work, because most items never change.
    */
   hash: Hash128 | undefined;
   /** Whether the item has changed since `hash` was computed. */
   hashStale: boolean;
-  /** Whether the item is already listed as changed by the log entry being applied. */
+  /** Whether the log entry that is being applied has already added this item to its list of changed items. */
   inTransaction: boolean;
   /** Scratch space: the total units of this item that the order being decided requests. It is 0 between orders. */
   requested: number;
@@ -81,22 +81,25 @@ export interface Session {
   open: readonly number[];
   tick: Ticks;
   readonly answers: SessionAnswers;
-  /** Whether the session is already listed as changed by the log entry being applied. */
+  /** Whether the log entry that is being applied has already added this session to its list of changed sessions. */
   inTransaction: boolean;
 }
 
 export interface Market extends ItemTable<Item> {
   readonly schema: StateSchema;
-  /** The definition is undefined only before the bootstrap. */
+  /** The market's definition. It is undefined until the first command in the log has created the market. */
   definition: MarketDefinition | undefined;
-  /** The values of the current rules version. Only commands in the log change them. */
+  /**
+   * The limits and other settings that the market's current rules version defines. Only commands in the log change
+   * them.
+   */
   rules: Rules;
   /**
-   * Until this tick, replies may still be stored under idempotency keys in the form of rules version 1 (see
-   * `Counters`).
+   * Rules version 1 hashed idempotency keys differently. Until this tick, replies that were stored under those older
+   * hashes may still exist (see `Counters`).
    */
   earlierKeysUntil: Ticks;
-  /** The time that decides sale dates, in Unix milliseconds (see `Counters`). */
+  /** The market's wall-clock time, in Unix milliseconds. Items' sale dates are compared with it (see `Counters`). */
   time: number;
   position: Position;
   ticks: Ticks;
@@ -111,11 +114,11 @@ export interface Market extends ItemTable<Item> {
   /** The sum of the hashes of all rows. It does not yet include the latest changes of items with `hashStale`. */
   readonly stateHash: HashSum;
   /**
-   * The most recently published state hashes. The array is replaced, never modified, because the results of earlier
-   * entries refer to it.
+   * The latest hashes of the market's state, by which replicas are compared. Replace this array instead of modifying
+   * it, because the results of earlier log entries still refer to it.
    */
   hashes: readonly PublishedHash[];
-  /** Local data that is not replicated (see `localDataOf`). */
+  /** Data that only this replica has, and that is not part of the replicated state. Access it with `localDataOf`. */
   readonly hints: Map<object, unknown>;
 }
 
@@ -140,9 +143,10 @@ export function createMarket(schema: StateSchema): Market {
 }
 
 /**
- * Returns data that only this replica has, such as the front-ends' reports of waiting buyers. It is not replicated:
- * queries write it and the leader's proposals read it, but commands must not. `create` builds the initial value, and
- * also identifies it.
+ * Returns data that only this replica has, such as the front-ends' reports of waiting buyers. Queries write the data,
+ * and the leader reads it to decide which commands to propose. Commands must not read it, because it is not replicated.
+ *
+ * `create` builds the initial value. The function itself is also the key under which the data is stored.
  */
 export function localDataOf<T>({ hints }: Market, create: () => T): T {
   if (!hints.has(create)) hints.set(create, create());
@@ -168,20 +172,24 @@ export function itemWithId({ items }: Market, id: ItemId): Item {
   return item;
 }
 
-/** The fields that show how far a bootstrap has got. Both `Market` and `MarketState` have them. */
+/**
+ * The fields that show how many of a new market's initial items have been added so far. Both `Market` and `MarketState`
+ * have them.
+ */
 interface BootstrapProgress {
   readonly definition: MarketDefinition | undefined;
   readonly items: readonly unknown[];
 }
 
-/** Whether the market has all of its initial items. Until then it accepts only bootstrap commands. */
+/** Whether the market has all of its initial items. Until then it accepts only the commands that add those items. */
 export function isBootstrapped({ definition, items }: BootstrapProgress): boolean {
   return definition !== undefined && items.length >= (definition.itemCount ?? 0);
 }
 
 /**
- * Adds an item with the next id. The caller must ensure that its name is free and that the limit on items is not
- * reached. Unless the caller sets the item's `hash`, the state hash must already include the row.
+ * Adds an item with the next id. The caller must ensure that the name is unused and that the market has room for
+ * another item. The caller must also either set the returned item's `hash`, or have included `row` in the market's
+ * state hash already.
  */
 export function insertItem(market: Market, row: ItemRow): Item {
   const item: Item = {
@@ -245,8 +253,8 @@ export function sessionRow(session: Session): SessionRow {
 }
 
 /**
- * Returns the market's counters and state hash. The hash is up to date only between log entries, and when a hash is
- * published.
+ * Returns the market's counters and state hash. While a log entry is being applied, the hash may be outdated, except at
+ * the moments when it is recorded for comparison with other replicas.
  */
 export function counters(market: Market): Counters {
   return {

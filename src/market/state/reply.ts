@@ -33,8 +33,10 @@ export type AnyDecision = Omit<AnyReply, "position"> | AnyRefusal;
 
 interface ReplyBehaviour<T> {
   /**
-   * What is stored for retries. `order` and `cancellation` store only the number of the placed, cancelled or returned
-   * order. `reply` stores the whole reply. `never` is for replies to commands without a request id.
+   * How much of the reply is stored, to answer a retry of the request:
+   * - `order`, `cancellation`: only the number of the order that was placed, cancelled or returned.
+   * - `reply`: the whole reply.
+   * - `never`: nothing, because the command has no request id.
    */
   readonly remembered: Outcome["kind"] | "never";
   /**
@@ -42,7 +44,7 @@ interface ReplyBehaviour<T> {
    * stored replies are kept for a long time.
    */
   readonly personal?: string;
-  /** The reply's text in `log show`. */
+  /** Formats the reply for `bazaar log show`. */
   describe(reply: T): string;
 }
 
@@ -66,9 +68,9 @@ export function reply<const Kind extends string, F extends AnyFields>(
 }
 
 export interface RefusalKind<T = AnyRefusal> extends Member<T> {
-  /** What `log show` says after the reason. */
+  /** Formats the refusal's details, which `bazaar log show` prints after its reason. */
   describe?(refusal: T): string;
-  /** The refusal is not stored, so a retry is decided again. */
+  /** If set, the refusal is not stored, so a retry of the request is decided again and may succeed. */
   readonly isTransient?: true;
 }
 
@@ -84,7 +86,8 @@ export function refusal<const Reason extends string, F extends AnyFields>(
 }
 
 /**
- * Adds optional fields to a refusal that was already released, under a second code (see `extendedMember` in codec.ts).
+ * Adds optional fields to a refusal that a released version already has. The extended form gets a second wire code (see
+ * `extendedMember` in codec.ts).
  */
 export function extendedRefusal<
   T extends AnyRefusal,
@@ -119,11 +122,14 @@ const replyWithoutFields = <const Kind extends string>(kind: Kind, code: number,
   reply({ kind, code, fields: {}, remembered: "never", describe: () => text });
 
 export const plainReplies = [
-  /** The request id was used before with a different body. */
+  /** The reply to a request whose id was used before with a different body. */
   replyWithoutFields("key-reused", 5, "refused, key used before with another body"),
-  /** The session is unknown or the sequence was acknowledged, so it is no longer known whether the request was applied. */
+  /**
+   * The reply if the market can no longer tell whether a request was applied. That happens if the front-end's session
+   * is unknown, or if the front-end has already acknowledged the reply to this request.
+   */
   replyWithoutFields("too-old", 6, "refused, no longer known"),
-  /** The reply for commands that have no reply of their own. */
+  /** The plain success reply, for commands that return no data. */
   replyWithoutFields("done", 8, "done"),
 ] as const;
 
@@ -151,12 +157,16 @@ export interface Refused<Refusal = AnyRefusal> extends AnyReply {
 }
 
 /**
- * The reply to a repeated request. If the stored reply is only an order's number, the recipient must fetch that order.
+ * The reply to a repeated request: the reply that was stored the first time. If only an order's number was stored, the
+ * recipient must fetch that order.
  */
 export interface Replayed<Reply = AnyReply> extends AnyReply {
   readonly kind: "replayed";
   readonly answer: StoredReply<Reply>;
 }
 
-/** The replies that the kernel gives without running the command. */
+/**
+ * The replies that the market's core gives by itself, without executing the command, such as the stored reply to a
+ * repeated request.
+ */
 export type ReplyWithoutDecision = OneOf<typeof plainReplies> | Replayed;

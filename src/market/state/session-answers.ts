@@ -1,8 +1,10 @@
 /**
  * The stored replies of one session, in a ring buffer indexed by sequence number modulo capacity. Sequence numbers are
- * used and acknowledged in order, so collisions are rare. A `Map` would work too, but one that is constantly filled and
- * emptied keeps rebuilding its hash table. In measurements, the discarded tables kept a quarter of all memory that
- * orders allocate alive until the next full garbage collection.
+ * used and acknowledged in order, so collisions are rare.
+ *
+ * A `Map` would work too, but one that is constantly filled and emptied keeps rebuilding its hash table. In
+ * measurements, the discarded tables kept replies alive until the next full garbage collection. That was a quarter of
+ * all memory that orders allocate.
  */
 import type { Hash128 } from "../../lib/hash128.ts";
 import type { StoredReply } from "./reply.ts";
@@ -19,8 +21,8 @@ export interface SessionAnswers {
   /** The ring buffer. Its length is a power of two. */
   slots: (HashedAnswer | undefined)[];
   /**
-   * The replies whose slot was already taken, because a sequence number stayed unacknowledged for long or came out of
-   * order.
+   * Replies that found their slot in the ring buffer occupied. That happens if a sequence number stays unacknowledged
+   * for long, or arrives out of order.
    */
   readonly overflow: Map<number, HashedAnswer>;
 }

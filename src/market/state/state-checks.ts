@@ -60,8 +60,8 @@ export function reservedUnits({ featureTables }: StateSchema, state: object): Un
 }
 
 /**
- * Sums the hashes of all rows that are kept in memory. The full state hash also includes the rows that are only in the
- * store, such as orders.
+ * Sums the hashes of all rows that are kept in memory. This is only part of the full state hash, which also covers rows
+ * that exist only on disk, such as orders.
  */
 export function hashOfRows(schema: StateSchema, state: Pick<MarketState, "sessionAnswers">): Hash128 {
   const sum = new HashSum();
@@ -110,7 +110,10 @@ function itemProblem(items: readonly ItemRow[], { nextItem, position }: Counters
   return names.size === count ? undefined : "two items have the same name";
 }
 
-/** Checks that each stored reply belongs to an existing session, and that no sequence number has two replies. */
+/**
+ * Checks the replies that the market stores for front-end sessions: each must belong to an existing session, and no
+ * request may have two.
+ */
 function answerProblem({ sessions, sessionAnswers, counters }: MarketState): string | undefined {
   const answered = new Map(sessions.map(({ session }) => [session, new Set<number>()] as const));
   for (const { id, position } of sessionAnswers) {

@@ -58,7 +58,8 @@ test("a state encodes to the same bytes for any requested chunk size, and no chu
   const whole = encodeWholeState(state);
   for (const partBytes of [1, 50, 500]) {
     assert.deepEqual(encodeWholeState(state, partBytes), whole);
-    // The first part contains the definition. The largest row here is far below 100 bytes.
+    // Skip the first chunk, which contains the market's definition. The others may exceed `partBytes` by one row, which
+    // is far below 100 bytes here.
     const [, ...parts] = encodeState(schema, state, partBytes);
     assert.ok(parts.length > 1);
     assert.ok(parts.every((part) => part.length > 0 && part.length < partBytes + 100));
@@ -80,7 +81,7 @@ test("a market restored from an encoded state gives the same replies to later co
   );
 });
 
-test("an encoded state keeps the most recently published state hashes", () => {
+test("a market's latest state hashes, which replicas compare, survive encoding and decoding of the state", () => {
   const state = stateAfter(Array.from({ length: 1_024 * (hashesKept + 2) }, () => tick));
   assert.equal(state.counters.hashes.length, hashesKept);
   assert.deepEqual(decodeWholeState(encodeWholeState(state)).counters.hashes, state.counters.hashes);

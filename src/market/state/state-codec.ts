@@ -21,9 +21,12 @@ import type { StateSchema } from "./state-schema.ts";
 const positionMax = 2 ** 52;
 
 /**
- * The format versions of an encoded state, which are its first byte. A state has only the fields and tables that its
- * rules version needs, so that older releases can read it: under rules version 1 it omits the rules version, and from
- * version 4 it includes the market's time. Unknown formats are refused.
+ * The values of an encoded state's first byte, which identifies its format. Unknown values are refused.
+ *
+ * The format depends on the market's rules version, so that older releases can still read the state:
+ * - `firstRules`, for rules version 1, omits the rules version;
+ * - `withRules` includes it;
+ * - `withTime`, from rules version 4, also includes the market's time.
  */
 const stateFormatVersions = { firstRules: 2, withRules: 3, withTime: 4 } as const;
 

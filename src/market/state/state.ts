@@ -10,7 +10,7 @@ import { rowsByTableName } from "../tables/table.ts";
 import type { Counters } from "../values/counters.ts";
 import type { StoredReply } from "./reply.ts";
 
-/** The net effect of one log entry. */
+/** The net changes that applying one log entry makes to the market's rows. */
 export interface RowChanges {
   /** Set only by the entry that bootstraps the market. */
   readonly definition?: MarketDefinition;
@@ -19,20 +19,20 @@ export interface RowChanges {
   readonly orders: readonly OrderRow[];
   readonly cancellations: readonly CancellationRow[];
   readonly journal: readonly JournalRow[];
-  /** The replies that this entry has stored, except those that it has already deleted again. */
+  /** The replies that this log entry has stored for retries. Replies that the same entry deleted again are left out. */
   readonly answers: readonly StoredReply[];
   /**
-   * The stored replies of sessions that this entry has deleted, because they were acknowledged or their session was
-   * closed.
+   * Identifies the stored replies that this log entry has deleted, because a front-end acknowledged them or their
+   * session was closed.
    */
   readonly forgotten: readonly { readonly session: SessionId; readonly sequence: number }[];
   readonly counters: Counters;
 }
 
 /**
- * The state that a market needs to continue from `counters.position`. Besides these fields, it has the rows of each
- * feature's table under the table's name (`rowsIn`). Orders, cancellations, the journal and the replies to idempotency
- * keys stay in the store.
+ * The state that a market needs to continue from `counters.position`. Besides these fields, the object has one field
+ * for each feature's table, which `rowsIn` reads. It omits what stays in the database: orders, cancellations, the
+ * change feed and the stored replies to idempotency keys.
  */
 export interface MarketState {
   readonly definition: MarketDefinition;
@@ -42,7 +42,9 @@ export interface MarketState {
   readonly counters: Counters;
 }
 
-/** Builds a state's table fields, by calling `rowsOf` for each declared table. */
+/**
+ * Builds the fields of a `MarketState` that contain table rows, such as `items`. `rowsOf` supplies each table's rows.
+ */
 export function buildTableFields(
   { tables }: { readonly tables: readonly Table[] },
   rowsOf: (table: Table) => Iterable<unknown>,

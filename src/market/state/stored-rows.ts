@@ -24,9 +24,12 @@ import type { RowChanges } from "./state.ts";
 export interface StoredRows {
   /** Returns the newest reply stored under an idempotency key. */
   answer(key: Hash128): StoredReply | undefined;
-  /** Returns an order that the entry refers to, with its later changes. */
+  /** Returns an order that the log entry refers to, with its returns, shipments and cancellation. */
   order(number: OrderNumber): OrderState | undefined;
-  /** Returns a journal row that the entry refers to, such as one from which it erases a customer. */
+  /**
+   * Returns a row of the journal (the stored change feed) that the log entry needs, for example to erase a customer
+   * from it.
+   */
   journalRow(position: Position): JournalRow | undefined;
 }
 
@@ -66,7 +69,7 @@ export class StoredRowCache implements StoredRows {
   readonly #orders = new Map<OrderNumber, OrderState>();
   readonly #journal = new Map<Position, JournalRow>();
 
-  /** If `needed` is given, the cache keeps only those orders and journal rows. Otherwise it keeps all. */
+  /** If `needed` is given, the cache keeps only the orders and journal rows that it lists. Otherwise it keeps all. */
   constructor(schema: PersonalFields, needed?: NeededRows) {
     this.#schema = schema;
     this.#neededOrderNumbers = needed?.orders;

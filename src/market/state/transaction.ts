@@ -1,6 +1,6 @@
 /**
- * A transaction collects the changes of one log entry while it is applied. Only the functions in this file update the
- * state hash, so that every change is part of it.
+ * A transaction collects the changes of one log entry while the entry is applied. The functions in this file also add
+ * each change to the state hash. No other code updates the hash, so that no change is missed.
  */
 
 import { assert, present } from "../../lib/assert.ts";
@@ -37,28 +37,28 @@ export interface Transaction {
   /** Set only by the transaction that bootstraps the market. */
   definition: MarketDefinition | undefined;
   /**
-   * Who sent the current command. A command that continues another's work, such as applying an import, may set it to
-   * that command's sender.
+   * Who sent the current command. A command that completes an earlier one, as applying an import does, may replace this
+   * with the sender of the earlier command.
    */
   actor: Actor | undefined;
   readonly items: Item[];
   readonly unhashed: Item[];
   readonly orders: OrderRow[];
-  /** The cancellations by this transaction, in order of position. */
+  /** The cancellations that this transaction has recorded, in order of position. */
   readonly cancellations: Map<OrderNumber, CancellationRow>;
-  /** Returns of units by this transaction. */
+  /** The returns of goods that this transaction has recorded, by order number. */
   readonly returns: Map<OrderNumber, ReturnRow[]>;
   readonly events: Map<OrderNumber, readonly OrderEvent[]>;
-  /** The new journal rows, in order of position. */
+  /** The rows that this transaction adds to the journal, which the change feed is read from, in order of position. */
   readonly journal: (JournalRow & { readonly entries: AnyChange[] })[];
   /** How many of the rows in `journal` have been added to the state hash. */
   journalHashed: number;
   /** Earlier orders and rows of the journal from which this transaction erased a customer. */
   readonly erasedOrders: Map<OrderNumber, OrderRow>;
   readonly erasedChanges: Map<Position, JournalRow>;
-  /** The changes of all declared tables except the item table. */
+  /** The changed rows of all tables except the item table, whose changes are tracked separately. */
   readonly tables: ChangeSet;
-  /** The stock movements that ledger.ts has recorded. */
+  /** The changes of stock levels that this transaction has made. ledger.ts records them. */
   readonly movements: StockMovement[];
   readonly answers: StoredReply[];
   /** The replies that this transaction has stored under idempotency keys. The store does not have them yet. */
@@ -200,7 +200,7 @@ export function recordCancellation(transaction: Transaction, order: OrderNumber)
   market.stateHash.add(cancellationHash(row));
 }
 
-/** Adds a change to the current command's row of the journal. */
+/** Records a change for the change feed, by adding it to the current command's journal row. */
 export function recordChange<T extends AnyChange>(
   transaction: Transaction,
   { name }: ChangeKind<T>,
@@ -301,7 +301,7 @@ export function publishHash(transaction: Transaction): void {
   market.hashes = [...market.hashes.slice(1 - market.rules.hashesKept), published];
 }
 
-/** Finish the transaction. Returns its net effect, and the items that it changed. */
+/** Finishes the transaction. Returns the rows that it added, changed or removed, and separately the changed items. */
 export function endTransaction(transaction: Transaction): {
   readonly rows: RowChanges;
   readonly items: readonly ItemRow[];

@@ -21,7 +21,7 @@ function netMovementsByItem(movements: readonly StockMovement[]): readonly strin
   return sums.filter((line) => !line.endsWith(": 0 0")).sort();
 }
 
-test("for every command, the stock movements in the change feed equal those that the ledger made", () => {
+test("for every command, the change feed reports the same stock movements that the stock ledger recorded", () => {
   fc.assert(
     fc.property(fc.array(someCommand, { maxLength: 80, size: "max" }), (commands) => {
       const shop = openShop();

@@ -68,8 +68,8 @@ export function moveUnits(
 }
 
 /**
- * Adds to an item's count of written-off units, so that imports can tell write-offs from stock edits. The caller moves
- * the units.
+ * Adds to an item's count of written-off units, so that imports can tell write-offs from stock edits. This function
+ * only counts: the caller must take the units out of the stock.
  */
 export function countWriteOff(
   market: Market,
@@ -172,8 +172,8 @@ function changeLocationStock(
 }
 
 /**
- * Moves all units of an order line, including a bundle's components, between two accounts. A bundle without its own
- * stock uses `supply` in place of `free`.
+ * Moves all units of an order line, including a bundle's components, between two accounts of the ledger. A bundle
+ * without its own stock has no `free` account, so its own units move from or to `supply` instead.
  */
 export function moveLine(transaction: Transaction, line: OrderLine, from: Account, to: Account): void {
   const { market } = transaction;
@@ -205,7 +205,7 @@ export function createItem(transaction: Transaction, definition: ItemDefinition)
   const terms = given && applyTermsChange(undefined, given, position);
   const empty = { id: itemId(items.length + 1), quantity: 0, volume: 0, supplied: 0, changed: position };
   const item = insertItem(market, { ...texts, ...empty, ...(terms && { terms }) });
-  // The state hash does not include the new item yet.
+  // Start with a zero hash, because the new item has contributed nothing to the state hash yet.
   item.hash = [0, 0, 0, 0];
   if (product !== undefined) joinProduct(market, item, product);
   if (uses !== undefined) setComponents(market, item, uses);

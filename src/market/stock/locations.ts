@@ -21,7 +21,7 @@ export type Location = Described<typeof locationRow>;
 
 /** Indexes the locations. They are never changed or removed, because orders refer to them by name. */
 class LocationIndex implements TableIndex<Location> {
-  /** The locations, keyed by their folded names, in the order of their ids. */
+  /** The locations, keyed by their case-folded names, in the order of their ids. */
   readonly byName = new Map<string, Location>();
   readonly selling: string[] = [];
 
@@ -67,8 +67,8 @@ export function createLocation(transaction: Transaction, { name, sells }: Omit<L
 }
 
 /**
- * Whether the market has bundles or extra locations, so that one order line may take from several stocks
- * (order-line.ts).
+ * Whether the market has bundles or more than one location. If so, one order line may take units of several items, or
+ * from several locations (order-line.ts).
  */
 export const hasBundlesOrLocations = (market: Market): boolean =>
   market.users.size > 0 || rowsOf(market, locationsTable).size > 0;

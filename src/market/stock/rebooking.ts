@@ -31,13 +31,13 @@ export const unitsRebooked = change({
 });
 
 /**
- * Rebooks free units from the location `short`, which physically has fewer units than are booked there, to `surplus`,
- * which has more.
+ * Moves free units in the books from the location `short`, which physically has fewer units than are booked there, to
+ * the location `surplus`, which physically has more.
  */
 function rebookBetween(transaction: Transaction, item: Item, short: string, surplus: string): void {
   const stock = stockAt(item, short);
   const difference = Math.min(-(stock.displaced ?? 0), stockAt(item, surplus).displaced ?? 0);
-  // A negative physical stock means that units were written off or handed over that this location did not have. They
+  // If the physical stock is negative, more units were written off or handed over than this location had. Those units
   // must have come from the location with the surplus.
   const gone = Math.min(difference, Math.max(0, -onHand(stock)));
   const free = Math.min(difference - gone, stock.quantity);
@@ -74,8 +74,9 @@ function netMovements(movements: readonly StockMovement[]) {
 }
 
 /**
- * Rebooks those items with displaced units that the current command has moved. One change records both the rebooking
- * and the units that the command displaced. `from` is the index of the command's first movement.
+ * Corrects the booked locations of the items whose stock the current command has changed, where those differ from the
+ * units' physical locations. Records the net movements, including the command's own physical moves, as one change.
+ * `from` is the index of the command's first movement in `transaction.movements`.
  */
 export function rebookUnits(transaction: Transaction, from: number): void {
   const { market, movements } = transaction;

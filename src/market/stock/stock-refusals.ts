@@ -25,8 +25,8 @@ export const itemRefusalFields = { id: existingItemId, name: itemName };
 export const quantityRefusalFields = { requested: varint(), available: varint() };
 
 /**
- * `product` is set if the exceeded limit belongs to the item's product. The quantities are then summed over all its
- * variants.
+ * Extra fields of a refusal for exceeding a limit. `product` is set if the limit applies to the item's whole product.
+ * The refusal's quantities are then totals over all variants of that product.
  */
 export const productRefusalFields = { product: optional(1, text("a product")) };
 

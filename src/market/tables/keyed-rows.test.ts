@@ -44,7 +44,7 @@ test("`all` returns rows sorted by key, or by the table's `compare` function if 
   );
 });
 
-test("a change set lists only the final state of a row, and omits a row that was later removed", () => {
+test("a change set lists only the last version of each row, and only the removal for a row that was stored and then removed", () => {
   const changes = new ChangeSet();
   assert.deepEqual(changes.list(), []);
   assert.equal(changes.put(cellsTable, cell(1, "a", 1)), true);
@@ -69,7 +69,7 @@ for (const table of sampleTables) {
     );
   });
 
-  test(`table ${table.name}: applying a change set's removals and then its rows has the same effect as the original edits`, () => {
+  test(`table ${table.name}: replaying a change set (removals first, then stored rows) has the same effect as the original edits`, () => {
     fc.assert(
       fc.property(someEdits(table), someEdits(table), (earlier, made) => {
         const changes = new ChangeSet();

@@ -10,8 +10,8 @@ export class MemoryTable<Row, Index> {
   readonly #rows: KeyedRows<Row>;
   readonly #index: TableIndex<Row> | undefined;
   /**
-   * For a two-part key: the sum of the row hashes for each first part, so that a large group can be subtracted from the
-   * state hash in one step.
+   * Used if the table's primary key has two columns. For each value of the first column, this is the sum of the hashes
+   * of its rows. Deleting all those rows can then update the state hash in one step.
    */
   readonly #groupHashes = new Map<KeyPart, HashSum>();
 

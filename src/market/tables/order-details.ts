@@ -34,8 +34,8 @@ const adjustment = record("an adjustment", {
 export type Adjustment = Described<typeof adjustment>;
 
 /**
- * Validates an adjustment, such as a fee or a discount. The returned problem is a predicate, to be appended to the
- * adjustment's name.
+ * Validates an adjustment, such as a fee or a discount. Returns the problem as the rest of a sentence about the
+ * adjustment, such as "has an amountMinor that is too large".
  */
 export function adjustmentProblem({ kind, amountMinor, included, line, of }: Adjustment): string | undefined {
   if (of && kind !== "discount" && kind !== "tax") return 'is neither a discount nor a tax; leave out "of"';
@@ -60,7 +60,9 @@ export const minRulesForAdjustments = (all: readonly Adjustment[] | undefined): 
 
 const shippingLine = record("a line that ships", {
   line: lineIndex,
-  /** The items whose units the line has committed for shipping: its own item, or its components. */
+  /**
+   * The ids of the items that have to be shipped for this line: the ordered item itself, or the components of a bundle.
+   */
   items: list(existingItemId, 1, usesPerItem + 1, "a number of items"),
 });
 

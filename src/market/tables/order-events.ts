@@ -1,6 +1,6 @@
 /**
- * Order events are all changes of an order except returns and its cancellation. The journal records at most one per
- * command.
+ * Defines order events: the changes to an order after it was placed, such as shipments and refunds. Returns and the
+ * cancellation are not events. A command records at most one event in the journal.
  */
 import {
   choice,
@@ -20,7 +20,7 @@ import { existingItemId, lineIndex, orderFields, quantity, text } from "../value
 import { metadata } from "../values/metadata.ts";
 import { requestLimits } from "../values/request-limits.ts";
 
-/** Units that an event commits for shipping, or releases from that commitment. */
+/** The units that an order event sets aside for shipping ("commits"), or stops setting aside. */
 export const committedUnits = list(
   record("committed units", { id: existingItemId, quantity: varint(), location: optional(1, locationName) }),
   1,
@@ -50,13 +50,16 @@ const orderNumberField = varint<OrderNumber>();
 
 export const refundedParts = ["goods", "shipping", "fee"] as const;
 
-/** The part of the order that a refund without goods applies to. The default is the whole order. */
+/**
+ * What a refund without returned goods is for: the goods, shipping or a fee (`of`), or one order line (`line`). The
+ * default is the whole order.
+ */
 export const refundTarget = { of: optional(16, choice(refundedParts)), line: optional(32, lineIndex) };
 export type RefundTarget = RecordOf<typeof refundTarget>;
 
 /**
- * Marks a refund or a reversal that came after the order's cancellation. A flag is needed because replies do not
- * include the cancellation's position.
+ * Marks a refund or a refund's reversal that happened after the order was cancelled. Positions cannot be compared
+ * instead, because stored replies do not include the cancellation's log position.
  */
 const afterCancellationFlag = optional(64, constant(true));
 
@@ -68,7 +71,10 @@ export const eventFields = {
     lines: lineQuantities,
     moved: committedUnits,
     texts: optional(1, personalEventFields),
-    /** The location from which the parcel shipped. If absent, each unit shipped from its booked location in `moved`. */
+    /**
+     * The location from which the parcel shipped. If absent, each unit shipped from the location that `moved` lists for
+     * it.
+     */
     location: optional(2, locationName),
   },
   undone: { order: orderNumberField, id: varint(), moved: committedUnits },

@@ -18,7 +18,10 @@ const unitsFromLocation = record("a source", {
 });
 export type Source = Described<typeof unitsFromLocation>;
 
-/** The locations from which units were taken, in order. If absent, all came from `default`. */
+/**
+ * A codec for the list of locations from which units were taken, in the order of taking. If the list is absent, all
+ * units came from the location `default`.
+ */
 const sourceLocationsField = (least: number) => optional(1, perLocation(unitsFromLocation, least));
 
 const plainLineFields = {
@@ -32,7 +35,10 @@ const plainLineFields = {
 
 const orderLine = record("an order's line", {
   ...plainLineFields,
-  /** The locations of the item's own units. The list is empty for a bundle that had no stock of its own. */
+  /**
+   * The locations from which the ordered item's own units were taken, not counting its components. The list is empty
+   * for a bundle that had no stock of its own.
+   */
   from: sourceLocationsField(0),
   uses: optional(
     2,
@@ -72,7 +78,7 @@ export const orderLines = extendedList(
 export interface LinePart {
   readonly id: ItemId;
   readonly quantity: number;
-  /** If absent, the location is `default`. */
+  /** The name of the stock location. If absent, it is the location named `default`. */
   readonly location?: string;
   /** The item has no stock of its own, so these units are neither taken from a stock nor returned to one. */
   readonly isUnstocked?: true;
@@ -111,7 +117,10 @@ export function countParts(lines: readonly OrderLine[]): number {
   return count;
 }
 
-/** Returns the lines' stock movements. `free` and `held` are 1, 0 or -1, and give the direction in which each count changes. */
+/**
+ * Returns the stock movements for the units of these lines. The arguments `free` and `held` say whether the free and
+ * the held stock rise (1), fall (-1) or stay the same (0).
+ */
 export function lineMovements(
   lines: readonly OrderLine[],
   free: number,
@@ -125,7 +134,10 @@ export function lineMovements(
   }));
 }
 
-/** Adds to the movements that these units become committed for shipping (`sign` 1), or stop being so (-1). */
+/**
+ * Returns a copy of `movements` that also records a change in committed (sold but unshipped) units. With `sign` 1, the
+ * units in `parts` become committed; with -1, they stop being committed.
+ */
 export function withCommitted(
   movements: readonly StockMovement[],
   parts: readonly LinePart[],

@@ -49,7 +49,7 @@ export const itemsTable = table({
   row: extendedRecord(
     record("an item", {
       id: existingItemId,
-      /** The item's name as the shop spells it. Requests may differ in the case of A–Z. */
+      /** The item's name as the shop spells it. Look-ups by name ignore the case of the letters A–Z. */
       name: itemName,
       title: optional(1, text("a title")),
       topic: optional(2, text("a topic")),
@@ -76,8 +76,8 @@ export const itemsTable = table({
     2,
     {
       /**
-       * The units written off from orders or holds at the location `default`. They lowered `supplied`, but not
-       * `quantity`.
+       * The units of orders or holds that were written off instead of being returned to stock, at the location
+       * `default`. A write-off lowers the item's `supplied` counter, but not its `quantity`.
        */
       writtenOff: optional(1, varint()),
       /** Sold units that are not shipped yet, at all locations; absent if there are none. */
@@ -118,15 +118,15 @@ export const cancellationRow = record("a cancellation", {
   position: commandPosition,
   at: varint(),
 });
-/** An order has at most one cancellation. */
+/** The record of an order's cancellation. An order has at most one. */
 export type CancellationRow = Described<typeof cancellationRow>;
 export const cancellationHash = rowHash(4, cancellationRow);
 
 const returnedLine = { line: lineIndex, id: existingItemId, quantity };
 
 /**
- * Units that a return has put back into stock. At a location that does not sell, they are counted in `aside` instead of
- * `quantity`.
+ * Units that a return has put back into stock. `aside` counts them instead of `quantity` if they went to a location
+ * whose stock is not for sale.
  */
 const restockedUnits = record("restocked units", {
   id: existingItemId,
@@ -141,15 +141,15 @@ export const returnedFields = {
     record("a returned line", {
       ...returnedLine,
       /**
-       * The stocks that received the units. If absent, they went back to the line's own item at the location `default`,
-       * or were written off.
+       * The items and locations to which the returned units were restocked. If absent, they went back to the line's own
+       * item at the location `default`, or were written off.
        */
       moved: optional(1, list(restockedUnits, 0, requestLimits.partsPerOrder, "a number of parts")),
-      /** Where the units went, if the request named a location. */
+      /** The location to which the returned units went, if the request named one. */
       location: optional(2, locationName),
       /** Set if the returned units had been shipped. */
       fulfilled: optional(4, constant(true)),
-      /** The committed stock that is released because unshipped units were returned. */
+      /** If unshipped units were returned: the units that no longer count as committed. */
       uncommitted: optional(8, committedUnits),
     }),
     ({ moved, location, fulfilled, uncommitted }) =>
@@ -157,7 +157,7 @@ export const returnedFields = {
     requestLimits.linesPerOrder,
     "a number of returned lines",
   ),
-  /** Whether the units can be bought again. */
+  /** Whether the returned units were put back into stock. */
   restocked: flag(1),
   /** The amount refunded. If absent, it is the price of the returned units. */
   refundMinor: optional(2, varint()),
@@ -171,16 +171,19 @@ const returnRow = record("a return", {
   at: varint(),
   ...returnedFields,
 });
-/** A return of some units. An order may have several. They are recorded in the journal. */
+/**
+ * A buyer's return of some of an order's units. An order may have several returns. They are stored in the `journal`
+ * table.
+ */
 export type ReturnRow = Described<typeof returnRow>;
 export const returnRows = list(returnRow, 1);
 
-/** The changes of an order up to some position. */
+/** What has happened to an order since it was placed, as of some log position. */
 export interface OrderChanges {
   readonly cancellation: CancellationRow | undefined;
   /** The order's returns by ascending position; absent if there are none. */
   readonly returns?: readonly ReturnRow[];
-  /** The order's events by ascending position; absent if there are none. */
+  /** The order's fulfillments, refunds and other events, by ascending position; absent if there are none. */
   readonly events?: readonly OrderEvent[];
 }
 
@@ -189,12 +192,15 @@ export interface OrderState extends OrderChanges {
   readonly order: OrderRow;
 }
 
-/** An order with some of its changes, such as those before its cancellation. */
+/**
+ * An order with any part of its later history (returns, events, cancellation). For example, it may have only what
+ * happened before the cancellation.
+ */
 export type OrderHistory = Pick<OrderState, "order"> & Partial<OrderChanges>;
 
 /**
- * Announces returns or events in an encoded order, in the place of a cancellation's position. No cancellation can have
- * position 1, which belongs to the bootstrap command.
+ * In an encoded order, this value marks that returns or events follow. It stands where a cancellation's position would
+ * be. It cannot be mistaken for one, because position 1 belongs to the command that creates the market.
  */
 const returnsMarker = 1;
 
@@ -241,10 +247,16 @@ export const orderStateRow: Codec<OrderState> = {
   },
 };
 
-/** Maximum number of sequence numbers that one acknowledgement may list as still open. */
+/**
+ * When a front-end acknowledges the replies of its session, it may exempt some requests, whose replies the market must
+ * keep. This is the maximum number of exempted requests.
+ */
 export const openSequencesMax = 65_536;
 
-/** The sequence numbers that are lower than a session's `below` but not acknowledged yet, in ascending order. */
+/**
+ * The sequence numbers of a session's requests whose replies are not acknowledged yet, although they are lower than its
+ * `below` mark. In ascending order.
+ */
 export const openSequences = list(varint(), 0, openSequencesMax, "a number of open sequences");
 
 export function openSequencesProblem({
@@ -263,7 +275,7 @@ export function openSequencesProblem({
   return undefined;
 }
 
-/** Higher than the sequence numbers of any session. */
+/** An upper bound for the sequence numbers that a front-end gives to the requests of its session. */
 const sequenceLimit = 2 ** 50;
 
 /** The sessions of front-ends. Their stored replies are separate rows. */
@@ -275,9 +287,15 @@ export const sessionsTable = table({
   row: checked(
     record("a session", {
       session: varint<SessionId>(),
-      /** Every sequence below this one is acknowledged, except those in `open`. */
+      /**
+       * The front-end has acknowledged the replies to all requests with a lower sequence number, except those in
+       * `open`.
+       */
       below: varint(),
-      /** The tick at which the session was last used. It is closed when it has been idle for `answerLifetimeTicks`. */
+      /**
+       * The tick at which the session was last used. A session is closed after it has been idle for
+       * `answerLifetimeTicks`.
+       */
       tick: varint<Ticks>(),
       open: openSequences,
     }),

@@ -1,9 +1,9 @@
 /**
- * Order numbers that a restore has dropped, and that no order gets again. They are the only gaps in the numbering, so
- * any other missing order means that data is damaged.
+ * The table of skipped order numbers: those of orders that a restore dropped, which are never used again. They are the
+ * only gaps in the numbering, so any other missing order means that data is damaged.
  *
- * A skipped range takes effect only when the next order is placed. So `nextOrder` is always one more than the number of
- * the last order.
+ * The numbering jumps over a skipped range only when the next order is placed. So the market's `nextOrder` is always
+ * one more than the number of its last order.
  */
 import { checked, type Described, record, varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";

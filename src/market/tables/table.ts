@@ -24,8 +24,8 @@ export interface TableDescription<Row, Index> {
   /** The first version of the rules that has this table. */
   readonly since: number;
   /**
-   * A unique code that is hashed with each row, so that equal rows of two tables hash differently. If undefined, the
-   * table is not in the state hash.
+   * A number unique to this table, which is hashed with each row, so that equal rows of two tables hash differently. If
+   * undefined, the table is not part of the state hash.
    */
   readonly code: number | undefined;
   /**
@@ -37,7 +37,10 @@ export interface TableDescription<Row, Index> {
   readonly key: readonly [string, string?];
   /** Maps each SQL column's name to its field, in column order. The default is the fields' names in snake case. */
   readonly columns?: Readonly<Record<string, string>>;
-  /** Optional fields that were added after a release. Each is stored in an SQL table of its own, beside the row's key. */
+  /**
+   * Optional fields that were added to the row after the table was released. Each is stored in a separate SQL table,
+   * whose two columns are the row's key and the field's value.
+   */
   readonly later?: Readonly<Record<string, readonly [table: string, keyColumn: string, column: string]>>;
   /**
    * Whether erasing a customer removes `customer` and `reference` from this table's rows. If set, the table's key must
@@ -48,7 +51,7 @@ export interface TableDescription<Row, Index> {
   compare?(a: Row, b: Row): number;
   /** Builds the index from all rows, which are passed in the table's sort order. */
   index?(rows: readonly Row[]): Index & TableIndex<Row>;
-  /** Returns the units that the row reserves. An item's `held` must equal their sum over all rows. */
+  /** Returns the units that the row reserves. Summed over all rows, they must equal each item's `held` counter. */
   reserves?(
     row: Row,
   ): readonly { readonly id: ItemId; readonly quantity: number; readonly location?: string }[];
@@ -84,7 +87,7 @@ export function table<Row, Index = undefined>(description: TableDescription<Row,
   return { ...description, hash: code === undefined ? () => [0, 0, 0, 0] : rowHash(code, row) };
 }
 
-/** The parts of a row's key. */
+/** Returns the values of the one or two fields that form the row's key. */
 export function keyOf<Row>({ key: [first, second] }: Table<Row>, row: Row): [KeyPart, KeyPart?] {
   const fields = row as Readonly<Record<string, KeyPart>>;
   return second === undefined

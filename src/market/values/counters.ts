@@ -11,8 +11,8 @@ export interface Counters {
   /** The rules version in force. */
   readonly rules: number;
   /**
-   * Until this tick, replies may still be stored under idempotency keys in the form of rules version 1. It is 0 if the
-   * market never used that version, or still does.
+   * Rules version 1 stored idempotency keys in an older format. This is the tick until which replies under such keys
+   * may still exist. It is 0 if the market never used version 1, or still uses it.
    */
   readonly earlierKeysUntil: Ticks;
   /**
@@ -22,7 +22,10 @@ export interface Counters {
   readonly time: number;
   /** The state hash at `position`. */
   readonly hash: Hash128;
-  /** The most recently published state hashes, ascending by position. */
+  /**
+   * The state hashes at recent checkpoint positions, oldest first. Replicas report them, so that their states can be
+   * compared.
+   */
   readonly hashes: readonly PublishedHash[];
 }
 

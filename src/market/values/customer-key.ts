@@ -9,16 +9,19 @@
  */
 import { cleanName, exceedsNameLength } from "./names.ts";
 
-/** Default_Ignorable_Code_Point as of Unicode 16, the blank Braille pattern, and the annotation characters. */
+/**
+ * Matches invisible characters: Unicode 16's Default_Ignorable_Code_Point set, the blank Braille pattern, and the
+ * annotation characters.
+ */
 const invisiblePattern = runOfCharacters(
   "\\u00AD\\u034F\\u061C\\u115F\\u1160\\u17B4\\u17B5\\u180B-\\u180F\\u200B-\\u200F\\u202A-\\u202E\\u2060-\\u206F\\u2800\\u3164" +
     "\\uFE00-\\uFE0F\\uFEFF\\uFFA0\\uFFF0-\\uFFFB\\u{1BCA0}-\\u{1BCA3}\\u{1D173}-\\u{1D17A}\\u{E0000}-\\u{E0FFF}",
 );
 
 /**
- * The scripts that are normalised here: Latin, Greek, Cyrillic, Armenian, Hangul and kana, with their combining marks.
- * Front-ends have already converted the text to NFC, so this only composes characters that an invisible character had
- * separated.
+ * Matches text in the scripts that are normalised here: Latin, Greek, Cyrillic, Armenian, Hangul and kana, with their
+ * combining marks. Front-ends have already converted the text to NFC. Normalising again only matters where removing an
+ * invisible character has brought a letter and its combining mark together.
  */
 const stableScriptsPattern = runOfCharacters(
   "!-~\\u00A1-\\u0377\\u0384-\\u038A\\u038C\\u038E-\\u03A1\\u03A3-\\u052F\\u0531-\\u0556\\u0561-\\u0587\\u1100-\\u11FF" +
@@ -51,7 +54,8 @@ export function customerKey(customer: string): string {
     const composed = run.normalize("NFC");
     return ignoresCase ? lowerCase(composed).normalize("NFC") : composed;
   });
-  // Normalising makes a few characters longer. If the name then exceeds the length limit, use it without that step.
+  // Unicode normalisation makes a few characters longer. If that takes the name over the length limit, use the name as
+  // it was before normalisation.
   return (exceedsNameLength(key) ? cleaned : key) || " ";
 }
 

@@ -13,7 +13,7 @@ import type { ItemId, Position } from "../../lib/units.ts";
 import { exceedsNameLength, textProblem } from "./names.ts";
 import { requestLimits } from "./request-limits.ts";
 
-/** A text within the length limit for names. */
+/** A codec for a string that is no longer than a name may be. `what` names the value in errors. */
 export function text(what: string): Codec<string> {
   return {
     ...string,

@@ -1,10 +1,11 @@
 /**
- * Finds invisible characters. Names that differ only in them look the same, so new names may contain them only
- * where the text needs them: joiners in scripts whose letters join (RFC 5892, appendix A, which domain names
- * follow), variation selectors after letters that have variants, and both in emoji.
+ * Finds invisible characters. Two names that differ only in such characters look the same, so new names may contain
+ * them only where they are needed:
+ * - joiners, in scripts whose letters join (the rules for domain names, RFC 5892, appendix A);
+ * - variation selectors, after letters that have variants;
+ * - joiners and variation selectors in emoji.
  *
- * Applies to new texts only, never to texts in the log: the tables of scripts and emoji change with the version of
- * Node.
+ * Only new texts are checked. Texts in the log are not, because the Unicode tables differ between versions of Node.
  */
 
 const invisiblePattern = /[\p{Default_Ignorable_Code_Point}\u2800\uFFF9-\uFFFB]/u;
@@ -28,10 +29,11 @@ const emojiPattern =
 const requiredInvisiblePattern = new RegExp(
   [
     `(?<=[${viramas}])[\\u200C\\u200D]`,
-    // Joiners that Bengali needs between the letter ra and a ya-phalaa, and Khmer before a register shifter.
+    // Bengali needs a zero-width joiner in one letter combination (ra before ya-phalaa). Khmer needs a zero-width
+    // non-joiner before two of its signs (the register shifters).
     "(?<=\\u09B0)\\u200D(?=\\u09CD)|(?<=[\\u1780-\\u17A2])\\u200C(?=[\\u17C9\\u17CA])",
-    // A non-joiner between two letters that would otherwise join; a joiner that gives a single letter its joined
-    // form.
+    // In scripts whose letters join, such as Arabic, allow two uses. A non-joiner may separate two letters that would
+    // otherwise join. A joiner may give a single letter its joined shape.
     `(?<=${joiningLetter}\\p{Mn}*)\\u200C(?=\\p{Mn}*${cursiveScripts})`,
     `(?<=${joiningLetter}\\p{Mn}*)\\u200D(?!\\p{Mn}*${cursiveScripts})|(?<!${joiningLetter}\\p{Mn}*)\\u200D(?=${cursiveScripts})`,
     "(?<=\\p{Ideographic})[\\uFE00-\\uFE02\\u{E0100}-\\u{E01EF}]|(?<=[\\p{sc=Mymr}\\p{sc=Phag}])\\uFE00",

@@ -63,8 +63,8 @@ export function mergeMetadata(before: Metadata = [], change: MetadataChange = []
 }
 
 /**
- * Returns the `given` metadata, plus as many `inherited` pairs as fit the limits. Leaving some out ensures that a
- * buyer's metadata on a hold cannot make a paid order fail.
+ * Returns the `given` metadata, plus as many `inherited` pairs as fit the size limits. The other pairs are dropped
+ * without an error, so that a paid order cannot fail because it inherits too much metadata from its hold.
  */
 export function inheritMetadata(inherited: Metadata = [], given?: Metadata): Metadata | undefined {
   return inherited.reduce((kept, pair) => {

@@ -1,12 +1,13 @@
 /**
  * Validates and compares names.
  *
- * Comparison ignores the case of A–Z only, and uses no Unicode tables. Orders depend on it, so every replica must
- * compare alike, even when the log is replayed years later. Replicas may run different versions of Node, whose Unicode
- * tables differ. A search changes no state, so it ignores case in every script (search-text.ts).
+ * Comparison ignores the case of A–Z only. It uses no Unicode tables, because those differ between versions of Node.
+ * The outcome of an order depends on the comparison, so every replica must get the same result, even when the log is
+ * replayed years later. Searching changes no state, so it can ignore case in every script (search-text.ts).
  *
- * Every text in the log passes `textProblem`, and every item name `nameProblem`. New texts are also cleaned, and
- * checked by `newTextProblem` and `newNameProblem`. Older texts may fail these checks and stay as they are.
+ * Every text in the log passes `textProblem`, and every item name also passes `nameProblem`. Newly submitted texts are
+ * cleaned too, and must pass the stricter `newTextProblem` and `newNameProblem`. Older texts may fail these stricter
+ * checks, and stay as they are.
  */
 
 import { findInvisibleCharacter } from "./invisible-characters.ts";
@@ -67,7 +68,10 @@ export function nameProblem(name: string): string | undefined {
   return undefined;
 }
 
-/** Validates a sku, and returns the problem if there is one. Skus are not cleaned: what a scanner reads must match. */
+/**
+ * Validates a sku, and returns the problem if there is one. Unlike in names, white space is not normalised, because a
+ * sku must match exactly what a barcode scanner reads.
+ */
 export function skuProblem(sku: string): string | undefined {
   const problem = textProblem(sku);
   if (problem !== undefined) return problem;
@@ -76,8 +80,8 @@ export function skuProblem(sku: string): string | undefined {
 }
 
 /**
- * Rejects unnecessary invisible characters in a new text, which must have passed `cleanName`. Stored texts are not
- * checked.
+ * Returns an error message if a newly submitted text has an unnecessary invisible character. Call `cleanName` on the
+ * text first. Texts that are already stored are exempt from this check.
  */
 export function newTextProblem(text: string): string | undefined {
   if (exceedsNameLength(text)) return undefined;
@@ -92,8 +96,8 @@ export function newNameProblem(name: string): string | undefined {
 }
 
 /**
- * Whether a text has more code points than a name may have. It counts them only if the text's UTF-16 length leaves that
- * open.
+ * Whether a text has more code points than a name may have. For speed, it counts the code points only if the text's
+ * UTF-16 length does not already decide the answer.
  */
 export function exceedsNameLength(text: string): boolean {
   if (text.length <= requestLimits.nameCodePoints) return false;

@@ -43,8 +43,8 @@ const batchMember = record("a place in a batch", {
 export type BatchMember = Described<typeof batchMember>;
 
 /**
- * The hashes under which rules version 1 may have stored the reply: those of the idempotency key with and without
- * quotation marks.
+ * The hashes of an idempotency key as rules version 1 computed them, so that replies stored by that version are still
+ * found. There are up to two: for the key with and without quotation marks.
  */
 const legacyKeyHashes = list(hash, 0, 2, "a number of keys");
 const singleId = record("a request id", { kind: constant("client"), key: hash, earlier: legacyKeyHashes });
@@ -58,8 +58,9 @@ export type ClientKeyId = Described<typeof singleId> & { readonly batch?: BatchM
 export type RequestId = SequenceId | ClientKeyId | KeyId;
 
 /**
- * The id under which a reply is stored. For a batch, the reply to the order decided first is stored under the batch's
- * idempotency key, with that order's index in `place`. The other replies have derived keys (`batchOrderKey`).
+ * The id under which a reply is stored. In a batch, each order has its own stored reply. The first one to be decided is
+ * stored under the batch's idempotency key, and `place` is that order's index. The others are stored under keys derived
+ * from it (`batchOrderKey`).
  */
 export type AnswerId = SequenceId | (KeyId & { readonly place?: number });
 

@@ -10,11 +10,14 @@ export const requestLimits = {
   /** Maximum number of "parts" in an order. A part is the units that one line takes of one item at one location. */
   partsPerOrder: 1_000,
   /**
-   * Maximum number of parts (see `partsPerOrder`) in all returns of an order, so that the order still fits into a
-   * reply.
+   * Maximum number of parts in all returns of an order, so that the order still fits into a reply. A part is the units
+   * that one line has of one item at one location.
    */
   returnedPartsPerOrder: 10_000,
-  /** Maximum number of parts (see `partsPerOrder`) in all fulfillments of an order and their cancellations. */
+  /**
+   * Maximum number of parts in all fulfillments of an order and their cancellations. A part is the units that one line
+   * has of one item at one location.
+   */
   shippedPartsPerOrder: 5_000,
   adjustmentsPerOrder: 250,
   usesPerItem: 20,
@@ -22,7 +25,7 @@ export const requestLimits = {
   variantsPerProduct: 2_048,
   /** Maximum number of locations, including `default`. */
   locationsMax: 200,
-  /** Maximum number of orders, and of journal rows, from which one command erases a customer. */
+  /** One command that erases a customer's data changes at most this many orders, and at most this many journal rows. */
   erasedRows: 500,
   ordersPerBatch: 10_000,
   keyCharacters: 255,
@@ -35,7 +38,7 @@ export const requestLimits = {
   stockMax: 1_000_000_000_000,
   priceMinorMax: 1_000_000_000_000,
   totalMinorMax: Number.MAX_SAFE_INTEGER,
-  /** Maximum number of items. Before rules version 3, `add-item` stops at a lower limit. */
+  /** Maximum number of items. Before rules version 3, the command `add-item` has a lower limit. */
   itemsMax: 1_000_000,
   /** The latest sale date, in Unix milliseconds: the end of the year 9999. */
   timeMax: isoTimeMax,

@@ -12,9 +12,10 @@ const ignoredCharacters = /\p{Default_Ignorable_Code_Point}|(?<=I)\u0307/gu;
 const plainAsciiPattern = /^[ -~]*$/;
 
 /**
- * Normalises a text for searching, so that case, white space and invisible characters do not matter. The text is
- * converted to lower case first, because some capitals (`ẞ`) have no upper case. Upper case then unifies `ß` with `SS`,
- * and the two forms of sigma.
+ * Normalises a text for searching, so that case, white space and invisible characters do not matter.
+ *
+ * The text is converted to lower case and then to upper case. The second step makes `ß` equal to `SS`, and unifies the
+ * two forms of sigma. The first is needed for capitals such as `ẞ`, which the second step alone would leave unchanged.
  */
 export function searchForm(text: string): string {
   const clean = cleanName(text);

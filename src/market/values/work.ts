@@ -1,19 +1,25 @@
 /**
- * Estimates how much work a request causes, for components that read, apply, store or render it. One unit is about
- * a microsecond on an ordinary machine. A process does a limited amount of work per turn of its event loop, so that
- * an order replica can answer its peers in time and a front-end can renew its lease.
+ * Estimates the processing cost (work) of requests, in units of about a microsecond on an ordinary machine. A process
+ * limits the work that it does per turn of its event loop, so that an order replica can answer its peers in time and a
+ * front-end can renew its lease.
  */
 
-/** The work limit per event-loop turn, which is a few milliseconds. A command with this much work gets its own log entry. */
+/**
+ * How much computation to do per turn of the event loop, in units of about a microsecond. A command that costs this
+ * much gets its own log entry.
+ */
 export const workPerTurn = 5_000;
 
-/** Adds up the work done in the current turn of the event loop, and says when to yield. */
+/**
+ * Adds up the estimated processing cost of the steps done in the current turn of the event loop, and says when to
+ * yield.
+ */
 export class EventLoopTurn {
   #workDone = 0;
 
   /**
-   * Call this after each piece of work: `if (turn.shouldYieldAfter(work)) await setImmediate();` It returns true once
-   * half of `workPerTurn` is used, because the next piece may take a whole turn.
+   * Call this after each step of a long task: `if (turn.shouldYieldAfter(work)) await setImmediate();`. It returns true
+   * once half of `workPerTurn` is used, because the next step alone may take a whole turn of the event loop.
    */
   shouldYieldAfter(work: number): boolean {
     this.#workDone += work;
@@ -23,18 +29,21 @@ export class EventLoopTurn {
   }
 }
 
-/** The fixed cost of a command, excluding its lines. */
+/** The fixed processing cost of a command, in units of about a microsecond. Its order lines cost extra. */
 const baseWork = 4;
 
-/** The cost of a command that changes the stock of at most one item. */
+/** The estimated processing cost of a command that changes the stock of at most one item. */
 export const smallWork = baseWork + 1;
-/** The assumed cost of a command that changes all lines of an order or hold, whose number is not known in advance. */
+/**
+ * The assumed processing cost of a command that changes all lines of an order or hold. The real number of lines is not
+ * known in advance.
+ */
 export const unknownLinesWork = baseWork + 20;
 
-/** The additional work for each component or extra location that an order line takes units from. */
+/** The extra processing cost for each component or additional location that an order line takes units from. */
 export const workPerPart = 2;
 
-/** Finding and changing an item's units takes one unit of work for this many of its locations. */
+/** Searching this many of an item's locations costs one unit of work (about a microsecond). */
 export const locationsPerWorkUnit = 10;
 
 export function orderWork(order: {

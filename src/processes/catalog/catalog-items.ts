@@ -30,8 +30,8 @@ export type CatalogItem = NamedItem & { -readonly [Name in keyof NumericFields]:
 export type CatalogItems = ItemTable<CatalogItem>;
 
 /**
- * Views a catalog item as a row of the items table. The cast is safe because the row codecs treat an undefined field
- * like an absent one.
+ * Treats a catalog item as a row of the items table, without copying it. The cast is safe because the row codecs treat
+ * an undefined field like an absent one.
  */
 export const catalogRow = (item: CatalogItem): ItemRow => item as ItemRow;
 
@@ -61,7 +61,8 @@ function addRow(table: CatalogItems, row: ItemRow): void {
 export function appendRows(table: CatalogItems, rows: readonly ItemRow[]): void {
   for (const row of rows) {
     const last = table.items.length;
-    if (row.id !== last + 1) throw new DecodeError(`item ${row.id} does not follow item ${last}`);
+    if (row.id !== last + 1)
+      throw new DecodeError(`item ids must be consecutive, but item ${row.id} came after item ${last}`);
     if (table.itemsByName.has(row.name)) throw new DecodeError(`two items are named ${row.name}`);
     addRow(table, row);
   }
@@ -107,7 +108,8 @@ function checkNames({ items, itemsByName }: CatalogItems, rows: readonly ItemRow
     const existing = items[id - 1];
     if (existing?.name === name) continue;
     if (existing !== undefined) renamed.add(id);
-    else if (id !== next++) throw new DecodeError(`item ${id} does not follow item ${next - 2}`);
+    else if (id !== next++)
+      throw new DecodeError(`item ids must be consecutive, but item ${id} came after item ${next - 2}`);
     const folded = foldName(name);
     if (newNames.has(folded)) throw new DecodeError(`two items are named ${name}`);
     newNames.set(folded, id);

@@ -19,18 +19,23 @@ import { type CatalogItems, catalogRow } from "./catalog-items.ts";
 
 export interface CatalogReadHost extends ReadHost {
   readonly applied: PositionWaiters;
-  /** The items at `applied.position`. */
+  /** The catalog's items, as of the last applied log position (`applied.position`). */
   items: CatalogItems;
 }
 
-/** Creates the read state for a catalog that has received nothing yet. */
+/** Creates the state from which a catalog answers reads. It starts empty, at log position 0. */
 export function createReadHost(): CatalogReadHost {
   return {
     applied: new PositionWaiters(position(0)),
     items: emptyItemTable(),
     lists: new ListQueue(listQueryTimeSlices.catalog),
     readPoint: () =>
-      Promise.reject(new OperatingFailure("not-leader", "A catalog does not know the latest state.")),
+      Promise.reject(
+        new OperatingFailure(
+          "not-leader",
+          "A catalog cannot confirm that its data is current. Ask the leader.",
+        ),
+      ),
   };
 }
 

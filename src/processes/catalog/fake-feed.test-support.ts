@@ -22,9 +22,12 @@ export class FakeFeed {
   readonly hellos: Hello[] = [];
   /** Accepts connections but sends nothing, like a paused process. */
   silent = false;
-  /** Whether this replica asks catalogs for the positions that their readers wait for. Older versions do not. */
+  /**
+   * Whether this fake replica asks catalogs to report the log positions that pending reads are waiting for. Replicas of
+   * older versions do not ask.
+   */
   asksForAwaited = true;
-  /** The positions that catalogs have reported their readers to be waiting for. */
+  /** The log positions that pending reads are waiting for, as reported by the catalogs. */
   readonly awaited: number[] = [];
 
   private constructor(history: History, cluster: string, id: number) {

@@ -26,13 +26,13 @@ import {
 export interface FeedClientOptions {
   /** The order replicas, at least one. */
   readonly orders: readonly ServiceAddress[];
-  /** Index in `orders` of the replica to follow first. */
+  /** The index, in the list `orders`, of the order replica to follow first. */
   readonly first: number;
   readonly hello: Hello;
   readonly silenceMs: number;
   /**
-   * Called with the state that the catalog must serve from now on. `from` is set only if the state now comes from a
-   * different feed, and names that feed's replica. The state object is mutated in place between calls.
+   * Called with the state that the catalog must serve from now on. `from` is set only when the catalog has switched to
+   * a new change feed, and names the replica that sends it. The state object is mutated in place between calls.
    */
   readonly onAdvanced: (state: FeedState, from: ServiceAddress | undefined) => void;
 }
@@ -41,7 +41,10 @@ export interface FeedClientOptions {
 const checksPerSilence = 4;
 
 export class FeedClient {
-  /** The latest notice of the minimum rules version that a front-end must know to be served by this catalog. */
+  /**
+   * The oldest rules version that a front-end must support to be served by this catalog, as a replica last announced
+   * it.
+   */
   gate: GateNotice = openGateNotice;
   readonly #options: FeedClientOptions;
   #orders: readonly ServiceAddress[];
@@ -52,7 +55,10 @@ export class FeedClient {
   #redialTimer: NodeJS.Timeout | undefined;
   /** The highest position that a reader has waited for. */
   #highestAwaitedPosition = position(0);
-  /** Whether the replica on the current connection has requested reports of `#highestAwaitedPosition`. */
+  /**
+   * Whether the connected replica has asked to be told `#highestAwaitedPosition`, the highest position that a reader
+   * waits for.
+   */
   #reportsAwaited = false;
 
   constructor(options: FeedClientOptions) {

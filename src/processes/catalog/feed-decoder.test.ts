@@ -25,7 +25,7 @@ function createDecoder() {
   return { frames, taken, failed, turn };
 }
 
-test("the decoder delivers a small frame at once, and a large frame of items in parts, ahead of later frames", async () => {
+test("the decoder delivers a small frame at once and a large one in parts, and keeps the frames in order", async () => {
   const { frames, taken, turn } = createDecoder();
   frames.add({ kind: "change", change: { ...atIndex(1), rows: encodeTestRows(2) } });
   assert.deepEqual(taken, [["change", 2]]);
@@ -63,7 +63,7 @@ test("clearing the decoder drops the frames that it has not delivered yet", asyn
   assert.deepEqual(taken, [["change", 3]]);
 });
 
-test("malformed rows make add() throw in a small frame, and reach the error callback in a large frame", async () => {
+test("a decoding error is thrown by add() for a small frame, and passed to the error callback for a large frame", async () => {
   const { frames, failed, turn } = createDecoder();
   const cut = (rows: Uint8Array): Uint8Array => rows.subarray(0, -1);
   assert.throws(

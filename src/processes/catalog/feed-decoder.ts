@@ -94,7 +94,10 @@ export class FeedDecoder {
     }
   }
 
-  /** The initial items may be delivered in several parts, but a change must be delivered in one piece. */
+  /**
+   * Passes decoded rows to `onInput`. The initial snapshot of items may be delivered in several calls, but the rows of
+   * one change must be delivered together.
+   */
   #deliver(frame: FeedFrame, rows: ItemRow[], isDone: boolean): void {
     if (frame.kind === "items") {
       const { part } = frame;

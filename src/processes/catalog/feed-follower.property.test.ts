@@ -1,6 +1,6 @@
 /**
- * Property test of the feed follower. It follows replicas that lag by random amounts, through random interleavings of
- * changes, lost connections, gaps, silence and restarts.
+ * Property test of `FeedFollower`, which keeps a catalog up to date from a replica's change feed. The replicas lag by
+ * random amounts, and changes are interleaved at random with lost connections, dropped frames, silence and restarts.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -169,7 +169,8 @@ test("under random faults, a catalog serves the right items at a position that n
         for (const commands of batches) history.add(...commands);
         const world = new World(history, applied);
         for (const each of actions) world.act(each);
-        // Let every replica catch up without new faults. The frames in transit may still contain an earlier gap.
+        // Let every replica apply all entries, without injecting new faults. The frames in transit may still lack one
+        // that an earlier fault dropped.
         for (const _ of history.entries)
           for (let replica = 0; replica < replicaCount; replica++) world.apply(replica);
         while (world.deliver());

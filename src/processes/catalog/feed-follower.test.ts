@@ -18,7 +18,10 @@ function createHistory(): History {
   return history;
 }
 
-/** Sends all items of the state after entry `index`. Returns the last decision. */
+/**
+ * Feeds `follower` all items as they were after log entry `index`, in messages of `itemsPerPart` items. Returns the
+ * follower's response to the last message.
+ */
 function sendAllItems(follower: FeedFollower, of: History, index: number, itemsPerPart = 2): FeedDecision {
   let decision: FeedDecision = { kind: "none" };
   for (const part of of.parts(index, itemsPerPart)) {
@@ -44,7 +47,7 @@ function assertServes(follower: FeedFollower, of: History, index: number): void 
   assert.deepEqual(servedRows(served), of.at(index).items);
 }
 
-test("a catalog serves nothing until all initial items have arrived, and then serves every change at its position", () => {
+test("a catalog serves nothing until all initial items have arrived, and then serves the state after each change", () => {
   const of = createHistory();
   const follower = createFeedFollower(3, 4, silenceMs);
   assert.equal(follower.replica, 1);
@@ -62,7 +65,7 @@ test("a catalog serves nothing until all initial items have arrived, and then se
   }
 });
 
-test("a catalog can start from a market that is not bootstrapped yet, and finds items added later by name", () => {
+test("a catalog can start before the market has any items, and then finds items added later by name", () => {
   const of = createHistory();
   const follower = createFeedFollower(1, 0, silenceMs);
   assert.equal(sendAllItems(follower, of, 0).kind, "advanced");
@@ -128,7 +131,7 @@ test("a catalog switches replicas if the feed skips or repeats an entry, or inte
   }
 });
 
-test("a replica may send all items again on the same connection", () => {
+test("a catalog accepts a new list of all items from a replica on the same connection", () => {
   const of = createHistory();
   const follower = createFeedFollower(2, 0, silenceMs);
   sendAllItems(follower, of, 2);
@@ -136,7 +139,7 @@ test("a replica may send all items again on the same connection", () => {
   assertServes(follower, of, 5);
 });
 
-test("malformed rows do not change the served state", () => {
+test("a catalog rejects malformed item rows, and keeps serving its previous state", () => {
   const of = createHistory();
   const { index, position } = of.change(3);
   const malformed = [
@@ -170,7 +173,7 @@ test("a catalog switches replicas when no frame has arrived for longer than the 
   assert.equal(followedReplica(pass(1), follower), 0);
 });
 
-test("the silence timeout doubles while no replica has new changes, but stays short for a replica that sends nothing at all", () => {
+test("a catalog waits twice as long for each further replica that is up to date but idle, and only briefly for one that never responds", () => {
   const of = createHistory();
   const follower = createFeedFollower(3, 0, silenceMs);
   const patience = (): number => {
@@ -211,7 +214,7 @@ test("when all replicas keep failing, the catalog's pause before reconnecting do
   assert.deepEqual(step(follower, { kind: "lost" }), { kind: "follow", afterMs: 0 });
 });
 
-test("the catalog's own pause before reconnecting does not count towards the replica's silence timeout", () => {
+test("the time that a catalog waits before reconnecting does not count as time in which the replica was silent", () => {
   const follower = createFeedFollower(1, 0, silenceMs);
   for (let i = 0; i < 9; i++) step(follower, { kind: "lost" });
   assert.equal(step(follower, { kind: "elapsed", ms: silenceMs + 1_000 }).kind, "none");

@@ -13,12 +13,17 @@ import type { ItemRow } from "../../market/tables/rows.ts";
 import type { AppliedChange, FeedItems } from "../../protocol/feed.ts";
 import { appendRows, type CatalogItem, type CatalogItems, upsertRows } from "./catalog-items.ts";
 
-/** The items after the entry at `index`, whose last command has `position`. */
+/**
+ * A catalog's copy of the items, as of the log entry at `index`. `position` is the position of that entry's last
+ * command.
+ */
 export interface FeedState {
   index: LogIndex;
   position: Position;
   readonly items: CatalogItems;
-  /** Whether all parts of the initial items have arrived. */
+  /**
+   * Whether the whole item list has arrived. A replica sends it in several frames when the catalog starts to follow it.
+   */
   complete: boolean;
 }
 
@@ -37,11 +42,14 @@ export interface FeedFollower {
   /** The time since the last frame arrived. */
   silentMs: number;
   /**
-   * How many feeds in a row caught up with the served position and then fell silent. Each one doubles the silence
-   * timeout.
+   * How many replicas in a row this catalog has left because their feed was up to date but silent. Each one doubles the
+   * silence timeout.
    */
   idleFeeds: number;
-  /** How many feeds have ended since the last change arrived. Determines the pause before reconnecting. */
+  /**
+   * How many times the catalog has switched to another replica since the last change arrived. Determines the pause
+   * before reconnecting.
+   */
   failedFeeds: number;
 }
 
@@ -72,8 +80,8 @@ const noAction: FeedDecision = { kind: "none" };
 const reconnectPauseMs = 50;
 const reconnectPauseMsMax = 1_000;
 /**
- * The silence timeout of an up-to-date feed doubles at most this many times. It grows because silence may only mean
- * that no replica has new entries.
+ * How often the silence timeout may double. It doubles when an up-to-date feed falls silent, because then the cause may
+ * be that no replica has new entries.
  */
 const silenceDoublingsMax = 4;
 
@@ -177,7 +185,8 @@ function checkSilence(follower: FeedFollower, ms: number): FeedDecision {
   const isCurrent = follower.received !== undefined && follower.received === follower.served;
   const doublings = isCurrent ? Math.min(follower.idleFeeds, silenceDoublingsMax) : 0;
   if (follower.silentMs <= follower.silenceMs * 2 ** doublings) return noAction;
-  // Without a leader, all feeds are silent. Back off, or the catalog would keep switching replicas and refetching all items.
+  // While there is no leader, every replica's feed is silent. So lengthen the silence timeout; otherwise the catalog
+  // would keep switching replicas and fetching all items again.
   if (isCurrent) follower.idleFeeds++;
   return followNextReplica(follower);
 }

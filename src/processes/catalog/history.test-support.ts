@@ -83,7 +83,7 @@ export class History {
   }
 }
 
-/** The rows of the served items. */
+/** Returns the rows of all items that the catalog currently serves. */
 export function servedRows({ items }: FeedState): ItemRow[] {
   const rows = new ByteWriter();
   rows.varint(items.items.length);
@@ -91,7 +91,7 @@ export function servedRows({ items }: FeedState): ItemRow[] {
   return decodeItems(rows.finish());
 }
 
-/** Decodes a frame into the follower's input. */
+/** Decodes a frame of the change feed into an input for the catalog's `FeedFollower`. */
 export function decodeFeedFrame(frame: FeedFrame): FeedInput {
   if (frame.kind === "change")
     return { kind: "change", change: { ...frame.change, rows: decodeItems(frame.change.rows) } };

@@ -184,7 +184,7 @@ test("a read with a minimum position waits until the catalog reaches it, while a
   assert.deepEqual(answer.items, [world.history.last.items[0]]);
 });
 
-test("a catalog refuses requests for orders or the latest state, and serves only front-ends", async (t) => {
+test("a catalog refuses order queries and reads that need the leader, and accepts connections only from front-ends", async (t) => {
   const world = new World(t);
   await world.openFeeds(1);
   await world.start(1, longSilenceMs);
@@ -211,7 +211,7 @@ test("when its replica fails, a catalog keeps serving and follows the next repli
   assert.deepEqual(world.followedReplicas, ["order-3", "order-1"]);
 });
 
-test("a catalog switches away from a silent replica, and is not delayed by a second silent replica", async (t) => {
+test("a catalog switches to a responsive replica, even if two replicas are silent", async (t) => {
   const world = new World(t);
   await world.openFeeds(3);
   await world.start(1, shortSilenceMs);
@@ -232,7 +232,7 @@ test("a starting catalog does not become ready until it has received all items",
     ready = true;
     return running;
   });
-  // The catalog connects and disconnects repeatedly.
+  // Wait until the catalog has given up on the silent replica and reconnected. It must still not be ready.
   while (world.feed(1).hellos.length < 2) await new Promise(setImmediate);
   assert.equal(ready, false);
   world.feed(1).silent = false;
@@ -247,7 +247,7 @@ test("if its port is in use, a catalog fails to start and disconnects from its r
   while (world.feed(1).followers > 0) await new Promise(setImmediate);
 });
 
-test("a catalog reports the position that its readers wait for, but only to a replica that asks", async (t) => {
+test("a catalog reports which log position its pending reads wait for, but only to a replica that asked for such reports", async (t) => {
   const world = new World(t);
   await world.openFeeds(2);
   world.feed(1).asksForAwaited = false;

@@ -41,7 +41,8 @@ export async function startCatalog(
   const ready = Promise.withResolvers<void>();
   const feed = new FeedClient({
     orders,
-    // Spreads catalogs over the replicas. The highest replica comes last, because it is the preferred leader.
+    // Each catalog starts by following a different replica. The replica with the highest id is used last, because it is
+    // the preferred leader.
     first: id - 1,
     hello: { cluster, role: "catalog", name, id, incarnation: 0 },
     silenceMs,

@@ -4,7 +4,7 @@
  */
 export interface CommitTime {
   readonly process: string;
-  /** Unix milliseconds. */
+  /** When the replica reported it, in Unix milliseconds. */
   readonly at: number;
 }
 

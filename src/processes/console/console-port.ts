@@ -10,7 +10,7 @@ import { listen, portOf } from "../../lib/net/server-socket.ts";
 
 /** Sent by the console process when it can serve connections. */
 export const readyMessage = "serves";
-/** Sent to the console process together with a socket. */
+/** The IPC message with which the supervisor hands an accepted socket to the console process. */
 export const connectionMessage = "connection";
 
 /** How to start the console process. */

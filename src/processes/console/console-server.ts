@@ -26,7 +26,7 @@ export interface ConsoleServerOptions {
   readonly market: MarketRequest;
   /** Traces an order's path through the system. */
   readonly trace: (order: number) => Promise<unknown>;
-  /** Absent unless the console runs with `--lab`. */
+  /** Handles fault-injection requests. It is absent unless the console runs with `--lab`. */
   readonly lab?: LabRequest | undefined;
 }
 
@@ -95,7 +95,7 @@ async function serveApi(
       );
     const subpath = path.slice("market/".length);
     if (!isAllowedConsoleCall(request.method, subpath, resource))
-      return sendError(response, 404, "There is no such request.");
+      return sendError(response, 404, "The console's API does not have this method and path.");
     return await proxyToMarket(market, subpath, request, response, {
       hideHolds: !rights.control,
       placed: (order) => live.publish({ kind: "orders", at: Date.now(), orders: [order] }),
@@ -112,7 +112,7 @@ async function serveApi(
     const parsed: unknown = body === undefined || body.length === 0 ? undefined : JSON.parse(body.toString());
     return sendJson(response, 200, (await lab(path.slice("lab/".length), parsed)) ?? {});
   }
-  return sendError(response, 404, "There is no such request.");
+  return sendError(response, 404, "The console's API does not have this method and path.");
 }
 
 async function serve(
@@ -133,7 +133,12 @@ async function serve(
     );
   const [path = "/", query] = (request.url ?? "/").split("?", 2);
   if (path.startsWith("/api/")) {
-    if (!hasToken(request, options.token)) return sendError(response, 401, "The token is missing or wrong.");
+    if (!hasToken(request, options.token))
+      return sendError(
+        response,
+        401,
+        "The console's token is missing or wrong. Open the whole address that Bazaar has printed.",
+      );
     const subpath = path.slice("/api/".length);
     return await serveApi(options, query === undefined ? subpath : `${subpath}?${query}`, request, response);
   }

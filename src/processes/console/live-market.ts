@@ -134,7 +134,7 @@ export class LiveMarket {
     this.#observers.add(observer);
   }
 
-  /** Whether a page is subscribed, or was a moment ago. */
+  /** Whether a browser page is subscribed to the market's updates, or was a moment ago. */
   get isWatched(): boolean {
     return this.#stop !== undefined;
   }
@@ -205,8 +205,8 @@ export class LiveMarket {
       if (isFirst) this.#publishPastEvents();
       const cluster = await askStatus(directory);
       if (stop.aborted) return;
-      // After a restart, reread the logged events only now that the market answers: they did not change while it was
-      // stopped.
+      // If the market has restarted, reread its logged events. Doing so earlier would be useless, because the logs do
+      // not change while it is stopped.
       if (isFirst) this.#publishPastOrderRate();
       else this.#publishPastEvents();
       const reader = this.#options.readEvents(cluster);

@@ -1,6 +1,6 @@
 /**
- * Proxies the page's requests to the market's API. The console has the market's token, so it must itself refuse requests
- * that exceed its rights.
+ * Proxies the console page's requests to the market's API. The console's token permits everything, so this proxy must
+ * itself refuse what the page is not allowed to do.
  */
 
 import type { IncomingMessage, ServerResponse } from "node:http";
@@ -63,9 +63,12 @@ function parseTimedOrder(text: string, sentAt: number, tookMs: number): TimedOrd
 const withoutHoldIds = (text: string): string => text.replaceAll(/"([0-9a-f]{8})[0-9a-f]{24}"/g, '"$1…"');
 
 /**
- * Whether this API call is on the console's allowlist. The list is needed because the console's token could also manage
- * API keys, access and webhooks, and because outside `/api` some dialects place orders by GET. It matches whole routes
- * and not single words, because a market may name its item resource `keys`.
+ * Whether the console may forward this API call to the market. An allowlist is needed for two reasons:
+ * - The console's token could also manage API keys, access and webhooks.
+ * - Outside `/api`, some published systems' interfaces place orders by GET.
+ *
+ * The list names whole routes instead of banning words such as `keys`, because a market may serve its items under that
+ * name.
  */
 export function isAllowedConsoleCall(method: string | undefined, path: string, resource: string): boolean {
   const calls: Readonly<Record<string, string>> = {
@@ -118,8 +121,8 @@ export async function proxyToMarket(
   const started = performance.now();
   const signal = method === "GET" ? readAbortSignal(path, response) : undefined;
   if (method === "GET" && isCsvExport(path) && !/^(-\/)?changes/.test(path)) {
-    // Stream the export, which may not fit in memory. Exports of stock movements (`changes`) are not streamed, because
-    // they alone contain hold ids to hide.
+    // Stream the export, because it may not fit in memory. The export of stock movements (`changes`) is the exception:
+    // it contains hold ids, which may have to be masked first.
     const reply = await market(path, { headers, ...(signal !== undefined && { signal }) });
     response.writeHead(reply.status, { "content-type": reply.headers.get("content-type") ?? "" });
     return await pipeline(reply.body ?? [], response);

@@ -12,7 +12,7 @@ test("the order rate is computed from the order totals that replicas report, and
   assert.equal(flow.take(4_000, false).ordersPerSecond, null);
 });
 
-test("a pause between orders is reported as a gap only if orders were arriving steadily before it", () => {
+test("a pause between orders is reported as an interruption only if orders were arriving steadily before it", () => {
   const flow = new OrderRateMeter();
   flow.recordTotal(1, 0);
   flow.take(0, true);
@@ -33,7 +33,7 @@ const metricsPage = (counts: readonly number[]): string =>
     })
     .join("\n");
 
-test("latencies are computed from the difference between two metrics scrapes, even across a restart", () => {
+test("the console computes latencies from the difference between two metrics scrapes, even across a process restart", () => {
   const latency = new OrderLatencyMeter();
   const unknown = { p50Ms: null, p99Ms: null };
   assert.deepEqual(latency.take(metricsPage([5, 5, 5, 5])), unknown);

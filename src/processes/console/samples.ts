@@ -45,8 +45,8 @@ export class OrderRateMeter {
     }
     const rate = ((total - before) * 1_000) / Math.max(1, at - since);
     const isSteady = this.#decayingPeakRate >= steadyOrdersPerSecondMin;
-    // Let the remembered rate decay slowly. Traffic then still counts as steady when a failover ends, so the failover's
-    // pause is reported.
+    // Let the peak rate decay slowly. A pause in orders is reported only under steady traffic, and traffic must still
+    // count as steady at the end of a failover.
     this.#decayingPeakRate = Math.max(rate, this.#decayingPeakRate * 0.8);
     return { at, ordersPerSecond: rate, gapMs: isSteady && gapMs > 0 ? gapMs : null };
   }

@@ -11,7 +11,7 @@ Object.assign(liveLimits, { checkMs: 20 });
 Object.assign(changeFeedLimits, { drainingWaitMs: 20 });
 
 describe("a draining front-end", { concurrency: true, timeout: 25_000 }, () => {
-  test("reports not ready and closes each connection after its reply, until draining is cancelled", async (t) => {
+  test("a draining front-end reports not ready and closes each connection after its reply, until draining is cancelled", async (t) => {
     const { url, setDraining } = await worldFor(t);
     const replies = async (): Promise<readonly string[]> => {
       const body = '{"name":"FishCo","quantity":1}';
@@ -26,7 +26,7 @@ describe("a draining front-end", { concurrency: true, timeout: 25_000 }, () => {
     assert.deepEqual(await replies(), ["200 keep-alive", "200 keep-alive"]);
   });
 
-  test("counts a request as in progress until its reply, and does not count unused connections", async (t) => {
+  test("a draining front-end counts a request as in progress until its reply, and does not count unused connections", async (t) => {
     const { port, frontend, setDraining } = await worldFor(t);
     const unused = connect(port, "127.0.0.1");
     t.after(() => unused.destroy());
@@ -44,7 +44,7 @@ describe("a draining front-end", { concurrency: true, timeout: 25_000 }, () => {
     await until("the request to end", () => frontend.status().requests === 0);
   });
 
-  test("closes its open live streams, and closes each new live stream after its first event", async (t) => {
+  test("a draining front-end closes its open live-stock streams, and closes each new one after its first event", async (t) => {
     const { url, setDraining } = await worldFor(t);
     const earlier = await openLiveStream(`${url}/live?name=FishCo`);
     const event = await earlier.next();
@@ -54,7 +54,7 @@ describe("a draining front-end", { concurrency: true, timeout: 25_000 }, () => {
     assert.deepEqual([await later.next(), await later.next()], [event, undefined]);
   });
 
-  test("answers a long poll of the change feed early", async (t) => {
+  test("a draining front-end answers a long poll of the change feed without waiting", async (t) => {
     const { url, setDraining } = await worldFor(t);
     const { next } = (await (await fetch(`${url}/changes`)).json()) as { next: string };
     setDraining(true);

@@ -84,7 +84,7 @@ describe("during a failover", () => {
     assert.equal((await fetchAnswer(`${world.url}/readyz`)).status, 503);
   });
 
-  test("stale reads skip replicas that have no market yet, and fail with 503 if no replica has one", async () => {
+  test("stale reads skip replicas that have no market state yet, and fail with 503 if no replica has it", async () => {
     for (const id of [1, 2]) replica(id).hasNoMarket = true;
     for (const path of ["/stocks/FishCo", "/stocks", "/orders"])
       for (let i = 0; i < 3; i++)
@@ -132,7 +132,8 @@ describe("during a failover", () => {
       const told = world.events.map((event) => (event.kind === "orders-failed" ? event.unavailable : 0));
       return told.reduce((sum, orders) => sum + orders, 0) >= 2;
     });
-    // The client may have used this idempotency key before, and the outcome of that earlier request is unknown.
+    // With a client-chosen idempotency key, the error must not claim that nothing happened: an earlier request with
+    // that key may have succeeded.
     const keyed = await post(`${world.url}/orders`, body, { "idempotency-key": "sent-before" });
     assert.equal(keyed.status, 503);
     assert.doesNotMatch(keyed.body.error?.message ?? "", /nothing happened/i);
@@ -180,7 +181,7 @@ test("a front-end fails to start with a clear error if its port is in use", asyn
   await once(server, "close");
 });
 
-test("a stopping front-end first answers its orders in flight, and acknowledges their replies to the market", async () => {
+test("a front-end that is stopping first answers its orders in flight, and then tells the market that those replies were delivered", async () => {
   const world = await startWorld();
   const [replica] = world.replicas;
   assert.ok(replica !== undefined);

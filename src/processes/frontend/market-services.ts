@@ -1,6 +1,6 @@
 /**
- * Builds the services through which a front-end reaches the market: the connections to the replicas, the session, and the
- * cache with its lease. They call each other, and one timer drives them all.
+ * Builds the services through which a front-end reaches the market: the connections to the replicas, the front-end's
+ * session, and the item cache with its lease. These services call each other, and one timer drives them all.
  */
 
 import { randomInt } from "node:crypto";
@@ -97,7 +97,8 @@ export function startMarketServices(options: MarketServicesOptions): MarketServi
     },
     restMs: (nowMs) => {
       const isStartingOrStopping = sessionKeeper.session === undefined || isStopping();
-      // Batches and list queries may be throttled to give way to recent single writes. They need timer ticks to resume.
+      // Keep the timer ticking while batches or list queries may be throttled in favour of single writes. They resume
+      // only on a tick.
       const isPacing = changeMonitor.isContended(nowMs) || !batchWindow.idle;
       return isStartingOrStopping || isPacing ? 0 : leased.restMs(nowMs);
     },
@@ -120,7 +121,7 @@ export function startMarketServices(options: MarketServicesOptions): MarketServi
   return { replicas, sessionKeeper, batchWindow, items, tracer, readServices, changeContext, waitUntil };
 }
 
-/** Creates the cache of items, and requests its lease. */
+/** Creates the front-end's item cache, and asks the leader for the lease that allows reads from it. */
 function startItemReads(
   { config, host, resource, metrics, now, isStopping }: MarketServicesOptions,
   services: ReadServices & { readonly replicas: Replicas },

@@ -34,8 +34,8 @@ class Replay {
   readonly #market: Market = emptyMarket();
   readonly #rowCache: StoredRowCache;
   /**
-   * The index of the last entry that can be replayed. The first pass ended there, so rows needed by later entries are
-   * not kept.
+   * The index of the last entry that can be replayed. The scan that found which rows to keep stopped there, so later
+   * entries may need rows that were not kept.
    */
   readonly through: number;
 

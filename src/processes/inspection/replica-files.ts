@@ -125,14 +125,15 @@ export async function openDatabaseAtPosition(
       );
     if (performance.now() >= until) {
       throw commandFailure(
-        `The database of ${name} ends at position ${view.position}, before ${requested}.`,
+        `The database of ${name} has only reached position ${view.position}, but the export needs position ${requested}.`,
         running === undefined
           ? "Export another replica, or leave --through out."
           : "The market may not have reached that position yet. Leave --through out for the newest one.",
       );
     }
     await sleep(pollMs);
-    // A status request makes an idle replica write its latest ticks to its database.
+    // Request the replica's status for its side effect: an idle replica then writes its latest log entries (clock
+    // ticks) to its database.
     await runningReplicaStatus(data, name);
   }
 }

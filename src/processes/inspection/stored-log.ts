@@ -30,7 +30,7 @@ export function fileLogReader({ directory, identity }: ReplicaFiles): ReadStored
 }
 
 /**
- * Returns a reader for a log kept in etcd or PostgreSQL. Its reads reject with `CommandFailure` if that engine cannot
+ * Returns a reader for a log kept in etcd or PostgreSQL. Its reads reject with `CommandFailure` if that server cannot
  * be reached.
  */
 export function engineLogReader(url: string): ReadStoredLog {
@@ -46,9 +46,10 @@ export function engineLogReader(url: string): ReadStoredLog {
           for (const payload of chunk.payloads.slice(next - chunk.first))
             if (!each({ index: logIndex(next++), term: chunk.term, payload })) return base;
         }
-        // No entry came back: the engine node that answered is lagging, or the leader has just trimmed the entry.
-        // Throwing makes `withEngine` retry.
-        if (next === firstRequested) throw new Error(`the engine did not return entry ${next}`);
+        // No entry came back: the etcd or PostgreSQL node that answered is lagging, or the leader has just trimmed the
+        // entry. Throwing makes `withEngine` retry.
+        if (next === firstRequested)
+          throw new Error(`etcd or PostgreSQL did not return entry ${next} of the log`);
       }
       return base;
     });

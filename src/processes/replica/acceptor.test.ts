@@ -60,7 +60,7 @@ function connectAs(t: TestContext, role: Hello["role"]) {
   return { calls, frame, acceptor };
 }
 
-test("a replica hands connections from peer replicas and from state copiers, with all their frames, to the matching handler", (t) => {
+test("a replica passes a connection from a peer replica to the peer handler, and one from a state copier to the copier handler", (t) => {
   for (const role of ["order", "copier"] as const) {
     const { calls, frame, acceptor } = connectAs(t, role);
     const name = role === "order" ? "peer" : role;
@@ -83,7 +83,7 @@ test("a replica accepts submissions, reads and lease frames from a front-end, an
   assert.deepEqual(calls, ["join", "submit", "read", "request", "acknowledge", "end", "leave"]);
 });
 
-test("a replica accepts from a catalog only one request to follow the feed, and after it only reports of awaited positions", (t) => {
+test("a catalog must send one `follow` frame and then only `awaited` frames; the replica rejects anything else", (t) => {
   const { calls, frame, acceptor } = connectAs(t, "catalog");
   assert.throws(() => frame(readRequests), DecodeError);
   assert.throws(() => frame(serviceFrames.awaited, 9), DecodeError);

@@ -15,7 +15,10 @@ import { CatalogLink } from "./catalog-link.ts";
 import { FrontendLink } from "./frontend-link.ts";
 import type { Replica } from "./replica.ts";
 
-/** Takes over a connection after its hello frame, and returns the handler for its further frames. */
+/**
+ * Takes over a connection after the peer has identified itself in its first frame (`hello`). Returns the handler for
+ * the connection's further frames.
+ */
 export type AcceptConnection = (hello: Hello, connection: Connection) => ConnectionHandler;
 
 export interface AcceptorOptions {

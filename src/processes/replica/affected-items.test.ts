@@ -141,7 +141,7 @@ test("opening a session, acknowledging replies and ordering an unknown item inva
   });
 });
 
-test("an order for an unknown item invalidates all items if the same entry or an unapplied one adds an item", () => {
+test("an order for an unknown item invalidates all cached items if a pending command adds an item", () => {
   const buysNew = order(inSession(1), "buy", named("New", 1));
   assert.deepEqual(
     invalidationScope(market, [buysNew], { ...nothingUnapplied, additions: 1 }, noOrderItems),
@@ -162,7 +162,7 @@ test("an order for an unknown item invalidates all items if the same entry or an
   );
 });
 
-test("an automatic restock invalidates only the items that are low on stock, or that an unapplied command may change", () => {
+test("an automatic restock invalidates only those cached items that are low on stock or that a pending command may change", () => {
   const items = [5, 0, 5].map((quantity, i) => ({ name: `Toy ${i + 1}`, priceMinor: 1, quantity }));
   const toys = openShop({ ...goods, items, restock: { everyTicks: 1, when: 0, to: 5 } }).market;
   const leaderTerm = new LeaderTerm(term(1), toys.position);
@@ -180,7 +180,7 @@ test("an automatic restock invalidates only the items that are low on stock, or 
   assert.equal(restock().kind, "all");
 });
 
-test("only the tick that triggers a restock invalidates all items when the effects of unapplied entries are unknown", () => {
+test("when the changes of pending entries are unknown, a tick invalidates all cached items only if it triggers a restock", () => {
   const every = goods.restock?.everyTicks;
   assert.equal(every, 3);
   const touches = [0, 1, 2, 3].map(
@@ -211,7 +211,7 @@ test("cancelling an order number that cannot exist yet invalidates no item", () 
   assert.equal(invalidationScope(market, [place, cancel], one, noOrderItems).kind, "all");
 });
 
-test("an item update invalidates that item, and also every list if it may change the item's topic", () => {
+test("an item update invalidates that item in the cache, and also all cached lists if it sets the item's topic", () => {
   const item = { kind: "name", name: "rope" } as const;
   const reprice: Command = { kind: "change-item", id: inSession(1), item, priceMinor: 3 };
   assert.deepEqual(invalidationScope(market, [reprice], nothingUnapplied, noOrderItems), {
@@ -243,7 +243,7 @@ const cancelCommand = (number: number): Command => ({
   order: orderNumber(number),
 });
 
-test("OrderItemLookup knows the items of an order to be cancelled once it has loaded the order from the store", async () => {
+test("OrderItemLookup returns the items that a cancellation affects only after it has loaded the order from the store", async () => {
   const store = sampleStoreWith(5);
   const [items, command] = [new OrderItemLookup(store), cancelCommand(3)];
   assert.equal(items.itemsOfOrder(command), undefined);
@@ -267,7 +267,7 @@ test("OrderItemLookup leaves an order's items unknown if the store lacks the ord
   }
 });
 
-test("a front-end can acknowledge an entry in advance only if its items are known, keep their names, and are in no bundle", () => {
+test("a front-end can acknowledge an entry before it is appended only if its items are known, not being renamed, and in no bundle", () => {
   const shop = openShop().market;
   const toClaim = (
     ahead: Partial<typeof nothingUnapplied> = {},

@@ -1,7 +1,7 @@
 /**
- * Determines, when the leader appends an entry, which items the entry may change (market/core/write-set.ts). Only the
- * store knows the items of an existing order. So before the leader proposes a command that refers to an order, it looks
- * up that order's items.
+ * Determines which items a log entry may change (market/core/write-set.ts), so that the leader can invalidate them in
+ * the caches. A command may refer to an existing order, whose items only the store knows. The leader looks up those
+ * items before it proposes the command.
  */
 
 import { schema } from "../../app/schema.ts";
@@ -31,7 +31,7 @@ export class OrderItemLookup {
   load(command: AnyCommand): Promise<void> | undefined {
     const order = schema.kindOf(command).loads(command).orders?.[0];
     if (order === undefined) return undefined;
-    // Use `ordersNumbered`, because the store's `order` method would queue behind clients' look-ups.
+    // Use `ordersNumbered`, because the store's `order` method would wait in the same queue as clients' look-ups.
     return this.#store.ordersNumbered([order]).then(
       ([state]) => {
         if (state !== undefined)
@@ -41,15 +41,16 @@ export class OrderItemLookup {
           );
       },
       (error) => {
-        // The store is overloaded or closed, so the order stays unknown.
+        // An `OperatingFailure` means that the store is overloaded or closed. Ignore it, and leave the order's items
+        // unknown.
         if (!(error instanceof OperatingFailure)) throw error;
       },
     );
   }
 
   /**
-   * Returns the ids of the items whose stock the command's order took, as found by `load`, or `undefined` if they are
-   * unknown.
+   * Returns the ids of the items in the order that the command refers to, as found by `load`. Returns `undefined` if
+   * they are unknown.
    */
   readonly itemsOfOrder = (command: AnyCommand): readonly ItemId[] | undefined =>
     this.#itemsOfOrder.get(command);
@@ -74,13 +75,14 @@ export function computeWriteSet<C extends AnyCommand>(
 }
 
 /**
- * Returns the items that a front-end must have claimed (acknowledged in advance) so that the leader need not wait for
- * it to acknowledge this entry. Returns `undefined` if no claim is enough, because a front-end could not tell from its
- * cached rows alone which of them the entry makes stale.
+ * Returns the items that a log entry invalidates. If a front-end has claimed them all (acknowledged their invalidation
+ * in advance), the leader need not wait for it. Returns `undefined` if claims cannot be used, because the entry may
+ * also make other cached replies stale, such as lists or bundles.
  */
 export function itemsToClaim(writeSet: WriteSet): readonly ClaimableItem[] | undefined {
   if (writeSet.all || writeSet.lists) return undefined;
-  // Unapplied entries may change the names of these items, or which bundles draw on their stock.
+  // Earlier entries that are not applied yet may rename items, add them, or change the components of bundles. The
+  // affected items then cannot be named reliably.
   if (writeSet.isPending("renames") || writeSet.isPending("relinks") || writeSet.isPending("additions"))
     return undefined;
   const { items, users } = writeSet.market;
@@ -93,7 +95,7 @@ export function itemsToClaim(writeSet: WriteSet): readonly ClaimableItem[] | und
   return changed;
 }
 
-/** Converts a write set to the invalidation that is sent to lease holders. */
+/** Converts a write set (the items that an entry may change) to the cache invalidation that is sent to front-ends. */
 export function toInvalidationScope({ all, lists, items }: WriteSet): InvalidationScope {
   return all ? { kind: "all" } : { kind: lists ? "lists" : "items", items: [...items] };
 }

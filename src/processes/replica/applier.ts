@@ -26,8 +26,8 @@ import type { ApplyPace } from "./apply-pace.ts";
 import type { ProposedEntry } from "./proposals.ts";
 
 /**
- * Each compaction of the log has a cost, so the applier compacts only after this many further entries are durable in
- * the store.
+ * Compacting the log is costly, so the applier compacts only after the database has durably stored this many more
+ * entries.
  */
 const compactEveryEntries = 64;
 
@@ -53,10 +53,13 @@ export interface ApplierHost {
   readonly market: Market;
   readonly applied: AppliedProgress;
   readonly pace: ApplyPace;
-  /** Whether an unfinished state copy was found at startup. See `ReplicaOptions`. */
+  /** Whether the database had an unfinished copy of another replica's state at startup. See `ReplicaOptions`. */
   readonly copying: boolean;
   copyState(atLeast: LogIndex, signal: AbortSignal): Promise<CopiedState>;
-  /** Removes and returns the proposal with this token, if this replica made it and still waits for it. */
+  /**
+   * Removes and returns the entry that this replica proposed under `token`. Returns `undefined` if the replica is not
+   * waiting for such an entry.
+   */
   take(token: number): ProposedEntry | undefined;
   /** Called before each entry. If it returns true, the applier stops without applying the entry. */
   readonly stopsBefore?: ((index: LogIndex) => boolean) | undefined;
@@ -135,8 +138,8 @@ export class Applier {
         `copied the state at ${index}, which is older than ${atLeast} or the applied index ${applied.index}`,
     );
     replaceMarket(market, state);
-    // If this replica had applied entries beyond the copied state, those were internal log entries that change nothing.
-    // So the applied index need not go back.
+    // Never move the applied index back. If it is already beyond the copied state's index, the entries in between were
+    // Raft's own, which do not change the market.
     applied.advance(index > applied.index ? index : applied.index, market.position);
     onCopied();
     await log.restore(index, term);
@@ -183,7 +186,8 @@ export class Applier {
       onBatch(first.index, last.index);
       this.#compactLogIfDue();
       await store.waitForCapacity();
-      // Pause only when this replica has caught up. The log may deliver a backlog in several small batches.
+      // Skip the pause below while this replica is behind the commit index, so that a backlog is applied at full speed
+      // even if it arrives in small batches.
       if (this.#closed || applied.index < log.commitIndex) continue;
       await pace.pauseAfter(batchWork);
     }
@@ -199,8 +203,8 @@ export class Applier {
   }
 
   /**
-   * Applies one entry, and returns its work (estimated cost). The estimate includes stock movements that the commands
-   * do not list, such as those of a bundle's components.
+   * Applies one log entry, and returns an estimate of what that cost. The estimate includes stock movements that the
+   * commands do not list, such as those of a bundle's components.
    */
   #applyEntry({ index, term, batch, proposed, work }: DecodedEntry, known: StoredRowCache): number {
     const { market, store, applied, onEntry } = this.#host;

@@ -12,8 +12,8 @@ import { workPerTurn } from "../../market/values/work.ts";
  */
 export const applyPauseMs = 20;
 /**
- * A follower does not pause after applying this much work (market/values/work.ts) at once, because even larger batches
- * would save nothing.
+ * A follower pauses in order to apply entries in larger batches. It skips the pause after a batch with at least this
+ * estimated cost (market/values/work.ts), because still larger batches would save nothing.
  */
 const workWithoutPause = workPerTurn / 2;
 

@@ -21,7 +21,7 @@ const definition: MarketDefinition = {
   items: Array.from({ length: 2_500 }, (_, i) => ({ name: `item ${i}.`, priceMinor: i, quantity: i })),
 };
 
-test("the bootstrap file returns the right command for a market with any number of items already loaded", async () => {
+test("the bootstrap file yields the command that loads the next initial items, however many are already loaded", async () => {
   writeFileSync(path, encodeBootstrapFile(definition));
   const read = readBootstrapFile(path);
   for (const there of [undefined, 2_000, 1_000]) {

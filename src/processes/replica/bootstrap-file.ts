@@ -1,10 +1,12 @@
 /**
- * The file `founding`: the commands that create a large market, encoded as in the log. `up` writes it when it creates
- * the cluster. The leader reads the commands one by one and appends them, so no process holds all items in memory at
- * once.
+ * Writes and reads the file named `founding`, which holds the commands that create a large market, encoded as in the
+ * log. `up` writes it when it creates the cluster. The leader reads and appends the commands one by one, so that no
+ * process holds all items in memory at once.
  *
- * Format: the version, the number of items in each command, the number of commands (u32 each); the length of each
- * command (u32); then the commands, each after its hash.
+ * Format:
+ * - the format version, the number of items per command, and the number of commands (u32 each);
+ * - the length of each command (u32);
+ * - the commands, each preceded by its hash.
  */
 
 import { type FileHandle, open } from "node:fs/promises";
@@ -43,8 +45,8 @@ export function encodeBootstrapFile(definition: MarketDefinition): Uint8Array {
 }
 
 /**
- * Returns a function that reads one bootstrap command from the file per call. Only the leader of a market that still
- * lacks initial items calls it.
+ * Returns a function that reads, on each call, the next command that creates the market or adds initial items. Only the
+ * leader calls that function, and only while the market lacks some of its initial items.
  */
 export function readBootstrapFile(path: string): BootstrapCommands {
   return async (existingItems) => {
@@ -67,7 +69,10 @@ export function readBootstrapFile(path: string): BootstrapCommands {
   };
 }
 
-/** Reads the next bootstrap command. `existingItems` is the market's number of items, or `undefined` if the market does not exist yet. */
+/**
+ * Reads the next of the commands that create the market and its initial items. `existingItems` is the market's number
+ * of items so far, or `undefined` if the market does not exist yet.
+ */
 async function readCommand(file: FileHandle, existingItems: number | undefined): Promise<Command> {
   const header = new ByteReader(await readExactly(file, 0, headerBytes));
   if (header.u32() !== formatVersion) throw new DecodeError("it has an unknown version");
@@ -82,7 +87,10 @@ async function readCommand(file: FileHandle, existingItems: number | undefined):
   if (end !== size) throw new DecodeError(`it has ${size} bytes instead of ${end}`);
   const commandIndex = existingItems === undefined ? 0 : existingItems / items;
   const length = lengths[commandIndex];
-  if (length === undefined) throw new DecodeError(`it has no command for a market of ${existingItems} items`);
+  if (length === undefined)
+    throw new DecodeError(
+      `it has no batch of items that continues after the ${existingItems} items loaded so far`,
+    );
   const bytes = await readExactly(file, start + sum(lengths.slice(0, commandIndex)), length);
   const hash = new ByteReader(bytes);
   const command = bytes.subarray(hashBytes);

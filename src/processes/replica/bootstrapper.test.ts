@@ -53,7 +53,7 @@ function createFakeLog() {
 
 const itemNames = items.map(({ name }) => name);
 
-test("the leader appends each bootstrap command once, with at most four unapplied at a time", async () => {
+test("the leader appends each command that loads initial items once, and keeps at most four in flight", async () => {
   const { market, waiting, state, leader, applyNext } = createFakeLog();
   const { bootstrapper } = leader();
   bootstrapper.proceed();
@@ -71,14 +71,14 @@ test("the leader appends each bootstrap command once, with at most four unapplie
   );
 });
 
-test("a new leader resumes the bootstrap after the last applied command, even if its predecessor's other commands were lost", async () => {
+test("a new leader resumes loading the initial items after the last applied command", async () => {
   for (let applied = 0; applied <= 3; applied++) {
     const { market, waiting, leader, applyNext } = createFakeLog();
     const first = leader();
     first.bootstrapper.proceed();
     await setImmediate();
     for (let i = 0; i < applied; i++) applyNext();
-    // Entries that are not applied when the next leader starts are lost.
+    // Depose the leader, and drop the entries that were not applied yet, as can happen at a change of leader.
     first.leaderTerm.leads = false;
     waiting.length = 0;
     first.bootstrapper.proceed();

@@ -1,6 +1,7 @@
 /**
- * Bootstraps the market: the leader appends one command after another until the market has all items of its definition. A
- * new leader continues where the commands of the previous leader ended.
+ * Creates a new market through the log. The leader appends one command after another until the market has all the
+ * initial items of its definition. If the leader changes meanwhile, the new one continues where the previous one
+ * stopped.
  */
 
 import type { Command } from "../../app/schema.ts";
@@ -8,14 +9,15 @@ import { OperatingFailure } from "../../lib/failure.ts";
 import { isBootstrapped, type Market } from "../../market/state/market.ts";
 
 /**
- * The maximum number of bootstrap commands that are appended but not yet applied. Allowing several lets the leader read
- * the next command while the disks write.
+ * The maximum number of commands with initial items that are appended but not yet applied. Allowing several lets the
+ * leader read the next command from its file while earlier ones are written to disk.
  */
 const unappliedCommandsMax = 4;
 
 /**
- * Returns the next bootstrap command for a market that has `existingItems` items, or the command that creates the
- * market if that is undefined. Rejects with `OperatingFailure` if the command cannot be read.
+ * Returns the next of the commands that create a market and add its initial items. `existingItems` is the market's
+ * number of items so far, or `undefined` if the market does not exist yet. Rejects with `OperatingFailure` if the
+ * command cannot be read.
  */
 export type BootstrapCommands = (existingItems: number | undefined) => Promise<Command>;
 
@@ -27,8 +29,8 @@ export interface BootstrapperHost {
   /** Appends the command to the log. Throws `OperatingFailure` if the log cannot accept it now. */
   append(command: Command): void;
   /**
-   * Reports why the next command cannot be read; the same reason is not reported twice in a row. The next call of
-   * `proceed` tries again.
+   * Called with the reason why the next command with initial items cannot be read. The same reason is not reported
+   * twice in a row. The next call of `proceed` tries again.
    */
   onProblem(reason: string): void;
   onFatal(error: unknown): void;
@@ -37,18 +39,21 @@ export interface BootstrapperHost {
 export class Bootstrapper {
   readonly #host: BootstrapperHost;
   /**
-   * The number of items that the market will have once all appended commands are applied; `undefined` before the first
-   * command.
+   * The number of items that the market will have once all commands appended so far are applied. It is `undefined`
+   * until the first command is appended.
    */
   #appendedItemCount: number | undefined;
   #totalItemCount = 0;
   /**
-   * One element per appended command that may not be applied yet: the number of items that the market has before that
-   * command.
+   * Tracks the commands that were appended but may not be applied yet. Each is represented by the number of items that
+   * the market has before it.
    */
   #inFlight: number[] = [];
   #proceeding = false;
-  /** The last reported reason why a command could not be read. */
+  /**
+   * The last error that was reported for a failure to read the initial items. It is kept so that the same error is not
+   * reported twice in a row.
+   */
   #lastProblem: string | undefined;
 
   constructor(host: BootstrapperHost) {
@@ -60,8 +65,8 @@ export class Bootstrapper {
   }
 
   /**
-   * Appends further bootstrap commands, up to `unappliedCommandsMax` unapplied ones. Call it when the term begins, after each
-   * applied entry, and periodically.
+   * Appends further commands with initial items, until `unappliedCommandsMax` of them are waiting to be applied. Call
+   * it when the term begins, after each applied entry, and periodically.
    */
   proceed(): void {
     if (this.#proceeding || isBootstrapped(this.#host.market)) return;

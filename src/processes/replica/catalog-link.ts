@@ -20,17 +20,17 @@ import { applyPauseMs } from "./apply-pace.ts";
 const encodedChange = preEncodedFrame(serviceFrames.change);
 
 const catalogLinkLimits = {
-  /** The number of item rows in one part of a snapshot: a few milliseconds of work. */
+  /** The number of item rows in one frame of a snapshot. Sending this many takes a few milliseconds. */
   partRows: 5_000,
   partBytes: 1024 * 1024,
-  /** No further part is sent while this many bytes wait in the connection's queue. */
+  /** Sending a snapshot pauses while at least this many bytes wait in the connection's send queue. */
   unreadBytes: 4 * 1024 * 1024,
   /**
    * The maximum size of the changes that are queued while a snapshot is being sent. Beyond it, the catalog is
    * disconnected.
    */
   queuedChangeBytes: 32 * 1024 * 1024,
-  /** How often to check whether the catalog has read enough for the next part. */
+  /** While a snapshot is being sent: how often to check whether the catalog has read enough to be sent more rows. */
   pollMs: 10,
 } as const;
 
@@ -64,8 +64,8 @@ export class CatalogLink {
   }
 
   /**
-   * The position that the catalog's readers wait for. Infinite for an older catalog that does not report this, so that
-   * no change is delayed for it.
+   * The log position that the catalog's pending reads wait for. It is infinite for an older catalog that does not
+   * report this, so that such a catalog gets every change without delay.
    */
   get awaited(): number {
     return this.#awaitedPosition;
@@ -77,7 +77,10 @@ export class CatalogLink {
     if (this.#snapshot === undefined) this.#sendQueuedChanges();
   }
 
-  /** Asks the catalog to report from now on which position its readers wait for. */
+  /**
+   * Asks the catalog to report, from now on, the log positions that its pending reads are waiting for. Changes that a
+   * read waits for are then sent without delay.
+   */
   requestAwaitedPositions(): void {
     this.#awaitedPosition = 0;
     this.#send(serviceFrames.reportAwaited, {});

@@ -177,7 +177,7 @@ longTest(
   },
 );
 
-test("a catalog that reads nothing is disconnected, and another one stays connected", (t) => {
+test("a catalog that does not read from its connection is disconnected, while a healthy catalog stays connected", (t) => {
   const { feed, catalog, run } = createFeed(t);
   const [deaf, well] = [catalog(), catalog()];
   deaf.connection.send = () => false;
@@ -203,7 +203,7 @@ test("front-ends that hold a lease receive the same encoded change as catalogs",
   );
 });
 
-test("when the feed restarts from a new state, its catalogs are disconnected", (t) => {
+test("when a replica's state is replaced and its change feed restarts, the catalogs that follow it are disconnected", (t) => {
   const { feed, catalog, run } = createFeed(t);
   const { connection, link } = catalog();
   feed.follow(link);
@@ -214,7 +214,7 @@ test("when the feed restarts from a new state, its catalogs are disconnected", (
 });
 
 longTest(
-  "a change that is too large for one frame disconnects catalogs, and reaches lease holders without its rows",
+  "if a change is too large for one frame, catalogs are disconnected, and front-ends get the change without its item rows",
   (t) => {
     const { shop, feed, holders, catalog } = createFeed(t, 100_000);
     holders.held = true;
@@ -228,7 +228,7 @@ longTest(
   },
 );
 
-test("the feed's supported rules version accounts for an older catalog that is still waiting for the market to be created", (t) => {
+test("an older catalog limits the rules version that the replica reports as supported, even before the market is created", (t) => {
   const market = emptyMarket();
   const leases = { held: false, broadcast: () => {} };
   const feed = new ChangeFeed({

@@ -66,8 +66,8 @@ export class ChangeFeed {
   }
 
   /**
-   * Tells a catalog the minimum rules version of the front-ends that it may serve, if the market has one. If the
-   * catalog is too old to enforce that, disconnects it and returns false.
+   * If the market has access settings, sends them to a catalog, so that it serves only front-ends that are new enough
+   * to enforce them. If the catalog itself is too old, disconnects it and returns false.
    */
   #sendGateNotice(link: CatalogLink, notice: LeadershipNotice): boolean {
     if (notice.gate === undefined) return true;
@@ -94,7 +94,7 @@ export class ChangeFeed {
     return Math.min(latestRules, ...links.map((link) => link.knownRules));
   }
 
-  /** Whether a reader of some catalog waits for a position that this replica has not reached. */
+  /** Whether some catalog has a read that waits for a log position that this replica has not reached yet. */
   get isAwaited(): boolean {
     for (const { awaited } of this.#catalogs) if (awaited > this.#host.market.position) return true;
     return false;

@@ -9,7 +9,10 @@ import type { CommittedEntry, Leadership, Leases, ReplicatedLog } from "../../re
 export class ControlledLog implements ReplicatedLog {
   readonly leases: Leases;
   behind: LogIndex | undefined;
-  /** Limits the batch size, to imitate an external engine that delivers only a few committed entries at a time. */
+  /**
+   * The maximum number of committed entries delivered at once. A test lowers it to imitate etcd or PostgreSQL, which
+   * deliver only a few at a time.
+   */
   entriesPerBatch = Number.MAX_SAFE_INTEGER;
   readonly restored: [LogIndex, Term][] = [];
   readonly compacted: LogIndex[] = [];
@@ -17,7 +20,10 @@ export class ControlledLog implements ReplicatedLog {
   #handingOver = false;
   #listener: (leadership: Leadership) => void = () => {};
 
-  /** If `behind` is given, the entries up to that index appear compacted until a state is restored. */
+  /**
+   * If `behind` is given, the log pretends that the entries up to that index were compacted, until the replica installs
+   * a snapshot.
+   */
   constructor(log: MemoryLog, behind?: LogIndex) {
     this.#log = log;
     this.leases = log.leases;

@@ -9,8 +9,8 @@ import type { ReplicatedLog } from "../../replication/log/port.ts";
 import type { AppliedEntry } from "./applier.ts";
 
 /**
- * How long the leader keeps tracing a command that is not applied. Once the command is applied, tracing ends after
- * `lateAcknowledgementMs`.
+ * How long the leader keeps tracing a command that has not been applied. After the command is applied,
+ * `lateAcknowledgementMs` is the limit instead.
  */
 const traceDurationMs = 10_000;
 /** How long to keep tracing an applied command, because slower followers may acknowledge its entry later. */
@@ -27,7 +27,7 @@ export interface EntryTracerHost {
   readonly process: Pick<ProcessHost, "emit" | "tracesRequests">;
   readonly log: Pick<ReplicatedLog, "leadership" | "onStored">;
   readonly market: Market;
-  /** Monotonic milliseconds. */
+  /** Returns the time of a monotonic clock, in milliseconds. */
   now(): number;
 }
 

@@ -18,8 +18,8 @@ import { groupMembers } from "./status.ts";
 const commitEventEveryMs = 100;
 
 /**
- * Converts an event of the embedded Raft log to a process event. `room` events (disk space) go to
- * `createDiskSpaceReporter` instead, because the store may lack disk space too.
+ * Converts an event of the embedded Raft log to a process event. Events about disk space (`room`) are excluded.
+ * `createDiskSpaceReporter` handles them, together with those of the store.
  */
 export function fromEmbeddedLogEvent(event: Exclude<EmbeddedEvent, { readonly kind: "room" }>): ProcessEvent {
   switch (event.kind) {
@@ -48,7 +48,7 @@ export function fromEmbeddedLogEvent(event: Exclude<EmbeddedEvent, { readonly ki
     case "disk-hangs":
       return {
         kind: "warning",
-        message: "its disk does not respond: it leaves leadership to another replica, if one can lead",
+        message: "its disk does not respond, so it gives up leadership if another replica can lead",
       };
     case "disk-answers":
       return {
@@ -111,8 +111,8 @@ export function createDiskSpaceReporter(host: ProcessHost): (part: "log" | "stor
 }
 
 /**
- * Reports commits and cache invalidations, several in one event: a busy log commits thousands of entries a second. Call the
- * returned function for each range of entries that was applied.
+ * Returns a function that emits events about commits and cache invalidations. Call it for each range of entries that
+ * was applied. One event covers many entries, because a busy log commits thousands a second.
  */
 export function createCommitReporter(
   host: ProcessHost,

@@ -1,4 +1,7 @@
-/** A replica's connection to one front-end. The outcomes of consecutive entries are sent in one frame. */
+/**
+ * A replica's connection to one front-end. The results of the front-end's commands are batched, so that one frame can
+ * carry those of several log entries.
+ */
 import type { FailureCode } from "../../lib/failure.ts";
 import type { Connection } from "../../lib/net/connection.ts";
 import type { OutgoingFrame } from "../../lib/net/frame.ts";
@@ -12,11 +15,14 @@ import { type SubmissionOutcome, serviceFrames } from "../../protocol/service.ts
 
 export class FrontendLink {
   readonly name: string;
-  /** Receives the replies to the front-end's read requests. */
+  /** The replica sends its replies to this front-end's read requests through this object. */
   readonly requester: Requester;
   /** The newest version of the market's rules that this front-end supports, according to its own report. */
   knownRules = 1;
-  /** Identifies the submissions in the front-end's next frame that belong to traced requests. */
+  /**
+   * The traced requests whose commands will arrive in the front-end's next frame, each with its command's correlation
+   * id.
+   */
   readonly traced: { readonly correlationId: number; readonly request: number }[] = [];
   readonly #connection: Connection;
   readonly #outcomes: FrameBatcher<SubmissionOutcome>;
@@ -43,7 +49,7 @@ export class FrontendLink {
     sendOrDisconnect(this.#connection, frame, value);
   }
 
-  /** Queues a frame, which is sent together with the next call of `send`. */
+  /** Queues a frame without sending it yet. It goes out together with the frame of the next `send` call. */
   sendWithNext<T>(frame: OutgoingFrame<T>, value: T): void {
     if (!this.#connection.sendWithNext(frame, value)) this.send(frame, value);
   }

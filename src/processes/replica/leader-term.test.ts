@@ -25,7 +25,7 @@ test("the leader's safety check throws if an applied entry changed an item that 
   );
 });
 
-test("the leader tracks the position and the ticks of entries that are appended but not yet applied", () => {
+test("the leader predicts the log position and counts the tick commands of entries that are appended but not yet applied", () => {
   const leaderTerm = new LeaderTerm(term(4), position(10));
   append(leaderTerm, 7, [openSessionCommand, tick]);
   append(leaderTerm, 9, [tick]);
@@ -73,7 +73,7 @@ test("the leader's safety check throws if an entry is applied at a different pos
   assert.throws(() => leaderTerm.applied(logIndex(1), position(2), []), /expected entry 1 to end at 1/);
 });
 
-test("the leader's safety check throws if an entry that it appended is skipped", () => {
+test("the leader's safety check throws if a later entry is applied before one that it appended", () => {
   const leaderTerm = new LeaderTerm(term(1), position(0));
   append(leaderTerm, 1, [tick]);
   assert.throws(() => leaderTerm.applied(logIndex(2), position(1), []), /expected entry 1 to end/);

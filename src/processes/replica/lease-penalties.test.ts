@@ -17,14 +17,14 @@ test("a front-end that delays writes is refused a lease for a period that double
   assert.ok(penalties.allows("frontend-2", now), "the others are not concerned");
 });
 
-test("penalizing a front-end again during its lease penalty does not extend the penalty", () => {
+test("penalizing a front-end that is already denied leases does not extend its penalty", () => {
   const penalties = new LeasePenalties();
   penalties.penalize("frontend-1", 0);
   penalties.penalize("frontend-1", penaltyMs / 2);
   assert.ok(penalties.allows("frontend-1", penaltyMs));
 });
 
-test("a front-end's lease penalty returns to its initial length after a long time without penalties", () => {
+test("the time for which a slow front-end is denied leases is reset after a long period without penalties", () => {
   const penalties = new LeasePenalties();
   penalties.penalize("frontend-1", 0);
   const later = penaltyMs + resetAfterMs + 1;

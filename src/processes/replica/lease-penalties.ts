@@ -7,14 +7,14 @@
 
 export const penaltyLimits = {
   /**
-   * A front-end is penalized if it takes longer than this to acknowledge an invalidation. A healthy one takes one or
-   * two milliseconds.
+   * A front-end is denied leases for a while if it takes longer than this to acknowledge an invalidation. A healthy one
+   * takes one or two milliseconds.
    */
   slowMs: 100,
   /** Length of the first penalty. Each further one is twice as long, up to the maximum. */
   penaltyMs: 1_000,
   penaltyMsMax: 16_000,
-  /** After this long without a penalty, the next one has the initial length again. */
+  /** After a front-end has gone this long without a penalty, its next penalty has the initial length again. */
   resetAfterMs: 60_000,
   /** The maximum number of front-ends whose penalties are remembered. The oldest are dropped first. */
   namesMax: 64,

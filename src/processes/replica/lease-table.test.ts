@@ -111,14 +111,14 @@ test("a replica that is not acting as leader ignores lease requests", () => {
   assert.equal(table.held, false);
 });
 
-test("a lease request that was sent before the first grant arrived does not start a second session", () => {
+test("a lease request that was sent before the first grant arrived does not start a second lease session", () => {
   const { state, frontend } = createTable();
   const one = frontend("a");
   assert.equal(one.ask(0)?.session, 1);
   assert.equal(one.ask(0), undefined);
   assert.equal(one.ask(1)?.session, 1);
-  // The front-end has renewed session 1 and now asks for a new one. That means it has lost session 1, so it gets a new
-  // session.
+  // `ask(0)` asks for a new lease session. After renewing session 1, that request means that the front-end has lost
+  // session 1, so the leader grants session 2.
   assert.equal(one.ask(0)?.session, 2);
   // Session 2 expires without ever being used, so the front-end is penalized and must wait for its next lease.
   state.now += 2 * leaseMs;
@@ -191,7 +191,7 @@ test("a front-end whose lease has expired receives no more invalidations", () =>
   assert.deepEqual([table.held, events.at(-1)], [false, "lease-ended a 1"]);
 });
 
-test("acknowledgements and lease releases reach the log only if they belong to the current session", () => {
+test("the leader acts on acknowledgements and lease releases only if they belong to the holder's current lease session", () => {
   const { leases, table, frontend } = createTable();
   const one = frontend("a");
   one.ask(0);
@@ -205,7 +205,7 @@ test("acknowledgements and lease releases reach the log only if they belong to t
   assert.equal(table.held, false);
 });
 
-test("when a front-end's connection closes, its lease stays valid in the log until it expires", () => {
+test("when a front-end's connection closes, the leader still treats its lease as valid until it expires", () => {
   const { leases, table, frontend } = createTable();
   const one = frontend("a");
   one.ask(0);
@@ -213,7 +213,7 @@ test("when a front-end's connection closes, its lease stays valid in the log unt
   assert.deepEqual([leases.calls, [...leases.live], table.held], [[], [1], false]);
 });
 
-test("a recall asks every holder to give up its lease, even one that was refused a renewal meanwhile", () => {
+test("when the leader recalls its leases, it asks every holder to give up its lease, even one whose renewal it has just refused", () => {
   const { leases, table, frontend } = createTable();
   const one = frontend("a");
   one.ask(0);
@@ -237,8 +237,8 @@ test("lease session numbers are never reused, not even in a later term", () => {
 });
 
 /**
- * Creates a lease table in which one front-end has claimed item 5 by name, that is, acknowledged its invalidation in
- * advance. `append` simulates an entry that changes the given items.
+ * Creates a lease table in which one front-end has claimed item 5 by name. A claim acknowledges the item's cache
+ * invalidation in advance. The returned `append` simulates a log entry that changes the given items.
  */
 function tableWithClaim() {
   const made = createTable();
@@ -254,7 +254,7 @@ function tableWithClaim() {
   return { ...made, one, append };
 }
 
-test("if a front-end has claimed an entry's items in advance, the leader acknowledges the entry for it and notifies it later", () => {
+test("if a front-end has acknowledged an invalidation in advance, the leader does not wait for it, and sends it the invalidation later", () => {
   const { leases, table, frontend, one, append } = tableWithClaim();
   const other = frontend("b");
   other.ask(0);
@@ -273,7 +273,7 @@ test("if a front-end has claimed an entry's items in advance, the leader acknowl
   );
 });
 
-test("the leader waits for a front-end's acknowledgement if its advance claim is partial, has ended, or belongs to another session", () => {
+test("the leader still waits for a front-end to acknowledge an invalidation if the front-end's advance acknowledgement (claim) does not apply", () => {
   const cases: readonly ((made: ReturnType<typeof tableWithClaim>) => void)[] = [
     ({ append }) => append(1, 5, 6),
     ({ table }) => table.invalidate(logIndex(1), position(41), scope),
@@ -302,7 +302,7 @@ test("the leader waits for a front-end's acknowledgement if its advance claim is
   }
 });
 
-test("an entry that a front-end claimed in advance counts as acknowledged once the front-end acknowledges the entry before it", () => {
+test("a log entry that a front-end acknowledged in advance counts as acknowledged only after the front-end acknowledges the previous entry", () => {
   const { leases, state, table, one, append } = tableWithClaim();
   append(1, 6);
   append(2, 5);
@@ -313,7 +313,7 @@ test("an entry that a front-end claimed in advance counts as acknowledged once t
   assert.equal(one.ask(1)?.session, 1);
 });
 
-test("a lease request that the log refuses is retried once after a majority confirms the leader, unless it is outdated by then", async () => {
+test("the leader retries a refused lease request once after confirming its leadership, unless the request is outdated by then", async () => {
   const { leases, state, table, frontend } = createTable();
   const [late, waiting, gone, repeated] = [frontend("a"), frontend("b"), frontend("c"), frontend("d")];
   leases.granting = false;

@@ -1,16 +1,14 @@
 /**
- * The leader's side of cache leases: which front-end holds which lease session, and the messages between them
- * (protocol/lease.ts). The log decides whether a lease is valid, and delays commits until lease holders have
- * acknowledged or their leases have expired.
+ * The leader's side of cache leases (protocol/lease.ts). A lease lets a front-end answer reads from its cache. In
+ * return, the log commits an entry only when every lease holder has acknowledged its invalidation, or its lease has
+ * expired.
  *
- * Each session is one lease holder in the log, and belongs to one connection. When the connection ends, the session
- * ends but the lease does not: the front-end may not have noticed yet, and answers from its cache until the lease
- * expires. The log waits for that expiry.
+ * Each lease belongs to a session on one connection. When the connection ends, the session ends but the lease does not:
+ * the front-end may not have noticed yet, and still answers from its cache. The log waits until that lease expires.
  *
  * A front-end may *claim* items that it is about to write, which acknowledges their invalidation in advance. An entry
- * that changes only claimed items is *covered*, and the leader acknowledges it to the log on the front-end's behalf.
- * Frames about claims are not sent on their own. They leave with the next other frame, at the latest with the pushed
- * change or a grant.
+ * that changes only claimed items is *covered*: the leader acknowledges it on the front-end's behalf. Messages about
+ * claims wait to be sent with the next other message, at the latest with the changed items or a lease renewal.
  */
 import { ByteWriter } from "../../lib/bytes.ts";
 import { ignoreOperatingFailure } from "../../lib/failure.ts";
@@ -36,11 +34,13 @@ import { LeasePenalties, penaltyLimits } from "./lease-penalties.ts";
 
 export interface LeaseTableHost {
   readonly leases: Leases;
-  /** Resolves when a majority has confirmed this leader. Rejects with `OperatingFailure` otherwise. */
+  /**
+   * Resolves when a majority has confirmed that this replica still leads. Rejects with `OperatingFailure` otherwise.
+   */
   barrier(): Promise<unknown>;
-  /** The term in which leases may be granted; `undefined` if none may be granted now. */
+  /** Returns the current leadership term, or `undefined` if this replica may not grant leases now. */
   leaderTerm(): LeaderTerm | undefined;
-  /** Monotonic clock, in milliseconds. */
+  /** Returns the monotonic time in milliseconds. */
   now(): number;
   /** Called when a lease session begins or ends, but not when it is renewed. */
   onEvent(event: Extract<ProcessEvent, { kind: "lease-granted" | "lease-ended" }>): void;
@@ -52,19 +52,19 @@ const encodedCoveredInvalidation = preEncodedFrame(serviceFrames.coveredInvalida
 /** The connection to a front-end. Sending on it closes it if the front-end has stopped reading. */
 type LeaseLink = Pick<FrontendLink, "name" | "send" | "sendWithNext">;
 
-/** An invalidation that must be acknowledged, and when it was sent. */
+/** A cache invalidation that the front-end must acknowledge: its log index, and when it was sent. */
 interface SentInvalidation {
   readonly index: LogIndex;
   readonly at: number;
 }
 
 interface LeaseSession {
-  /** The session number, which identifies the lease holder both in the log and in frames to the front-end. */
+  /** Identifies this lease session, both to the replicated log and in messages to the front-end. */
   readonly number: number;
   readonly start: Position;
   /** When the lease has certainly expired unless renewed, even if the front-end's clock runs slower than ours. */
   expiresAtMs: number;
-  /** Whether the front-end has shown that it received the grant. */
+  /** Whether the front-end has shown that it received the lease. */
   confirmed: boolean;
   /**
    * An invalidation that the lease holder has not acknowledged yet, if any. Used to detect slow holders; only one
@@ -75,20 +75,23 @@ interface LeaseSession {
   /** The log index of the latest invalidation sent to this holder, whether or not the holder must acknowledge it. */
   lastSent: LogIndex;
   /**
-   * The items whose invalidations the holder has acknowledged in advance (its open claims), and the number of its
-   * newest claim. Undefined if no claim is open.
+   * The items that the front-end has claimed: it is about to write them, and has acknowledged their invalidation in
+   * advance. `through` is the number of its newest claim. Undefined if it has no claims.
    */
   claims: { readonly keys: Set<ClaimKey>; through: number } | undefined;
 }
 
 export class LeaseTable {
-  /** The number of entries so far whose invalidation named at least one item or list. */
+  /** How many log entries so far have invalidated at least one cached item or list. */
   invalidations = 0;
   readonly #host: LeaseTableHost;
   readonly #sessions = new Map<LeaseLink, LeaseSession>();
   /** Lease requests that will be retried once a majority has confirmed this leader; at most one per front-end. */
   readonly #deferredRequests = new Map<LeaseLink, LeaseRequest>();
-  /** The last session number. It is never reset in this process, so that no number is reused in a later term. */
+  /**
+   * The number of the latest lease session. It is never reset in this process, so that no number is reused in a later
+   * term.
+   */
   #lastSessionNumber = 0;
   readonly #penalties = new LeasePenalties();
   /** The buffer in which every invalidation is encoded. */
@@ -99,7 +102,7 @@ export class LeaseTable {
     host.leases.onRecall(() => this.#recallLeases());
   }
 
-  /** Whether any front-end may hold a lease. */
+  /** Whether some front-end might currently hold a lease. */
   get held(): boolean {
     return this.holders > 0;
   }
@@ -137,15 +140,15 @@ export class LeaseTable {
         return;
       }
     } else if (held !== undefined && !held.confirmed) {
-      // The front-end has not received its first grant yet, so ignore this request. If a second session replaced the
-      // first, nobody would acknowledge invalidations for the first.
+      // A lease was already granted to this front-end, but has not reached it yet. Ignore this request: if a second
+      // lease replaced the first, nobody would acknowledge invalidations for the first.
       return;
     }
     const number = ++this.#lastSessionNumber;
     const remainingMs = this.#host.leases.grant(number, true);
     if (remainingMs === undefined) {
-      // The log grants no lease now. Keep any existing session until it expires, because the front-end relies on it
-      // until then.
+      // No lease can be granted at the moment. If the front-end already has one, keep its session, because the
+      // front-end relies on that lease until it expires.
       if (held === undefined && !isRetry) this.#retryAfterBarrier(link, leaseRequest);
       return;
     }
@@ -166,15 +169,15 @@ export class LeaseTable {
   }
 
   /**
-   * Retries a refused lease request after a majority has confirmed this leader. A lease counts from the last confirmed
-   * heartbeat round, and an idle leader has no recent one.
+   * Confirms this leadership with a heartbeat round, and then retries a refused lease request. A lease's duration is
+   * counted from the last confirmed round, so an idle leader, which has no recent one, cannot grant it at once.
    */
   #retryAfterBarrier(link: LeaseLink, request: LeaseRequest): void {
     this.#deferredRequests.set(link, request);
     const receivedMs = this.#host.now();
     this.#host.barrier().then(() => {
-      // The front-end measures its lease from when it sent the request. A late grant would be useless to it, and would
-      // only delay writes.
+      // A front-end counts its lease's duration from when it sent the request. So a late grant would be useless to the
+      // front-end, and would only delay writes.
       const isRecent = this.#host.now() - receivedMs < leaseTimes.renewEveryMs;
       if (isRecent && this.#deferredRequests.get(link) === request) this.request(link, request);
     }, ignoreOperatingFailure);
@@ -188,8 +191,8 @@ export class LeaseTable {
       this.#penalizeIfSlow(link, held);
       held.unacknowledged = index < held.lastUncovered.index ? held.lastUncovered : undefined;
     }
-    // If nothing else awaits an acknowledgement, the front-end has claimed all later entries in advance, so acknowledge
-    // those too.
+    // Later invalidations may have been sent since. If none is outstanding, the front-end has acknowledged them all in
+    // advance (by claims), so include them in this acknowledgement.
     const includesCovered = held.unacknowledged === undefined && held.lastSent > index;
     this.#host.leases.acknowledge(session, includesCovered ? held.lastSent : index);
   }
@@ -204,8 +207,9 @@ export class LeaseTable {
   }
 
   /**
-   * Ends the open item claims (advance acknowledgements) of all front-ends. Call it when no submitted command is
-   * waiting to be appended. Ending claims early is always safe.
+   * Ends the claims of all front-ends. (With a claim, a front-end acknowledges in advance the invalidation of items
+   * that it is about to write.) Call this when all submitted commands have been appended to the log. Ending claims
+   * early is always safe.
    */
   endClaims(): void {
     for (const [link, session] of this.#sessions) this.#endClaims(link, session);
@@ -221,7 +225,8 @@ export class LeaseTable {
   #penalizeIfSlow(link: LeaseLink, { unacknowledged, confirmed, expiresAtMs }: LeaseSession): void {
     const now = this.#host.now();
     const slow = unacknowledged !== undefined && now - unacknowledged.at > penaltyLimits.slowMs;
-    // Also penalize a session that expired before the front-end ever used it: it delayed writes without any benefit.
+    // Also penalize the front-end if its lease expired before it ever used it. Such a lease delayed writes without any
+    // benefit.
     if (slow || (!confirmed && now >= expiresAtMs)) this.#penalties.penalize(link.name, now);
   }
 
@@ -232,7 +237,10 @@ export class LeaseTable {
     this.leave(link);
   }
 
-  /** Removes the lease session of this connection. The lease stays valid in the log until it expires. */
+  /**
+   * Forgets the lease session of this connection. The log still waits for the lease to expire, because the front-end
+   * may still use it.
+   */
   leave(link: LeaseLink): void {
     this.#deferredRequests.delete(link);
     const held = this.#sessions.get(link);
@@ -247,9 +255,11 @@ export class LeaseTable {
   }
 
   /**
-   * Call this when an entry is appended: tells every lease holder to drop the items that the entry may change. A holder
-   * that has claimed all of `toClaim` in advance need not acknowledge the invalidation. If `toClaim` is undefined,
-   * every holder must.
+   * Tells every front-end with a lease to drop the cached items that an entry may change. Call this when the entry is
+   * appended.
+   *
+   * A front-end need not acknowledge the invalidation if it has done so in advance (by a claim) for all items in
+   * `toClaim`. If `toClaim` is undefined, every front-end must acknowledge.
    */
   invalidate(
     index: LogIndex,
@@ -269,8 +279,8 @@ export class LeaseTable {
       if (expiresAtMs <= sent.at) this.#expireSession(link);
       else if (claims !== undefined && toClaim?.every((item) => isClaimed(claims.keys, item))) {
         link.sendWithNext(encodedCoveredInvalidation, body);
-        // Acknowledgements are cumulative, so acknowledge on the holder's behalf only if it has acknowledged all
-        // earlier entries.
+        // The front-end has acknowledged this invalidation in advance, so the leader can pass that on to the log.
+        // Acknowledgements are cumulative, so it does that only if no earlier one is outstanding.
         if (session.unacknowledged === undefined) acknowledging.push(session.number);
       } else {
         link.send(encodedInvalidation, body);
@@ -278,7 +288,8 @@ export class LeaseTable {
         session.unacknowledged ??= sent;
       }
     }
-    // Acknowledge only after the loop above, because the log may commit the entry during this call.
+    // Acknowledge only after the invalidation has been sent to all front-ends, because `acknowledge` may commit the
+    // entry synchronously.
     for (const holder of acknowledging) this.#host.leases.acknowledge(holder, index);
   }
 
@@ -308,8 +319,8 @@ export class LeaseTable {
     session.expiresAtMs = this.#host.now() + remainingMs * leaseTimes.driftMargin;
     const { number, start } = session;
     const grant = { request, term, session: number, remainingMs, start };
-    // End the holder's open claims before each grant. Its reads of claimed items wait until then, so a refused or
-    // delayed command would otherwise block them.
+    // A front-end claims the items that it is about to write, and its reads of them wait until the claim ends. End all
+    // its claims with each grant, so that a refused or delayed write cannot block those reads for long.
     this.#endClaims(link, session);
     link.send(serviceFrames.leaseGrant, grant);
   }

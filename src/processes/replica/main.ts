@@ -55,15 +55,15 @@ const divergenceCheckMs = 5_000;
 const finalFlushTimeoutMs = 10_000;
 
 /**
- * Bounds for the number of pages (of `bytes` each) after which SQLite checkpoints its write-ahead log. Within them, the
- * number is what fits into one segment of the replicated log. The maximum is low because a checkpoint of 16 MiB delayed
- * the log's writes to the same disk by up to 90 ms.
+ * SQLite checkpoints its write-ahead log after as many pages as fit into one segment of the replicated log, clamped
+ * between `min` and `max`. `bytes` is the page size. The maximum is low because a checkpoint of 16 MiB delayed the
+ * replicated log's writes to the same disk by up to 90 ms.
  */
 const checkpointPages = { min: 32, max: 512, bytes: 4_096 } as const;
 
 /**
- * Imports the advice for a lost database on demand, because that module reads real files, which the simulator lacks.
- * Only a replica without peers that has lost its database needs it.
+ * Imports the module with the advice for a lost database. The import is lazy because that module reads real files,
+ * which the simulator lacks. Only a replica that has no peers and has lost its database needs it.
  */
 const importLostDatabaseModule = () => import("../../storage/backup/lost-database.ts");
 
@@ -153,7 +153,8 @@ async function openStorage(config: OrderConfig, host: ProcessHost, random: Rando
   const { needsRebuild, ...loaded } = await openStore(config, host, (isFull) => onStoreSpace(!isFull));
   const { store, stored, market } = loaded;
   const reportLostLog = ({ message }: LostLog): OperatingFailure => {
-    // Report this position to the supervisor, so that no other replica becomes leader with a log that ends before it.
+    // Tell the supervisor how far this replica's database has got, so that no replica whose log ends earlier becomes
+    // the leader.
     host.reached?.(market.position, true);
     return new OperatingFailure("wrong-data", rescueAdvice(message, config, market));
   };
@@ -174,7 +175,7 @@ async function openStorage(config: OrderConfig, host: ProcessHost, random: Rando
         host.fatal(
           new OperatingFailure(
             "unavailable",
-            "The external engine has lost data, or now holds a different log. The next start checks whether applied entries are missing.",
+            "The market's log in etcd or PostgreSQL has lost data, or was replaced by another log. This replica restarts, and checks whether orders are missing from the log. Run `bazaar status` to see the result.",
           ),
         ),
       );
@@ -201,8 +202,8 @@ async function openStorage(config: OrderConfig, host: ProcessHost, random: Rando
 }
 
 /**
- * Opens the store. `needsRebuild` is true if a damaged database was quarantined, now or by an earlier run that did not
- * complete the rebuild.
+ * Opens the store. `needsRebuild` is true if a damaged database was quarantined (moved aside), either now, or by an
+ * earlier run that did not finish rebuilding it.
  */
 async function openStore(
   config: OrderConfig,
@@ -220,8 +221,8 @@ async function openStore(
         (await (await importLostDatabaseModule()).readLastCompactedIndex(directory)) === 0,
     }),
     onFatal: (error) => {
-      // A standalone market has no supervisor, so tell the operator what to do. Otherwise the supervisor restarts the
-      // replica at once, and that start handles the damage.
+      // In a standalone market, no supervisor restarts the replica, so tell the operator what to do. In other markets
+      // the supervisor restarts it at once, and the new process deals with the damaged database.
       if (config.isStandalone && error instanceof StoreDamage) host.fatal(damageAdvice(error, config));
       else host.fatal(error);
     },
@@ -249,8 +250,8 @@ async function finishRebuild(store: SqliteStore, directory: string): Promise<boo
   try {
     await store.flush();
   } catch {
-    // The store is being closed, or has failed and reports that through `onFatal`. The next start continues the
-    // rebuild.
+    // The error can be ignored: either the store is being closed, or it reports its failure through `onFatal`. The next
+    // start continues the rebuild.
     return false;
   }
   endRefilling(directory);
@@ -324,7 +325,8 @@ function createReplica(
     onEvent: (event) => host.emit(event),
   });
   testClock()?.attach((count) => replica.skipTicks(count));
-  // An earlier run may have completed the rebuild and ended before it could record that.
+  // Report the stored index to the rebuild tracker now, because an earlier run may have finished rebuilding the store,
+  // but exited before recording that.
   if (stored.index > 0 && !stored.copying) recovery?.applied(stored.index);
   return replica;
 }
@@ -355,8 +357,8 @@ async function copyStateFromPeer(
     await openedLog.confirmCopied?.(copied);
     return copied;
   } catch (error) {
-    // No peer's state is compatible with this replica's store, so this store must be the faulty one. Mark it, so that
-    // the next start quarantines it.
+    // If the state of every peer conflicts with this replica's store, then this store must be the faulty one. Mark it
+    // as damaged, so that the next start quarantines it.
     if (error instanceof OperatingFailure && error.code === "wrong-data") {
       markDamaged(directory, new StoreDamage(error.message, error));
       throw new OperatingFailure("storage", error.message, { cause: error });
@@ -415,8 +417,9 @@ function supervisorHandlers(
   });
   return {
     status() {
-      // Flush now: the caller may wait for the database file to reach the reported position, and the store would
-      // otherwise defer writing ticks that change nothing. The store reports a failed flush itself.
+      // Flush now, because the caller may wait until the database file reaches the reported position. Otherwise the
+      // store would put off writing clock ticks that change nothing. A failed flush is ignored here, because the store
+      // reports it.
       if (store.behind === 0) store.flush().catch(() => {});
       return status();
     },
@@ -428,7 +431,8 @@ function supervisorHandlers(
 }
 
 /**
- * Returns the source of the commands that create the market. This replica appends them if it becomes the first leader.
+ * Returns a function that produces the commands which create a new market. This replica appends those commands if it
+ * becomes the first leader.
  */
 async function loadBootstrapCommands({
   founding,

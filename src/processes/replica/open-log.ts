@@ -26,8 +26,8 @@ export interface OpenedLog {
   /** Postpones leadership transfers for `forMs`, so that this replica keeps leading. See `RunningProcess.leadOn`. */
   leadOn(forMs: number): boolean;
   /**
-   * Checks that the external engine still has the last entry of a state copied from a peer. Await this before using
-   * that state; see `EngineLog.confirmEntryExists`.
+   * Checks that etcd or PostgreSQL still has the last entry of a state copied from a peer. Await this before using that
+   * state; see `EngineLog.confirmEntryExists`.
    */
   confirmCopied?(last: Pick<LoadedState, "index" | "term">): Promise<void>;
   /** Tells the log whether the store's disk has free space. */
@@ -39,7 +39,7 @@ export interface OpenLogOptions {
   readonly stored: Pick<LoadedState, "index" | "term" | "copying">;
   readonly random: Random;
   readonly host: Pick<ProcessHost, "emit" | "fatal" | "fitness">;
-  /** Called if the external engine has lost entries, or now holds a different log. See `EngineLogOptions`. */
+  /** Called if etcd or PostgreSQL has lost entries, or now holds a different log. See `EngineLogOptions`. */
   readonly onWentBack: () => void;
   /** Called when the log's disk becomes full or has space again. */
   readonly onRoom: (room: boolean) => void;
@@ -94,7 +94,8 @@ async function openEngineLog(
   url: string,
 ): Promise<OpenedLog> {
   const idsOf = (orders: readonly ServiceAddress[]) => orders.map(({ id }) => replicaId(id));
-  // Import the engine's client on demand: neither a market with an embedded log nor the simulator needs it.
+  // Import the client for etcd or PostgreSQL on demand: neither a market with an embedded log nor the simulator needs
+  // it.
   const { openEngine } = await import("../../replication/external/open-engine.ts");
   const log = await EngineLog.open({
     engine: openEngine(url),
@@ -119,7 +120,8 @@ async function openEngineLog(
       );
     },
     setReplicas: (replicas) => log.setMembers(idsOf(replicas)),
-    // An external engine needs no membership change: a replica is a member as soon as the others know its address.
+    // With etcd or PostgreSQL there is nothing to change: a replica is a member as soon as the others know its address.
+    // Only check that this replica leads.
     changeMembers: () => (log.leadership.leading ? undefined : "not-leading"),
     leadOn: () => log.leadership.leading,
     confirmCopied: (last) => log.confirmEntryExists(last),

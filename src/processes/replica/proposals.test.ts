@@ -46,7 +46,7 @@ test("commands that arrive in the same event-loop turn are proposed as one log e
   assert.equal(decodeBatch((appended[0] as { payload: Uint8Array }).payload).commands.length, 3);
 });
 
-test("while two entries are in flight, commands collect for the next one, which is appended after a commit", async () => {
+test("while two log entries await their commit, new commands are collected into one entry, which is appended after the next commit", async () => {
   const { proposals, appended, add } = createProposals();
   for (const correlationId of [1, 2, 3, 4]) {
     add(correlationId);
@@ -59,7 +59,7 @@ test("while two entries are in flight, commands collect for the next one, which 
   assert.equal(decodeBatch((appended[2] as { payload: Uint8Array }).payload).commands.length, 2);
 });
 
-test("a command that the leader proposes with a tick overtakes clients' commands, and replaces a queued one of the same kind", async () => {
+test("the leader's own periodic commands go ahead of clients' commands, and a newer make-offers replaces a queued one", async () => {
   const { proposals, appended, add } = createProposals();
   const tick: Command = { kind: "tick" };
   const offers = (id: number): Command => ({ kind: "make-offers", items: [itemId(id)] });
@@ -72,7 +72,7 @@ test("a command that the leader proposes with a tick overtakes clients' commands
   );
 });
 
-test("take() returns a committed entry with its submitters only once", async () => {
+test("take() returns a proposed entry and who submitted its commands, and returns nothing the second time", async () => {
   const { proposals, appended, add } = createProposals();
   add(7, 8);
   await nextTurn();
@@ -117,7 +117,7 @@ test("a command fails with unavailable if 100,000 commands are already queued", 
   assert.deepEqual(failed, ["100001 unavailable"]);
 });
 
-test("many large orders are split, in sequence, over several entries that each stay within the work limit", async () => {
+test("many large orders are split, in sequence, over several log entries, so that no entry is too costly to apply", async () => {
   const { proposals, appended } = createProposals();
   const lines = Array.from(
     { length: 100 },
@@ -140,7 +140,7 @@ test("many large orders are split, in sequence, over several entries that each s
   assert.deepEqual(commands, orders);
 });
 
-test("a command that refers to a large order counts that order's size towards the work limits of an entry and of the queue", async () => {
+test("a command that refers to a large order counts as costly, so fewer such commands fit into a log entry and into the queue", async () => {
   const { appended, failed, add } = createProposals({ parts: 1_000 });
   for (let correlationId = 0; correlationId < 2_000; correlationId++) add(correlationId);
   await nextTurn();

@@ -15,14 +15,14 @@ import type { FrontendLink } from "./frontend-link.ts";
 
 const proposalLimits = {
   /**
-   * The maximum number of entries that are appended but not yet committed. A higher limit makes entries smaller, and so
-   * each order more expensive. With a limit of 1, the disk idles while the next entry is formed. In a benchmark with 64
-   * connections, limits of 1, 2 and 3 performed the same.
+   * The maximum number of entries that are appended but not yet committed. With a higher limit, each entry batches
+   * fewer orders, which raises the cost per order. With a limit of 1, the disk idles while the next entry is formed. In
+   * a benchmark with 64 connections, limits of 1, 2 and 3 performed the same.
    */
   entriesInFlight: 2,
   /**
-   * The maximum work (estimated cost to apply) of one entry. Replicas apply an entry without yielding to the event
-   * loop, so a large batch is split over several entries.
+   * The maximum estimated cost of applying one entry. Replicas apply an entry without yielding to the event loop, so a
+   * large batch is split over several entries.
    */
   workPerEntry: workPerTurn,
   bytesPerEntry: 1024 * 1024,
@@ -49,8 +49,8 @@ interface Proposal {
   readonly bytes: Uint8Array;
   readonly command: Command;
   /**
-   * What this command added to `#waitingWork` when it was queued. Its work is estimated again when an entry is formed,
-   * because items may change meanwhile.
+   * The estimated cost of applying this command, as added to `#waitingWork` when it was queued. The cost is estimated
+   * again when the command is put into a log entry, because items may have changed meanwhile.
    */
   readonly work: number;
   readonly submitter: Submitter | undefined;
@@ -77,8 +77,8 @@ export interface ProposalsHost {
   /** Returns the current Unix time in milliseconds, which is recorded in each entry as `at`. */
   wallClock(): number;
   /**
-   * Returns the size of the order that the command cancels or returns, if known. The size counts one part per item or
-   * bundle component and location.
+   * Returns the size of the order that the command cancels or returns, if known, for estimating the command's cost. The
+   * size is the number of pairs of an item (or bundle component) and a location in the order.
    */
   partsOfOrder?(command: Command): number | undefined;
   /** Overrides `limits.workPerEntry` with a lower limit, for tests. */
@@ -124,8 +124,8 @@ export class Proposals {
       work: submitter === undefined ? 0 : this.#estimateWork(command),
     };
     this.#waitingWork += proposal.work;
-    // Ticks go to the front of the queue. A hold that was applied just before a delayed tick would lose a second of its
-    // lifetime.
+    // A tick goes to the front of the queue. Holds expire after a number of ticks, so a hold that overtook a delayed
+    // tick would expire a second early.
     if (command.kind === "tick") this.#waiting.unshift(proposal);
     else if (submitter === undefined && schema.kindOf(command).propose) this.#addBehindTick(proposal);
     else this.#waiting.push(proposal);
@@ -134,8 +134,9 @@ export class Proposals {
   }
 
   /**
-   * Queues a command that the leader proposes with a tick, based on the current state. The command overtakes clients'
-   * commands, and replaces a queued command of the same kind from an earlier tick.
+   * Queues, right behind the tick, a command that the leader has computed from the current state, such as admitting
+   * buyers. It overtakes clients' commands. If a command of the same kind from an earlier tick is still queued, it is
+   * replaced.
    */
   #addBehindTick(proposal: Proposal): void {
     const older = this.#waiting.findIndex(({ command }) => command.kind === proposal.command.kind);
@@ -144,8 +145,8 @@ export class Proposals {
   }
 
   /**
-   * Removes and returns the proposed entry with this token, once it is committed. Returns `undefined` if `abandon` has
-   * already dropped it.
+   * Call this when a proposed entry is committed. It removes and returns the entry that `token` identifies, or returns
+   * `undefined` if `abandon` has already dropped it.
    */
   take(token: number): ProposedEntry | undefined {
     const proposed = this.#entriesInFlight.get(token);

@@ -203,7 +203,7 @@ test("a replica that has no market yet refuses every read as unavailable", async
   }
 });
 
-test("an order search that times out without a match returns where to continue, or unavailable to an older front-end", async () => {
+test("an order search that times out with no match returns a cursor; an older front-end gets `unavailable` instead", async () => {
   const host = largeMarket();
   const page: OrdersPage = { numbers: [], rows: new Uint8Array(), next: orderNumber(17) };
   const deadlines: number[] = [];

@@ -1,11 +1,11 @@
 /**
- * Answers front-ends' read requests from this replica's state: orders, changes and reports from the store, and
- * everything else from memory. Each answer comes from a state that is fresh enough for the request, and never includes
+ * Answers front-ends' read requests from this replica's state. Orders, changes and reports come from the store (the
+ * database), and everything else from memory. Each answer is fresh enough for its request, and never includes
  * uncommitted changes.
  *
- * The store can be ahead of the market in memory: it may hold rows of a state copy that is not yet verified and
- * installed, or of an entry that is applied while the store searches. So orders numbered `market.nextOrder` or higher
- * are left out, and a cancellation after the answer's position is ignored.
+ * The store can be ahead of the market in memory. It may hold rows that were copied from a peer but are not yet
+ * verified and installed, or rows of an entry that was applied during the search. So answers leave out orders numbered
+ * `market.nextOrder` or higher, and cancellations after the answer's position.
  */
 
 import { schema } from "../../app/schema.ts";
@@ -36,8 +36,8 @@ export interface ReplicaReadHost {
   readonly store: Store;
   readonly applied: AppliedProgress;
   /**
-   * Resolves when this replica has applied every write acknowledged before the call. Rejects if it cannot establish
-   * that.
+   * Resolves when this replica has applied every write that was acknowledged before the call, so that a read is then
+   * linearizable. Rejects if it cannot confirm that.
    */
   readPoint(): Promise<void>;
   readonly lists: ListQueue;
@@ -53,7 +53,9 @@ export function runQuery({ market, store }: ReplicaReadHost, query: Query): Page
   const { position } = market;
   // Refuse reads until the market has all its initial items, because "not found" could be wrong before then.
   if (!isBootstrapped(market))
-    return Promise.reject(new OperatingFailure("unavailable", "The market is still being bootstrapped."));
+    return Promise.reject(
+      new OperatingFailure("unavailable", "The market is still loading its initial items."),
+    );
   if (isItemQuery(query)) return queryItems(() => market, itemRow, query);
   switch (query.kind) {
     case "order":
@@ -73,7 +75,8 @@ export function runQuery({ market, store }: ReplicaReadHost, query: Query): Page
     case "changes": {
       const { after, customer, key, order, limit, withinMs } = query;
       const item = query.item === undefined ? undefined : findItemByName(market, query.item);
-      // A reply without `next` tells the front-end that the item or order does not exist.
+      // If the item or order does not exist, return an empty page without a `next` cursor. The front-end reads that as
+      // "not found".
       if (query.item !== undefined && item === undefined) return emptyPage;
       if (order !== undefined && !hasOrder(market, order)) return emptyPage;
       const filter = {
@@ -117,8 +120,8 @@ export function runQuery({ market, store }: ReplicaReadHost, query: Query): Page
 }
 
 /**
- * Encodes a page of orders. An older front-end (`supportsNext` is false) can only continue after the last order of a
- * page, so an incomplete page without orders fails as `unavailable`.
+ * Encodes a page of orders. An older front-end (`supportsNext` is false) cannot use the cursor `next`, and continues
+ * after the page's last order instead. So for such a front-end, an empty but incomplete page fails as `unavailable`.
  */
 function encodeOrders({ numbers, rows, next }: OrdersPage, supportsNext: boolean): Page {
   if (next !== undefined && !supportsNext && numbers.length === 0) {

@@ -122,7 +122,7 @@ test("a leader bootstraps the market and then accepts commands", async (t) => {
   assert.deepEqual(reply, { kind: "session-opened", position: 2, session: 2 });
 });
 
-test("renewing a front-end's assignment to a webhook leaves a market idle, while an order or a delivery result ends the idle state", async (t) => {
+test("a market still counts as idle when a front-end renews its webhook assignment, but not after an order or a delivery result", async (t) => {
   // Remove the restock rule, because a restock would keep the market from being idle.
   const { restock: _restock, ...definition } = goods;
   const { logs, start } = createReplicaGroup(t, definition);
@@ -159,7 +159,7 @@ test("renewing a front-end's assignment to a webhook leaves a market idle, while
   }
 });
 
-test("a leader applies an order only after lease holders acknowledge its invalidation, and then pushes the changed rows", async (t) => {
+test("a leader applies an order only after caching front-ends acknowledge its invalidation, and then sends them the changed items", async (t) => {
   const { logs, start } = createReplicaGroup(t);
   const member = start(replicaId(1));
   logs.elect(member.id);
@@ -186,7 +186,8 @@ test("a new leader accepts commands only after applying its predecessor's entrie
   const former = connectFrontend(one);
   await former.leading();
   await former.lease();
-  // The lease holder never acknowledges the invalidation, so this entry stays uncommitted.
+  // The front-end holds a cache lease and never acknowledges invalidations, so this order's log entry stays
+  // uncommitted.
   const unknown = former.submit(buyLampCommand(1));
   await former.invalidated(2);
   logs.elect(two.id);
@@ -229,8 +230,8 @@ test("if a leader fails partway through a batch, a retry at the next leader comp
   logs.elect(one.id);
   const former = connectFrontend(one);
   await former.leading();
-  // Take a lease and never acknowledge its invalidations, so that nothing commits: two entries stay in flight, and the
-  // rest of the batch stays queued.
+  // Take a cache lease and never acknowledge its invalidations, which blocks all commits. Two log entries are then
+  // appended but uncommitted, and the remaining orders wait in the leader's queue.
   await former.lease();
   const batch = longBatch(150);
   const cut = Promise.all(batch.map(former.submit));
@@ -303,7 +304,10 @@ test("after a failed leadership transfer, the leader resumes in the same term an
   assert.ok(typeof reply !== "string" && reply.kind === "placed" && reply.order.number === 1);
 });
 
-/** Opens this many sessions at the member, and returns its state as another replica would copy it. */
+/**
+ * Opens `sessions` sessions at the replica to give it some state. Returns a snapshot of that state, as another replica
+ * would receive it.
+ */
 async function createStateCopy(member: Member, sessions: number): Promise<CopiedState> {
   const frontend = connectFrontend(member);
   await frontend.leading();
@@ -315,7 +319,10 @@ async function createStateCopy(member: Member, sessions: number): Promise<Copied
   };
 }
 
-/** Installs a copied state into the store, as a real `copyState` must do before it resolves. */
+/**
+ * Installs a state that was copied from another replica into the store. The fake `copyState` of a test must do this
+ * before it resolves, as the real one does.
+ */
 async function installStateCopy({ store }: Pick<Member, "store">, copied: CopiedState): Promise<CopiedState> {
   const copy = await store.beginCopy();
   await copy.install(copied.index, copied.term, copied.state);
@@ -347,7 +354,7 @@ test("a replica that is behind the compacted log installs a copied state, answer
   const [answer] = await frontend.connection.first(serviceFrames.readReplies);
   assert.ok(answer?.kind === "rows" && answer.position >= 4);
   assert.deepEqual(asked, [2]);
-  // The catalog receives items only now, because the replica had no market before.
+  // The replica sends the catalog its items only now, because it had no market state until the copy was installed.
   const items = await catalog.first(serviceFrames.feedItems);
   assert.deepEqual([items.index, items.last], [copied.index, true]);
   const others = connectFrontend(leader);
@@ -418,8 +425,8 @@ test("a new leader waits one second before it appends its first tick", async (t)
   const { logs, start, clock } = createReplicaGroup(t);
   clock.restore();
   const member = start(replicaId(1));
-  // Let the replica's tick timer run for a while before the election, so that it next fires less than a second after
-  // it.
+  // Start the replica's one-second tick timer well before the election. A leader that simply followed that timer would
+  // then tick too early.
   await setTimeout(600);
   logs.elect(member.id);
   await connectFrontend(member).leading();
@@ -445,8 +452,9 @@ test("a new leader places an order at the next position, in a session that was o
 });
 
 /**
- * Creates a leader and a follower with mocked timers, so that the follower's pauses between entries never end by
- * themselves. `order` places an order, and resolves with the number of positions by which the follower lags.
+ * Creates a leader and a follower. A follower pauses between applying entries, and the timers are mocked so that these
+ * pauses never end by themselves. The returned `order` places an order, and resolves to how many log positions the
+ * follower then lags behind.
  */
 async function pausingFollower(t: TestContext) {
   t.mock.timers.enable({ apis: ["setTimeout"] });
@@ -486,7 +494,7 @@ test("a follower delays entries to apply them in bulk, but applies them at once 
   assert.equal(await settle(), 0);
 });
 
-test("a follower applies entries without delay while a catalog's reader waits for them, or if the catalog is too old to report that", async (t) => {
+test("a follower applies entries at once if a catalog is waiting for them, or runs an old version that cannot say whether it is", async (t) => {
   const { leader, follower, order } = await pausingFollower(t);
   const catalog = new CatalogLink(new FakeConnection());
   follower.replica.feed.follow(catalog);

@@ -62,7 +62,10 @@ const tickMs = 1_000;
 export interface ReplicaOptions {
   readonly log: ReplicatedLog;
   readonly store: Store;
-  /** The market's state. It is changed in place, even when a copied state replaces it. */
+  /**
+   * The market's in-memory state. This object is always updated in place, even when a snapshot from another replica is
+   * installed.
+   */
   readonly market: Market;
   /** The index of the last log entry that is applied to `market` and `store`. */
   readonly applied: LogIndex;
@@ -89,8 +92,8 @@ export interface ReplicaOptions {
   /** The highest position that the market has ever reached, as recorded outside the replicas and their log. */
   readonly highestPosition?: { get(): number; raise(position: number): void };
   /**
-   * Called if the log ends before `highestPosition`, which means that entries were lost. This replica then accepts no
-   * more commands, and must exit.
+   * Called if the log has lost entries: it ends before the highest position that the market is known to have reached.
+   * This replica then accepts no more commands, and must exit.
    */
   readonly onLostLog?: (found: LostLog) => void;
   /** Ships the log to the market's archive, if there is one. */
@@ -115,19 +118,22 @@ interface Announcement {
   readonly isIdle: boolean;
 }
 
-/** A leader counts as stalled once it has proposed this many ticks without applying anything. */
+/** A leader counts as stalled once it has proposed this many `tick` commands without applying any log entry. */
 const stalledAfterTicks = 3;
 
-/** A market is idle after this many ticks between which nothing has changed. */
+/** A market counts as idle once nothing has changed for this many ticks. */
 const idleAfterTicks = 3;
 
 /**
- * An idle leader records its position in `highestPosition` only once in this many ticks, because each record is a disk
- * write.
+ * While the market is idle, the leader saves its log position to `highestPosition` only once in this many ticks,
+ * because each save is a disk write.
  */
 const idleTicksPerPositionRecord = 10;
 
-/** The token for entries that bypass `Proposals`, such as bootstrap commands. No submitter waits for them. */
+/**
+ * The token that marks a log entry for which no submitter awaits a reply, such as a bootstrap command. Such entries do
+ * not go through `Proposals`.
+ */
 const noToken = 0;
 
 export class Replica {
@@ -274,8 +280,8 @@ export class Replica {
   }
 
   /**
-   * Whether this front-end is new enough to be served. An older version would admit every caller to a market that
-   * requires API keys.
+   * Whether this front-end is new enough for the replica to serve it. A front-end that is too old would let every
+   * caller into a market that requires API keys.
    */
   serves(link: FrontendLink): boolean {
     return link.knownRules >= this.#lastAnnouncement.gate.rules;
@@ -326,8 +332,8 @@ export class Replica {
   }
 
   /**
-   * Called when a reader waits for this position at a follower or a catalog. The leader then tells the followers as
-   * soon as the position is committed, instead of with the next heartbeat.
+   * Called when a read at a follower or a catalog is waiting for the log position `awaited`. The leader then tells the
+   * followers as soon as that position is committed, instead of waiting for the next heartbeat.
    */
   announceCommitOf(awaited: Position): void {
     if (this.#leaderTerm === undefined || awaited > this.#leaderTerm.position) return;
@@ -422,10 +428,11 @@ export class Replica {
   }
 
   /**
-   * Starts this replica's term as leader, once it has applied everything that earlier leaders appended. After a failed
-   * leadership transfer, during which it could not append, a leader continues in the same term. That is safe: a term
-   * has only one leader, and its entries stay in the order in which it appended them, so the positions that it
-   * predicted remain correct.
+   * Starts this replica's term as leader, once it has applied everything that earlier leaders appended.
+   *
+   * This is also called after a failed leadership transfer, and then the running term simply continues. That is safe,
+   * because no other replica can have appended in this term. So the log positions that this leader predicted for its
+   * commands are still correct.
    */
   #startTerm(term: Term): void {
     if (this.#leaderTerm !== undefined) {
@@ -449,7 +456,8 @@ export class Replica {
         this.#sendLeadershipNotice();
       },
       (error) => {
-        // This replica no longer leads, or reaches no majority. If it still leads, the next tick tries again.
+        // The check of the log failed, because this replica no longer leads or cannot reach a majority. If it still
+        // leads, the next tick tries again.
         ignoreOperatingFailure(error);
         finished();
       },
@@ -457,9 +465,11 @@ export class Replica {
   }
 
   /**
-   * Detects a log that has lost entries: applies everything that is committed, and checks that the market has reached
-   * `highestPosition`. That value is read before the leadership check (barrier), so an intact log includes it, even if
-   * this replica was deposed meanwhile. Rejects if the barrier fails.
+   * Checks whether the log has lost entries. It confirms this replica's leadership with a majority, applies all
+   * committed entries, and checks that the market has reached `highestPosition`. Rejects if the leadership is not
+   * confirmed.
+   *
+   * `highestPosition` is read first, so an intact log must include it even if this replica is deposed during the check.
    */
   async #checkForLostEntries(): Promise<void> {
     const highest = this.#options.highestPosition?.get() ?? 0;
@@ -493,8 +503,8 @@ export class Replica {
   }
 
   /**
-   * Whether the log may go quiet (quiesce) because nothing has changed for several ticks. Requires a rules version that
-   * guarantees that every replica supports quiescing.
+   * Whether nothing has changed for several ticks, so that the replicated log may switch to its idle mode (quiesce).
+   * This also requires a rules version that guarantees that every replica supports that mode.
    */
   get #isIdle(): boolean {
     return (
@@ -514,8 +524,8 @@ export class Replica {
     const { highestPosition } = this.#options;
     if (!this.#isIdle || this.#idleTicks % idleTicksPerPositionRecord === 0)
       highestPosition?.raise(this.#market.position);
-    // Check the log again if another host has reported a higher position since the term began. If no majority answers
-    // the check, the next tick tries again.
+    // If another host has seen the market at a higher position than this leader's, the log may have lost entries, so
+    // check for that. A check that cannot reach a majority is repeated at the next tick.
     if ((highestPosition?.get() ?? 0) > this.#market.position)
       this.#checkForLostEntries().catch(ignoreOperatingFailure);
     // The previous leader may have appended a tick a moment ago. Another tick so soon would make holds expire early.
@@ -538,8 +548,8 @@ export class Replica {
   }
 
   /**
-   * Appends an entry, and sends its invalidation to lease holders. Every append must go through here, so that the
-   * leader can predict the positions of its commands.
+   * Appends a log entry, and tells the lease holders which cached items it invalidates. Every append must go through
+   * this method, because it keeps track of the log positions that the appended commands will get.
    */
   #append(payload: Uint8Array, commands: readonly Command[], fence: Term, token: number): void {
     const leaderTerm = this.#leaderTerm;
@@ -579,8 +589,8 @@ export class Replica {
         if (submitter !== undefined && reply !== undefined)
           submitter.link.reply(submitter.correlationId, encodeReply(reply));
       }
-      // Some of the leader's own commands do only a limited amount of work at a time. Propose another of the same kind
-      // if work remains.
+      // The leader splits long tasks, such as expiring many holds, into several commands. If this entry held one of
+      // them, propose the next ones that are due.
       const first = proposed.commands[0] && schema.kindOf(proposed.commands[0]);
       if (first?.from === "leader") this.#proposeDueCommands(first);
     }

@@ -18,8 +18,8 @@ export const describeDeployment = ({ directory, archive, isStandalone }: OrderCo
 });
 
 /**
- * Whether this replica holds the only copy of the market's data. Never true with an external engine, where there may be
- * hosts that this one does not know.
+ * Whether this replica holds the only copy of the market's data. Never true with etcd or PostgreSQL (`engine`), because
+ * there may then be hosts that this one does not know.
  */
 export const isOnlyCopy = ({ engine, orders }: Pick<OrderConfig, "engine" | "orders">): boolean =>
   engine === undefined && orders.length === 1;

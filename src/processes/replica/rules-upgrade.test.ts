@@ -60,7 +60,7 @@ test("the leader does not ask other replicas for their rules version while one o
   assert.deepEqual(proposed, [adoptLatestRulesCommand]);
 });
 
-test("no new rules version is proposed if an older process connects during the version check", async () => {
+test("the leader proposes no rules upgrade if a process of an older version connects while the replicas' versions are being checked", async () => {
   const { host, rulesUpgrade, questions, proposed } = createUpgrade();
   const checked = rulesUpgrade.proposeIfSupported();
   host.here = 1;
@@ -69,7 +69,7 @@ test("no new rules version is proposed if an older process connects during the v
   assert.deepEqual(proposed, []);
 });
 
-test("only one version check runs at a time, and none once the market has the newest rules", async () => {
+test("the leader runs only one check for a rules upgrade at a time, and none once the market has the newest rules", async () => {
   const { host, rulesUpgrade, questions, proposed } = createUpgrade();
   const checked = rulesUpgrade.proposeIfSupported();
   await rulesUpgrade.proposeIfSupported();
@@ -82,7 +82,7 @@ test("only one version check runs at a time, and none once the market has the ne
   assert.equal(proposed.length, 1);
 });
 
-test("asking replicas for their rules version yields the lowest, and an old or unreachable replica counts as version 1", async (t) => {
+test("queryLowestRulesVersion returns the lowest version that the replicas support, and counts an old or unreachable replica as version 1", async (t) => {
   const [two, three] = await Promise.all(
     [2, 3].map((id) => openSource(t, id, sampleStoreWith(1), { knownRules: () => id })),
   );
@@ -93,8 +93,8 @@ test("asking replicas for their rules version yields the lowest, and an old or u
     let frames = 0;
     return {
       frame: () => {
-        // Act like an older replica: accept the hello, and disconnect at the next frame, a request that it does not
-        // know.
+        // Act like an older replica: accept the first frame (the handshake), and disconnect at the second, which is a
+        // request that older versions do not know.
         if (++frames === 2) connection.close();
       },
       closed: () => {},

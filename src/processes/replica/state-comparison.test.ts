@@ -56,7 +56,10 @@ test("minorityReplicas names the replica whose hash differs from the majority's,
   );
 });
 
-/** Order replicas that published these hashes, at positions 1024, 2048, …. */
+/**
+ * Builds a cluster status with one replica for each argument. An argument lists that replica's state hashes at the log
+ * positions 1024, 2048, and so on.
+ */
 function clusterWithHashes(...published: readonly (readonly string[])[]): ClusterStatus {
   const processes = published.map((hashes, i) => ({
     name: `order-${i + 1}`,

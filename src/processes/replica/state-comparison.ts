@@ -50,9 +50,10 @@ function groupByPosition(
 }
 
 /**
- * Compares the state hashes of the replicas in `names`. Returns `different` if any two hashes at the same position
- * differ. Otherwise returns `equal`, with the highest position for which every replica's hash is known, if there is
- * one.
+ * Compares the state hashes of the replicas in `names`. The result is:
+ * - `different` if two hashes at the same position differ;
+ * - otherwise `equal`, with the highest position at which every replica has reported a hash;
+ * - `no-common-position` if there is no such position.
  */
 export function compareStates(names: readonly string[], reports: readonly ReplicaHash[]): StateComparison {
   let common: StateComparison = { kind: "no-common-position" };

@@ -27,8 +27,8 @@ function describeRecovery(log: OperatedLog, { copying }: Replica, isRebuilding: 
 }
 
 /**
- * Returns the status of an order replica. `isRebuilding` means that its store is being rebuilt, and still lacks entries
- * that the log had when the rebuild began.
+ * Returns the status of an order replica. `isRebuilding` is true while the replica rebuilds its store from the log,
+ * until it has caught up.
  */
 export function replicaStatus(log: OperatedLog, replica: Replica, isRebuilding: boolean): ProcessStatus {
   const { term, leader } = log.leadership;

@@ -111,8 +111,8 @@ function connectClient(port: number): Client {
 }
 
 /**
- * A fake front-end that accepts each connection after `turns` turns of the event loop. While busy, it reports having
- * only just become busy, so it is never skipped.
+ * A fake front-end that takes `turns` turns of the event loop to accept each connection. It never reports having been
+ * busy for long, so the supervisor never skips it as unresponsive.
  */
 class FakeTarget implements Target {
   readonly isFull = false;
@@ -166,7 +166,7 @@ async function waitForEcho(socket: Socket, text: string, sent = text): Promise<v
   await promise;
 }
 
-test("connections go to the front-ends round robin, without losing data sent before the handover", async (t) => {
+test("connections are handed to the front-ends round robin, without losing data that the client has already sent", async (t) => {
   const { port } = await startPublicPort(t, "a", "b");
   const seen = await collectGreetings(port, 4);
   assert.deepEqual(seen.toSorted(), ["a", "a", "b", "b"]);

@@ -44,13 +44,16 @@ interface PublicPortLimits {
 
 const publicPortLimits: PublicPortLimits = { waiting: 1_024, waitMs: 2_000 };
 
-/** Returns the public port's limits, with the connection queue shortened to fit the supervisor's open-file limit. */
+/**
+ * Returns the limits for the market's public TCP port. The number of waiting connections is lowered if necessary, so
+ * that the supervisor stays within its limit of open files.
+ */
 export function limitsForOpenFiles(openFilesMax: number | undefined): PublicPortLimits {
   const waiting = connectionLimitFor(openFilesMax, reservedFileDescriptors, publicPortLimits.waiting);
   return { ...publicPortLimits, waiting };
 }
 
-/** The part of a `ConnectionTarget` that the public port uses. */
+/** What the public port needs of a front-end in order to hand connections to it. */
 export type Target = Pick<
   ConnectionTarget,
   "onResponse" | "ping" | "isResponsive" | "isFull" | "busySinceMs" | "send"
@@ -85,11 +88,11 @@ export class PublicPort {
     const port = new PublicPort(limits);
     for (const address of addresses) {
       // `pauseOnConnect` keeps the supervisor from reading data meant for the front-end. `noDelay` stays in effect
-      // after the handover.
+      // after the socket is handed to a front-end.
       const server = createServer({ pauseOnConnect: true, noDelay: true }, (socket) => port.#accept(socket));
       port.#servers.push(server);
-      // Make the kernel's accept queue as long as this class's own. A client that finds the accept queue full retries
-      // only after a second.
+      // Make the kernel's accept queue as long as this class's own queue of waiting connections. A client that finds
+      // the accept queue full retries only after a second.
       await listen(server, { ...address, backlog: limits.waiting }).catch((error: Error) => {
         port.close();
         throw publicPortFailure(address.host, address.port, systemErrorCode(error) ?? error.message);
@@ -98,12 +101,15 @@ export class PublicPort {
     return port;
   }
 
-  /** The port of the first address, which is useful if port 0 was requested. */
+  /** The port on which the first address is listening. Use it to learn the actual port if port 0 was requested. */
   get port(): number {
     return portOf(present(this.#servers[0], "an address"));
   }
 
-  /** Begin to pass connections to these targets; until then connections wait. Call this once. */
+  /**
+   * Starts handing connections to these front-ends. Until this is called, accepted connections wait in the queue. Call
+   * it only once.
+   */
   serve(targets: readonly Target[]): void {
     this.#targets = targets;
     for (const target of targets) target.onResponse(() => this.#dispatch());
@@ -121,7 +127,7 @@ export class PublicPort {
   }
 
   #accept(socket: Socket): void {
-    // The client may disconnect while the connection waits.
+    // Ignore socket errors: the client may disconnect while its connection waits for a front-end.
     socket.on("error", () => undefined);
     if (this.#waitingConnections.length >= this.#limits.waiting) {
       socket.destroy();
@@ -150,11 +156,14 @@ export class PublicPort {
     }
   }
 
-  /** Picks the front-end for the next connection. Returns `undefined` if none responds, or the next in turn is briefly busy. */
+  /**
+   * Picks the front-end for the next connection, round robin. Returns `undefined` if no front-end responds, or if the
+   * one whose turn it is has not yet accepted its previous connection and is still being waited for.
+   */
   #nextInTurn(): Target | undefined {
     const now = performance.now();
-    // Skip front-ends that are at their connection limit, unless all are. Then any of them gets the connection, and
-    // answers with 503.
+    // Skip front-ends that are at their connection limit. If all are, hand the connection to one anyway, so that the
+    // client gets a 503.
     const hasRoom = this.#targets.some((target) => target.isResponsive(now) && !target.isFull);
     for (let i = 0; i < this.#targets.length; i++) {
       const at = (this.#nextTargetIndex + i) % this.#targets.length;

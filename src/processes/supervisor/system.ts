@@ -79,8 +79,8 @@ export interface SystemOptions extends LayoutOptions, FileWriters {
    */
   readonly beforeStart: (cluster: OpenedCluster) => Promise<void>;
   /**
-   * Whether `beforeCreation` can redo an interrupted restore. If not, a directory with an interrupted restore is
-   * refused.
+   * Whether the `beforeCreation` callback can redo an interrupted restore. If not, the market refuses to start in a
+   * data directory that has one.
    */
   readonly restores: boolean;
   /** The effective settings of this start. They are recorded so that the subcommand `config` can show them. */
@@ -89,7 +89,7 @@ export interface SystemOptions extends LayoutOptions, FileWriters {
   readonly forgetsToken: boolean;
   /** Receives the events of the market. `isOwn` is true if the event happened on this host. */
   readonly timeline: (event: TimelineEvent, isOwn: boolean) => void;
-  /** Coordinates this host with the other hosts. It is set only if the log is on an external engine. */
+  /** Coordinates this host with the other hosts. It is set only if the log is stored in etcd or PostgreSQL. */
   readonly hosts?: HostSetup | undefined;
 }
 
@@ -110,12 +110,15 @@ const defaultOrders = 3;
 
 /** The cluster that this start will open, join or create. */
 interface ClusterPlan {
-  /** The cluster in the data directory, if there is one. */
+  /** The cluster that already exists in the data directory, if any. */
   readonly existing: OpenedCluster | undefined;
-  /** What this host found on the external engine, if this is its first start. */
+  /**
+   * On this host's first start with a log in etcd or PostgreSQL: its new identity, and the market that it found there
+   * to join, if any.
+   */
   readonly firstStart: FirstStart | undefined;
   readonly market: MarketDefinition;
-  /** This host's identity, if the log is on an external engine. */
+  /** This host's identity, if the log is stored in etcd or PostgreSQL. */
   readonly host: HostIdentity | undefined;
   /** The ids of this host's replicas. */
   readonly ids: readonly number[];
@@ -163,7 +166,7 @@ class SystemResources {
   }
 }
 
-/** The values shared by the startup steps that follow the choice of cluster and ports. */
+/** The values that the remaining startup steps share, once the cluster and the ports have been chosen. */
 interface Startup {
   readonly options: SystemOptions;
   readonly plan: ClusterPlan;
@@ -254,8 +257,8 @@ async function launchMarket(startup: Startup, down: () => Promise<void>): Promis
     localToken,
     ...resolveTokens(directory, options.host, options.forgetsToken),
   };
-  // Give subcommands the market's generated token instead of the local token, which front-ends of older versions do not
-  // accept.
+  // Subcommands normally authenticate with `localToken`, which front-ends of older versions do not accept. So if the
+  // market has a generated token, give them that one instead.
   if (cluster.tokenFile !== undefined && cluster.token !== undefined)
     recordSupervisor(startup, control, url, cluster.token);
   const tokenHash = storedTokenHash(directory);
@@ -266,7 +269,10 @@ async function launchMarket(startup: Startup, down: () => Promise<void>): Promis
   return { url, supervisor, cluster, layout, stop: () => resources.stop(), close: () => resources.close() };
 }
 
-/** Listens on the addresses whose connections the supervisor passes to front-ends. A single front-end opens the public address itself. */
+/**
+ * Opens the addresses on which the supervisor accepts connections and hands them to front-ends. If there is only one
+ * front-end, it listens on the public address itself.
+ */
 async function openPublicPort({
   frontends,
   publicAddress,
@@ -371,7 +377,10 @@ async function openCluster({ options, plan }: Startup, supervisor: Supervisor): 
   return opened;
 }
 
-/** Connects to the supervisors of the market's other hosts, if the log is on an external engine. */
+/**
+ * Connects to the supervisors of the market's other hosts. A market has other hosts only if its log is stored in etcd
+ * or PostgreSQL.
+ */
 async function joinHostGroup(
   { options, plan, layout, resources }: Startup,
   opened: OpenedCluster,
@@ -394,7 +403,10 @@ async function joinHostGroup(
   });
 }
 
-/** Enables adding and removing replicas, and continues a change that the previous run left unfinished. */
+/**
+ * Enables adding and removing replicas. If the market was stopped in the middle of such a membership change, continues
+ * it.
+ */
 function resumeReplicaChanges(
   { options, layout, resources }: Startup,
   supervisor: Supervisor,

@@ -29,7 +29,7 @@ const busyCommandsPerSecond = 50;
 const responseTimeoutMs = 30_000;
 
 export interface WarmUpOptions extends Pick<FileWriters, "format"> {
-  /** The market's data directory. */
+  /** The data directory of the real market. */
   readonly directory: string;
   readonly runSettings: RunSettings;
   readonly output: LayoutOptions["output"];
@@ -49,8 +49,8 @@ const scratchMarket: MarketDefinition = {
 };
 
 /**
- * Runs the warm-up, and resolves to the number of scratch orders placed. If it is aborted, it rejects with the reason.
- * Either way it deletes the scratch market's files.
+ * Runs the warm-up, and resolves to the number of orders placed in its temporary market. If it is aborted, it rejects
+ * with the reason. Either way it deletes the temporary market's files.
  */
 export async function warmUp(supervisor: Supervisor, given: WarmUpOptions): Promise<number> {
   if (isDiskSpaceLow(await measureDisk(given.directory)))
@@ -72,7 +72,7 @@ export async function warmUp(supervisor: Supervisor, given: WarmUpOptions): Prom
   return await sold;
 }
 
-/** Starts the scratch market in `given.directory`, and places its orders. */
+/** Starts the warm-up's temporary market in `given.directory`, and places the warm-up orders there. */
 async function runScratchMarket(supervisor: Supervisor, given: WarmUpOptions): Promise<number> {
   const inRole = (role: string) => supervisor.processes.filter((each) => each.role === role);
   const token = randomUUID();
@@ -96,7 +96,10 @@ async function runScratchMarket(supervisor: Supervisor, given: WarmUpOptions): P
   });
 }
 
-/** Creates the scratch market. Returns the configurations of its processes, in the order in which they start. */
+/**
+ * Creates the temporary market for the warm-up. Returns the configurations of its processes, in the order in which they
+ * start.
+ */
 async function createScratchMarket(
   given: WarmUpOptions,
   orders: number,
@@ -116,7 +119,8 @@ async function createScratchMarket(
     output,
   };
   const secret = randomBytes(32).toString("hex");
-  // The scratch market needs no bootstrap file: it is small enough to be sent in the replicas' configuration.
+  // Write no file with the initial market definition: the temporary market is small enough to be sent in the replicas'
+  // configuration.
   const formats = { ...given, writeBootstrapFile: () => {} };
   mkdirSync(directory, { mode: 0o700 });
   const cluster = await createCluster(directory, scratchMarket, { orders, secret }, "embedded", formats);

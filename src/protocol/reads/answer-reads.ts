@@ -21,7 +21,7 @@ export interface ReadHost {
    * Resolves when the state includes every write acknowledged before the call. Rejects if that cannot be established.
    */
   readPoint(): Promise<void>;
-  /** Runs list queries in time slices. */
+  /** The queue that runs list queries in short time slices, so that they do not block other work. */
   readonly lists: ListQueue;
 }
 
@@ -102,7 +102,7 @@ function answerRead<Host extends ReadHost>(
 ): void {
   const { correlationId, query } = request;
   const { position } = host.applied;
-  // Position 0: the market does not exist yet, since its first command creates it.
+  // At position 0 no command has been applied, so the market does not exist yet and cannot be read.
   if (position === 0) {
     requester.reply({ kind: "failed", correlationId, code: "unavailable" });
     return;

@@ -13,7 +13,7 @@ const frameBytesTarget = 1024 * 1024;
 const messageOverheadBytes = 32;
 
 /**
- * While a connection has more unsent bytes than this, its list queries are postponed until the peer has read some
+ * While a connection has more unsent bytes than this, its requests for lists are postponed until the peer has read some
  * replies.
  */
 const backlogBytesMax = 4 * 1024 * 1024;
@@ -76,7 +76,7 @@ export class FrameBatcher<T> {
   }
 }
 
-/** The sender of read requests, as the process that answers them sees it. */
+/** A connected process that sends read requests, and to which this process replies. */
 export interface Requester {
   reply(reply: ReadReply): void;
   /** Whether the requester's connection is closed, so that replies are discarded. */

@@ -18,8 +18,8 @@ import { emptyPage, encodeRow, encodeRows, type Page, type WriteRow } from "./pa
 import type { ItemQuery } from "./read-request.ts";
 
 /**
- * Runs an item query, and returns its page, or a task for list queries. `current` returns the present item table, and
- * `rowOf` gives an item's stored row.
+ * Runs an item query. Returns the page of results, or for a list, a task that computes the page in steps. `current`
+ * returns the current item table, and `rowOf` returns an item's stored row.
  */
 export function queryItems<I extends RankedItem>(
   current: () => ItemTable<I>,
@@ -58,8 +58,8 @@ export function queryItems<I extends RankedItem>(
 }
 
 /**
- * Creates a task that lists items by id. Its page shows one consistent state, because all rows are encoded in the event
- * loop turn in which the search ends.
+ * Creates a task that lists items in the order of their ids. The resulting page is a consistent snapshot, because all
+ * its rows are encoded in a single turn of the event loop.
  */
 function createItemListTask<I extends NamedItem>(
   current: () => ItemTable<I>,
@@ -77,8 +77,8 @@ function createItemListTask<I extends NamedItem>(
 }
 
 /**
- * Creates a task that lists items sorted by name, stock or sales. Unlike a list by id, its page may show items as they
- * were at different moments.
+ * Creates a task that lists items sorted by name, stock or units sold. The resulting page is not a consistent snapshot:
+ * its items may have been read at different moments.
  */
 function createRankingTask<I extends RankedItem>(
   current: () => ItemTable<I>,

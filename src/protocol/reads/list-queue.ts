@@ -27,7 +27,7 @@ export interface QueuedList {
 }
 
 export interface ListQueueOptions {
-  /** The approximate length of a time slice. */
+  /** Roughly how long the queue runs queries before it lets the process do other work. */
   readonly sliceMs: number;
   /** How long the process does other work before the next slice. 0 means one turn of the event loop. */
   readonly pauseMs: number;
@@ -102,7 +102,7 @@ export class ListQueue {
       const page = list.task(isTimeUp);
       this.#queue.splice(next, 1);
       if (page === undefined) {
-        // A list that needs more than one slice goes to the back of the queue.
+        // A query that did not finish in this time slice goes to the back of the queue.
         this.#queue.push(list);
         break;
       }

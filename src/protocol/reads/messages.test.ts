@@ -228,7 +228,7 @@ test("every message is encoded exactly as in released versions, and can be decod
   );
 });
 
-test("the handshake frame is encoded as in released versions, and one from another cluster or protocol version is refused", () => {
+test("the handshake is encoded as in released versions, and is refused if its cluster or protocol version differs", () => {
   const hello = { cluster: "c", role: "copier", name: "order-1", id: 1, incarnation: 300 } as const;
   const body = encodeBody(helloFrame, hello);
   assert.equal(Buffer.from(body).toString("hex"), "03016306636f70696572076f726465722d3101ac02");

@@ -1,6 +1,6 @@
 /**
- * Tracks the log position up to which a process has applied commands, and wakes the requests that wait for a later
- * position.
+ * Tracks the log position up to which a process has applied commands. Requests can wait here until a given position is
+ * reached.
  */
 import { assert } from "../../lib/assert.ts";
 import { OperatingFailure } from "../../lib/failure.ts";

@@ -167,7 +167,8 @@ const storeQueries = [
       withinMs,
     }),
     120,
-    // The filter `key` needs rules version 8, and the filter `order` needs protocol version 4.
+    // Optional filters: by the hash of an idempotency key (needs rules version 8), and by order number (needs protocol
+    // version 4).
     { key: optional(1, hash), order: optional(2, varint<OrderNumber>()) },
   ),
   /**

@@ -1,7 +1,9 @@
 /**
- * The "behind" mark is a file which records that this replica lacks log entries that all other replicas have compacted,
- * so its store is copying a snapshot instead. The file is written before the copy begins, because afterwards the store
- * may be ahead of the log. Without the mark, the next startup would conclude that the log was lost.
+ * Reads and writes `behind.json`. That file records that this replica fell so far behind that it must copy a snapshot:
+ * the other replicas have already compacted the log entries that it lacks.
+ *
+ * After the copy, the store may be ahead of the log, and a restart would conclude that the log was lost. The file
+ * prevents that, so it is written before the copy begins.
  */
 import { readRecord, removeRecord, writeRecord } from "../wal/checked-record.ts";
 import { WalDamaged } from "../wal/damage.ts";
@@ -14,8 +16,8 @@ export async function markBehind(directory: LogDirectory, through: number): Prom
 }
 
 /**
- * Reads `behind.json`. Returns the index up to which this replica's log lacks entries, or `undefined` if the file does
- * not exist. Throws `WalDamaged` if the file is invalid.
+ * Reads `behind.json`, which exists while this replica must catch up from a snapshot. Returns the index up to which its
+ * log lacks entries, or `undefined` if the file does not exist. Throws `WalDamaged` if the file is invalid.
  */
 export async function readBehindMark(directory: LogDirectory): Promise<number | undefined> {
   const record = (await readRecord(directory, markFileName)) as { readonly through: unknown } | undefined;

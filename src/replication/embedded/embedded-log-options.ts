@@ -33,7 +33,7 @@ export interface EmbeddedLogOptions {
   readonly keptBytes: number;
   readonly segmentBytes: number;
   readonly random: Random;
-  /** Whether the other replicas are starting at the same time. */
+  /** Whether all replicas are starting at the same time. If so, this replica delays its first election. */
   readonly isCommonStart?: boolean | undefined;
   /** Called when a write or sync has failed: this process must exit. */
   readonly onFatal: (error: unknown) => void;

@@ -47,7 +47,7 @@ export class EmbeddedLog implements ReplicatedLog {
   });
   #knownReplicas: readonly ReplicaAddress[];
   readonly #tickTimer: RestingTimer;
-  /** When the sleeping timer will next tick, in milliseconds of the Raft core's clock. */
+  /** When the tick timer is next due, in milliseconds of the Raft core's clock. */
   #tickDueAt = 0;
   readonly #clockStartMs = performance.now();
 
@@ -64,14 +64,19 @@ export class EmbeddedLog implements ReplicatedLog {
   #leaseRecallListener: () => void = () => {};
   #entriesStoredListener: (member: ReplicaId, through: LogIndex) => void = () => {};
   #lastRoleEvent: Extract<EmbeddedEvent, { kind: "role-changed" }> | undefined;
-  /** Passes the duration of a new lease from the core's `lease-granted` effect to `leases.grant`. */
+  /**
+   * The duration of the lease that the Raft core has just granted. The handler of the `lease-granted` effect sets it,
+   * so that `leases.grant` can return it.
+   */
   #grantedLeaseMs: number | undefined;
   #nextPersisted: PromiseWithResolvers<void> = Promise.withResolvers();
   readonly #whenClosed: PromiseWithResolvers<void> = Promise.withResolvers();
   #compacting = false;
   /** Whether the disk that holds this replica's store has free space. */
   #storeHasDiskSpace = true;
-  /** Set when the log's disk is full, and entries from the leader no longer fit into its emergency reserve either. */
+  /**
+   * Set when the log's disk is full, and even the space reserved for emergencies cannot hold the leader's new entries.
+   */
   #isDiskReserveExhausted = false;
   #closed = false;
 
@@ -87,7 +92,7 @@ export class EmbeddedLog implements ReplicatedLog {
     const log = new LogView(base, terms, memberships, lastIndex, tail, logLimits.tailBytes);
     const { leaseMs } = leaseTimes;
     const config = { id, knownReplicas: members.map((member) => member.id), incarnation, random, leaseMs };
-    // The store may have applied entries that the log lost with a torn tail. The leader will send those entries again.
+    // The store may be ahead of the log, if a crash tore off the log's last entries. The leader will send them again.
     const commit = logIndex(Math.min(options.applied.index, lastIndex));
     const doubtful = recovered.cut !== undefined;
     const stateMachineReady = options.stateMachineReady && options.applied.index >= base.index;
@@ -189,7 +194,7 @@ export class EmbeddedLog implements ReplicatedLog {
   }
 
   get role(): Raft["role"] {
-    // Once `close` is called, report "follower" immediately, even if pending disk writes take long to finish.
+    // After `close` is called, report the role "follower" at once, without waiting for pending disk writes.
     return this.#closed ? "follower" : this.#raft.role;
   }
 
@@ -207,8 +212,8 @@ export class EmbeddedLog implements ReplicatedLog {
   }
 
   /**
-   * Whether a torn end of the log was cut off at startup, possibly losing acknowledged entries, and this replica has
-   * not caught up with a leader since.
+   * Whether this replica may lack entries that it has acknowledged. That is so from a start that cut a torn tail off
+   * the log, until the replica has caught up with a leader.
    */
   get inDoubt(): boolean {
     return this.#raft.doubtful;
@@ -233,7 +238,7 @@ export class EmbeddedLog implements ReplicatedLog {
   }
 
   /**
-   * Reports whether the store's disk has free space. If it has none, this replica should not lead, and it accepts
+   * Tells the log whether the store's disk has free space. Without it, this replica should not lead, and accepts
    * entries only until its reserved disk space is used up.
    */
   setReaderHasRoom(room: boolean): void {
@@ -266,15 +271,15 @@ export class EmbeddedLog implements ReplicatedLog {
     const whole = kind === "add" ? { kind, id, address: formatAddress(change) } : { kind, id };
     if (this.#closed) return "not-leading";
     const refusal = findChangeRefusal(this.#raft, whole);
-    // Pass the change to the Raft core even if it is refused: a leader that is asked to remove itself reacts by
-    // transferring leadership.
+    // Pass the change to the Raft core even if it is refused. A leader refuses to remove itself, but the request makes
+    // it hand leadership to another replica.
     this.#step({ kind: "change-membership", change: whole });
     return refusal;
   }
 
   /**
-   * For `forMs`, stops the leader from handing leadership to a replica merely because that replica has a higher,
-   * preferred id. Returns whether this replica leads and has no transfer in progress.
+   * A leader normally hands leadership to a replica with a higher id. This suspends that preference for `forMs`
+   * milliseconds. Returns whether this replica leads and has no transfer in progress.
    */
   postponeTransfer(forMs: number): boolean {
     if (this.#closed) return false;
@@ -294,8 +299,8 @@ export class EmbeddedLog implements ReplicatedLog {
   announceCommit(): void {
     const { commit, leaderState } = this.#raft;
     const followers = [...(leaderState?.progress.keys() ?? [])];
-    // Request a read barrier only to trigger a heartbeat, which carries the commit index. Concurrent barriers share one
-    // heartbeat.
+    // The result of this leadership check is not needed. It only triggers a heartbeat, which carries the commit index.
+    // Concurrent checks share one heartbeat.
     if (followers.some((id) => this.#sentCommitIndexes.get(id) !== commit))
       this.barrier().catch(ignoreOperatingFailure);
   }
@@ -341,8 +346,8 @@ export class EmbeddedLog implements ReplicatedLog {
     if (this.#closed || raft.term !== fence || !mayAppend(raft)) {
       throw notLeaderFailure();
     }
-    // Check the Raft core's view too: it learns of freed disk space slightly later than this class, and appends nothing
-    // until then.
+    // Also ask the Raft core. It learns of freed disk space slightly later than this class, and appends nothing until
+    // then.
     if (!this.hasRoom || raft.diskSpace !== "available" || !majorityHasDiskSpace(raft))
       throw new OperatingFailure(
         "unavailable",
@@ -383,8 +388,8 @@ export class EmbeddedLog implements ReplicatedLog {
     this.#step({ kind: "restored", base: { index, term } });
     this.#reader.recordSnapshotInstalled(index);
     await Promise.race([this.#storage.resetCompleted, this.#whenClosed.promise]);
-    // Wait until the log durably reaches the snapshot's index. A crash before that would leave a store that is ahead of
-    // the log.
+    // Do not resume applying entries until the log durably reaches the snapshot's index. Until then, a crash would
+    // leave a store that is ahead of the log.
     while (this.#raft.durable < index && !this.#closed) await this.#nextPersisted.promise;
     await this.#reader.resumeAfterSnapshot();
   }
@@ -396,7 +401,8 @@ export class EmbeddedLog implements ReplicatedLog {
       .compact(through)
       .then((base) => {
         this.#compacting = false;
-        // Skip this if a snapshot has meanwhile reset the log to start after `base`.
+        // Do not tell the Raft core about this compaction if a snapshot has meanwhile reset the log to start after
+        // `base`.
         if (base === undefined || this.#closed || this.#raft.log.termAt(base.index) === undefined) return;
         this.#step({ kind: "compacted", base });
         this.#options.onEvent({ kind: "compacted", through: base.index });

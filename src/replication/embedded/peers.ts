@@ -32,7 +32,7 @@ function parseAddress(text: string): Pick<ReplicaAddress, "host" | "port"> | und
 
 /**
  * Returns the replicas to connect to: those in `known`, plus any other member whose address is recorded in the log's
- * membership.
+ * latest membership entry.
  */
 export function peersToDial(
   known: readonly ReplicaAddress[],

@@ -1,8 +1,8 @@
 /**
- * Carries out the Raft core's disk effects: writes, log resets and reads of old entries.
+ * Carries out the disk operations that the Raft core requests: writes, log resets and reads of old entries.
  *
  * Each write has a sequence number, its *ticket*. A ticket is reported back to the core once its write and all earlier
- * writes are durable. One group commit completes many writes. Only the last ticket is then reported, which implies the
+ * writes are durable. When one group commit completes many writes, only the last ticket is reported, which implies the
  * earlier ones.
  */
 import { unreachable } from "../../lib/assert.ts";
@@ -39,8 +39,8 @@ export class RaftStorage {
   #lastWrittenTicket = 0;
   #lastReportedTicket = 0;
   /**
-   * The tickets (sequence numbers) of writes that are not durable yet because the separate vote file still has to be
-   * updated.
+   * The sequence numbers ("tickets") of writes that do not count as durable yet, because the separate file that stores
+   * the vote still has to be updated.
    */
   readonly #ticketsAwaitingVoteFile = new Set<number>();
   #pendingVoteWrites: Promise<void> = Promise.resolve();
@@ -102,7 +102,8 @@ export class RaftStorage {
     this.#ticketsAwaitingVoteFile.add(ticket);
     this.#hardState = hardState;
     await this.#wal.reset(base, hardState);
-    // Record `base` in place of the newest membership entry, because the reset has discarded all earlier entries.
+    // The vote file also names the log's newest membership entry. Use `base` for that, because the reset has discarded
+    // all earlier entries.
     this.#recordVote(ticket, hardState, base);
     this.#onWriteCompleted(ticket);
   }
@@ -172,7 +173,7 @@ export class RaftStorage {
   async close(): Promise<void> {
     this.#wal.diskSpaceWaiter.close();
     await this.#wal.close();
-    // The log's last writes may have contained votes. Wait until those are also in the vote file.
+    // Wait until any votes in the log's last writes have also been written to the separate vote file.
     await this.#pendingVoteWrites.catch(() => {});
   }
 }

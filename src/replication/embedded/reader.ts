@@ -1,7 +1,8 @@
 /**
- * Delivers committed entries to the log's single consumer (the replica's store), as fast as the consumer takes them. If
- * all replicas have compacted the next entries, this replica is *behind* and needs a snapshot. That state is recorded
- * on disk before the consumer is notified.
+ * Delivers committed entries to the log's single consumer (the replica's store), as fast as the consumer takes them.
+ *
+ * If every replica has compacted away the next entries, this replica is *behind*, and needs a snapshot. That fact is
+ * recorded on disk before the consumer is told.
  */
 import { assert, present } from "../../lib/assert.ts";
 import { type LogIndex, logIndex } from "../../lib/units.ts";
@@ -14,8 +15,8 @@ import type { WriteAheadLog } from "../wal/write-ahead-log.ts";
 import { clearBehindMark, markBehind } from "./behind-mark.ts";
 
 /**
- * A replica stops being eligible to lead when `most` committed entries are waiting to be applied. It is eligible again
- * when fewer than `again` are.
+ * A replica that has `most` committed entries waiting to be applied may not lead. It may lead again once that number
+ * falls below `again`.
  */
 const applyLagLimits = { most: 1_000, again: 100 } as const;
 /** The approximate size limit, in bytes, of one batch of entries that `committed` yields. */
@@ -48,7 +49,10 @@ export class Reader {
     this.#nextIndex = next;
   }
 
-  /** The index that a snapshot must include, if this member needs one (see `ReplicatedLog`). */
+  /**
+   * If this member has fallen so far behind that it needs a snapshot, the log index that the snapshot must reach.
+   * Otherwise `undefined`.
+   */
   get behind(): LogIndex | undefined {
     return this.#snapshotNeededThrough;
   }
@@ -84,8 +88,8 @@ export class Reader {
           continue;
         }
         const inMemory = log.slice(next, deliveryBatchBytes);
-        // Entries up to `delivered` are durable and never truncated, so it is safe to read them from disk while new
-        // entries are appended. Compaction does not remove them before they were consumed.
+        // Reading from disk is safe while new entries are appended: entries up to `delivered` are durable and never
+        // truncated, and compaction keeps them until this reader has consumed them.
         const entries = inMemory ?? present(await wal.read(next, deliveryBatchBytes), `entry ${next}`);
         const batch = entries.filter((entry) => entry.index <= delivered);
         if (batch.length === 0) continue;
@@ -99,8 +103,8 @@ export class Reader {
   }
 
   /**
-   * Re-reads committed entries, starting at the index `from` (see `OperatedLog`). Returns `undefined` if they were
-   * compacted.
+   * Reads committed entries again, starting at the index `from`. Returns `undefined` if they were compacted away. This
+   * implements `OperatedLog.read`.
    */
   async read(from: LogIndex, maxBytes: number): Promise<readonly LogEntry[] | undefined> {
     const {
@@ -127,8 +131,8 @@ export class Reader {
   }
 
   /**
-   * Records that this replica needs a snapshot, because all other replicas have compacted the entries up to `through`.
-   * The consumer is notified once that is on disk.
+   * Records on disk that this replica needs a snapshot, because all other replicas have compacted away the entries up
+   * to `through`. The consumer of the log is notified after that write.
    */
   async markSnapshotNeeded(through: LogIndex): Promise<void> {
     if (this.#snapshotNeededThrough !== undefined) return;
@@ -140,7 +144,10 @@ export class Reader {
     this.wake();
   }
 
-  /** Resolves when no write of `behind.json` (behind-mark.ts) is in progress. */
+  /**
+   * Resolves when no write of `behind.json` is in progress. That file records that this replica needs a snapshot
+   * (behind-mark.ts).
+   */
   async waitForBehindMarkWrite(): Promise<void> {
     await this.#behindMarkWrite;
   }
@@ -151,7 +158,10 @@ export class Reader {
     this.#nextIndex = logIndex(index + 1);
   }
 
-  /** Resumes delivery, once the log has been durably reset to continue after the store's snapshot. */
+  /**
+   * Resumes the delivery of committed entries after a snapshot was installed. Call it once the log has been durably
+   * reset to continue after that snapshot.
+   */
   async resumeAfterSnapshot(): Promise<void> {
     const { directory, wal } = this.#host;
     if (await wal.diskSpaceWaiter.retry(() => clearBehindMark(directory)))

@@ -41,7 +41,7 @@ function setUpLeader(t: TestContext, count: number) {
   return { append, accept, pass, progress };
 }
 
-test("the leader batches entries for the slower follower, and stops delaying them once that follower is ahead", (t) => {
+test("the leader delays and batches entries for the slower follower, until that follower overtakes the other one", (t) => {
   const { append, accept, pass } = setUpLeader(t, 2);
   assert.deepEqual([append(2), append(3), pass(8)], ["1:2", "1:3", "2:2 2:3"]);
   accept(2, 3);

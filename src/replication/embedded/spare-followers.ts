@@ -71,7 +71,7 @@ export class SpareFollowers {
   }
 
   /**
-   * Whether the leader can commit without this follower. That is so if the leader and the faster voters form a
+   * Whether the leader can commit without this follower, because the leader and the faster voters already form a
    * majority. A voter is faster if it has accepted a higher index, or the same index earlier.
    */
   #isSpare(id: ReplicaId): boolean {

@@ -96,7 +96,7 @@ test("a replica without peers does not start if its log is missing", async () =>
 });
 
 for (const hasNoPeers of [true, false])
-  test(`${hasNoPeers ? "without" : "with"} peers, a torn log that ends before the store's last applied entry is reset to continue after that entry, keeping its membership`, async () => {
+  test(`${hasNoPeers ? "without" : "with"} peers, a log that a torn write left behind the store restarts after the store's last applied entry, and keeps its membership`, async () => {
     await rm(directory.path, { recursive: true });
     await EmbeddedLog.format(
       directory.path,
@@ -153,7 +153,7 @@ test("after a crash while installing a snapshot, startup discards uncommitted lo
   await wal.close();
 });
 
-test("startup deletes an outdated behind.json, so that a later loss of log entries is not mistaken for a snapshot install", async () => {
+test("startup deletes an outdated snapshot-install marker (behind.json), so that it cannot hide a later loss of log entries", async () => {
   await writeLogAndClose([1, 1, 2], 3);
   await markBehind(directory, 2);
   await (await startTestLog({ applied: entryId(3, 2) })).wal.close();
@@ -163,14 +163,14 @@ test("startup deletes an outdated behind.json, so that a later loss of log entri
   await wal.close();
 });
 
-test("startup keeps behind.json if the store was still copying a snapshot", async () => {
+test("startup keeps the marker of a snapshot install (behind.json) if the store was still copying that snapshot", async () => {
   await writeLogAndClose([1, 1, 2], 3);
   await markBehind(directory, 9);
   await (await startTestLog({ applied: entryId(3, 2), copying: true })).wal.close();
   assert.equal(await readBehindMark(directory), 9);
 });
 
-test("if the vote file has a newer term than the log, startup keeps that vote and treats the end of the log as lost", async () => {
+test("if the vote file has a newer term than the log, startup keeps that vote and assumes that the log's last entries were lost", async () => {
   await writeLogAndClose([1, 1, 2], 3);
   await writeVote(directory, { term: term(5), votedFor: replicaId(1) });
   for (let boot = 0; boot < 2; boot++) {
@@ -182,7 +182,7 @@ test("if the vote file has a newer term than the log, startup keeps that vote an
   }
 });
 
-test("startup restores a vote from the vote file if the log has the same term but no vote", async () => {
+test("at startup, a vote that is missing from the log is restored from the vote file if both have the same term", async () => {
   await writeLogAndClose([1, 1, 2], undefined);
   await writeVote(directory, { term: term(2), votedFor: replicaId(1) });
   const { wal, recovered } = await startTestLog();
@@ -206,11 +206,11 @@ test("startup refuses a log directory that belongs to another replica, and leave
   assert.deepEqual(await readdir(directory.path), before);
 });
 
-test("a log that lost its newest membership entry is replaced, and its replica must recover", async () => {
+test("a log that lost its newest membership entry is replaced by a new one, and the replica starts in recovery", async () => {
   await writeLogAndClose([1, 1, 2], 3);
   await writeVote(directory, { term: term(2), votedFor: replicaId(3) }, entryId(4, 2));
   const { wal, recovered, lost } = await startTestLog({ applied: entryId(2, 1) });
-  assert.match(lost?.reason ?? "", /newest list of the group's members/);
+  assert.match(lost?.reason ?? "", /latest change of the Raft membership/);
   assert.equal(recovered.recovering, true);
   await wal.close();
 });

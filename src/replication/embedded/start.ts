@@ -1,10 +1,10 @@
 /**
- * Opens the write-ahead log of a directory, whatever state the directory is in.
+ * Opens a replica's write-ahead log, even if its directory is damaged or empty.
  *
- * A replica must never restart as if it were new. If its log is missing or damaged, the remaining files are
- * quarantined, and the replica starts as *recovering*, with a log that continues after the state of its store. It is
- * not counted in any majority until its peers have helped it to recover (replication/raft/recovery.ts). A replica
- * without peers cannot recover: an operator must restore it.
+ * A replica that has lost its log must never restart as if it were new. Instead, the remaining files are quarantined,
+ * and the replica starts as *recovering*, with an empty log that continues after the last entry in its store. It counts
+ * in no majority until its peers have helped it to recover (replication/raft/recovery.ts). A replica without peers
+ * cannot recover: an operator must restore it.
  */
 import { assert } from "../../lib/assert.ts";
 import { LostLog } from "../log/lost-log.ts";
@@ -37,7 +37,7 @@ export interface StartOptions extends LogOptions {
   readonly directory: LogDirectory;
   /** Whether no other replica could help this one to recover. */
   readonly hasNoPeers: boolean;
-  /** Whether the store was copying a snapshot when the process ended. */
+  /** Whether the store was copying a snapshot when the previous process ended. */
   readonly copying: boolean;
   readonly onRoom: (room: boolean) => void;
 }
@@ -47,8 +47,8 @@ export interface StartedLog {
   readonly recovered: RecoveredLog;
   readonly incarnation: number;
   /**
-   * Set if a lost log was replaced by an empty one, at this start or at an earlier one from which the replica has not
-   * yet recovered. Gives the reason, and the directory to which the old files were moved.
+   * Set if the log was lost and replaced by an empty one. It stays set across restarts until the replica has recovered.
+   * `setAside` is the directory to which the old files were moved.
    */
   readonly lost: { readonly reason: string; readonly setAside: string | undefined } | undefined;
 }
@@ -76,8 +76,8 @@ export async function startLog(options: StartOptions): Promise<StartedLog> {
 }
 
 /**
- * Reported when the log was lost at an earlier start, because that process may have exited before it could report the
- * loss.
+ * The loss to report if the log was lost at an earlier start and has not been recovered yet. It is reported again,
+ * because the earlier process may have exited before doing so.
  */
 const lossAtEarlierStart = {
   reason: "The log was lost before an earlier start, and the replica has not recovered since.",
@@ -136,8 +136,9 @@ async function openLog(options: StartOptions): Promise<Omit<StartedLog, "lost">>
 }
 
 /**
- * Checks the log against the vote file, `behind.json` and the store's applied entry, and repairs it where possible.
- * Throws `IncompleteLogError` if a part is missing that only the peers have. Returns whether it changed the log.
+ * Checks that the log is consistent with the vote file, `behind.json` and the store's last applied entry, and repairs
+ * it where possible. Returns whether it changed the log. Throws `IncompleteLogError` if the log lacks data that only
+ * other replicas can supply.
  */
 async function reconcileLog(
   options: StartOptions,
@@ -148,33 +149,34 @@ async function reconcileLog(
   const { hardState, newestMembership, lastIndex } = recovered;
   const voted = await readVote(directory);
   const mark = await readMembershipEntry(directory);
-  // `mark` identifies the newest membership entry that was written to this log. Its absence is legitimate only if the
-  // log contains an entry of a later leader, or shows that the entry was there and was overwritten.
+  // `mark` is the newest membership entry that was written to this log, as recorded in the vote file. If the log ends
+  // before that entry and has no record of it, the log's end was lost.
   if (
     mark !== undefined &&
     isOlderEntry(lastEntryId(recovered), mark) &&
     isOlderEntry(newestMembership, mark)
   ) {
     throw new IncompleteLogError(
-      "The end of the log is missing, including the newest list of the group's members.",
+      "The end of the log is missing, including the latest change of the Raft membership.",
     );
   }
   if (voted !== undefined && isVoteMissingFromLog(hardState, voted)) {
-    // The vote file has a vote that the log lacks, so the end of the log vanished without a trace. Restore the vote,
-    // and treat the log as torn: entries acknowledged after the vote may be lost.
+    // The vote file has a vote that the log lacks, so the log's end was lost, although it shows no damage. Restore the
+    // vote, and treat the log as torn, because entries acknowledged after the vote may be lost too.
     if (recovered.cut === undefined) await wal.recordCut();
     await new Promise<void>((resolve) => wal.write({ hardState: voted, entries: [] }, resolve));
     return true;
   }
   if (await hasAppliedCutEntries(options, recovered)) {
-    // The store applied entries that the log lost, and the peers may have lost them too. Reset the log to continue
-    // after them, so that elections take them into account and new entries cannot reuse their indexes.
+    // The log has lost entries that the store has already applied, and the peers may have lost them too. Reset the log
+    // to continue after the last applied entry. Elections then take those entries into account, and new entries cannot
+    // reuse their indexes.
     await wal.reset(applied, hardState, recovered.memberships.at(-1)?.members);
     return true;
   }
   if (containsAppliedEntry(recovered, applied)) {
-    // Delete an outdated `behind.json`. Otherwise a later loss of the log's end would look like the result of copying a
-    // snapshot.
+    // `behind.json` says that the log may lag behind the store because a snapshot is being copied. Delete it when that
+    // is no longer so, or it could hide a later loss of log entries.
     if (!copying) await clearBehindMark(directory);
     return false;
   }
@@ -184,8 +186,8 @@ async function reconcileLog(
       `The log ends at entry ${lastIndex}, and lacks entry ${applied.index} of term ${applied.term}, which this replica has already applied.`,
     );
   }
-  // The store copied a snapshot, but the process exited before it reset the log to continue after that snapshot. Reset
-  // it now. The vote file must then stop referring to a membership entry from before the reset.
+  // The store received a snapshot, but the process exited before the log was reset to continue after it. Reset the log
+  // now. Also rewrite the vote file, because it refers to a membership entry that the reset removes.
   await wal.reset(applied, hardState);
   await writeVote(directory, hardState, applied);
   await clearBehindMark(directory);
@@ -193,8 +195,8 @@ async function reconcileLog(
 }
 
 /**
- * Whether the store has applied entries that were lost with this log's torn tail. Returns true only if the newest
- * membership in the log is still valid.
+ * Whether a crash tore entries off the log's end that the store has already applied. Returns false if those entries may
+ * include a membership change, because the log's membership could then be outdated.
  */
 async function hasAppliedCutEntries(
   { directory, applied, copying, hasNoPeers }: StartOptions,
@@ -202,8 +204,8 @@ async function hasAppliedCutEntries(
 ): Promise<boolean> {
   if (recovered.cut === undefined || applied.index <= recovered.lastIndex) return false;
   if (hasNoPeers) return true;
-  // The log's membership may be outdated if the store came from a snapshot, which may include membership changes, or if
-  // the log ends in another term than the applied entry.
+  // The lost entries may include a membership change in two cases: the store came from a snapshot, or its last applied
+  // entry has another term than the log's last entry.
   const isFromSnapshot = copying || (await readBehindMark(directory)) !== undefined;
   return !isFromSnapshot && lastEntryId(recovered).term === applied.term;
 }
@@ -213,8 +215,8 @@ function lastEntryId({ base, terms, lastIndex }: RecoveredLog): EntryId {
 }
 
 /**
- * Whether the log contains the store's last applied entry. Also true if the entry was compacted, or may have been in a
- * torn tail.
+ * Whether the log contains the store's last applied entry. Also returns true if its absence has a known cause: it was
+ * compacted, or a torn tail was cut off the log.
  */
 function containsAppliedEntry(
   { base, terms, lastIndex, cut }: RecoveredLog,

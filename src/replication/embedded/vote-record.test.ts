@@ -85,7 +85,7 @@ test("readVote throws WalDamaged if both slots of the vote file are corrupt", as
   await assert.rejects(readVote(directory), WalDamaged);
 });
 
-test("writing a later vote keeps the membership entry's index and term that the vote file already records", async () => {
+test("writing a new vote preserves the index and term of the membership entry recorded in the vote file", async () => {
   const mark = { index: logIndex(7), term: term(2) };
   assert.equal(await readMembershipEntry(directory), undefined);
   await writeVote(directory, { term: term(2), votedFor: replicaId(1) }, mark);

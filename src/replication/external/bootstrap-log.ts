@@ -1,6 +1,6 @@
 /**
- * Creates a market's log on an external engine (etcd or PostgreSQL). Only `bazaar restore` and the market's first
- * `bazaar up` do this. A replica never does, because it cannot tell a new engine from one that has lost its data.
+ * Creates a market's log in etcd or PostgreSQL. Only `bazaar restore` and the market's first `bazaar up` do this. A
+ * replica never does, because it cannot tell a new server from one that has lost its data.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { OperatingFailure } from "../../lib/failure.ts";
@@ -17,9 +17,11 @@ const attemptsMax = 20;
 const emptyLogBase: EntryId = { index: logIndex(0), term: term(0) };
 
 /**
- * Creates an empty log in etcd or PostgreSQL. It continues after `base`, the last entry that the replicas' stores
- * already include. An existing log that never had a leader is left over from an interrupted creation, and is replaced.
- * Throws `OperatingFailure("wrong-data")` if any other log exists.
+ * Creates an empty log in etcd or PostgreSQL. The log continues after `base`, the last entry that the replicas' stores
+ * already include.
+ *
+ * If a log exists but never had a leader, an earlier creation was interrupted, and that log is replaced. Any other
+ * existing log causes `OperatingFailure("wrong-data")`.
  */
 export async function bootstrapLog(
   engine: Engine,

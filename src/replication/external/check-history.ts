@@ -36,7 +36,7 @@ export async function checkHistory(engine: Engine, cluster: string, applied: Ent
 async function readTermAt(engine: Engine, index: number): Promise<Term> {
   const [chunk] = await engine.chunks(logIndex(index - 1), 1);
   if (chunk !== undefined && chunk.first <= index && lastIndexOf(chunk) >= index) return chunk.term;
-  // This is not proof of a lost log: the server that answered may not have the entry yet, or the leader may have just
-  // trimmed it.
+  // Throw an ordinary error, because a missing entry does not prove that the log is lost. The server that answered may
+  // not have the entry yet, or the leader may have just trimmed it.
   throw new Error(`entry ${index} of the log cannot be read from etcd or PostgreSQL yet`);
 }

@@ -1,10 +1,10 @@
 /**
  * The leader's side of a log that is kept in etcd or PostgreSQL (the engine). The leader assigns indexes to entries,
- * writes them to the engine in batches, one write at a time, and then *releases* them. Replicas may apply only released
- * entries.
+ * and writes them to the engine in batches, one write at a time. It then *releases* (commits) them, which allows
+ * replicas to apply them.
  *
- * An entry is released when the engine has stored it and no cache can serve stale data: every holder of a live lease
- * has acknowledged the entry, and the leases granted by former leaders have expired.
+ * An entry is released when the engine has stored it and no cache can serve stale data. That requires that every holder
+ * of a live lease has acknowledged the entry, and that the leases granted by former leaders have expired.
  */
 import { assert } from "../../lib/assert.ts";
 import { type LogIndex, logIndex, type Term } from "../../lib/units.ts";
@@ -36,17 +36,17 @@ export class EngineLeader {
   readonly #heartbeatTimer: NodeJS.Timeout;
   #leaseExpiryTimer: NodeJS.Timeout | undefined;
   /**
-   * Pending while a new commit index (`released`) waits to be sent along with the next write of entries. If none comes
-   * in time, this timer writes the index alone.
+   * A new commit index is normally written together with the next entries. If no entries come in time, this timer
+   * writes the commit index alone.
    */
   #publishTimer: NodeJS.Timeout | undefined;
-  /** Payloads that were appended but are not yet written to the engine. */
+  /** Payloads that were appended but are not yet written to etcd or PostgreSQL. */
   #unwrittenPayloads: Uint8Array[] = [];
   #lastIndex: LogIndex;
   /** The index of the newest entry that etcd or PostgreSQL has certainly stored. */
   #durableIndex: LogIndex;
   #releasedIndex: LogIndex;
-  /** When the newest successful write was sent. */
+  /** The send time of the newest write that etcd or PostgreSQL has confirmed. */
   #confirmedAt: number;
   #isWriteScheduled = false;
   /** Resolves when the current write has ended. */
@@ -54,8 +54,8 @@ export class EngineLeader {
   #ended = false;
 
   /**
-   * `record` is the log record that this replica has just written to become leader, and `sentAt` is when it sent that
-   * write. `leasesEnded` says that all leases of former leaders have expired.
+   * `record` is the log's metadata record, which this replica has just written to etcd or PostgreSQL to become leader.
+   * `sentAt` is when it sent that write. `leasesEnded` says that all leases of former leaders have expired.
    */
   constructor(host: EngineLeaderHost, record: LogRecord, sentAt: number, leasesEnded: boolean) {
     this.#host = host;
@@ -76,7 +76,7 @@ export class EngineLeader {
     return this.#lastIndex;
   }
 
-  /** How long this leader has gone without a successful write to the engine. */
+  /** How long this leader has gone without a successful write to etcd or PostgreSQL. */
   get unconfirmedMs(): number {
     return performance.now() - this.#confirmedAt;
   }
@@ -90,8 +90,8 @@ export class EngineLeader {
 
   grantLease(holder: number, fresh: boolean): number | undefined {
     const now = performance.now();
-    // Grant no lease until all entries of former leaders are committed here. Otherwise the holder could start from a
-    // state that lacks an entry which a former leader has already committed.
+    // Grant no lease until this leader has committed all entries of former leaders. Otherwise the lease holder could
+    // cache a state that lacks an entry which a former leader had already committed.
     if (this.#ended || this.#releasedIndex < this.inheritedIndex) return undefined;
     const remainingMs = this.#confirmedAt + engineTimes.leaseMs - now;
     return this.#leases.grant(holder, fresh, remainingMs, now, this.#lastIndex) ? remainingMs : undefined;
@@ -108,11 +108,12 @@ export class EngineLeader {
   }
 
   /**
-   * Writes the log's new start to the log record, without deleting the older entries yet. Resolves to whether the write
-   * succeeded.
+   * Records the log's new first index in its metadata record in etcd or PostgreSQL. The older entries are not deleted
+   * yet. Resolves to whether the write succeeded.
    */
   async trim(point: TrimPoint): Promise<boolean> {
-    // Keep this wait inline. In a separate async function, another write could begin before the caller resumes.
+    // Do not move this loop into a helper function: awaiting the helper would let another write begin before the next
+    // line runs.
     while (this.#writeInProgress !== undefined) await this.#writeInProgress;
     return !this.#ended && (await this.#write(undefined, point));
   }
@@ -144,9 +145,9 @@ export class EngineLeader {
   }
 
   /**
-   * Whether the newest log record is from this leader's term, and ends at the entry that this leader knows to be
-   * durable. That is false if a write that was given up took effect after all. The leader may write the next record
-   * only while this is true.
+   * Whether the log's metadata record in etcd or PostgreSQL is as this leader expects: it has this leader's term, and
+   * its last index is `#durableIndex`. The leader may write only while this is true. It becomes false if a write that
+   * the leader abandoned took effect after all.
    */
   get #ownsNewestRecord(): boolean {
     const { newest } = this.#host.writer;
@@ -158,8 +159,8 @@ export class EngineLeader {
   }
 
   /**
-   * Defers the next write to the end of this turn of the event loop. By then, the last write's commit has let waiting
-   * commands into the queue, so they join the next write instead of the one after it.
+   * Schedules the next write for the end of this turn of the event loop. By then, the commands that were waiting for
+   * the previous write have been appended, so they are included in this write.
    */
   #scheduleWrite(): void {
     if (this.#isWriteScheduled || this.#writeInProgress !== undefined || this.#ended) return;
@@ -224,7 +225,10 @@ export class EngineLeader {
     return this.#ended || this.unconfirmedMs > engineTimes.unconfirmedMs;
   }
 
-  /** Builds the next log record to write: a copy of the newest one, with this leader's progress and with `changes`. */
+  /**
+   * Builds the next version of the log's metadata record in etcd or PostgreSQL. It copies the newest version, updates
+   * the last index, the commit index and the byte count, and then applies `changes`.
+   */
   #buildNextRecord(changes: Partial<LogRecord>, last = this.#durableIndex, size = 0): LogRecord {
     const before = this.#host.writer.newest;
     return {
@@ -238,8 +242,8 @@ export class EngineLeader {
   }
 
   /**
-   * Commits the durable entries that all lease holders have acknowledged. If a lease blocks further entries, tries
-   * again when that lease expires.
+   * Commits the durable entries that all lease holders have acknowledged. If a holder has not acknowledged the next
+   * entry, tries again when that holder's lease expires.
    */
   #releaseEntries(): void {
     if (this.#ended) return;

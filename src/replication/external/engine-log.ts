@@ -125,8 +125,8 @@ export class EngineLog implements OperatedLog {
   }
 
   /**
-   * Opens the log, waiting until etcd or PostgreSQL answers. Throws `LostLog` unless it holds this market's log,
-   * including the store's last applied entry.
+   * Opens the log, waiting until etcd or PostgreSQL answers. Throws `LostLog` if that database does not hold this
+   * market's log, or lacks the last entry that this replica has applied.
    */
   static async open(options: EngineLogOptions): Promise<EngineLog> {
     const { cluster, applied, onEvent } = options;
@@ -172,7 +172,10 @@ export class EngineLog implements OperatedLog {
     return this.#leader === undefined ? "follower" : "leader";
   }
 
-  /** These are constants here: etcd or PostgreSQL keeps the log, so this replica cannot lose or tear it. */
+  /**
+   * These status fields never change for this kind of log. etcd or PostgreSQL keeps the entries, so this replica cannot
+   * lose them or leave one half-written.
+   */
   readonly recovering = undefined;
   readonly inDoubt = false;
   readonly membersCommitted = true;
@@ -208,8 +211,8 @@ export class EngineLog implements OperatedLog {
     grant: (holder, fresh) => this.#leader?.grantLease(holder, fresh),
     acknowledge: (holder, through) => this.#leader?.acknowledge(holder, through),
     end: (holder) => this.#leader?.endLease(holder),
-    // Leases are never recalled: leadership changes only when the leader stops, and its connections to lease holders
-    // are closed by then.
+    // Nothing to do: this log never asks holders to give their leases back. Leadership changes only when the leader
+    // stops, and by then its connections to the holders are closed.
     onRecall: () => {},
   };
 
@@ -232,8 +235,8 @@ export class EngineLog implements OperatedLog {
   }
 
   /**
-   * Returns the index that a linearizable read must wait for. Replicas apply only entries that the leader has released,
-   * so it is enough to confirm that this replica still leads.
+   * Returns the index that a linearizable read must wait for: the commit index. Only the leader advances that index, so
+   * this first confirms that this replica still leads.
    */
   async barrier(): Promise<LogIndex> {
     const leader = this.#leader;
@@ -259,7 +262,7 @@ export class EngineLog implements OperatedLog {
 
   /**
    * Resolves when etcd or PostgreSQL is confirmed to have `entry`, or when this log is closed. Call it before using a
-   * snapshot copied from another replica, which may not have noticed yet that the entry was lost.
+   * snapshot from another replica: the database may have lost the snapshot's last entry without that replica noticing.
    */
   async confirmEntryExists(entry: EntryId): Promise<void> {
     const { engine, cluster } = this.#options;
@@ -349,17 +352,21 @@ export class EngineLog implements OperatedLog {
     return this.#options.engine.watch((record) => this.#writer.observeRecord(record));
   }
 
-  /** Handles a new log record that another replica has written. */
+  /**
+   * Handles a new version of the log's shared status record (term, leader, last index), which another replica has
+   * written.
+   */
   #onNewRecord(record: LogRecord): void {
-    // Detect a rolled-back log even if the record looks new: another replica may have led on that log before this one
-    // noticed the rollback.
+    // Check whether etcd or PostgreSQL was rolled back to older data. A newer record does not rule that out, because
+    // another replica may have become leader after the rollback and written it.
     if (record.last < this.#reader.released || isOtherMarketsLog(record, this.#options.cluster)) {
       this.#onEngineDataLoss();
       return;
     }
     this.#takeOverTimeoutMs = this.#randomTakeOverTimeoutMs();
     if (this.#leader !== undefined) this.#stopLeading(this.#leader);
-    // Entries that this replica appended as leader, but that are not in the log by now, will never be committed.
+    // Another replica is the leader. Any entries that this replica appended as leader, and that are not in the log by
+    // now, will never be committed.
     this.#pendingAppends.forgetFrom(logIndex(record.last + 1));
     this.#reader.release(record.released);
     this.#announceLeadership();
@@ -485,8 +492,8 @@ export class EngineLog implements OperatedLog {
       const progress = this.#members.map((id) => Number(known.get(`${progressKeyPrefix}${id}`) ?? 0));
       const point = await findTrimPoint(engine, record, progress, keptBytes);
       if (point !== undefined && !(await leader.trim(point))) return;
-      // Delete even if the log's start has not moved: an earlier leader may have stopped before it deleted its trimmed
-      // entries.
+      // Delete the stored entries before the log's start, even if that start has not moved now. An earlier leader may
+      // have moved it, and stopped before it deleted them.
       const { index: through } = (point ?? record).base;
       if (point !== undefined) onEvent({ kind: "compacted", through });
       await engine.removeChunks(through);

@@ -11,11 +11,11 @@ import type { Chunk, Engine } from "./port/engine.ts";
 import { engineLimits, engineTimes } from "./port/engine-times.ts";
 import type { RecordWriter } from "./record-writer.ts";
 
-/** A replica that has this many committed entries still to apply lets other replicas lead. */
+/** While a replica has this many committed entries still to apply, it leaves the leadership to other replicas. */
 const applyLagEntriesMax = 1_000;
 /**
- * A replica also lets others lead if applying one batch of entries takes longer than this, because then its disk hangs
- * or is very slow.
+ * If applying one batch of entries takes longer than this, the replica's disk hangs or is very slow. The replica then
+ * leaves the leadership to others.
  */
 const stuckConsumerMs = 1_000;
 
@@ -33,11 +33,11 @@ export class EngineReader {
   #snapshotNeededThrough: LogIndex | undefined;
   #moreEntriesAvailable: PromiseWithResolvers<void> = Promise.withResolvers();
   #isReading = false;
-  /** When the consumer was handed the batch of entries that it is still applying. `undefined` between batches. */
+  /** When the replica received the batch of entries that it is still applying. `undefined` between batches. */
   #batchDeliveredAt: number | undefined;
   #closed = false;
 
-  /** `next` is the index of the first entry that the store has not applied. */
+  /** `next` is the index of the first log entry that this replica has not applied yet. */
   constructor(engine: Engine, writer: RecordWriter, pendingAppends: PendingAppends, next: LogIndex) {
     this.#engine = engine;
     this.#writer = writer;
@@ -50,7 +50,10 @@ export class EngineReader {
     return this.#releasedIndex;
   }
 
-  /** The index that a snapshot must include, if this member needs one (see `ReplicatedLog`). */
+  /**
+   * If this replica is so far behind that it needs a snapshot: the log index that the snapshot must reach (see
+   * `ReplicatedLog`).
+   */
   get behind(): LogIndex | undefined {
     return this.#snapshotNeededThrough;
   }
@@ -71,12 +74,17 @@ export class EngineReader {
     this.#wake();
   }
 
-  /** Caches an entry that this member has appended as leader. */
+  /**
+   * Caches an entry that this replica has appended as leader, so that it need not be read back from etcd or PostgreSQL.
+   */
   cacheOwnEntry(entry: LogEntry): void {
     this.#ownEntries.push(entry);
   }
 
-  /** Drops the cached entries when this member stops leading, because they may not have reached the log. */
+  /**
+   * Drops the entries that this replica cached as leader. Call it when the replica stops leading, because those entries
+   * may not have reached the log.
+   */
   dropOwnEntries(): void {
     this.#ownEntries = [];
   }
@@ -110,8 +118,8 @@ export class EngineReader {
   }
 
   /**
-   * Re-reads committed entries, starting at the index `from` (see `OperatedLog`). Returns `undefined` if they were
-   * removed.
+   * Reads committed entries again from etcd or PostgreSQL, starting at the index `from` (see `OperatedLog`). Returns
+   * `undefined` if they have been trimmed from the log.
    */
   async read(from: LogIndex, maxBytes: number): Promise<readonly LogEntry[] | undefined> {
     const chunks = await this.#engine.chunks(logIndex(from - 1), Math.min(maxBytes, engineLimits.readBytes));

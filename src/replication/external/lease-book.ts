@@ -1,7 +1,9 @@
 /**
- * Tracks the cache leases that one leader has granted, and which entries cannot be committed until their holders
- * acknowledge them. A lease's duration is counted from a write that etcd or PostgreSQL accepted. That is safe because a
- * new leader can take over only after that write, and then waits for the maximum lease duration.
+ * Tracks the cache leases that one leader has granted. It also determines which entries the lease holders have
+ * acknowledged, because only those can be committed.
+ *
+ * A lease's duration counts from one of the leader's successful writes to etcd or PostgreSQL. So it expires before a
+ * new leader acts: that leader takes over after the write, and then waits for the maximum lease duration.
  */
 import { assert } from "../../lib/assert.ts";
 import { type LogIndex, logIndex } from "../../lib/units.ts";

@@ -37,7 +37,7 @@ export async function openLogGroup(connect: () => CuttableEngine): Promise<LogGr
       onWentBack: () => assert.fail("the engine went back"),
     };
     let log: EngineLog | undefined;
-    // Retry, because a response may be lost.
+    // Keep trying to open the log, because the test's engine may lose responses.
     while (log === undefined) log = await EngineLog.open(options).catch(() => undefined);
     up.set(id, { log, cut });
   };

@@ -5,8 +5,8 @@ import { MemoryEngine } from "./memory-engine.test-support.ts";
 import { observeEngine } from "./observed-engine.ts";
 
 /**
- * Sets up an observed engine whose `removeChunks` fails with the message that `words()` returns, or succeeds if it
- * returns `undefined`.
+ * Sets up an `ObservedEngine` around a fake log store. The fake's `removeChunks` fails with the message that `words()`
+ * returns, or succeeds if that returns `undefined`.
  */
 function setUpFailingEngine(t: TestContext, words: () => string | undefined) {
   const clock = { ms: 0 };
@@ -34,7 +34,7 @@ test("when errors from several etcd or PostgreSQL servers alternate, each distin
   assert.equal(reports.length, 4);
 });
 
-test("problem() returns the error of a request that keeps failing, until that request succeeds or is no longer made", async (t) => {
+test("problem() returns a repeated request's error until the request succeeds or is no longer sent", async (t) => {
   let words: string | undefined = "permission denied";
   const { clock, engine, trimAfter } = setUpFailingEngine(t, () => words);
   await trimAfter(0);

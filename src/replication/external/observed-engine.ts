@@ -14,8 +14,8 @@ const distinctMessagesMax = 8;
 const persistentFailureMs = 2_000;
 
 /**
- * Failures further apart than this belong to separate streaks. It is longer than the interval of the rarest request
- * (trimming the log).
+ * Failures further apart than this do not count as one continuous streak. It must exceed the interval between calls of
+ * the rarest request, which trims the log.
  */
 const streakGapMsMax = 15_000;
 
@@ -34,8 +34,8 @@ export interface ObservedEngine extends Engine {
 }
 
 /**
- * Whether no further failure has followed for so long that the method is evidently no longer being called, for example
- * after a change of leader.
+ * Whether a streak of failures has ended because the method is no longer being called, for example after a change of
+ * leader. That is assumed if the next failure is long overdue.
  */
 const isStreakOver = ({ lastAt, gapMs }: FailureStreak, now: number): boolean =>
   now - lastAt > 2 * gapMs + 1_000;

@@ -47,8 +47,8 @@ export function openEngine(url: string, timeoutMs = 1_000): Engine {
 }
 
 /**
- * Builds Node's TLS options. Modes weaker than `verify-full` do not check the host name, and check the certificate only
- * if the URL names a certificate authority.
+ * Builds Node's TLS options. Only the mode `verify-full` checks the server's host name. The other modes check the
+ * server's certificate only if the URL names a certificate authority.
  */
 function buildTlsOptions({ options }: EngineAddress, mode: TlsMode): ConnectionOptions {
   const [ca, cert, key] = (["ca", "cert", "key"] as const).map((name) => {

@@ -1,10 +1,10 @@
 /**
- * Reads, caches and writes the log record in etcd or PostgreSQL for one replica, and determines the outcome of each
- * write.
+ * Reads, caches and writes the log's *control record* in etcd or PostgreSQL, for one replica. That record names the
+ * leader and the extent of the log, and every write replaces it.
  *
- * If the reply to a write is lost, the stored record tells whether the write happened, because no other replica can
- * write a record with the same leader and sequence. If it has not happened yet, it is repeated unchanged: only one of
- * the attempts can succeed.
+ * If the reply to a write is lost, the stored record shows whether the write happened: no other replica can write a
+ * record with the same leader and sequence number. If the write has not happened yet, it is repeated unchanged. At most
+ * one of the attempts can succeed.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { DurationHistogram } from "../../lib/duration-histogram.ts";
@@ -18,13 +18,13 @@ function isSameWrite(a: LogRecord, b: LogRecord): boolean {
 }
 
 export interface RecordEvents {
-  /** Called with a new log record that another replica has written. */
+  /** Called when another replica has written a new version of the log's control record. */
   news(record: LogRecord): void;
   /** Called when etcd or PostgreSQL becomes reachable or unreachable. */
   reachable(isReachable: boolean): void;
   /**
-   * Called if etcd or PostgreSQL has lost the log record, or returns an older one than before. The `RecordWriter` is
-   * already closed by then.
+   * Called if etcd or PostgreSQL has lost the log's control record, or returns an older version of it than before. The
+   * `RecordWriter` is already closed by then.
    */
   wentBack(): void;
 }
@@ -35,11 +35,11 @@ export class RecordWriter {
   readonly #engine: Engine;
   readonly #events: RecordEvents;
   #newest: LogRecord;
-  /** When the newest record was first seen. */
+  /** When this replica first saw the newest version of the log's control record. */
   #newestSeenAt = performance.now();
   /**
-   * The log record that this replica is currently writing. A watch or a read may return it before the reply to the
-   * write arrives.
+   * The version of the log's control record that this replica is currently writing. A watch or a read may return it
+   * before the reply to the write arrives.
    */
   #recordBeingWritten: LogRecord | undefined;
   #lastAnswerAt = performance.now();
@@ -52,7 +52,7 @@ export class RecordWriter {
     this.#events = events;
   }
 
-  /** The newest log record that this replica has seen. */
+  /** The newest version of the log's control record that this replica has seen. */
   get newest(): LogRecord {
     return this.#newest;
   }
@@ -62,14 +62,14 @@ export class RecordWriter {
     return this.#newest.bytes - this.#newest.baseBytes;
   }
 
-  /** The time since the newest record was first seen. */
+  /** The time since this replica last saw the log's control record change. */
   get silentMs(): number {
     return performance.now() - this.#newestSeenAt;
   }
 
   /**
-   * Adopts a log record from a read or a watch, if it is newer than the cached one. `watch` may deliver old records
-   * again.
+   * Updates the cached control record of the log with `record`, if that is newer. It may be older, because a watch on
+   * etcd or PostgreSQL can deliver old versions again.
    */
   observeRecord(record: LogRecord): void {
     if (record.sequence <= this.#newest.sequence || this.#closed) return;
@@ -78,14 +78,19 @@ export class RecordWriter {
     this.#events.news(record);
   }
 
-  /** Re-reads the log record into the cache. Resolves to whether etcd or PostgreSQL answered. */
+  /**
+   * Reads the log's control record again, to update the cached copy. Resolves to whether etcd or PostgreSQL answered.
+   */
   async refresh(): Promise<boolean> {
     const record = await this.#read();
     if (record !== undefined) this.observeRecord(record);
     return record !== undefined && !this.#closed;
   }
 
-  /** Reads the log record. Returns `undefined` if etcd or PostgreSQL does not answer, or was rolled back. */
+  /**
+   * Reads the log's control record. Returns `undefined` if etcd or PostgreSQL does not answer, or if its data was
+   * rolled back.
+   */
   async #read(): Promise<LogRecord | undefined> {
     const before = this.#newest;
     const record = await this.#engine.read().catch(() => null);
@@ -98,9 +103,9 @@ export class RecordWriter {
   }
 
   /**
-   * Writes the next log record together with `chunk`, retrying until the outcome is known. Resolves to whether the
-   * write took effect. Retrying stops when `isPointless()` returns true; the result is then false, although the outcome
-   * is unknown.
+   * Writes the next version of the log's control record, together with the entries in `chunk`. It retries until the
+   * outcome is known, and resolves to whether the write took effect. If `isPointless()` returns true first, it stops
+   * and resolves to false, although the write may have taken effect.
    */
   async write(record: LogRecord, chunk: Chunk | undefined, isPointless: () => boolean): Promise<boolean> {
     this.#recordBeingWritten = record;

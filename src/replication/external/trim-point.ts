@@ -1,15 +1,15 @@
-/** Decides which entries of the log can be removed. */
+/** Decides how many of the oldest log entries can be removed from etcd or PostgreSQL. */
 import { logIndex } from "../../lib/units.ts";
 import { type Chunk, type Engine, type LogRecord, lastIndexOf } from "./port/engine.ts";
 
 export type TrimPoint = Pick<LogRecord, "base" | "baseBytes">;
 
 /**
- * Returns the last entry to trim from the log, which becomes its new base, or `undefined` if nothing can be trimmed.
- * `progress` lists, for each replica, the index up to which its store is durable.
+ * Returns the last entry to trim from the start of the log, or `undefined` if nothing can be trimmed. `progress` lists,
+ * for each replica, the index up to which its database is durable.
  *
- * Entries that any replica still needs are kept, as long as the log is within `keptBytes`. Beyond that size the oldest
- * are trimmed, provided that two replicas have applied them durably. The other replicas must then copy a snapshot.
+ * As long as the log is within `keptBytes`, every entry that some replica still needs is kept. Beyond that size, the
+ * oldest entries are trimmed once two replicas have applied them durably. The other replicas must then copy a snapshot.
  */
 export async function findTrimPoint(
   engine: Pick<Engine, "chunks">,
@@ -30,7 +30,7 @@ export async function findTrimPoint(
   let through = Math.max(slowest, base.index);
   let limit = ascending.at(-2) ?? slowest;
   if (through < limit && (await isLargeAfter(through))) {
-    // Find the last entry after which the log still exceeds `keptBytes`.
+    // Binary search for the last index up to which the log can be trimmed while still exceeding `keptBytes`.
     while (through < limit) {
       const middle = Math.ceil((through + limit) / 2);
       if (await isLargeAfter(middle)) through = middle;
@@ -38,7 +38,7 @@ export async function findTrimPoint(
     }
   }
   if (through <= base.index) return undefined;
-  // Only complete chunks can be removed.
+  // Entries are stored in chunks, and only a whole chunk can be trimmed. So round `through` down to the end of a chunk.
   const chunk = await chunkWith(through);
   if (chunk === undefined) return undefined;
   if (lastIndexOf(chunk) === through) return trimPointAfterChunk(chunk);

@@ -1,4 +1,4 @@
-/** A group of logs under test, and helpers to write, read and wait. */
+/** The interface of a group of log replicas under test, and helpers that write entries, read them and wait for them. */
 import { setImmediate } from "node:timers/promises";
 import { logIndex } from "../../lib/units.ts";
 import type { CommittedEntry, ReplicatedLog } from "./port.ts";
@@ -33,8 +33,8 @@ export async function readCommittedEntries(
 }
 
 /**
- * Waits until `find` returns a value. Rejects once `isOver()` is true, because a test that waits for ever would keep
- * its file from ending.
+ * Waits until `find` returns a value. Rejects once `isOver()` is true, because an endless wait would keep the test
+ * process from exiting.
  */
 export async function until<T>(find: () => T | undefined, isOver: () => boolean): Promise<T> {
   while (!isOver()) {

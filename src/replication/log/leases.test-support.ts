@@ -1,7 +1,8 @@
 /**
- * The part of the conformance suite that checks leases. Leases depend on real time, so these tests do too:
- * they compare when an entry is delivered with the time until which holders could rely on their leases. A
- * slow machine cannot make a test fail. If a lease expires early there, the test only proves less.
+ * The part of the conformance suite that checks the cache leases of front-ends. Leases depend on real time, so these
+ * tests do too: they compare the time at which the log delivers an entry with the time at which each lease ends.
+ *
+ * A slow machine cannot make a test fail. If a lease expires early there, the test only proves less.
  */
 import assert from "node:assert/strict";
 import { setTimeout } from "node:timers/promises";
@@ -130,8 +131,8 @@ export function defineLeaseTests(contractTest: (what: string, rule: ConformanceT
       const given = nextDeliveryTime(leader);
       const fresh = await LeaseHolder.acquire(group, leader);
       former.acknowledge(index);
-      // Keep renewing until the entry is delivered. If the log wrongly waited for the new holder's acknowledgement, the
-      // test would time out.
+      // Keep renewing the new lease until the entry is delivered. If the log wrongly waited for the new holder to
+      // acknowledge the entry, the test would time out.
       await fresh.keepRenewing(given, Number.POSITIVE_INFINITY);
       await given;
     },
@@ -142,8 +143,8 @@ export function defineLeaseTests(contractTest: (what: string, rule: ConformanceT
     async (group) => {
       const leader = await group.leader();
       let isInTime = false;
-      // A delivery after the lease would have expired anyway proves nothing. That can happen on a busy machine, so try
-      // again.
+      // The test must see the entry delivered before the lease's original expiry time. A busy machine may be too slow
+      // for that, so repeat until it happens.
       while (!isInTime) {
         const holder = await LeaseHolder.acquire(group, leader);
         const index = appendText(leader, "a");

@@ -1,7 +1,9 @@
 /**
- * An in-memory `ReplicatedLog`, for testing code that uses a log, and as the simplest implementation of the interface.
- * All members share one array, so an entry is on a majority as soon as it is appended, and "durable" means that the
- * group object still exists. Commits wait only for leases, and nothing is ever compacted.
+ * An in-memory `ReplicatedLog`. It serves to test code that uses a log, and is the simplest implementation of the
+ * interface.
+ *
+ * All replicas share one array, so an entry is on a majority as soon as it is appended. Entries last only as long as
+ * the group object. A commit waits only for the holders of cache leases, and nothing is ever compacted.
  */
 import { assert } from "../../lib/assert.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
@@ -13,18 +15,24 @@ interface StoredEntry {
   readonly term: Term;
   readonly payload: Uint8Array;
   readonly by: MemoryLog;
-  /** The token that was passed to `append`. It is removed once a reader has received it. */
+  /**
+   * The number by which the caller of `append` recognises this entry as its own. It is cleared once the entry has been
+   * delivered to a reader.
+   */
   token: number | undefined;
 }
 
 interface Lease {
   /**
-   * The member that granted the lease. It is part of the lease's identity, because different members may use the same
-   * holder number.
+   * The replica that granted the lease. A lease is identified by `by` and `holder` together, because each replica
+   * numbers its lease holders independently.
    */
   readonly by: MemoryLog;
   readonly holder: number;
-  /** When the lease has certainly expired. This is later than its holder believes. */
+  /**
+   * The time by which the lease has certainly expired. To allow for clock drift, it is later than the expiry that the
+   * holder assumes.
+   */
   expiresAt: number;
   acknowledged: number;
 }
@@ -60,7 +68,7 @@ export class MemoryLogGroup {
     return this.#commitIndex >= this.#lengthAtTermStart;
   }
 
-  /** Starts a member. It has no state besides the shared log. */
+  /** Adds a replica to the group, and returns its view of the log. The replica has no state besides the shared log. */
   join(id: ReplicaId): MemoryLog {
     const member = new MemoryLog(id, this);
     this.#members.add(member);
@@ -106,7 +114,8 @@ export class MemoryLogGroup {
       lease = { by, holder, expiresAt: now, acknowledged: this.#entries.length };
       this.#leases.add(lease);
     } else if (lease === undefined || lease.expiresAt <= now) return undefined;
-    // All members are in this process, so leadership needs no confirmation from a majority.
+    // A real leader extends a lease only once a majority has confirmed its leadership. Here all replicas share one
+    // process, so that is unnecessary.
     lease.expiresAt = now + leaseTimes.leaseMs * leaseTimes.driftMargin;
     return leaseTimes.leaseMs;
   }
@@ -122,8 +131,8 @@ export class MemoryLogGroup {
   }
 
   /**
-   * Commits all entries that the holders of live leases have acknowledged, and checks again when the next lease
-   * expires.
+   * Advances the commit index to the last entry that every holder of an unexpired cache lease has acknowledged. Runs
+   * again when the next lease expires.
    */
   updateCommit(): void {
     clearTimeout(this.#leaseExpiryTimer);
@@ -149,7 +158,7 @@ export class MemoryLogGroup {
 export class MemoryLog implements ReplicatedLog {
   readonly id: ReplicaId;
   readonly leases: Leases;
-  /** Nothing is ever compacted, so no member needs a snapshot. */
+  /** This log is never compacted, so a replica never falls so far behind that it needs a snapshot. */
   readonly behind = undefined;
   readonly #group: MemoryLogGroup;
   #leadershipListener: (leadership: Leadership) => void = () => {};
@@ -172,7 +181,8 @@ export class MemoryLog implements ReplicatedLog {
         const lease = group.leaseOf(this, holder);
         if (lease !== undefined) group.endLease(lease);
       },
-      // Leadership changes without notice here, so leases are never recalled.
+      // A real leader asks front-ends to give up their cache leases before it hands over leadership. This log changes
+      // leaders abruptly, so it never asks.
       onRecall: () => {},
     };
   }
@@ -238,7 +248,7 @@ export class MemoryLog implements ReplicatedLog {
     return token;
   }
 
-  /** Nothing to do: `committed` can begin at any index. */
+  /** This log needs no adjustment after a snapshot is installed, because `committed` can start reading at any index. */
   restore(): Promise<void> {
     return Promise.resolve();
   }
@@ -256,7 +266,7 @@ export class MemoryLog implements ReplicatedLog {
 
   announceLeadership(): void {
     this.#leadershipListener(this.leadership);
-    // Wake pending `barrier` calls from the old term, so that they reject.
+    // Wake all waiters, so that linearizable reads (`barrier` calls) left over from the old term reject.
     this.wake();
   }
 

@@ -26,9 +26,9 @@ export interface OperatedLog extends ReplicatedLog {
   /** The size of the log, and how long its writes took. */
   readonly stats: { readonly bytes: number; readonly writes: DurationCounts };
   /**
-   * Re-reads committed entries, starting at the index `from`. Returns about `maxBytes` of entries, and at least one
-   * entry unless an external engine cannot provide any yet. Returns `undefined` if that index was compacted. Rejects if
-   * the disk or the engine fails.
+   * Re-reads committed entries, starting at the index `from`. Returns about `maxBytes` of them, or `undefined` if that
+   * index was compacted. The list is empty only if etcd or PostgreSQL cannot provide an entry yet. Rejects if the disk
+   * or that database fails.
    */
   read(from: LogIndex, maxBytes: number): Promise<readonly LogEntry[] | undefined>;
 }

@@ -1,6 +1,6 @@
 /**
- * Tracks the entries that this replica has appended and not yet delivered: the token that the caller passed to `append`
- * for each, and their total size.
+ * Tracks the log entries that this replica has appended but that are not yet delivered as committed. It keeps their
+ * total size, and for each entry the token that the caller passed to `append`.
  */
 import type { LogIndex, Term } from "../../lib/units.ts";
 import type { CommittedEntry } from "./port.ts";

@@ -46,8 +46,8 @@ export interface Leadership {
 }
 
 /**
- * Leases for clients outside the group that cache what they read. A holder acts like one more voter until its
- * lease expires: an entry is committed once a majority holds it *and* every live lease has acknowledged it.
+ * Leases for clients outside the Raft group that cache what they read. Until its lease expires, a holder must
+ * acknowledge every entry: an entry is committed only once a majority has it *and* every holder has acknowledged it.
  * Only the leader grants leases, and they expire before a later leader commits anything.
  */
 export interface Leases {

@@ -16,7 +16,10 @@ export class Trial {
     this.#group = group;
   }
 
-  /** Resolves if this attempt is abandoned before the test has finished. */
+  /**
+   * Resolves if this run of the conformance test is abandoned before it has finished, because the leader changed
+   * unexpectedly.
+   */
   get ended(): Promise<void> {
     return this.#ended.promise;
   }
@@ -32,8 +35,8 @@ export class Trial {
   }
 
   /**
-   * Waits for a leader. If that leader is later deposed, this attempt is abandoned, unless the test crashed the leader
-   * on purpose.
+   * Waits for a leader. If that leader is later deposed, this run of the test is abandoned and started again, unless
+   * the test crashed the leader on purpose.
    */
   leader(): Promise<ReplicatedLog> {
     return this.until(() => {
@@ -46,7 +49,10 @@ export class Trial {
     });
   }
 
-  /** Crashes the members one after the other. Their loss of leadership does not abandon this attempt. */
+  /**
+   * Crashes the members one after the other. The resulting loss of leadership is planned, so it does not restart the
+   * test.
+   */
   async crash(...members: readonly ReplicatedLog[]): Promise<void> {
     for (const member of members) member.onLeadership(() => {});
     for (const member of members) await this.#group.crash(member);
@@ -56,7 +62,7 @@ export class Trial {
     return this.#group.restart();
   }
 
-  /** Waits until `find` returns a value. Rejects if this attempt ends first. */
+  /** Waits until `find` returns a value. Rejects if this run of the conformance test is abandoned first. */
   until<T>(find: () => T | undefined): Promise<T> {
     return until(find, () => this.#isOver);
   }
@@ -65,8 +71,8 @@ export class Trial {
 export type ConformanceTest = (trial: Trial) => Promise<void>;
 
 /**
- * Runs a conformance test, and repeats it with a new group until it completes without an unplanned change of leader, or
- * `signal` is aborted.
+ * Runs a conformance test on a new group of replicas. If the leader changes unexpectedly, the test is started again on
+ * another new group, until it completes or `signal` is aborted.
  */
 export async function runUntilLeaderIsStable(
   open: () => Promise<LogGroup>,

@@ -5,7 +5,7 @@ import { logLimits } from "./log-limits.ts";
 import { Replica } from "./one-replica.test-support.ts";
 import { raftTimes } from "./raft-times.ts";
 
-test("unanswered probes to a follower do not use up its in-flight window, so one late reply resumes replication", () => {
+test("unanswered AppendEntries probes do not count against a follower's in-flight limit, so one late reply resumes replication", () => {
   const replica = new Replica();
   replica.becomeLeader();
   replica.fastDisk = false;
@@ -19,7 +19,7 @@ test("unanswered probes to a follower do not use up its in-flight window, so one
   assert.equal(append?.entries[0]?.index, 2);
 });
 
-test("the leader ignores a finished disk read for a follower that meanwhile needs different entries", () => {
+test("the leader discards entries that it has read from disk for a follower, if the follower needs different ones by then", () => {
   const replica = new Replica({ log: Array.from({ length: 2_000 }, () => 1) });
   replica.becomeLeader();
   const reject = (prev: number, hint: number) =>

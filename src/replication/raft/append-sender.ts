@@ -1,4 +1,4 @@
-/** The leader's side of AppendEntries (§5.3): which entries go to which follower, and when. */
+/** The leader's side of Raft's AppendEntries (§5.3): decides which entries to send to each follower, and when. */
 import { assert, present } from "../../lib/assert.ts";
 import { type LogIndex, logIndex, type ReplicaId } from "../../lib/units.ts";
 import { logLimits } from "./log-limits.ts";
@@ -41,7 +41,8 @@ function sendAppend(raft: Raft, to: ReplicaId, progress: Progress, entries: read
  */
 export function replicateTo(raft: Raft, to: ReplicaId): boolean {
   const progress = progressOf(raft, to);
-  // Check this even during a disk read for this follower, because the entries being read may have been compacted.
+  // A follower that needs compacted entries must wait for a snapshot. Check that even while its entries are being read
+  // from disk, because they may have been compacted meanwhile.
   if (progress.next <= raft.log.base.index) waitForSnapshot(raft, progress);
   if (progress.diskSpace === "full" || progress.mode === "fetch" || progress.mode === "snapshot")
     return false;
@@ -70,8 +71,8 @@ export function replicateToAll(raft: Raft): void {
 }
 
 /**
- * Called when the follower's next entry was compacted. Until the follower has a snapshot, it gets only heartbeats,
- * which tell it where the leader's log begins.
+ * Called when the entry that a follower needs next has been compacted. Until the follower has a snapshot, it gets only
+ * heartbeats, which tell it where the leader's log begins.
  */
 export function waitForSnapshot(raft: Raft, progress: Progress): void {
   probeFrom(progress, logIndex(raft.log.base.index + 1));
@@ -83,7 +84,7 @@ export function handleFetched(raft: Raft, peer: ReplicaId, from: LogIndex, entri
   const progress = raft.leaderState?.progress.get(peer);
   if (progress === undefined || progress.mode !== "fetch" || progress.fetchFrom !== from) return;
   progress.mode = "pipeline";
-  // The read may date from an earlier term as leader, and its entries may have been overwritten since.
+  // The disk read may have begun in an earlier term, and its entries may have been overwritten since.
   const present = entries.every(({ index, term }) => raft.log.termAt(index) === term);
   if (
     progress.next === from &&
@@ -109,9 +110,11 @@ export function broadcastRound(raft: Raft): void {
   leaderState.nextHeartbeatAt = raft.now + raftTimes.heartbeatMs;
   for (const [peer, progress] of leaderState.progress) {
     progress.timedRound ??= { round: leaderState.round, sentAt: raft.now };
-    // Allow a new probe in each heartbeat round, because the previous one may have been lost.
+    // While the leader is still probing for the follower's log position, it sends one probe at a time. Allow another in
+    // each heartbeat round, because the previous one may have been lost.
     progress.probeSent = false;
-    // Update the follower's position, because the log may have been compacted further since the last round.
+    // If the follower is waiting for a snapshot, refresh its next index, because the log may have been compacted
+    // further since the last round.
     if (progress.mode === "snapshot") waitForSnapshot(raft, progress);
     if (!replicateTo(raft, peer)) sendAppend(raft, peer, progress, []);
   }

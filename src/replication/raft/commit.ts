@@ -15,12 +15,12 @@ export function commitTo(raft: Raft, index: LogIndex): void {
 }
 
 /**
- * Advance a leader's commit index to the largest index that is durable on a majority and is of the leader's own term.
- * Entries of older terms are committed with it, never by counting replicas (§5.4.2, figure 8).
+ * Advances a leader's commit index to the largest index that is durable on a majority and is of the leader's own term.
+ * Entries of older terms are committed only together with such an entry (§5.4.2, figure 8). Does nothing unless this
+ * replica leads.
  *
- * The leader counts itself only up to what its own disk holds. Learners, recovering followers and followers that do
- * not know the members are not counted. In addition, every live lease must have acknowledged the index. Does nothing
- * unless this replica leads.
+ * The leader counts itself only up to what its own disk holds. Learners, recovering followers and followers that do not
+ * know the members are not counted. In addition, every holder of a valid cache lease must have acknowledged the index.
  */
 export function advanceCommit(raft: Raft): void {
   const { leaderState } = raft;

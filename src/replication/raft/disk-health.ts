@@ -1,12 +1,12 @@
 /**
- * Detects a disk that hangs, which means that it completes no write.
+ * Detects a hung disk: one that completes no writes.
  *
- * A leader with a hung disk cannot answer clients: the other replicas commit its entries, but a replica delivers only
- * what its own disk holds. So it transfers leadership (leadership-transfer.ts). A follower with a hung disk does not
- * campaign, because it could not make its candidacy durable.
+ * A leader with a hung disk cannot answer clients. The other replicas commit its entries, but it applies only entries
+ * that are on its own disk. So it transfers leadership (leadership-transfer.ts). A follower with a hung disk starts no
+ * election, because it could not store its vote.
  *
- * Only time in which this process ran is counted, so a pause or a busy main thread is not mistaken for a hung disk.
- * Every completed write restarts the count: a slow disk that makes progress does not count as hung.
+ * The timeout counts only the time in which this process ran, so a pause or a busy main thread is not mistaken for a
+ * hung disk. Every completed write restarts it, so a slow disk does not count as hung either.
  */
 
 import type { Raft } from "./raft.ts";
@@ -21,8 +21,8 @@ export function isDiskSuspect({ disk, now }: Raft): boolean {
 }
 
 /**
- * Detects a hung disk. Called at every tick. `ranMs` is how long this process has run with writes pending since the
- * last tick.
+ * Detects a hung disk. Called at every tick. `ranMs` is the time since the last tick during which this process was
+ * running and had writes pending.
  */
 export function checkForHungDisk(raft: Raft, ranMs: number): void {
   const { disk, now } = raft;

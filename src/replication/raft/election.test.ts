@@ -125,7 +125,7 @@ test("when all replicas start together, a replica with a lower id waits a limite
   assert.equal(alone.raft.role, "leader");
 });
 
-test("at startup, a replica stops waiting for the preferred leader if that replica's log is too old to win, or a leader appears", () => {
+test("at startup, a replica stops waiting for the preferred leader once that one cannot win, or another leader appears", () => {
   for (const kind of ["vote-request", "append"] as const) {
     const replica = new Replica({ isCommonStart: true, log: [1, 1] });
     replica.receive(kind, 3, 2);

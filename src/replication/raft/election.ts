@@ -41,8 +41,8 @@ const notReadyElectionDelayMs = 2 * raftTimes.electionTimeoutSpreadMs;
 /** The longest back-off after failed elections, in units of `electionTimeoutSpreadMs`: about 5 s. */
 const backoffFactorMax = 31;
 /**
- * The cap on the write latency that a candidate assumes for the voters' disks. A longer write of its own suggests a
- * hung disk, and says nothing about theirs.
+ * A candidate assumes that the voters' disks are as slow as its own, but only up to this write latency. A slower write
+ * suggests that its own disk hung, which says nothing about theirs.
  */
 const assumedWriteMsMax = 1_500;
 
@@ -51,8 +51,8 @@ function countHigherIdVoters({ log, config }: Raft, without: ReplicaId | undefin
 }
 
 /**
- * The extra election delay of a replica that is not ready to serve clients, which lets others campaign first. If no
- * other replica can win, it still becomes leader, until it can transfer leadership.
+ * Returns the extra election delay for a replica that is not ready to serve clients, so that others campaign first. If
+ * none of them can win, this replica still becomes leader, and transfers the leadership when it can.
  */
 function extraElectionDelayMs(raft: Raft): number {
   return canServe(raft) ? 0 : notReadyElectionDelayMs;
@@ -66,9 +66,9 @@ function resetElectionTimer(raft: Raft): void {
 }
 
 /**
- * The extra election timeout after `candidacies` failed elections, which doubles each time. Without it, slow votes
- * would keep arriving after their election has timed out, and each new election would cost the voters further disk
- * writes.
+ * Returns the extra election timeout after `candidacies` failed elections; it doubles with each failure. Without it,
+ * slow votes would keep arriving after their election has timed out, and each new election would cost the voters
+ * further disk writes.
  */
 function electionBackoffMs(candidacies: number): number {
   return Math.min(2 ** candidacies - 1, backoffFactorMax) * raftTimes.electionTimeoutSpreadMs;
@@ -155,11 +155,11 @@ function requestVotes(raft: Raft, pre: boolean, transfer: boolean): void {
 
 /**
  * Extends the election timeout by `tookMs`, the time that it took to write the current term and vote to disk. Other
- * replicas can hear of the term only after that write. Without the extension, a candidate with a slow disk would start
- * election after election before anyone had heard of the previous one.
+ * replicas hear of the term only after that write. Without the extension, a candidate with a slow disk would start one
+ * election after another before anyone had heard of the previous one.
  *
- * A candidate adds twice that time again for the voters' disks, because a voter may have to write its own candidacy
- * before it writes its vote.
+ * A candidate adds another two times `tookMs` for the voters' disks. A voter may need two writes: one for its own
+ * candidacy, and one for its vote.
  */
 export function extendElectionTimeout(raft: Raft, tookMs: number): void {
   if (raft.leader !== undefined) return;
@@ -173,8 +173,8 @@ export function decideIfCandidate(raft: Raft): void {
 }
 
 function decideElection(raft: Raft): void {
-  // Do not become leader before the term is durable. Otherwise a learner could hear of the term, and after a crash this
-  // replica could begin the same term again.
+  // Do not become leader before the new term is on disk. Otherwise a learner could receive messages of this term, and
+  // after a crash this replica could forget the term and lead it a second time.
   if (raft.role === "candidate" && !isHardStateDurable(raft)) return;
   const result = tallyElection(raft.ballots, present(raft.log.members, "a candidate knows the members"));
   if (result === "open") return;
@@ -212,12 +212,13 @@ function becomeLeader(raft: Raft): void {
     leases: new Map(),
     formerLeasesExpireAt: raft.now + (raft.leasesDrained ? 0 : formerLeaseWaitMs(raft)),
   };
-  // A term's first entry repeats the current membership. It changes nothing, but every replica that holds it then knows
-  // the members. And unlike a no-op, it cannot be lost unnoticed with a torn end of the log (recovery.ts).
+  // A new leader's first entry repeats the current membership, instead of being Raft's usual no-op. Every replica that
+  // holds it then knows the members. Also, a replica cannot lose such an entry unnoticed when the end of its log is
+  // torn (recovery.ts).
   const payload = encodeMembership(present(raft.log.members, "a leader knows the members"));
   raft.log.append({ index: termStartIndex, term: raft.term, kind: "membership", payload });
-  // Even if this replica's log was torn, it now has all committed entries: it has won either without counting its own
-  // vote, or with the vote of every voter that can vote.
+  // Winning proves that this replica has all committed entries, even if the end of its log was damaged. In that case it
+  // has won either without counting its own vote, or with the votes of all voters that are able to vote.
   clearDoubt(raft);
   raft.effects.push({ kind: "leadership" });
   broadcastRound(raft);
@@ -225,8 +226,8 @@ function becomeLeader(raft: Raft): void {
 }
 
 /**
- * Whether this vote request is part of a leadership transfer. A leader disbelieves that claim from a replica that is no
- * longer a member.
+ * Whether this vote request is part of a leadership transfer. A leader ignores the request's `transfer` flag if the
+ * sender is no longer a member.
  */
 function isTransferElection({ leaderState }: Raft, { transfer, from }: VoteRequest): boolean {
   return transfer && (leaderState === undefined || leaderState.progress.has(from));
@@ -253,7 +254,8 @@ export function handleVoteRequest(raft: Raft, message: VoteRequest): void {
   const leasesDrained = !message.pre && hasDrainedLeases(raft, message.term);
   if (!message.pre && message.term > raft.term) becomeFollower(raft, message.term, undefined);
   const ballot = decideBallot(raft, message);
-  // Stop waiting for the preferred leader to campaign, because its log may be too old to win.
+  // At startup, replicas wait for the preferred leader to campaign first. Stop waiting after refusing a vote, because
+  // the preferred leader's log may be too old to win.
   if (ballot === "refused") raft.yieldsUntil = raft.now;
   const reply = {
     ...envelope(raft, message.from),
@@ -274,8 +276,8 @@ export function handleVoteRequest(raft: Raft, message: VoteRequest): void {
     resetElectionTimer(raft);
     raft.effects.push({ kind: "event", event: { kind: "vote-granted", term: raft.term, to: message.from } });
   }
-  // Even an abstention is sent only after the new term is durable. It promises that this replica will not recover, or
-  // acknowledge entries, in an older term.
+  // Even an abstention is sent only after the new term is durable, because the candidate relies on it. It promises that
+  // this replica will not complete a recovery, or acknowledge entries, in an older term.
   sendAfterHardState(raft, reply);
 }
 
@@ -288,10 +290,11 @@ function decideBallot(raft: Raft, { pre, from, term: asked, lastIndex, lastTerm 
   const free = pre || votedFor === undefined || votedFor === from;
   if (!free) return "refused";
   if (log.isUpToDate(lastIndex, lastTerm)) return doubtful ? "doubtful" : "granted";
-  // This replica's log is newer than the candidate's. A voter refuses. A learner abstains instead, because it cannot
-  // campaign itself, and a candidate that needed its vote could wait forever. That is safe: if any of the newer entries
-  // is committed, a majority of the voters refuses anyway. They hold the first entry of that term, which cannot be lost
-  // with a torn end of the log.
+  // This replica's log is newer than the candidate's, so a voter refuses. A learner abstains instead: it cannot
+  // campaign itself, so its refusal could block the election forever.
+  //
+  // Abstaining is safe. If any of the newer entries is committed, a majority of the voters holds the first entry of
+  // that term, and refuses anyway. A torn write at the end of a log cannot lose that first entry.
   const { members } = log;
   return members !== undefined && !isVoter(members, config.id) ? "abstained" : "refused";
 }
@@ -306,8 +309,8 @@ export function handleVoteReply(raft: Raft, message: VoteReply): void {
   }
   if (!refused && message.leasesDrained && message.term === raft.term) {
     raft.leasesDrained = true;
-    // This vote may arrive after the election was won. It still shows that the former leader's leases have expired, so
-    // stop waiting for them.
+    // A vote that reports that the former leader's leases have expired may arrive after the election was won. The new
+    // leader can then stop waiting for those leases.
     if (raft.leaderState !== undefined) endFormerLeaseWait(raft, raft.leaderState);
     advanceCommit(raft);
   }

@@ -1,9 +1,12 @@
 /**
- * Leadership transfer (thesis 3.10). A leader prefers to hand over to the follower with the highest id, once that
- * follower has been caught up for long enough without interruption, and if it answers about as fast as the others.
- * The waiting time and a cool-down prevent an unstable replica from moving the leadership back and forth. A leader
- * that cannot serve, or whose disk hangs, transfers to any replica that can. Before each transfer the leader lets its
- * leases expire (leases.ts).
+ * Leadership transfer (Raft thesis, section 3.10).
+ *
+ * The follower with the highest id is the preferred leader. The leader hands over to it once it has been caught up for
+ * long enough without interruption, and if it answers about as fast as the others. This waiting time, and a cool-down
+ * between transfers, keep an unstable replica from moving the leadership back and forth.
+ *
+ * A leader that cannot serve clients, or whose disk hangs, transfers to any replica that can serve them. Before each
+ * transfer the leader lets its cache leases expire (leases.ts).
  */
 import { present } from "../../lib/assert.ts";
 import type { ReplicaId } from "../../lib/units.ts";
@@ -27,8 +30,8 @@ import { raftTimes } from "./raft-times.ts";
 /** A follower counts as caught up if it lacks at most this many entries. */
 const caughtUpLagEntriesMax = 1_000;
 /**
- * Leadership is not transferred to a follower whose response time exceeds the fastest follower's times this factor,
- * plus `targetLatencyMarginMs`.
+ * A follower is too slow to become the leader if its response time exceeds `fastest * targetLatencyFactorMax +
+ * targetLatencyMarginMs`, where `fastest` is the fastest follower's response time.
  */
 const targetLatencyFactorMax = 2;
 const targetLatencyMarginMs = 20;
@@ -59,8 +62,8 @@ function chooseTransferTarget(raft: Raft, leaderState: LeaderState): ReplicaId |
 }
 
 /**
- * For `forMs`, starts no transfer whose only reason is that a follower has a higher id. A transfer in progress
- * continues, and a leader that cannot serve clients may still transfer.
+ * Postpones by `forMs` any transfer that would only move the leadership to a follower with a higher id. A transfer in
+ * progress continues, and a leader that cannot serve clients may still transfer.
  */
 export function postponeTransfer({ leaderState, now }: Raft, forMs: number): void {
   if (leaderState !== undefined)
@@ -75,8 +78,8 @@ export function transferLeadership(raft: Raft, leaderState: LeaderState): void {
 }
 
 function beginTransfer(raft: Raft, leaderState: LeaderState, target: ReplicaId): void {
-  // The deadline allows for all leases to expire (no new ones are granted from now on), and then for the target's
-  // election.
+  // Set a deadline that leaves time for all cache leases to expire, and then for the target to win its election. No new
+  // leases are granted from now on.
   leaderState.transfer = {
     to: target,
     stage: "draining",
@@ -112,8 +115,9 @@ function findHigherIdTarget(raft: Raft, leaderState: LeaderState): ReplicaId | u
 }
 
 /**
- * Whether the follower responds much more slowly than another follower, even one that is currently down. As leader, it
- * would delay every order, and it would not hand leadership back when the faster follower returns.
+ * Whether the follower `peer` responds much more slowly than the fastest other follower, even if that one is currently
+ * down. Such a follower makes a bad leader: it would delay every order, and would not give up leadership when the
+ * faster one returns.
  */
 function isFollowerSlow(raft: Raft, { progress }: LeaderState, peer: ReplicaId): boolean {
   let fastestMs = Number.POSITIVE_INFINITY;
@@ -124,8 +128,8 @@ function isFollowerSlow(raft: Raft, { progress }: LeaderState, peer: ReplicaId):
 
 /**
  * Chooses the successor of a leader that cannot serve clients, because its state machine is incomplete or its disk is
- * full. Any caught-up voter will do, without the usual waiting time. But if most disks are full, a successor could
- * commit nothing either, so the leader stays and at least answers reads.
+ * full. Any caught-up voter will do, even one that has only just caught up. If most replicas' disks are full, a
+ * successor could not commit anything either. The leader then stays, so that it can at least answer reads.
  */
 function targetForUnfitLeader(raft: Raft, leaderState: LeaderState): ReplicaId | undefined {
   if (raft.now < leaderState.nextForcedTransferAt || (raft.stateMachineReady && !majorityHasDiskSpace(raft)))
@@ -142,16 +146,16 @@ function findCaughtUpVoter(raft: Raft, leaderState: LeaderState): ReplicaId | un
 }
 
 /**
- * Chooses the successor of a leader whose disk hangs: the highest id among the followers that have stored entries which
- * the leader's disk has not. Those followers must form a majority by themselves, because the leader could not write its
- * vote. Otherwise the leader stays, and at least confirms reads.
+ * Chooses the successor of a leader whose disk hangs. The candidates are the followers that have stored more entries
+ * than the leader's disk, and the one with the highest id is chosen. The leader cannot write a vote, so the candidates
+ * must form a majority without it. If they do not, the leader stays, so that it can at least confirm reads.
  */
 function targetForHungDisk(raft: Raft, leaderState: LeaderState): ReplicaId | undefined {
   if (raft.now < leaderState.nextForcedTransferAt) return undefined;
   const healthy = peerIds(raft).filter((peer) => {
     const progress = progressOf(raft, peer);
-    // Exclude followers that restarted and may still lack entries that they had acknowledged. Their votes count only if
-    // all voters agree, and the leader's hung disk prevents it from voting.
+    // Exclude followers that have restarted and may still lack entries that they had acknowledged. Such a follower's
+    // vote counts only in a unanimous election, which is impossible while the leader's hung disk keeps it from voting.
     const isCaughtUp = progress.match >= progress.catchUpIndex;
     return (
       countsTowardMajority(progress) &&
@@ -164,8 +168,8 @@ function targetForHungDisk(raft: Raft, leaderState: LeaderState): ReplicaId | un
     return undefined;
   const ready = healthy.findLast((peer) => progressOf(raft, peer).caughtUpSince !== undefined);
   if (ready !== undefined || raft.disk.pendingMs < raftTimes.diskHangsLongMs) return ready;
-  // No follower with a working disk is ready to lead. Choose one anyway: it will probably become ready before the
-  // leader's disk responds.
+  // No follower with a working disk is caught up and able to serve clients. Choose one anyway: it will probably be
+  // ready before the leader's hung disk responds.
   return healthy.at(-1);
 }
 
@@ -177,8 +181,9 @@ export function advanceTransfer(raft: Raft, leaderState: LeaderState): void {
   const { transfer } = leaderState;
   if (transfer === undefined || transfer.stage === "timeout-now-sent") return;
   if (transfer.stage === "draining") {
-    // Draining the leases helps only if this leader can then report that in its vote (leases.ts). With a hung disk, the
-    // vote would come too late. So skip the wait here; the new leader will wait instead.
+    // Normally the leader waits for its cache leases to expire, and says so in its vote, so that its successor need not
+    // wait (leases.ts). With a hung disk, that vote would come too late. So skip the wait here; the successor will wait
+    // instead.
     if (!isDiskHung(raft) && !allLeasesExpired(raft, leaderState)) return;
     transfer.stage = "catching-up";
     transfer.deadline = raft.now + targetElectionTimeoutMs;

@@ -1,6 +1,9 @@
 /** Timing of the leases that let front-ends answer from their caches. Times are in milliseconds of monotonic clocks. */
 export const leaseTimes = {
-  /** The maximum duration of a lease, counted from when the leader *sent* the heartbeat that a majority confirmed. */
+  /**
+   * The maximum duration of a lease. It is counted from when the leader sent its latest heartbeat that a majority has
+   * answered, and not from when the answers arrived.
+   */
   leaseMs: 250,
   renewEveryMs: 50,
   /**

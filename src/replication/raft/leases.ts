@@ -46,8 +46,8 @@ export function allLeasesExpired(raft: Raft, leaderState: LeaderState): boolean 
 }
 
 /**
- * Whether this replica can assure the candidate for the term `candidacy`, in its vote, that all leases have expired.
- * Only the leader of the directly preceding term can know that.
+ * Whether this replica's vote may tell the candidate that all leases have expired. `candidacy` is the candidate's term.
+ * Only the leader of the term just before it can know that.
  */
 export function hasDrainedLeases(raft: Raft, candidacy: Term): boolean {
   const { leaderState } = raft;

@@ -104,15 +104,15 @@ export class LogView {
     return this.#memberships.membersAt(index);
   }
 
-  /** Whether the membership is known from the entries up to `index`. */
+  /** Whether the log entries up to `index` are enough to tell who the group's members are. */
   knowsMembersAt(index: LogIndex): boolean {
     const [first] = this.#memberships.runs;
     return first !== undefined && first.from <= index;
   }
 
   /**
-   * Returns the index of the last of the consecutive membership entries that directly follow `index`, or `index` itself
-   * if the next entry is not a membership entry.
+   * Skips over any membership entries that directly follow `index`. Returns the index of the last one skipped, or
+   * `index` itself if there are none.
    */
   skipMemberships(index: LogIndex): LogIndex {
     const { runs } = this.#memberships;
@@ -157,7 +157,8 @@ export class LogView {
       if (run.term <= limit) return logIndex(end);
       end = run.from - 1;
     }
-    // Entries before the first run are of the base's term.
+    // No stored run of terms matched. What remains is the log's base (the last compacted entry) and any following
+    // entries of the same term.
     return end >= this.#base.index && this.#base.term <= limit ? logIndex(end) : undefined;
   }
 

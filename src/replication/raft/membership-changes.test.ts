@@ -87,7 +87,7 @@ test("a new member stays a learner until its addition is committed and it has ca
   assert.deepEqual(voterIds(replica), [1, 2, 3, 4]);
 });
 
-test("a follower whose log lacks the membership does not count towards a commit, and the leader appends the membership again", () => {
+test("a follower that does not know the membership is not counted for commits, so the leader appends the membership entry again", () => {
   const replica = establishedLeader();
   replica.propose();
   const { lastIndex } = replica.raft.log;

@@ -55,8 +55,8 @@ export function findChangeRefusal(raft: Raft, change: MembershipChange): ChangeR
 }
 
 /**
- * Whether the learner has caught up, has a complete state, and holds every entry that it may have acknowledged before
- * a restart.
+ * Whether a learner may become a voter. It must have caught up, have a complete state, and hold every entry that it may
+ * have acknowledged before a restart.
  */
 function isPromotable(progress: Progress | undefined): boolean {
   return progress?.caughtUpSince !== undefined && progress.match >= progress.catchUpIndex;
@@ -85,7 +85,7 @@ function isMajorityResponsive(
     }
     const progress = leaderState.progress.get(id);
     if (progress === undefined || !isResponsive(progress, raft.now) || !progress.knowsMembers) continue;
-    // This follower accepts no entry until it has installed a snapshot.
+    // Do not count a follower that needs a snapshot: it accepts no entry until it has installed one.
     if (progress.mode === "snapshot") continue;
     if (progress.readiness === "ready" || (progress.readiness === "not-ready" && !needsState)) answering++;
   }

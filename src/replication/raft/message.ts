@@ -40,10 +40,10 @@ export interface VoteRequest extends Envelope {
 }
 
 /**
- * A voter's answer.
+ * A voter's answer to a vote request. Besides Raft's `granted` and `refused`, there are:
  *
- * - `doubtful`: the vote is granted, but the voter has cut a torn tail and may lack entries that it had acknowledged
- *   (see `tally`).
+ * - `doubtful`: the vote is granted, but the voter found the end of its log damaged, so it may lack entries that it had
+ *   acknowledged (see `tally`).
  * - `abstained`: the voter cannot vote, so the candidate must not wait for it. Either it lost its disk and has not
  *   recovered (recovery.ts), or it is a learner with a newer log.
  */
@@ -53,8 +53,8 @@ export interface VoteReply extends Envelope {
   readonly kind: "vote-reply";
   readonly pre: boolean;
   /**
-   * The candidate's incarnation in the request that this answers. A candidate that lost its disk may campaign again in
-   * the same term with a different log, and must not count votes from before.
+   * The candidate's incarnation number, copied from its vote request. A candidate that lost its disk may campaign again
+   * in the same term with a different log, and must not count votes meant for its earlier incarnation.
    */
   readonly requestIncarnation: number;
   readonly ballot: Ballot;
@@ -80,8 +80,8 @@ export interface Append extends Envelope {
    */
   readonly round: number;
   /**
-   * Tells a restarted follower that it has caught up. It is the follower's incarnation if the follower again holds
-   * every entry that it may have acknowledged before the restart, and otherwise 0.
+   * Tells a restarted follower that it has caught up: it again holds every entry that it may have acknowledged before
+   * the restart. The value is then the follower's incarnation number, and otherwise 0.
    */
   readonly caughtUpIncarnation: number;
 }
@@ -110,8 +110,8 @@ interface Reply extends Envelope {
   readonly readiness: Readiness;
   readonly diskSpace: DiskSpace;
   /**
-   * Whether the durable part of the follower's log contains the membership. If not, the follower is not counted in any
-   * majority.
+   * Whether the follower has durably stored a log entry that lists the cluster's members. A follower without one is not
+   * counted in any majority.
    */
   readonly knowsMembers: boolean;
 }
@@ -151,8 +151,9 @@ export interface TimeoutNow extends Envelope {
 }
 
 /**
- * Sent to all other replicas by one that has lost its log. It asks for a *recovery barrier*: a log index, confirmed by
- * every other member, up to which it must copy the log before it may vote again (recovery.ts).
+ * Sent to all other replicas by a replica that has lost its log. It asks for a *recovery barrier*: the log index up to
+ * which the sender must copy the log before it may vote again. Every other member must have confirmed that index
+ * (recovery.ts).
  */
 export interface RecoverRequest extends Envelope {
   readonly kind: "recover-request";
@@ -160,22 +161,22 @@ export interface RecoverRequest extends Envelope {
 
 export interface RecoverGrant extends Envelope {
   readonly kind: "recover-grant";
-  /** The recovering replica's incarnation in the `RecoverRequest` that this answers. */
+  /** The recovering replica's incarnation number, copied from the `RecoverRequest` that this message answers. */
   readonly requestIncarnation: number;
   /**
-   * The index up to which the recovering replica must copy the log: the leader's last index at the start of a heartbeat
-   * round that all other members confirmed.
+   * The index up to which the recovering replica must copy the log before it may vote again. It is the leader's last
+   * log index at the start of a heartbeat round that all other members acknowledged.
    */
   readonly index: LogIndex;
 }
 
 /**
- * Tells a replica that its incarnation number is lower than one it has used before, because it lost its counter. Its
- * peers ignore it until it restarts with a higher number.
+ * Tells a replica that its incarnation number (its count of starts) is lower than one that it has used before, which
+ * means that it lost its counter. Its peers ignore it until it restarts with a higher number.
  */
 export interface StaleIncarnation extends Envelope {
   readonly kind: "stale-incarnation";
-  /** The highest incarnation number that the sender has seen from the receiver. */
+  /** The highest incarnation number (which counts a replica's starts) that the sender has seen from the receiver. */
   readonly newestKnown: number;
 }
 

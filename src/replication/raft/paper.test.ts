@@ -267,7 +267,7 @@ test("figure 2: a delayed request does not delete entries that the log already h
   assert.deepEqual(matches, [3, 1], "an acknowledgement says no more than what was in the request");
 });
 
-test("figure 2: a follower's commit index never passes the last entry that the append message confirmed", () => {
+test("figure 2: a follower commits only entries that an append message has shown to match the leader's log", () => {
   const replica = new Replica({ log: [1, 1, 1] });
   replica.receive("append", 2, 2, { prevIndex: logIndex(1), prevTerm: term(1), commit: logIndex(3) });
   assert.equal(replica.raft.commit, 1);

@@ -1,9 +1,10 @@
 /**
  * Ensures that a replica sends no vote or acknowledgement before the state behind it is on disk.
  *
- * All changes of a step are written together, as one write with a sequence number (its *ticket*). A message that makes
- * a promise (a vote, an acknowledgement, a candidacy) is held until the write that it depends on is durable. All other
- * messages leave at once, so a leader's appends travel while its own disk is still writing.
+ * All changes of one step of the Raft state machine go to disk as one write, which has a sequence number (its
+ * *ticket*). A message that makes a promise (a vote, an acknowledgement, a candidacy) is held until the write that it
+ * depends on is durable. All other messages leave at once, so a leader's appends travel while its own disk is still
+ * writing.
  */
 import { assert } from "../../lib/assert.ts";
 import { type LogIndex, logIndex } from "../../lib/units.ts";
@@ -61,14 +62,15 @@ export function truncateLog(raft: Raft, from: LogIndex): void {
   raft.log.truncate(from);
   if (raft.durable >= from) raft.durable = logIndex(from - 1);
   if (raft.firstUnwritten > from) raft.firstUnwritten = from;
-  // Pending writes may contain truncated entries. When such a write completes, only the entries before `from` count as
-  // durable.
+  // Writes that are still in progress may contain the entries just removed. When such a write completes, only its
+  // entries before `from` may count as durable.
   for (const write of raft.pendingWrites) if (write.lastIndex >= from) write.lastIndex = logIndex(from - 1);
 }
 
 /**
- * Updates the log after a snapshot up to `base` was installed. If the log contains the entry `base`, it is kept.
- * Otherwise it is emptied to continue after `base`, and the current term and vote are written again.
+ * Updates the log after a snapshot up to the entry `base` was installed. If the log contains that entry, the log is
+ * kept. Otherwise the log is emptied, so that it continues after `base`, and the current term and vote are written
+ * again.
  */
 export function restoreLog(raft: Raft, base: LogBase): void {
   if (base.index < raft.log.base.index) return;
@@ -116,8 +118,10 @@ function nextTicket(raft: Raft): number {
 }
 
 /**
- * Handles the completion of all writes up to `ticket`. Their entries are now durable, except those that were truncated
- * meanwhile. Comparing terms would not be enough to detect that: entries can be truncated and then appended again
+ * Handles the completion of all disk writes up to the sequence number `ticket`. Their entries are now durable, except
+ * those that were truncated meanwhile.
+ *
+ * Comparing terms would not be enough to detect a truncation: entries can be truncated and then appended again
  * unchanged while a write is pending (the ABA race known from etcd's Raft).
  */
 export function handlePersisted(raft: Raft, ticket: number): void {
@@ -138,7 +142,10 @@ export function handlePersisted(raft: Raft, ticket: number): void {
   advanceCommit(raft);
 }
 
-/** Send the messages that waited for writes that are now durable. Drop those of older terms. */
+/**
+ * Sends the messages that were held back until a disk write became durable, if it now is. Held messages from older
+ * terms are dropped.
+ */
 function releaseHeldMessages(raft: Raft): void {
   if (raft.heldMessages.length === 0) return;
   const waiting: typeof raft.heldMessages = [];
@@ -146,7 +153,8 @@ function releaseHeldMessages(raft: Raft): void {
   for (const held of raft.heldMessages) {
     if (held.ticket > raft.persistedTicket) waiting.push(held);
     else if (held.message.term === raft.term) {
-      // Merge the acknowledgements into one, because the highest index implies the others.
+      // Merge all held acknowledgements of appends into one message: acknowledging the highest index also acknowledges
+      // the lower ones.
       if (held.message.kind === "accepted") accepted = mergeAccepted(accepted, held.message);
       else send(raft, held.message);
     }

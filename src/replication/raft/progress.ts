@@ -18,8 +18,9 @@ interface InFlightAppend {
 }
 
 /**
- * A pending request from a follower that lost its log (recovery.ts). `round` is the heartbeat round that all other
- * voters must confirm. `index` is the leader's last index at the start of that round.
+ * A follower that lost its log has asked up to which index it must catch up before it may vote again (recovery.ts). The
+ * leader answers once all other voters have confirmed the heartbeat round `round`. `index` is the leader's last index
+ * at the start of that round.
  */
 export interface BarrierRequest {
   readonly incarnation: number;
@@ -31,9 +32,12 @@ export interface Progress {
   /** False for a learner, which receives the same entries but does not count towards a majority. */
   voter: boolean;
   mode: "probe" | "pipeline" | "fetch" | "snapshot";
-  /** The follower holds all entries up to here durably. Never falls within one incarnation of the follower. */
+  /**
+   * The highest index up to which the follower holds all entries durably. It can decrease only when the follower
+   * restarts.
+   */
   match: LogIndex;
-  /** The next entry to send. */
+  /** The index of the next entry to send to this follower. */
   next: LogIndex;
   /** In `probe` mode: whether a probe is outstanding. It is cleared by the reply, or by the next heartbeat round. */
   probeSent: boolean;
@@ -53,20 +57,31 @@ export interface Progress {
    * first measured, and keeps its value while the follower is silent.
    */
   answerMs: number;
-  /** Whether the follower could lead, according to its last reply. */
+  /** Whether the follower is ready to become leader, not ready, or recovering, according to its last reply. */
   readiness: Readiness;
-  /** Whether the follower's log contains the membership, as reported by its current incarnation. */
+  /**
+   * Whether the follower's log says who the group's members are, as reported by the follower since its latest start.
+   */
   knowsMembers: boolean;
-  /** A follower whose disk is full is sent no entries. */
+  /**
+   * The follower's disk space, as it last reported it. The leader sends no entries to a follower whose disk is full.
+   */
   diskSpace: DiskSpace;
-  /** Set while a follower that lost its log is waiting to be told up to which index it must catch up (recovery.ts). */
+  /**
+   * Set while a follower that lost its log waits to be told up to which index it must catch up before it may vote again
+   * (recovery.ts).
+   */
   barrier: BarrierRequest | undefined;
-  /** When the follower last answered; and since when it has been caught up and able to lead without interruption. */
+  /**
+   * `lastContactAt` is when the follower last answered. `caughtUpSince` is since when it has continuously been caught
+   * up and able to lead.
+   */
   lastContactAt: number;
   caughtUpSince: number | undefined;
   /**
-   * The leader's last index when it first heard from the follower after the follower's latest start. Once `match`
-   * reaches this index, the follower again holds every entry that it may have acknowledged before.
+   * The leader's last log index at the time when it first heard from the follower after the follower's latest start.
+   * Once `match` reaches this index, the follower again holds every entry that it may have acknowledged before that
+   * start.
    */
   catchUpIndex: LogIndex;
 }
@@ -114,7 +129,8 @@ export function recordResponseTime(progress: Progress, round: number, now: numbe
   const { timedRound, answerMs } = progress;
   if (timedRound === undefined || round < timedRound.round) return;
   progress.timedRound = undefined;
-  // The first reply after a silence would only measure how long the follower was down, paused or cut off.
+  // Take no sample from the first reply after a silence: it would only measure how long the follower was down, paused
+  // or cut off.
   if (!isResponsive(progress, now)) return;
   const sampleMs = now - timedRound.sentAt;
   // A new sample has the weight 1/8, as in TCP's smoothed round-trip time (RFC 6298).

@@ -27,7 +27,7 @@ function quiescedFollower(commit = 1): Replica {
   return replica;
 }
 
-test("an idle leader suspends heartbeats once all followers have caught up, and steps down if they do not answer its next entry", () => {
+test("an idle leader suspends its heartbeats, and still steps down if no follower answers its next entry", () => {
   const replica = idleLeader();
   replica.propose();
   acknowledge(replica, 2);
@@ -42,7 +42,7 @@ test("an idle leader suspends heartbeats once all followers have caught up, and 
   assert.equal(replica.raft.role, "follower");
 });
 
-test("a leader keeps sending heartbeats while a lease is live, and grants no lease after it has suspended them", () => {
+test("a leader suspends its heartbeats only when no cache lease is active, and grants no lease while they are suspended", () => {
   const replica = idleLeader();
   replica.input({ kind: "lease", holder: 1, fresh: true });
   replica.input({ kind: "quiesce" });
@@ -54,7 +54,7 @@ test("a leader keeps sending heartbeats while a lease is live, and grants no lea
   assert.deepEqual(replica.takeEffects(), [{ kind: "lease-refused", holder: 2 }]);
 });
 
-test("a pre-vote request makes an idle group resume its heartbeats, and gets no vote", () => {
+test("a pre-vote request to an idle group wins no vote, and makes the leader resume its heartbeats", () => {
   const [leading, following] = [idleLeader(), quiescedFollower()];
   leading.input({ kind: "quiesce" });
   leading.takeEffects();
@@ -67,7 +67,7 @@ test("a pre-vote request makes an idle group resume its heartbeats, and gets no 
   assert.deepEqual(sent, [["append", "append"], ["wake"]]);
 });
 
-test("while heartbeats are suspended, a follower's election timeout starts only at its first wake-up, or when the suspension expires", () => {
+test("while heartbeats are suspended, a follower's election timeout does not run until it is woken or the suspension expires", () => {
   const [woken, alone] = [quiescedFollower(), quiescedFollower()];
   for (let i = 0; i < 10; i++) {
     woken.input({ kind: "wake" });

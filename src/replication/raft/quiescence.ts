@@ -33,7 +33,8 @@ function isIdle(raft: Raft, leaderState: LeaderState): boolean {
 }
 
 /**
- * Suspends the leader's heartbeats if the group is idle and the driver has allowed it. Called at the end of every step.
+ * Suspends the leader's heartbeats if the Raft group is idle and the code that drives this state machine has set
+ * `mayQuiesce`. Called at the end of every step.
  */
 export function quiesceIfIdle(raft: Raft): void {
   const { leaderState } = raft;
@@ -51,8 +52,9 @@ function suspendHeartbeatsUntil(leaderState: LeaderState, until: number): void {
 }
 
 /**
- * Postpones a follower's election timeout when the leader suspends its heartbeats. This is done by setting
- * `leaderContactAt` to a future time, so the next append, which resets that time, ends the suspension.
+ * Postpones a follower's election timeout when the leader announces that it is suspending its heartbeats. It does so by
+ * setting `leaderContactAt` to a future time. The leader's next append resets that time, which restores the normal
+ * timeout.
  */
 export function handleQuiesce(raft: Raft, { from, term, commit }: Quiesce): void {
   const { lastIndex, lastTerm } = raft.log;
@@ -64,7 +66,7 @@ export function handleQuiesce(raft: Raft, { from, term, commit }: Quiesce): void
 }
 
 /**
- * Ends a suspension of heartbeats, so that timeouts count from now. It has no effect on a replica that is not quiesced,
+ * Ends a suspension of heartbeats, so that timeouts count from now. It has no effect if heartbeats are not suspended,
  * so repeated calls cannot postpone an election.
  */
 export function endQuiescence(raft: Raft): void {

@@ -37,7 +37,7 @@ test("votes of learners do not count in an election", () => {
   assert.equal(tallyBallots([yes], makeMembership(1, 2)), "won");
 });
 
-test("an election that needs every voter, because one voter's log was torn, does not also wait for learners", () => {
+test("when a voter's torn log makes an election wait for all voters, it still does not wait for learners", () => {
   assert.equal(tallyBallots([doubtful, no], makeMembership(1, 1)), "won");
   assert.equal(tallyBallots([doubtful, yes, no], makeMembership(2, 1)), "won");
 });

@@ -29,11 +29,11 @@ export type ElectionResult = "won" | "lost" | "open";
 /**
  * Returns the result of an election so far. Only ballots of voters count.
  *
- * A voter whose log had a torn end may have lost an entry that it had acknowledged, so its vote is *doubtful*. Doubtful
- * votes count only if every voter that does not abstain grants its vote. Then any other holder of that entry has voted
- * too, so the winner's log is at least as up to date as that holder's. The entry can thus be lost only if more than a
- * minority of the disks fail: those of the abstaining voters, and all others that held it. (The write-ahead log ensures
- * that membership entries cannot be lost with a torn end.)
+ * A vote is *doubtful* if a crash tore the end of the voter's log, because that voter may have lost an entry that it
+ * had acknowledged. Doubtful votes count only if every voter either grants its vote or abstains. Every non-abstaining
+ * voter that still has the lost entry has then voted for the winner, so the winner's log is at least as up to date. So
+ * the entry is lost only if a majority of the disks fail: the disks of the abstaining voters, and of all other voters
+ * that had the entry. (A torn end cannot lose a membership entry: the write-ahead log ensures that.)
  */
 export function tallyElection(ballots: ReadonlyMap<ReplicaId, Ballot>, members: Membership): ElectionResult {
   const count = { granted: 0, doubtful: 0, refused: 0, abstained: 0 };

@@ -1,20 +1,20 @@
 /** Timeouts and intervals of the Raft protocol, in milliseconds of a monotonic clock. */
 export const raftTimes = {
   /**
-   * The interval between ticks of the Raft core while it is busy. When idle, it ticks less often (tick-rest.ts). The
-   * timeouts are multiples of this.
+   * The interval at which the Raft core's timer fires while the group is busy. It fires less often when the group is
+   * idle (tick-rest.ts). All timeouts are multiples of this interval.
    */
   tickMs: 10,
   heartbeatMs: 50,
   /**
-   * The longest time for which an idle group suspends its heartbeats (quiescence.ts). Normally the market's next tick
-   * command, appended once a second, ends the suspension first.
+   * The longest time for which an idle Raft group suspends its heartbeats (quiescence.ts). Normally the suspension ends
+   * sooner, because the market appends a tick command once a second.
    */
   quiesceMs: 1_100,
   electionTimeoutMinMs: 300,
   /**
-   * The scale of the variable part of the election timeout. To `electionTimeoutMinMs`, a follower adds half of this for
-   * each voter with a higher id, and a random time of up to half of this.
+   * Scales the variable part of a follower's election timeout. The timeout is `electionTimeoutMinMs`, plus half of this
+   * value for each voter with a higher id, plus a random time of up to half of this value.
    */
   electionTimeoutSpreadMs: 150,
   /**
@@ -23,9 +23,9 @@ export const raftTimes = {
    */
   diskHangsMs: 1_000,
   /**
-   * If all possible successors have had a hung disk recently too, a leader transfers leadership only after its own disk
-   * has hung for this long. Otherwise, if all disks were slow, the replicas would keep passing leadership around, and
-   * each election causes more writes.
+   * Replaces `diskHangsMs` if the disks of all possible successors have hung recently too: the leader then transfers
+   * leadership only after its own disk has hung for this long. Otherwise replicas with slow disks would keep passing
+   * leadership around, and each election causes more writes.
    */
   diskHangsLongMs: 3_000,
   /** After a disk hang, a replica is not made leader for this long. */

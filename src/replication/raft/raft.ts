@@ -1,9 +1,9 @@
 /**
- * The state of one replica (Ongaro & Ousterhout, USENIX ATC 2014; chapter numbers beside the rules refer to Ongaro's
- * thesis). It is plain data. The rules are functions over it in the other files of this folder.
+ * The Raft state of one replica, as plain data. The other files of this folder implement Raft's rules as functions over
+ * this state. See Ongaro & Ousterhout, USENIX ATC 2014. Chapter numbers in comments refer to Ongaro's thesis.
  *
- * Imports go in one direction: messages and the log (message.ts, log-view.ts), then this state, then the rules, then
- * `step`, the only entry point.
+ * Each of these layers imports only earlier ones: messages and the log (message.ts, log-view.ts), this state, the
+ * rules, and `step`, which is the only entry point.
  */
 import { assert } from "../../lib/assert.ts";
 import type { Random } from "../../lib/random.ts";
@@ -30,8 +30,8 @@ export interface RaftConfig {
 }
 
 /**
- * A disk write that has not completed yet. Its completion makes the log durable up to `lastIndex`, which is lowered if
- * entries of the write are truncated meanwhile.
+ * A disk write that has not completed yet. When it completes, the log is durable up to `lastIndex`. If the log is
+ * truncated during the write, `lastIndex` is lowered to match.
  */
 interface PendingWrite {
   readonly ticket: number;
@@ -57,7 +57,7 @@ interface Transfer {
   deadline: number;
 }
 
-/** A lease as its leader sees it. */
+/** The leader's record of a cache lease that it has granted. */
 export interface Lease {
   /**
    * When the lease has certainly expired. To allow for clock drift, this is later than the expiry that its holder uses.
@@ -76,19 +76,20 @@ export interface LeaderState {
   round: number;
   roundsSent: { readonly round: number; readonly at: number }[];
   confirmedRound: number;
-  /** When the newest heartbeat round that a majority has answered was sent. */
+  /** The send time of the newest heartbeat round that a majority has answered. */
   confirmedAt: number;
   /**
-   * A grace period after this process was paused: the leader does not step down for lack of a majority before `until`.
-   * `round` is the newest confirmed heartbeat round, if it was sent more than an election timeout earlier.
+   * After this process was paused, the leader gives the followers until the time `until` to answer, before it steps
+   * down for lack of a majority.
+   *
+   * If the majority was already silent for an election timeout, `round` records the last confirmed heartbeat round. No
+   * further grace period is then given until a newer round is confirmed.
    */
   grace: { readonly round: number | undefined; readonly until: number };
   nextHeartbeatAt: number;
-  /**
-   * Whether the leader may suspend its heartbeats when the group becomes idle. The next field is when the latest
-   * suspension ends or ended.
-   */
+  /** Whether the leader may suspend its heartbeats when the group becomes idle. */
   mayQuiesce: boolean;
+  /** When the latest suspension of heartbeats ends or ended. */
   quiescedUntil: number;
   /**
    * The linearizable reads that wait for a majority to answer the current heartbeat round. Reads that arrive meanwhile
@@ -101,37 +102,37 @@ export interface LeaderState {
   transfer: Transfer | undefined;
   nextTransferAt: number;
   /**
-   * The earliest time at which a leader that is unfit to lead (for example because its disk is full) may try another
-   * transfer.
+   * The earliest time at which a leader that is unfit to lead, for example because its disk is full, may try again to
+   * transfer leadership.
    */
   nextForcedTransferAt: number;
-  /**
-   * The live leases, keyed by holder number. The next field is when all leases of former leaders will have expired
-   * (leases.ts).
-   */
+  /** The live leases, keyed by holder number. */
   readonly leases: Map<number, Lease>;
+  /** When all leases that former leaders granted will have expired (leases.ts). */
   formerLeasesExpireAt: number;
 }
 
 /** The state of a replica that is recovering from a lost log (recovery.ts). */
 export interface Recovery {
   /**
-   * The index up to which this replica must copy the log before it has recovered, and the newest term in which a leader
-   * granted such an index. If several were granted, the lowest index is kept. Any single grant is sufficient, because
-   * the replica neither votes nor counts meanwhile. A higher index might never be reached, because another leader's
-   * entries may no longer exist anywhere.
+   * A leader tells a recovering replica up to which index it must copy the log before it has recovered. `index` is the
+   * lowest such answer, and `term` is the newest term in which one was given.
+   *
+   * Any one answer is sufficient, because the replica neither votes nor counts towards majorities meanwhile. The lowest
+   * is kept because a higher index may never be reached: a former leader's entries may no longer exist anywhere.
    */
   barrier: { readonly index: LogIndex; readonly term: Term } | undefined;
   nextRequestAt: number;
   /**
-   * The replica has caught up, and is recording that on disk. Until that is durable, it must not count towards
-   * majorities: after a restart it would begin to recover again, and disown what it had acknowledged.
+   * The replica has caught up after losing its log, and is recording that on disk. It must not count towards majorities
+   * until that record is durable. Otherwise a restart would begin the recovery again, and the acknowledgements given
+   * meanwhile would be void.
    */
   caughtUp: boolean;
 }
 
 export interface DiskHealth {
-  /** How long writes have been pending without any of them completing. */
+  /** For how long the disk has had pending writes without completing any of them. */
   pendingMs: number;
   /** When the disk last went from having no pending writes to having one. */
   busySince: number;
@@ -146,13 +147,13 @@ export interface Raft {
   readonly config: RaftConfig;
   /** The current time in milliseconds, from the monotonic clock that the caller passed to `step`. */
   now: number;
-  /** The time of the last `tick`. */
+  /** When `step` last received a `tick`, the periodic timer input. */
   tickedAt: number;
   term: Term;
   votedFor: ReplicaId | undefined;
   role: "follower" | "pre-candidate" | "candidate" | "leader";
   leader: ReplicaId | undefined;
-  /** The log, which also contains the members. */
+  /** The log. The group's membership is read from it too. */
   readonly log: LogView;
   /** The membership at the end of the previous step, kept to detect changes. */
   members: Membership | undefined;
@@ -161,15 +162,16 @@ export interface Raft {
   /** The highest index that is durable on this replica. */
   durable: LogIndex;
   /**
-   * The highest index that was handed to the state machine: the smaller of `commit` and `durable`, as of the last step.
+   * The highest log index that was handed to the state machine. Each call of `step` advances it to the smaller of
+   * `commit` and `durable`.
    */
   delivered: LogIndex;
 
   /** When this replica last heard from the leader; `undefined` if there is none. */
   leaderContactAt: number | undefined;
   /**
-   * The newest heartbeat round that this follower has answered early, with a `received` message, before the round's
-   * entries were durable.
+   * A follower may answer a heartbeat with a `received` message before the entries sent with it are durable. This is
+   * the newest heartbeat round that it has answered in that way.
    */
   confirmed: { readonly term: Term; readonly round: number };
   electionAt: number;
@@ -185,24 +187,25 @@ export interface Raft {
   leasesDrained: boolean;
   leaderState: LeaderState | undefined;
   /**
-   * True if a torn end of the log was cut off, so entries that this replica had acknowledged may be missing. Its votes
-   * then count for less (see `tally`).
+   * True if a partly written (torn) end of the log was cut off, so entries that this replica had acknowledged may be
+   * missing. Its vote then counts only if all voters that do not abstain vote the same way (see `tallyElection`).
    */
   doubtful: boolean;
   /** Set while this replica recovers from a lost log, and does not count towards any majority (recovery.ts). */
   recovery: Recovery | undefined;
-  /** Whether the state machine is complete, so that entries can be applied to it. */
+  /**
+   * Whether entries can be applied to the state machine. It is false while the state machine is incomplete, as during a
+   * copy from another replica.
+   */
   stateMachineReady: boolean;
   diskSpace: DiskSpace;
   /** The newest known incarnation of each peer. */
   readonly incarnations: Map<ReplicaId, number>;
 
-  /**
-   * Whether the term or vote has changed in the current step, and must be written. The following fields track pending
-   * disk writes, and the messages that wait for them.
-   */
+  /** Whether the term or vote has changed in the current step, and must be written to disk. */
   hardStateChanged: boolean;
   firstUnwritten: LogIndex;
+  /** Disk writes are numbered with *tickets*. This is the number of the newest write that was started. */
   lastTicket: number;
   hardStateTicket: number;
   /** When the write of the current term and vote was started. */
@@ -219,8 +222,8 @@ export interface InitialState {
   readonly hardState: HardState;
   readonly log: LogView;
   /**
-   * The index of the last entry that the store has applied, which was therefore committed. Ignored if `doubtful` is
-   * set.
+   * The index of the last entry that the store has applied, which was therefore committed. It is ignored if the end of
+   * the log was torn (`doubtful`).
    */
   readonly commit: LogIndex;
   /**
@@ -230,7 +233,7 @@ export interface InitialState {
   readonly doubtful: boolean;
   /** True if the log was lost or damaged, so the replica's earlier votes and acknowledgements are unknown. */
   readonly recovering: boolean;
-  /** Whether the state machine contains everything up to `commit`. */
+  /** Whether the state machine has applied all log entries up to the index `commit`. */
   readonly stateMachineReady: boolean;
 }
 
@@ -239,8 +242,8 @@ const firstElectionStaggerMs = 50;
 export function createRaft(config: RaftConfig, restored: InitialState, now: number): Raft {
   assert(config.incarnation > 0, "incarnations begin at 1; 0 means none");
   assert(restored.hardState.term >= restored.log.lastTerm, "a term is durable before its entries");
-  // After a torn end was cut off, do not trust the store's applied index. The lost part may have held applied entries,
-  // and older, uncommitted entries that they had overwritten may be back in the log.
+  // If a partly written (torn) end of the log was cut off, do not treat the store's applied index as committed. The
+  // lost part may have overwritten older, uncommitted entries, which would now be back at the applied indexes.
   const applied = restored.doubtful ? 0 : restored.commit;
   const commit = logIndex(Math.max(applied, restored.log.base.index));
   assert(commit <= restored.log.lastIndex, "the store is not ahead of the log");
@@ -321,8 +324,8 @@ export function mayAppend({ leaderState }: Raft): boolean {
 }
 
 /**
- * The time since which the leader has not heard from a majority, not counting a period in which it had suspended its
- * heartbeats.
+ * Returns when the leader last heard from a majority. If the leader has since suspended its heartbeats because it was
+ * idle, returns the end of that suspension instead.
  */
 export const majoritySilentSince = ({ confirmedAt, quiescedUntil }: LeaderState): number =>
   Math.max(confirmedAt, quiescedUntil);

@@ -2,27 +2,29 @@
  * How a replica that lost its disk, or found it damaged, rejoins its group. Protocol-Aware Recovery (FAST '18)
  * describes the problem; the solution is this project's own.
  *
- * Such a replica may have voted, and may have acknowledged entries, but no longer knows. So it starts with a new
- * incarnation, does not vote, is not counted in any majority, and requests a *barrier*. A barrier is a round of a
- * leader that every *other* voter has confirmed after the request arrived. It carries the leader's term T and its
- * last index I at that time.
+ * Such a replica has forgotten which votes it gave and which entries it acknowledged. So it starts with a new
+ * incarnation number, does not vote, and is not counted in any majority. It asks the leader for a *barrier*: a round of
+ * the leader's messages that every *other* voter has confirmed after the request arrived. The barrier carries the
+ * leader's term T and its last log index I at that time. This makes the forgotten promises harmless:
  *
- * - A forgotten vote was given in a term of at most T. A candidate that still holds a vote for a later term is one of
- *   the voters that confirmed the round, and would have replied with that later term instead. From now on the replica
- *   knows T, and in terms up to T votes for nobody except a leader that it has heard.
- * - A forgotten acknowledgement can matter only for an entry that this leader has, at or below I. An older leader can
- *   no longer use the acknowledgement, because a majority without this replica has confirmed T.
+ * - A forgotten vote matters only in a term of at most T. A candidate that still held a vote for a later term would be
+ *   among the voters that answered the round, and would have replied with that later term. From now on the replica
+ *   knows T. In terms up to T, it votes only for a leader that it has heard from.
+ * - A forgotten acknowledgement matters only for an entry in this leader's log, at or below I. An older leader can no
+ *   longer use the acknowledgement, because a majority without this replica has confirmed T.
  *
- * The replica has recovered once its log durably holds everything up to I, committed without its help, and its hard
- * state holds the term and a vote for the leader that it follows. A simple majority of the others would not be enough
- * with five members: the candidate, or the only other holder of the entry, might be the one that did not answer.
+ * The replica has recovered once two things are on its disk: all entries up to I, which the others must have committed
+ * without it; and the term, with a vote for the leader that it follows.
  *
- * If several members have lost their disks, all of them must answer the round, each in its present incarnation, and
- * the members that are counted must form a majority of all. Then every majority that a lost disk was part of shares a
- * member with them. A member that answers as recovering has not been a candidate since it lost its disk. A group of
- * three with two lost disks cannot recover this way: an operator must decide.
+ * Why must every other voter confirm the round, and not just a majority? With five members, the one that did not answer
+ * might be the candidate, or the only other holder of the entry.
  *
- * The other members are those of the leader's log, once a membership entry of the leader's own term is committed
+ * If several members have lost their disks, all of them must answer the round, each in its present incarnation. The
+ * members that are not recovering must form a majority of the whole group. Then they overlap with every earlier
+ * majority that included a lost disk. A member that answers while recovering has not been a candidate since it lost its
+ * disk. A group of three with two lost disks cannot recover this way: an operator must decide.
+ *
+ * The leader takes the list of voters from its own log, once a membership entry of its own term is committed
  * (docs/design/membership.md).
  */
 import type { ReplicaId } from "../../lib/units.ts";
@@ -61,8 +63,8 @@ export function handleRecoverRequest(raft: Raft, message: RecoverRequest): void 
 }
 
 /**
- * Grants the pending requests of recovering followers whose heartbeat round all other voters have now answered. Called
- * when a follower answers a new round.
+ * Grants each pending recovery request for which all other voters have now answered a heartbeat round sent after the
+ * request. Called whenever a follower answers a new round.
  */
 export function grantRecoveryBarriers(raft: Raft, leaderState: LeaderState): void {
   for (const [peer, progress] of leaderState.progress) {
@@ -73,9 +75,10 @@ export function grantRecoveryBarriers(raft: Raft, leaderState: LeaderState): voi
 
 function grantRecoveryBarrier(raft: Raft, leaderState: LeaderState, to: ReplicaId): void {
   const { barrier } = progressOf(raft, to);
-  // Wait until the newest membership entry is committed. A replica that this log does not list as a voter need not
-  // confirm the barrier. But it might be a voter by its own log, and could be elected, until a majority holds a
-  // membership entry of this term. (Such an entry cannot be lost with a torn end of the log.)
+  // Wait until the newest membership entry is committed. Only the voters listed in this leader's log must confirm the
+  // barrier (the round of messages that lets a replica recover). Another replica might still be a voter according to
+  // its own log, and could be elected. That becomes impossible once a majority holds a membership entry of this term.
+  // (A torn write at the end of the log cannot lose such an entry.)
   if (barrier === undefined || raft.log.membersFrom > raft.commit) return;
   let voters = 1;
   let confirmed = 1;
@@ -84,8 +87,8 @@ function grantRecoveryBarrier(raft: Raft, leaderState: LeaderState, to: ReplicaI
     if (!voter) continue;
     voters++;
     if (peer === to) continue;
-    // Every other voter must have answered the round, even one that was recovering when last heard from: it may have
-    // recovered since, and may campaign.
+    // Every other voter must have answered the leader's latest round of messages. That includes a voter that was
+    // recovering when last heard from: it may have recovered since, and may start an election.
     if (round < barrier.round) return;
     if (countsTowardMajority(progress)) confirmed++;
   }
@@ -96,7 +99,8 @@ function grantRecoveryBarrier(raft: Raft, leaderState: LeaderState, to: ReplicaI
 
 export function handleRecoverGrant(raft: Raft, message: RecoverGrant): void {
   const { recovery } = raft;
-  // Ignore grants from older terms, and grants that answer a request from before this replica's last restart.
+  // A grant is the leader's answer to this replica's recovery request. Ignore grants from older terms, and grants that
+  // answer a request from before this replica's last restart.
   if (
     recovery === undefined ||
     message.term < raft.term ||
@@ -109,9 +113,9 @@ export function handleRecoverGrant(raft: Raft, message: RecoverGrant): void {
 }
 
 /**
- * Checks whether a recovering replica has copied the log up to the index that the leader granted, and if so emits the
- * `recovered` effect. Once that is on disk, the replica votes and counts towards majorities again. Called at the end of
- * each step.
+ * Ends the recovery of a replica that lost its disk, once it has copied the log up to the index that the leader named.
+ * It emits the `recovered` effect. When the recovery is recorded on disk, the replica votes and counts towards
+ * majorities again. Called at the end of each step of the Raft state machine.
  */
 export function checkRecovered(raft: Raft): void {
   const { recovery, leader } = raft;

@@ -28,8 +28,11 @@ function commonReplyFields(raft: Raft, leader: ReplicaId, round: number) {
 }
 
 /**
- * Rejects an append from the leader of an older term. The higher term in the reply makes that leader step down. So no
- * reply is sent until that term is durable: a candidate whose disk hangs cannot win, and must not depose a leader.
+ * Rejects an append from the leader of an older term. The reply carries this replica's higher term, which makes that
+ * leader step down.
+ *
+ * No reply is sent while the higher term is not durable. Otherwise a candidate whose disk hangs, and who therefore
+ * cannot win, could depose a working leader.
  */
 export function rejectStaleLeader(raft: Raft, { from, prevIndex, prevTerm }: Append): void {
   if (!isHardStateDurable(raft)) return;
@@ -69,19 +72,19 @@ export function handleAppend(raft: Raft, message: Append): void {
   commitTo(raft, message.commit < match ? message.commit : match);
   if (message.caughtUpIncarnation === raft.config.incarnation) clearDoubt(raft);
   if (match > raft.durable && isNewRound(raft, message)) {
-    // Answer the heartbeat round now, without waiting for its entries to be durable. That way a slow follower disk
-    // neither makes the leader step down nor delays reads.
+    // Answer the leader's heartbeat now, without waiting for the new entries to be durable. That way a slow follower
+    // disk neither makes the leader step down nor delays reads.
     sendAfterHardState(raft, { ...reply, kind: "received" });
   }
-  // The acknowledgement is sent only when the entries up to `match` are durable, so report whether the log contains the
-  // membership by then.
+  // The acknowledgement is sent only once the entries up to `match` are durable. So report whether this replica will
+  // know the group's members at that point.
   const knowsMembers = log.knowsMembersAt(match);
   sendAfterEntries(raft, { ...reply, kind: "accepted", knowsMembers, match }, match);
 }
 
 /**
- * Whether this is the first append of its heartbeat round, which is then recorded as answered. One early reply per
- * round is enough.
+ * Whether this is the first append that arrives in its heartbeat round. If so, records the round as answered, because
+ * the leader needs only one immediate reply per round.
  */
 function isNewRound(raft: Raft, { term, round }: Append): boolean {
   if (raft.confirmed.term === term && raft.confirmed.round >= round) return false;
@@ -90,8 +93,8 @@ function isNewRound(raft: Raft, { term, round }: Append): boolean {
 }
 
 /**
- * Clears the `doubtful` flag, once this replica again holds all entries that it may have lost with a torn end of its
- * log. Its vote then counts fully again.
+ * Clears the `doubtful` flag, which marks a replica that may have lost entries in a torn write. Call this once the
+ * replica holds all such entries again. Its vote then counts fully again.
  */
 export function clearDoubt(raft: Raft): void {
   if (!raft.doubtful) return;
@@ -116,7 +119,10 @@ export function handleAccepted(raft: Raft, message: Accepted): void {
   replicateTo(raft, message.from);
 }
 
-/** Appends a new membership entry if the follower's log contains none, and no entry after `index` would give it one. */
+/**
+ * Appends the current membership to the log again, so that a follower that does not know the members learns them. Does
+ * nothing if the follower knows them, or will receive a membership entry after `index` anyway.
+ */
 function repeatMembershipIfUnknown(raft: Raft, { knowsMembers }: Accepted | Rejected, index: LogIndex): void {
   if (!knowsMembers && index >= raft.log.membersFrom) repeatMembership(raft);
 }
@@ -124,8 +130,7 @@ function repeatMembershipIfUnknown(raft: Raft, { knowsMembers }: Accepted | Reje
 export function handleRejected(raft: Raft, message: Rejected): void {
   const progress = progressOf(raft, message.from);
   recordReply(raft, message);
-  // Ignore an outdated rejection. In particular, the logs are known to agree up to `match`, so there is no need to
-  // search before it.
+  // Ignore an outdated rejection. That includes one at or before `match`, up to which the logs are known to agree.
   if (message.prevIndex <= progress.match || message.prevIndex >= progress.next) return;
   const common = raft.log.lastIndexWithTermAtMost(message.hintIndex, message.hintTerm);
   // The last common entry was compacted, so the follower needs a snapshot.
@@ -133,8 +138,8 @@ export function handleRejected(raft: Raft, message: Rejected): void {
   else {
     const agreed = logIndex(Math.max(common, progress.match));
     probeFrom(progress, logIndex(agreed + 1));
-    // Resend the membership without waiting for the follower to accept an append. If this leader fails, the follower
-    // may have the newest log, and could not campaign without knowing the members.
+    // If the follower does not know the group's members, send them without waiting for it to accept an append. If this
+    // leader fails, that follower may have the newest log, and it could not campaign without knowing the members.
     repeatMembershipIfUnknown(raft, message, agreed);
   }
   replicateTo(raft, message.from);

@@ -137,8 +137,8 @@ class ScenarioInterpreter {
 }
 
 /**
- * Runs a scenario, and returns its text with each block's expected output replaced by the actual output. `quiet` blocks
- * print nothing.
+ * Runs a scenario, and returns its text with each block's expected output replaced by the actual output. A block of
+ * commands that is marked `quiet` prints nothing.
  */
 function runScenario(text: string): string {
   const interpreter = new ScenarioInterpreter();

@@ -166,9 +166,11 @@ function reportMembershipChange(raft: Raft): void {
 function tickLeader(raft: Raft, leaderState: LeaderState, isLate: boolean): void {
   const alone = voterCount(present(raft.log.members, "a leader knows the members")) === 1;
   const isSilent = raft.now - majoritySilentSince(leaderState) >= raftTimes.electionTimeoutMinMs;
-  // After this process was paused, the followers may still follow it, so give them one heartbeat interval to answer
-  // before stepping down. Once an election timeout has passed, this grace period is given only once per confirmed
-  // round. A shorter pause before that must not use it up.
+  // If this process was paused, the followers' silence may be its own fault. So give them one heartbeat interval to
+  // answer before stepping down.
+  //
+  // If the silence already exceeds an election timeout, this grace period is not given again until a majority confirms
+  // another heartbeat. Grace periods during a shorter silence do not count towards that limit.
   if (isLate && !(isSilent && leaderState.grace.round === leaderState.confirmedRound))
     leaderState.grace = {
       round: isSilent ? leaderState.confirmedRound : undefined,
@@ -187,7 +189,7 @@ function tickLeader(raft: Raft, leaderState: LeaderState, isLate: boolean): void
   updateTransfer(raft, leaderState);
   if (leaderState.transfer !== undefined) endQuiescence(raft);
   promoteLearner(raft, leaderState);
-  // A lease that held up a commit may have expired.
+  // A commit waits for every holder of a cache lease. One of those leases may have expired, so try to commit again.
   advanceCommit(raft);
 }
 
@@ -198,7 +200,8 @@ function propose(raft: Raft, payload: Uint8Array): void {
   const leaderState = present(raft.leaderState, "a leader's state");
   leaderState.mayQuiesce = false;
   if (leaderState.nextHeartbeatAt === leaderState.quiescedUntil) {
-    // Heartbeats were suspended, so send this entry as part of a new heartbeat round.
+    // The leader had suspended its heartbeats while it was idle. Resume them, and send the new entry with the first
+    // heartbeat.
     broadcastRound(raft);
     confirmRounds(raft);
   } else replicateToAll(raft);
@@ -229,8 +232,8 @@ function receive(raft: Raft, message: Message): void {
     case "received":
     case "accepted":
     case "rejected":
-      // Ignore replies from non-members. Their term may have grown in elections that they could not win, and must not
-      // depose this leader.
+      // Ignore replies from replicas that are not members. Their term may have grown in elections that they could not
+      // win, and that higher term must not make this leader step down.
       if (raft.leaderState?.progress.has(message.from) === false) return;
       if (message.term > raft.term) return becomeFollower(raft, message.term, undefined);
       if (message.term < raft.term || raft.leaderState === undefined) return;
@@ -257,8 +260,8 @@ function receive(raft: Raft, message: Message): void {
 }
 
 /**
- * Tells a peer that its message carried an outdated incarnation number. Usually the message was just delayed from
- * before a restart, and the peer then ignores this reply.
+ * Tells a peer that its message carried an outdated incarnation number (the number of the sender's process start).
+ * Usually the message was only delayed from before a restart, and the peer then ignores this reply.
  */
 function reportStaleIncarnation(raft: Raft, { kind, from: to }: Message): void {
   if (kind === "stale-incarnation") return;

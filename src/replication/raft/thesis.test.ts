@@ -54,7 +54,7 @@ test("thesis 3.10: if the transfer's target does not take over within an electio
   assert.equal(replica.raft.log.lastIndex, last + 1);
 });
 
-test("thesis 3.10: a leader that is asked to postpone transfers begins none until that time has passed", () => {
+test("thesis 3.10: a leader can be told to postpone leadership transfers for a given time", () => {
   const replica = new Replica();
   replica.becomeLeader();
   const forMs = 2 * raftTimes.transferCooldownMs;
@@ -104,7 +104,7 @@ test("thesis 6.2: a leader steps down if no majority answers its heartbeats for 
   assert.equal(replica.raft.role, "follower");
 });
 
-test("a leader that was paused for an election timeout waits for replies before it steps down", () => {
+test("a leader that was itself paused for an election timeout gives its followers time to reply before it steps down", () => {
   const replica = new Replica();
   replica.becomeLeader();
   acknowledge(replica, 2);
@@ -118,7 +118,7 @@ test("a leader that was paused for an election timeout waits for replies before 
   assert.equal(replica.raft.role, "follower", "nobody answers, however late its ticks are");
 });
 
-test("a leader whose event loop is blocked twice in a row still waits for replies before it steps down", () => {
+test("a leader does not step down for lack of replies merely because its own event loop stalled twice in a row", () => {
   const replica = new Replica();
   replica.becomeLeader();
   acknowledge(replica, 2);
@@ -225,7 +225,7 @@ test("thesis 9.6: a follower that has recently heard from a leader ignores pre-v
   assert.deepEqual(replica.takeSentMessages("vote-reply"), []);
 });
 
-test("a leader without other voters does not accumulate unconfirmed heartbeat rounds", () => {
+test("a leader that is the only voter does not accumulate records of heartbeat rounds", () => {
   const replica = new Replica({ members: 1 });
   replica.tick(1);
   for (let i = 0; i < 100; i++) replica.tick(raftTimes.heartbeatMs);

@@ -11,7 +11,7 @@ function followerWithLeader(): Replica {
   return replica;
 }
 
-test("a follower's timer may sleep after a heartbeat, but never past the election timeout", () => {
+test("an idle follower may pause its tick timer after a heartbeat, but never past the election timeout", () => {
   assert.equal(allowedTickSleepMs(new Replica().raft), 0);
   const replica = followerWithLeader();
   assert.equal(allowedTickSleepMs(replica.raft), raftTimes.electionTimeoutMinMs);
@@ -20,13 +20,13 @@ test("a follower's timer may sleep after a heartbeat, but never past the electio
   assert.ok(replica.now < replica.raft.electionAt);
 });
 
-test("a follower's timer stops sleeping when its leader's process has exited", () => {
+test("a follower no longer pauses its tick timer once the leader's process has exited", () => {
   const replica = followerWithLeader();
   replica.input({ kind: "peer-gone", peer: replicaId(2) });
   assert.equal(allowedTickSleepMs(replica.raft), 0);
 });
 
-test("a pending write stops the timer from sleeping, and the sleep before it does not count as a hung disk", () => {
+test("the tick timer is not paused while a disk write is pending, and an earlier pause does not count as time waiting for the disk", () => {
   const replica = followerWithLeader();
   replica.fastDisk = false;
   replica.now += 90;
@@ -36,7 +36,7 @@ test("a pending write stops the timer from sleeping, and the sleep before it doe
   assert.equal(replica.raft.disk.pendingMs, 10);
 });
 
-test("a leader's timer sleeps only while all entries are committed, and never past the next heartbeat", () => {
+test("a leader pauses its tick timer only while all entries are committed, and never past the next heartbeat", () => {
   const replica = new Replica();
   replica.becomeLeader();
   assert.equal(allowedTickSleepMs(replica.raft), 0);
@@ -48,7 +48,7 @@ test("a leader's timer sleeps only while all entries are committed, and never pa
   assert.equal(allowedTickSleepMs(replica.raft), 0);
 });
 
-test("a leader whose timer sleeps still steps down on time when its followers stop answering", () => {
+test("a leader that pauses its tick timer while idle still steps down on time when its followers stop answering", () => {
   const replica = new Replica();
   replica.becomeLeader();
   acknowledge(replica, 2);

@@ -17,8 +17,8 @@ export function allowedTickSleepMs(raft: Raft): number {
     return leaderContactAt === undefined ? 0 : Math.max(0, leaderContactAt + electionTimeoutMinMs - now);
   }
   if (raft.commit < raft.log.lastIndex || leaderState.transfer !== undefined) return 0;
-  // step.ts mistakes a sleep of a whole heartbeat interval for a process pause, and then gives the followers extra time
-  // to answer. So a leader whose followers are silent stops sleeping early enough to still step down on time.
+  // Stop sleeping if a majority has been silent for half the election timeout, so that this leader can step down on
+  // time. step.ts would mistake a long sleep for a process pause, and give the followers extra time to answer.
   if (now - majoritySilentSince(leaderState) >= electionTimeoutMinMs / 2) return 0;
   return Math.max(0, leaderState.nextHeartbeatAt - now);
 }

@@ -19,9 +19,9 @@ export interface BaseRecord extends LogBase {
   /** The number of the log's first segment file. */
   readonly segment: number;
   /**
-   * The sequence number of the first group (batch of records) whose entries belong to the log. Earlier groups in the
-   * segment date from before a reset, and only their term and vote are used. All of them were durable when this record
-   * was written.
+   * The sequence number of the first group (batch of records) whose entries belong to the log. The segment may have
+   * earlier groups, from before the log was reset. Their entries are ignored, but their term and vote still count. They
+   * were all durable when this record was written.
    */
   readonly sequence: number;
   /** The Raft membership at the last removed entry, or `undefined` if it is unknown. */
@@ -29,15 +29,18 @@ export interface BaseRecord extends LogBase {
 }
 
 /**
- * The entry after which a log continues when it is reset. Without `members`, the replica learns the membership from its
- * leader.
+ * The last entry before the new start of a log that is reset to a snapshot. If `members` is absent, the replica learns
+ * the membership from its leader.
  */
 export type ResetBase = LogBase & Partial<Pick<BaseRecord, "members">>;
 
-/** The base of a log from which nothing was ever removed. */
+/** The base record of a log that still begins at its first entry, because nothing was ever compacted. */
 const uncompactedBase: BaseRecord = { ...zeroBase, segment: 1, sequence: 0, members: undefined };
 
-/** The base record of a new log that continues after `base`. `members`: the bootstrap members of a new group. */
+/**
+ * Builds the base record, which says where a log begins, for a new log whose first entry will follow `base`. `members`
+ * is the initial membership, if the Raft group is new.
+ */
 export function initialBaseRecord(base: LogBase, members: Membership | undefined): BaseRecord {
   return { ...uncompactedBase, index: base.index, term: base.term, members };
 }

@@ -1,6 +1,5 @@
 /**
- * Compaction: which entries are removed and which remain, and that a crash at any call leaves the log either
- * as before or as after it.
+ * Tests log compaction: which entries it removes, and that it is atomic if the process crashes at any file operation.
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -115,7 +114,7 @@ test("compaction keeps the log correct when entries in an old segment were overw
   const append = (from: number, ofTerm: number) =>
     writeToLogAndModel(wal, model, { from, count: 1, term: ofTerm, bytes: 300 });
   for (let i = 1; i <= 20; i++) await append(i, 1);
-  // Write all entries from 9 on again, into later segments.
+  // Overwrite the entries from index 9 on with entries of term 2. The new versions go into later segments.
   for (let i = 9; i <= 24; i++) await append(i, 2);
   const base = await compactLogAndModel(wal, model, 9);
   assert.ok(base !== undefined && base.index < 9, `${base?.index}`);
@@ -140,7 +139,7 @@ test("after a compaction, a torn last write loses entries but never the term or 
       model.apply({ entries });
       rolled = wal.stats.segments > segments;
     }
-    // The newest segment now contains a single write (group).
+    // The last write has just started a new segment, and is the only write in it.
     const base = await compactLogAndModel(wal, model, model.lastIndex);
     assert.ok(base !== undefined);
     await wal.close();

@@ -1,11 +1,13 @@
 /**
  * Removes entries from the start of the write-ahead log. A compaction removes old segments, and a reset removes all
- * entries. Only one of these tasks runs at a time. Compaction does not delay writes.
+ * entries. Only one such task runs at a time. Compaction does not delay writes.
  *
- * Both take the same steps in the same order. First `base.json` is replaced durably, which makes the change take
- * effect. Then the in-memory index drops the removed entries, so that no new read looks for them. Then the segments are
- * deleted, oldest first, and the directory is synced. If a crash interrupts the last two steps, the next start
- * completes them.
+ * Both tasks take the same steps:
+ * 1. Durably replace `base.json`, which says where the log begins. This makes the change take effect.
+ * 2. Drop the removed entries from the in-memory index, so that no new read looks for them.
+ * 3. Delete the segments, oldest first, and sync the directory.
+ *
+ * If a crash interrupts step 2 or 3, the next start completes them.
  */
 import { type LogIndex, logIndex } from "../../lib/units.ts";
 import type { LogBase } from "../raft/log-view.ts";
@@ -35,7 +37,7 @@ export class Compactor {
   #pendingTaskCount = 0;
   #lastTask: Promise<unknown> = Promise.resolve();
 
-  /** The compactor updates the base, the entries and the segments of `log`. */
+  /** The compactor modifies `log` in place. It keeps at least `keptBytes` of old entries. */
   constructor(directory: LogDirectory, log: LogState, space: DiskSpaceWaiter, keptBytes: number) {
     this.#directory = directory;
     this.#log = log;
@@ -54,9 +56,11 @@ export class Compactor {
   }
 
   /**
-   * Empties the log, so that it continues after `base`. The entries in groups (writes) numbered below `sequence` are
-   * discarded. The last two of those groups must be durable, and hold the newest term and vote. Waits while the disk is
-   * full, and returns false if the log is closed meanwhile.
+   * Empties the log, so that it continues after `base`. Waits while the disk is full, and returns false if the log is
+   * closed meanwhile.
+   *
+   * `sequence` is the number of the first group (write) whose entries stay valid. The two groups before it must be
+   * durable and contain the newest term and vote, which are recovered from them.
    */
   reset(base: ResetBase, sequence: number): Promise<boolean> {
     return this.#runExclusively(async () => {
@@ -92,8 +96,8 @@ export class Compactor {
     try {
       await writeBase(this.#directory, record);
     } catch (error) {
-      // It is unknown whether `base.json` was replaced. Both versions are correct, because no segment has been deleted
-      // yet.
+      // After a failed write, `base.json` may hold the old or the new start of the log. Either is valid, because no
+      // segment has been deleted yet.
       if (isDiskFull(error)) return undefined;
       throw error;
     }

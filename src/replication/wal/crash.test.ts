@@ -58,7 +58,10 @@ class PossibleLogStates {
     return this.#addCompletedState(model);
   }
 
-  /** Records a reset, and returns a function to call when the reset is acknowledged. */
+  /**
+   * Records in the model that the log is emptied and restarts after `base`. Returns a function to call when that reset
+   * is acknowledged.
+   */
   reset(base: LogBase, hardState: HardState): () => void {
     this.#addStateWithOnlyHardState(hardState);
     const model = Object.assign(new LogModel(), this.newest);
@@ -86,8 +89,8 @@ class PossibleLogStates {
   }
 
   /**
-   * Asserts that the recovered log is one of the possible states, and makes that the only state. A later crash must not
-   * lose anything that this recovery has reported.
+   * Asserts that the recovered log equals one of the states that the writes could have left. That state then becomes
+   * the only expected one, because a later crash must not lose anything that was recovered.
    */
   async assertRecoveredState(wal: WriteAheadLog, recovered: RecoveredLog): Promise<void> {
     const possible = this.#models.slice(this.#acknowledged);

@@ -60,8 +60,8 @@ async function writeTestLog(groups: number): Promise<WrittenLog> {
 }
 
 /**
- * Asserts that the log opens without its last write, reports the torn tail at this and later starts until `clearCut`,
- * and accepts new writes.
+ * Asserts that the log opens without its torn last write, and accepts new writes. The log must report the cut at every
+ * start until `clearCut` is called.
  */
 async function expectTornTailCut(given: WrittenLog, from: number): Promise<void> {
   const { files, before, last } = given;
@@ -286,7 +286,7 @@ async function writeLogIntoNewSegment(): Promise<{
   }
 }
 
-test("a missing write at the end of a segment is reported as damage if the next segment continues the log", async () => {
+test("if a segment's last write is missing but the next segment has later writes, the log is reported as damaged", async () => {
   const { given, previous } = await writeLogIntoNewSegment();
   zeroBytes(given.files, previous.path, previous.from, previous.to);
   const damage = await expectDamage(given.files, "zeros where a group was");

@@ -48,7 +48,7 @@ export class DiskSpaceWaiter {
     }
   }
 
-  /** Resolves to true when it is worth trying again, and to false when the waiter was closed. */
+  /** Waits until it is worth trying again, and then resolves to true. Resolves to false if `close` was called. */
   #wait(): Promise<boolean> {
     if (this.#closed) return Promise.resolve(false);
     this.#cancelRetryTimer ??= this.#scheduleRetry(() => this.retryNow());

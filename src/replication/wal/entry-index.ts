@@ -16,7 +16,10 @@ export interface IndexPoint {
   readonly place: GroupPosition;
 }
 
-/** The entries that are found by reading forward from `point`, up to `last`. */
+/**
+ * A range of log entries that can be read sequentially. It starts at the file location `point`, and ends with the entry
+ * `last`.
+ */
 interface IndexRange {
   readonly point: IndexPoint;
   readonly last: LogIndex;
@@ -62,8 +65,8 @@ export class EntryIndex {
   }
 
   /**
-   * Records that the entries `first` to `last` were written to `segment` at the position `place`. They replace any
-   * earlier entries at `first` or later.
+   * Records that the entries `first` to `last` were written to the segment file `segment`, at `place`. They replace any
+   * previously added entries with index `first` or higher.
    */
   add(first: LogIndex, last: LogIndex, segment: number, place: GroupPosition): void {
     if (first <= this.#lastAddedIndex) {
@@ -82,8 +85,8 @@ export class EntryIndex {
   }
 
   /**
-   * Forgets the entries before the index `first`, and the segments before `segment`, after a compaction. Those segments
-   * must contain no other valid entries.
+   * Called after a compaction. Forgets the entries before the index `first`, and the segments before `segment`. The
+   * forgotten segments must contain no valid entry at or after `first`.
    */
   forgetBefore(first: LogIndex, segment: number): void {
     this.#firstIndex = first;
@@ -105,8 +108,8 @@ export class EntryIndex {
   }
 
   /**
-   * Returns the nearest index point at or before the entry `index`, and the last entry that can be read from that
-   * point.
+   * Returns where to start reading to find the entry `index`: the nearest indexed file location at or before it. The
+   * result also has the last entry that can be read from there.
    */
   find(index: LogIndex): IndexRange | undefined {
     // Search backwards, because most reads are near the end of the log.

@@ -1,10 +1,10 @@
 /**
- * The format record (`format.json`) proves that a directory was formatted for one particular replica of one cluster. It
- * is written last, so a directory that has it is complete. `open` never creates it: a replica whose disk was emptied
+ * The file `format.json` proves that a directory was initialized as the log of one particular replica of one cluster.
+ * It is written last, so a directory that has it is complete. `open` never creates it: a replica whose disk was emptied
  * may have voted and acknowledged entries before, and must not start as if it were new.
  *
- * The record also says whether the replica is recovering from a lost log. Keeping that flag here means that it cannot
- * be lost on its own, because a log cannot be opened without this record.
+ * The file also has a flag that says whether the replica is recovering from a lost log. In this file the flag cannot be
+ * lost unnoticed, because a log cannot be opened without it.
  */
 import { OperatingFailure } from "../../lib/failure.ts";
 import { baseFileName } from "./base-record.ts";
@@ -17,12 +17,15 @@ import { createFirstSegment, firstSegmentBytes, listSegments } from "./segments.
 
 const formatFileName = "format.json";
 /**
- * This file is renamed to `format.json` once the replica has recovered from a lost log. It is written in advance,
- * because the disk may be full by then.
+ * A second version of `format.json`, without the "recovering" flag. It is renamed to `format.json` once the replica has
+ * recovered from a lost log. It is written in advance, because the disk may be full by then.
  */
 const recoveredFileName = "recovered.json";
 
-/** Whether the directory has a format record, of any replica. Without one, the replica's disk was emptied. */
+/**
+ * Whether the directory has a `format.json`, which marks it as an initialized log. It does not check which replica the
+ * log belongs to. A missing file means that the replica's disk was emptied.
+ */
 export function isFormatted(directory: LogDirectory): Promise<boolean> {
   return directory.has(formatFileName);
 }
@@ -43,7 +46,7 @@ export async function formatDirectory(
   if (await isFormatted(directory)) {
     throw new OperatingFailure(
       "wrong-data",
-      `${directory.path} already holds a write-ahead log, and formatting the directory would destroy that log. ` +
+      `${directory.path} already holds a write-ahead log, so no new log was created there. ` +
         "Open it instead, or choose another directory.",
     );
   }
@@ -76,14 +79,17 @@ export async function findSegmentWithData(directory: LogDirectory): Promise<stri
   return undefined;
 }
 
-/** Removes the files that an interrupted formatting left behind. Throws instead if a segment contains written data. */
+/**
+ * Removes the files left behind by an interrupted initialization of the log directory. Throws instead if a segment
+ * contains written data.
+ */
 async function removeLeftovers(directory: LogDirectory): Promise<void> {
   const segment = await findSegmentWithData(directory);
   if (segment !== undefined) {
     throw new OperatingFailure(
       "wrong-data",
-      `${directory.path} has no ${formatFileName}, but ${segment} holds entries, which formatting would lose. ` +
-        "Move its files away, or choose another directory.",
+      `${directory.path} has no ${formatFileName}, but ${segment} holds log entries. Creating a new log there would destroy them. ` +
+        "Move the directory's files away, or choose another directory.",
     );
   }
   const segments = (await listSegments(directory)).map(segmentName);
@@ -92,7 +98,10 @@ async function removeLeftovers(directory: LogDirectory): Promise<void> {
   await directory.sync();
 }
 
-/** Throws `OperatingFailure("wrong-data")` unless the directory was formatted for this replica in this version. */
+/**
+ * Throws `OperatingFailure("wrong-data")` unless the directory was initialized as this replica's log, in the current
+ * version of the file format.
+ */
 export async function checkFormat(
   directory: LogDirectory,
   identity: WalIdentity,

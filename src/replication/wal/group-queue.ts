@@ -10,7 +10,7 @@ import { Group } from "./group.ts";
 import { type WalWrite, walLimits } from "./wal-types.ts";
 
 export class GroupQueue {
-  /** The term and vote as of the newest write. */
+  /** The Raft term and vote, as of the most recently queued write. */
   #hardState: HardState;
   readonly #waitingGroups: Group[] = [];
   readonly #spareGroups: Group[] = [];
@@ -40,8 +40,8 @@ export class GroupQueue {
       write.hardState === undefined
         ? this.#groupForEntries(first)
         : this.#queueHardStateTwice(write.hardState, first !== undefined);
-    // After a crash, the last group on disk may be cut off as torn. A membership entry must not be lost that way, so
-    // its write is reported as done only after a further group has followed it.
+    // Recovery after a crash may discard the last group (batched disk write) as torn. A membership entry must not be
+    // lost that way. So its write is reported as done only after a further group has been written behind it.
     const members = write.entries.findLastIndex(({ kind }) => kind === "membership") + 1;
     if (members === 0) this.#addToGroup(group, write.entries, done);
     else {
@@ -63,8 +63,8 @@ export class GroupQueue {
   }
 
   /**
-   * Queues the two groups that begin a log reset. Both hold the term and vote. The second also carries the new base,
-   * and calls `done` when it is durable.
+   * Queues the two groups (batched disk writes) that begin a reset of the log. Both hold the term and vote. The second
+   * also holds `base`, the entry after which the log restarts. `done` is called when that group is durable.
    */
   addReset(base: ResetBase, hardState: HardState, done: () => void): void {
     const group = this.#queueHardStateTwice(hardState, false);
@@ -73,7 +73,10 @@ export class GroupQueue {
     this.#pendingResetCount++;
   }
 
-  /** Removes the oldest group from the queue, to write it. Pass it to `recycle` afterwards. */
+  /**
+   * Removes the oldest group (one batched disk write) from the queue. After writing it, the caller must pass it to
+   * `recycle`.
+   */
   shift(): Group | undefined {
     const group = this.#waitingGroups.shift();
     if (group !== undefined) this.#queuedBytes -= group.length;
@@ -89,9 +92,11 @@ export class GroupQueue {
   }
 
   /**
-   * Queues a changed term or vote twice, in two separate groups, and returns the group to which the write's entries
-   * should be added. After a crash, the last group may be cut off as torn. A replica can recover an entry that it lost
-   * that way. But if it lost its vote, it could vote twice in a term, which nothing could repair.
+   * Queues a changed term or vote twice, in two separate groups (batched disk writes). Returns the group to which the
+   * write's entries should be added.
+   *
+   * The second copy is needed because recovery after a crash may discard the last group as torn. A replica can get a
+   * lost entry back from its peers. But if it lost its vote, it could vote twice in a term, which nothing could repair.
    */
   #queueHardStateTwice(hardState: HardState, entries: boolean): Group {
     this.#hardState = hardState;
@@ -105,8 +110,8 @@ export class GroupQueue {
   }
 
   /**
-   * Returns the group to which entries starting at the index `first` should be added. That is the newest group, unless
-   * it is closed or full, or the entries would not be consecutive in it.
+   * Returns the group (one batched disk write) that should receive the entries starting at the index `first`. That is
+   * the newest group, unless it is closed or full, or its entries do not end just before `first`.
    */
   #groupForEntries(first: LogIndex | undefined): Group {
     const last = this.#waitingGroups.at(-1);

@@ -15,8 +15,8 @@ import { walLimits } from "./wal-types.ts";
 
 export interface GroupEvents {
   /**
-   * Called when a group has been durably written to `segment` at the position `place`. If it returns a promise, the
-   * next group is written only after that promise resolves to true.
+   * Called when a group (the entries of one disk write) is durable in the segment file `segment`, at `place`. If this
+   * returns a promise, the next group is written only after that promise resolves to true.
    */
   durable(group: Group, segment: number, place: GroupPosition): Promise<boolean> | undefined;
   /** Called when the disk space that is available for entries may have changed. */
@@ -25,7 +25,7 @@ export interface GroupEvents {
 }
 
 export class GroupWriter {
-  /** The latency of each group's durable write. */
+  /** The latency of each durable write of a group (batch of records). */
   readonly writeDurations = new DurationHistogram();
   readonly #directory: LogDirectory;
   readonly #identity: WalIdentity;
@@ -79,7 +79,7 @@ export class GroupWriter {
     return { segment: segmentName(this.#segment.number), offset: this.#nextPosition.offset };
   }
 
-  /** The sequence number of the next group. */
+  /** The sequence number of the next group (the entries of one disk write). */
   get sequence(): number {
     return this.#nextPosition.sequence;
   }
@@ -99,8 +99,8 @@ export class GroupWriter {
   }
 
   /**
-   * Whether `bytes` of entries can still be queued from the reserve when `hasRoom` is false, while leaving enough space
-   * for terms and votes.
+   * When `hasRoom` is false, some reserved disk space remains. Returns whether `bytes` of entries fit into it, while
+   * leaving enough space to record Raft terms and votes.
    */
   fitsInReserve(bytes: number): boolean {
     return !this.#segmentSupply.full || this.#bytesLeft >= bytes + walLimits.votesBytes;
@@ -132,7 +132,8 @@ export class GroupWriter {
   /** Closes the files. Call it after `finish`. */
   async close(): Promise<void> {
     await this.#segmentSupply.close();
-    // After a failure the process is about to exit, and the file may already be closed.
+    // Closing can fail, because after an earlier disk error the file may already be closed. `fail` ignores such a
+    // second error: the process is about to exit anyway.
     await this.#segment.file.close().catch(this.fail);
   }
 
@@ -173,7 +174,10 @@ export class GroupWriter {
     return this.#groupBeingWritten && this.#write(this.#groupBeingWritten);
   }
 
-  /** Resolves when the group is durable. Resolves to `undefined` if the log has failed, or was closed on a full disk. */
+  /**
+   * Writes a group (batch of records), and resolves to it once it is durable. Resolves to `undefined` if the log has
+   * failed, or was closed on a full disk.
+   */
   async #write(group: Group): Promise<Group | undefined> {
     const from = this.#nextPosition;
     const chain = group.seal(from, this.#checksumSeed);

@@ -1,7 +1,7 @@
 /**
- * A *group* is a batch of log writes that goes to disk together (group commit). Entries are encoded straight into the
- * buffer that will be written, so only the completion callbacks are kept besides. The buffer has space for a segment
- * header in front, because the first group of a segment is written together with that header.
+ * A *group* is a batch of log writes that goes to disk together (group commit). Entries are encoded directly into the
+ * group's buffer; of each write, only the completion callback is kept separately. The buffer leaves room at its start
+ * for a segment header, which is written together with the segment's first group.
  */
 import { crc32 } from "node:zlib";
 import { assert } from "../../lib/assert.ts";
@@ -36,7 +36,8 @@ export class Group {
   /** Set when no more writes may be added. */
   closed = false;
   /**
-   * Set on the last group of a log reset: once the group is durable, the log is emptied and continues after this entry.
+   * Set if this group ends a reset of the log. Once the group is durable, all entries are discarded, and the log
+   * continues after the entry that `base` names.
    */
   base: ResetBase | undefined;
   /** The term and vote as of the last write that was added. */

@@ -56,7 +56,7 @@ test("a replica that lost its incarnation number gets a new, higher one that is 
   assert.ok((await nextIncarnation(new LogDirectory(directory, files))) > first + 1);
 });
 
-test("replicas that repeatedly lose their incarnation number never get the same new number twice, even if the clock was set back", async () => {
+test("a replica that repeatedly loses its incarnation number gets a different new number each time, even if the clock was set back", async () => {
   const random = seededRandom(1);
   const numbers: number[] = [];
   const known = 5_000_000;

@@ -103,12 +103,12 @@ async function readLastIncarnationOrZero(directory: LogDirectory): Promise<numbe
 }
 
 /**
- * Writes a new incarnation number for a replica that has lost its own. The number is derived from the wall clock, or is
- * well above `known` if that is higher. `known` is the highest number of an earlier start that can still be found, or
- * 0.
+ * Writes a new incarnation number for a replica that has lost its own. `known` is the highest number of an earlier
+ * start that can still be found, or 0. The new number is derived from the wall clock. If that would not exceed `known`,
+ * it is chosen well above `known` instead.
  *
- * The number only has to be higher than all earlier ones. If it is not, because the clock was set back, the peers
- * ignore the replica and tell it the number that they know (`IncarnationOutdated`).
+ * The number only has to be higher than all earlier ones. It may not be, if the clock was set back. The peers then
+ * ignore the replica, and tell it the highest number that they know (`IncarnationOutdated`).
  */
 export async function seedIncarnation(
   directory: LogDirectory,

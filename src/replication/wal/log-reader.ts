@@ -1,12 +1,12 @@
 /**
- * Reads a replica's log from its files without changing them, even while the replica writes and compacts it.
- * Used to inspect logs.
+ * Reads a replica's log from its files for inspection. It changes nothing, and works even while the replica writes and
+ * compacts the log.
  *
- * All segments are opened first, so they remain readable if they are deleted meanwhile. Then the groups are
- * read twice. The first pass finds out which entries were replaced by later leaders; the second pass returns
- * the others. Each pass follows the chain of checksums from the first segment to its end. Groups that were
- * written between the passes are ignored. Invalid data is not reported: only a start of the replica
- * (recover.ts) distinguishes a torn tail from damage.
+ * All segment files are opened first, so they remain readable if they are deleted meanwhile. They are then read twice,
+ * following the chain of checksums. The first pass finds the entries that later leaders have overwritten, and the
+ * second returns the others. Writes made between the passes are ignored.
+ *
+ * Invalid data simply ends the log. Only the replica's startup (recover.ts) distinguishes a torn tail from damage.
  */
 import { systemErrorCode } from "../../lib/failure.ts";
 import { logIndex } from "../../lib/units.ts";
@@ -77,8 +77,8 @@ async function scanAllGroups(
     const header = new Uint8Array(segmentHeaderBytes);
     await file.pread(header, 0);
     const from = readSegmentHeader(header, identity, number);
-    // Stop if this segment is only preallocated, or if it does not continue the previous one, which must then have
-    // grown since it was read.
+    // Stop at a segment that is preallocated but unused. Also stop if there is a gap after the previous segment, which
+    // means that the replica appended to that segment after it was read here.
     if (from === undefined) return;
     if (before !== undefined && (from.sequence !== before.sequence || from.chain !== before.chain)) return;
     const start = { ...from, offset: segmentHeaderBytes };
@@ -105,8 +105,8 @@ async function skipSegments(log: OpenLog, identity: WalIdentity, from: number): 
 }
 
 /**
- * For each group (batch of records), in order: the index of its last entry that no later group has overwritten. A value
- * below the group's first index means that there is none.
+ * For each group (one write to the log), returns the index of its last valid entry. An entry is valid unless a later
+ * group has overwritten it. If a group has no valid entry, its value is below its first index.
  */
 async function lastValidIndexPerGroup(log: LogSuffix, identity: WalIdentity): Promise<readonly number[]> {
   const groups: (readonly [first: number, last: number] | undefined)[] = [];

@@ -27,7 +27,7 @@ export class LogState {
   readonly segments = new SegmentList();
   hardState: HardState;
   lastIndex: LogIndex;
-  /** The number of the newest segment in use, or 0 before the first one is scanned. */
+  /** The number of the newest segment file in use, or 0 until the first file has been scanned. */
   segment = 0;
   place: GroupPosition = { offset: 0, sequence: 0, chain: 0 };
   /** The offset in the newest segment from which data may not have been synced yet. */
@@ -44,8 +44,8 @@ export class LogState {
   }
 
   /**
-   * Adds a scanned group (batch of records) to the summary. Returns false, and changes nothing, if its entries do not
-   * continue the log.
+   * Updates this state with the next group (batch of records) read from the log's files. Returns false, and changes
+   * nothing, if the group's entries would leave a gap in the log or lie before its start.
    */
   add(group: ScannedGroup): boolean {
     const counts = group.entries > 0 && group.place.sequence >= this.base.sequence;

@@ -37,7 +37,7 @@ beforeEach(async () => {
   });
 });
 
-test("a reopened log reports its initial members, followed by those of its membership entries", async () => {
+test("a reopened log reports its initial membership, followed by each membership change that it contains", async () => {
   const first = await openTestWal(files, dir, segmentBytes);
   assert.deepEqual(first.recovered.memberships, [{ from: 0, members: membershipOf(1, 2, 3) }]);
   await writeEntries(first.wal, [entry(1, 1, 10), membershipEntry(2, membershipOf(1, 2)), entry(3, 1, 10)]);

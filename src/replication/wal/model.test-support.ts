@@ -138,7 +138,7 @@ export function openTestWal(files: WalFiles, dir: string, segmentBytes: number, 
   });
 }
 
-/** Builds the `WalWrite` for a step whose `from` is an absolute log index. */
+/** Converts a test's write step to a `WalWrite`. `step.from` must be the log index of the first entry to write. */
 export function buildWalWrite(step: WriteStep): WalWrite {
   const entries = Array.from({ length: step.count }, (_, i) => entry(step.from + i, step.term, step.bytes));
   if (step.vote === undefined) return { entries };

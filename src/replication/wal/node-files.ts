@@ -18,10 +18,10 @@ const writeThroughFlags =
   process.platform === "linux" ? fs.constants.O_RDWR | fs.constants.O_DSYNC : undefined;
 
 /**
- * Large buffered writes are split into pieces of this size. Linux caches a file in units (folios) as large as the
- * writes that created it, and visits every block of a unit when one of them is written again. With pieces of 1 MiB,
- * that took 7 % of a market's CPU time. With even smaller pieces, a busy event loop would need too many turns to
- * preallocate the next segment in time.
+ * Large buffered writes are split into pieces of this size, which is a compromise:
+ * - Larger pieces cost CPU time. Linux caches a file in units (folios) as large as the writes that created them, and a
+ *   later small write visits every block of its folio. With 1 MiB, that took 7 % of a market's CPU time.
+ * - Smaller pieces take more event loop turns, so a busy process would not preallocate the next segment in time.
  */
 const bufferedWriteBytesMax = 128 * 1024;
 

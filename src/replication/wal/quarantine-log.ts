@@ -1,10 +1,11 @@
 /**
- * Handles a lost or damaged log. Its remaining files are quarantined (renamed instead of deleted, so that they can be
- * examined). Then an empty log is created and marked as *recovering*. The replica may have voted and acknowledged
- * entries before, so it neither votes nor counts towards majorities until it has recovered from its peers.
+ * Handles a lost or damaged log in two steps:
+ * 1. Its remaining files are quarantined: renamed instead of deleted, so that they can be examined.
+ * 2. An empty log is created and marked as *recovering*. The replica may have voted and acknowledged entries before, so
+ *    it neither votes nor counts towards majorities until it has recovered from its peers.
  *
- * A crash in between leaves an unformatted directory, and the next start repeats both steps. An interrupted formatting
- * leaves nothing worth quarantining.
+ * After a crash during these steps, the next start finds no valid log and repeats them. A half-created log has no data,
+ * so it is not quarantined.
  */
 import type { Random } from "../../lib/random.ts";
 import type { LogBase } from "../raft/log-view.ts";
@@ -42,8 +43,10 @@ async function usedQuarantineNumbers(directory: LogDirectory): Promise<readonly 
 
 /**
  * Creates an empty log, marked as recovering, for a replica that has lost its log. The new log continues after `base`,
- * the last entry in the replica's store. Its incarnation number is derived from the wall clock or, if the clock was set
- * back, chosen above those of the quarantined logs (incarnation.ts).
+ * the last entry in the replica's store.
+ *
+ * The replica's incarnation number, which must grow with every start, was lost too. A new one is derived from the wall
+ * clock. If the clock was set back, it is chosen above those of the quarantined logs (incarnation.ts).
  *
  * Resolves when the log is durable. Throws `OperatingFailure("wrong-data")` if the directory already contains a log.
  */

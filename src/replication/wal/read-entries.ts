@@ -24,7 +24,7 @@ export async function readEntries(
   while (from >= index.firstIndex) {
     const truncations = index.truncations;
     const entries = await readOnce(directory, index, from, maxBytes).catch((error: unknown) => {
-      // Ignore the error if a compaction has deleted the segment during this read.
+      // If a compaction has removed the entry `from` during this read, the error is expected. Rethrow it otherwise.
       if (from >= index.firstIndex) throw error;
       return [];
     });
@@ -81,8 +81,8 @@ export async function readTail(
 }
 
 /**
- * Reads the entries `from` to `last` by scanning forward from an index point. Stops early once their payloads exceed
- * `enough` bytes.
+ * Reads the entries with indexes `from` to `last`, scanning forward from `point`, a known place in a segment file.
+ * Stops early once their payloads exceed `enough` bytes.
  */
 async function readFromPoint(
   directory: LogDirectory,

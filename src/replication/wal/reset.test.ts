@@ -27,7 +27,7 @@ import {
 import { segmentName } from "./segment-format.ts";
 import { listSegments } from "./segments.ts";
 
-test("a reset empties the log, and completes after the writes queued before it and before those queued after it", async () => {
+test("a reset empties the log, and completes in order with the writes queued before and after it", async () => {
   const { files, model } = await writeMultiSegmentLog(1);
   const { wal } = await openTestWal(files, dir, segmentBytes);
   const order: string[] = [];
@@ -122,7 +122,7 @@ test("after a crash at any file operation of a reset, the log is either the old 
   assert.ok(outcomes.old > 10 && outcomes.new > 5 && outcomes.written >= 2, JSON.stringify(outcomes));
 });
 
-test("corruption in the last write of a log reset is reported as damage, not cut off as a torn tail", async () => {
+test("corruption in the last write of a log reset is reported as damage, instead of being discarded as a torn write", async () => {
   const { files, model } = await writeMultiSegmentLog(1);
   const { wal } = await openTestWal(files, dir, segmentBytes);
   await resetLogAndModel(wal, model, model.lastIndex + 5, 60, 2);

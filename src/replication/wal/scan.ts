@@ -21,8 +21,8 @@ import {
 } from "./segment-format.ts";
 
 /**
- * How many bytes to read at a time when scanning a whole log. The smaller size below is for reading a few entries,
- * whose buffers are kept.
+ * How many bytes to read at a time when scanning a whole log. `keptScanChunkBytes` is used instead when the caller
+ * keeps the buffers, so that a few entries do not retain much memory.
  */
 const scanChunkBytes = 1024 * 1024;
 const keptScanChunkBytes = 320 * 1024;
@@ -47,7 +47,7 @@ export interface ScannedGroup {
   readonly length: number;
   readonly firstIndex: number;
   readonly entries: number;
-  /** The group's offset in the file, its sequence number, and the checksum of the group before it. */
+  /** The group's offset in the file, its sequence number, and the checksum of the previous group. */
   readonly place: GroupPosition;
 }
 
@@ -92,7 +92,7 @@ interface ScannedMembership extends MembershipRun {
   readonly term: Term;
 }
 
-/** The membership entries of the group. */
+/** Returns the membership changes among the entries of a group (one write to the log). */
 export function membershipsOf(group: ScannedGroup): readonly ScannedMembership[] {
   const runs: ScannedMembership[] = [];
   forEachEntry(group, (index, ofTerm, offset, length, kind) => {
@@ -104,8 +104,8 @@ export function membershipsOf(group: ScannedGroup): readonly ScannedMembership[]
 }
 
 /**
- * Calls `run` for each entry of the group whose term differs from the previous entry's. `before` is the term of the
- * entry that precedes the group.
+ * Calls `run` wherever a new term begins among the entries of `group` (one write to the log). `before` is the term of
+ * the entry that precedes the group.
  */
 export function forEachTermRun(
   group: ScannedGroup,

@@ -77,8 +77,9 @@ export function dataViewOf(bytes: Uint8Array): DataView {
 }
 
 /**
- * The seed of this log's checksums. Because of it, data from another log, or a payload that a client crafted to look
- * like log records, fails the checksum unless its author knew the cluster's name.
+ * Returns the seed of this log's checksums, which depends on the cluster and the replica. So data from another log
+ * fails the checksum. A payload that a client crafted to look like log records fails too, unless the client knows the
+ * cluster's name.
  */
 export function checksumSeedOf(identity: WalIdentity): number {
   return crc32(`${identity.cluster}/${identity.replica}`);
@@ -95,8 +96,8 @@ export function parseSegmentNumber(name: string): number | undefined {
 }
 
 /**
- * A point in the chain of checksums: the next group's sequence number, and the previous group's checksum, which seeds
- * the next one.
+ * The state of the log's checksum chain between two groups of entries: the next group's sequence number, and the
+ * previous group's checksum, which seeds the next checksum.
  */
 export interface ChainPoint {
   readonly sequence: number;

@@ -4,12 +4,12 @@ import { segmentHeaderBytes } from "./segment-format.ts";
 
 export interface SegmentUsage {
   readonly number: number;
-  /** The number of groups (durable writes) in the segment. The next field is their total size. */
+  /** The number of groups (durable writes) in the segment. `bytes` is their total size. */
   groups: number;
   bytes: number;
   /**
-   * The index of the first entry that was written to this segment. The next field is the lowest index that was ever
-   * written to it. Both include entries that were overwritten later.
+   * The index of the first entry that was written to this segment, even if it was overwritten later. `lowest` is the
+   * lowest index of all entries that were ever written to the segment.
    */
   first: number | undefined;
   lowest: number;
@@ -24,20 +24,19 @@ export interface LogPosition {
 /**
  * Chooses how far the log can be compacted. Returns the newest segment that can become the log's first one, or
  * `undefined` if nothing can be deleted. The returned `index` is the last entry that is then removed. It is at most
- * `through`, and all entries after it are in the remaining segments.
+ * `through`.
  *
- * Whole segments can be deleted although later entries may have replaced some of theirs. Let m be the lowest index of
- * any entry in the remaining segments, whether replaced or not. When that entry was written, it replaced all entries
- * from m on. So the deleted segments contain no valid entry from m on, and the remaining ones contain no entry below m.
- * Valid entries up to m − 1 are removed, and those from m on stay; nothing else must be checked. Entries up to
- * `through` are committed and never replaced, so this remains true.
+ * Segments are append-only. When Raft overwrites entries, the new versions are appended, and the old ones stay in their
+ * segments. Deleting whole segments is still safe:
+ * - Let m be the lowest index of any entry in the remaining segments, overwritten or not.
+ * - Writing that entry overwrote all entries from m on. So the deleted segments contain no valid entry from m on.
+ * - Therefore exactly the entries below m are removed. They are committed (m − 1 ≤ `through`), so they never change.
  *
- * The first entry written to the remaining segments must be the one at m. Then every group (write), read in order,
- * continues the log, as it does in a complete log.
- *
- * At least two groups remain. Cutting a torn tail removes the last group, and the term and vote must survive that; the
- * last two groups always contain them (group-queue.ts). At least `keptBytes` before the position `mark` also remain,
- * for followers that were disconnected.
+ * The remaining segments must also meet these conditions:
+ * - They begin with the entry at m, so that each write in them continues the log, as in a complete log.
+ * - They contain at least two groups (writes). A crash may tear off the last group, and the Raft term and vote must
+ *   survive that. The last two groups always contain them (group-queue.ts).
+ * - They contain at least `keptBytes` before the position `mark`, so that disconnected followers can catch up.
  */
 export function chooseFirstSegment(
   segments: readonly SegmentUsage[],
@@ -77,7 +76,10 @@ export class SegmentList {
     return this.#bytes;
   }
 
-  /** Records that a group is durable. `first` is the index of its first entry, if it has valid entries. */
+  /**
+   * Records that a group (one write) of `bytes` bytes is durable in the segment `number`. `first` is the index of the
+   * group's first entry, if it has valid entries.
+   */
   add(number: number, bytes: number, first: LogIndex | undefined): void {
     let segment = this.#list.at(-1);
     if (segment?.number !== number) {
@@ -98,7 +100,7 @@ export class SegmentList {
     this.#bytes = this.#list.reduce((sum, segment) => sum + segment.bytes, 0);
   }
 
-  /** Records that no segment contains valid entries any more, after a log reset. */
+  /** Records that all entries in all segments are obsolete, because the log was reset. */
   forgetEntries(): void {
     for (const segment of this.#list) {
       segment.first = undefined;
@@ -107,8 +109,8 @@ export class SegmentList {
   }
 
   /**
-   * The number of the segment that contains the second-to-last group (write), or of the first segment if there are
-   * fewer than two groups.
+   * The number of the segment file that contains the log's second-to-last group (one write to disk). If the log has
+   * fewer than two groups, it is the number of the first segment.
    */
   get segmentOfSecondLastGroup(): number | undefined {
     let groups = 0;

@@ -20,15 +20,15 @@ export interface SegmentTail {
   /** The offset after the last non-zero byte, or `undefined` if all inspected bytes are zero. */
   readonly usedTo: number | undefined;
   /**
-   * The offset of a valid group header with a later sequence number than expected, if one was found. That means damage,
-   * not a torn write.
+   * The offset of a valid header of a later write (a group of entries), found beyond the point where the log seemed to
+   * end. If there is one, the log is damaged: a torn write cannot explain it.
    */
   readonly laterGroup: number | undefined;
 }
 
 /**
  * Inspects a segment from the offset `from` to its end, without changing it. `sequence` is the sequence number of the
- * group that was expected at `from`.
+ * write (a group of entries) that was expected at `from`.
  */
 export async function inspectTail(
   file: WalFile,
@@ -57,8 +57,8 @@ export async function inspectTail(
 }
 
 /**
- * Searches `bytes` for a valid group header whose sequence number is above `sequence`, and returns its offset. The
- * number must be plausible: the skipped groups must fit into the data before the header.
+ * Searches `bytes` for the valid header of a later write (a group of entries), and returns its offset. The header's
+ * sequence number must be above `sequence`, and plausible: the writes in between must fit into the data before it.
  */
 function findLaterGroupHeader(
   bytes: Uint8Array,

@@ -90,7 +90,10 @@ export class SegmentSupply {
   #isDiskFull = false;
   #closed = false;
 
-  /** `failed` is called for every error other than a full disk; `fullChanged` whenever `full` changes. */
+  /**
+   * `failed` is called for every error other than a full disk. `fullChanged` is called whenever the disk becomes full
+   * or has space again.
+   */
   constructor(
     directory: LogDirectory,
     segmentBytes: number,
@@ -194,7 +197,7 @@ export class SegmentSupply {
   async #checkFreeSpace(bytes: number): Promise<void> {
     const free = await this.#directory.files.freeBytes(this.#directory.path);
     if (free < bytes + walLimits.reservedFreeBytes) {
-      throw diskFullError(`a segment needs ${bytes} more bytes, but only ${free} are free`);
+      throw diskFullError(`the log's segment file needs ${bytes} more bytes, but only ${free} are free`);
     }
   }
 

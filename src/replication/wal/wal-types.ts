@@ -35,7 +35,7 @@ export interface RecoveredLog {
   readonly lastIndex: LogIndex;
   /** The terms of all entries from `firstIndex` to `lastIndex`, run-length encoded in ascending order. */
   readonly terms: readonly TermRun[];
-  /** The membership at the log's start, followed by that of each membership entry. */
+  /** The membership at the start of the log, followed by each later membership that a log entry sets. */
   readonly memberships: readonly MembershipRun[];
   /**
    * The membership entry with the highest term that was found in the files, even if a later write has overwritten it.
@@ -91,8 +91,8 @@ export const walLimits = {
   /** Once a group commit has reached this size, further writes go into the next one. A single write may be larger. */
   groupBytes: 4 * 1024 * 1024,
   /**
-   * Limit for the bytes that wait to be written. Callers limit uncommitted entries, so exceeding it is a
-   * programming error.
+   * The maximum number of bytes that may wait to be written. Exceeding it is a programming error, because callers
+   * already limit the size of uncommitted entries.
    */
   waitingBytes: 2 * logLimits.uncommittedBytes,
   /** The next segment file is preallocated once this fraction of the current one is used. */
@@ -112,7 +112,10 @@ export const walLimits = {
    * startup and compaction write.
    */
   reservedFreeBytes: 1024 * 1024,
-  /** How many write buffers are kept for reuse. The next field is their maximum size. */
+  /**
+   * `spareGroups` is the number of write buffers kept for reuse, and `spareGroupBytes` is the maximum size of a kept
+   * buffer.
+   */
   spareGroups: 2,
   spareGroupBytes: 1024 * 1024,
 } as const;

@@ -50,7 +50,10 @@ export class WriteAheadLog {
   readonly diskSpaceWaiter: DiskSpaceWaiter;
   readonly #directory: LogDirectory;
   readonly #options: WalOptions;
-  /** The entries and segments on disk, and the memberships as of the newest write. */
+  /**
+   * The index of the entries and segments on disk. It also has the group's memberships, including those in writes that
+   * are not durable yet.
+   */
   readonly #logState: LogState;
   readonly #queue: GroupQueue;
   readonly #writer: GroupWriter;
@@ -208,13 +211,15 @@ export class WriteAheadLog {
   }
 
   /**
-   * Empties the log, so that it continues after `base`, and stores `hardState`. If `base.term` is later than that, it
-   * is stored instead, with no vote. Pass `members`, the membership at `base`, if no leader will send it. Resolves when
-   * all this is durable.
+   * Empties the log, so that it continues after `base`, and stores `hardState`. If `base.term` is later than the term
+   * in `hardState`, `base.term` is stored instead, with no vote. Pass `members`, the membership at `base`, if no leader
+   * will send it. Resolves when all this is durable. Waits while the disk is full, and never resolves after a failure.
    *
    * A reset is queued like a write: earlier writes complete first, and later ones continue at `base.index` + 1, even
-   * before the promise resolves. After a crash the log is either the old or the new one. The old one may already have
-   * the new term and vote; the new one always has. Waits while the disk is full. Never resolves after a failure.
+   * before the promise resolves.
+   *
+   * After a crash, the disk has either the old log or the new one. The new log always has the new term and vote. The
+   * old log may have them too.
    */
   reset(base: LogBase, hardState: HardState, members?: Membership): Promise<void> {
     return new Promise((resolve) => {
@@ -229,7 +234,8 @@ export class WriteAheadLog {
       this.#logState.index.truncate(this.#logState.index.firstIndex);
       this.#logState.memberships.clear();
       if (members !== undefined) this.#logState.memberships.add({ from: base.index, members });
-      // A replica that installs a snapshot of a later term has thereby seen that term.
+      // If the snapshot's term is later than the stored term, adopt it, with no vote. Installing the snapshot counts as
+      // having seen that term.
       const { term } = base;
       const newest = hardState.term < term ? { term, votedFor: undefined } : hardState;
       this.#queue.addReset({ index: base.index, term, members }, newest, resolve);
@@ -248,8 +254,8 @@ export class WriteAheadLog {
     if (this.#state !== "open" || this.#queue.pendingResetCount > 0) return undefined;
     try {
       const base = await this.#compactor.compact(through);
-      // The log's start has not moved if the deleted segments held only terms and votes, or if a reset has overtaken
-      // the compaction.
+      // Report that nothing was removed if the log's start has not moved. That happens if the deleted segments held
+      // only terms and votes, or if a reset moved the start further during the compaction.
       if (base === undefined || base.index <= this.#baseIndex) return undefined;
       this.#baseIndex = base.index;
       this.#logState.memberships.compact(base.index);
@@ -271,8 +277,8 @@ export class WriteAheadLog {
   }
 
   /**
-   * Durably records that the end of the log is missing. Later starts then report a torn tail, until `clearCut` is
-   * called.
+   * Durably records that entries are missing at the end of the log. Later starts then report this like a torn last
+   * write, until `clearCut` is called.
    */
   async recordCut(): Promise<TailCut> {
     const cut: TailCut = { ...this.#writer.end, bytes: 0 };
@@ -280,7 +286,10 @@ export class WriteAheadLog {
     return cut;
   }
 
-  /** Deletes the record of a torn tail, once the replica has caught up. Later starts no longer report the tail. */
+  /**
+   * Deletes the file that records that a torn write was cut off the end of the log. Call this once the replica has
+   * caught up. Later starts then no longer report the torn write.
+   */
   async clearCut(): Promise<void> {
     await removeRecord(this.#directory, cutFileName);
   }
@@ -308,8 +317,8 @@ export class WriteAheadLog {
         else if (later.entries > 0) this.#logState.index.truncate(later.firstIndex);
       }
     }
-    // If this group ends a log reset, perform the reset now. Later writes belong to the new log, so they wait for the
-    // returned promise.
+    // If this group of writes ends with a log reset, perform the reset now. Later writes belong to the new log, so they
+    // wait for the returned promise.
     return group.base === undefined ? undefined : this.#compactor.reset(group.base, this.#writer.sequence);
   }
 

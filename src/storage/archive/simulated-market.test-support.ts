@@ -50,7 +50,10 @@ export class SimulatedMarket {
   readonly #store = openMemoryStore();
   readonly #entries: LogEntry[] = [];
   readonly #orderTimes: number[] = [];
-  /** The shippers and archivers that are still waiting for a storage request, and so must not be polled again. */
+  /**
+   * The log shippers and archivers whose previous step is still waiting for the storage. They are skipped until it has
+   * finished.
+   */
   readonly #busyWorkers = new Set<unknown>();
   #term = 0;
   #compactedThrough = 0;
@@ -112,9 +115,11 @@ export class SimulatedMarket {
   }
 
   /**
-   * Runs the market for this many simulated seconds, with five log entries a second. Only one task runs at a time, so a
-   * seed is reproducible. A simulated slow storage calls this method recursively, to let other tasks run while it
-   * delays a request.
+   * Runs the market for this many simulated seconds, with five log entries a second. Only one task runs at a time, so
+   * that a run can be reproduced from its seed.
+   *
+   * To simulate slow storage, a test can call this method from inside a storage request. The other tasks then run while
+   * that request waits.
    */
   async run(seconds: number): Promise<void> {
     for (let ms = 0; ms < seconds * 1_000; ms += stepMs) {
@@ -129,7 +134,8 @@ export class SimulatedMarket {
   }
 
   /**
-   * Advances the clock by `ms`, by default to the next regular maintenance, and then runs the market for five seconds.
+   * Advances the clock by `ms`, and then runs the market for five seconds. The default is the interval between two
+   * maintenance runs of the archive.
    */
   async skipAhead(ms = 15 * 60_000): Promise<void> {
     this.#t.mock.timers.tick(ms);

@@ -18,8 +18,8 @@ type Fault = (typeof faultKinds)[number];
 const firstHalf = (bytes: Uint8Array): Uint8Array => bytes.subarray(0, bytes.length >> 1);
 
 /**
- * Wraps a storage with injected faults. A lost or truncated write reports success. A reset write reports failure, but
- * takes effect.
+ * Wraps an object store so that it injects faults. With the fault "lost" or "truncated", a write reports success but
+ * stores nothing or half. With "reset", it takes effect but reports a connection reset.
  */
 function withInjectedFaults(
   objects: MarketObjects,
@@ -36,7 +36,8 @@ function withInjectedFaults(
   return {
     put: (key, bytes) =>
       request(key, async (fault) => {
-        // Do not delay a copy's `alive-` heartbeat objects, because the market does not await those writes.
+        // Do not delay the `alive-` objects, which signal that a full copy is still being written. The market does not
+        // await those writes.
         if (fault === "slow" && !key.includes("/alive-")) await wait();
         if (fault !== "lost") await objects.put(key, fault === "truncated" ? firstHalf(bytes) : bytes);
       }),
@@ -103,7 +104,8 @@ async function runFaultScenario(t: TestContext, seed: number, seen: Set<string>)
     await market.run(pick([2, 7]));
     await judge();
     if (random() < 0.6 || objects.stored.size === 0) continue;
-    // An object that is corrupted after it was written is detected at a restart, or by the next verification pass.
+    // Delete or damage an object after it was written. The market must detect that at a restart, or in its next
+    // verification pass.
     const [key, bytes] = pick([...objects.stored].slice(-12));
     if (random() < 0.5) objects.stored.delete(key);
     else objects.stored.set(key, firstHalf(bytes));

@@ -32,7 +32,8 @@ export async function backUpFiles(
         await setImmediate();
         signal.throwIfAborted();
         const range = await snapshot.rows(table, writer.progress[table], bytesPerRead);
-        // An encoded range begins with its number of rows, so 0 means that the table is exhausted.
+        // An encoded batch of rows begins with its row count, so a first byte of 0 means that the table has no more
+        // rows.
         if (range[0] === 0) break;
         await writer.add(table, range);
       }

@@ -18,7 +18,10 @@ import type { BackupContents, MarketOrigin } from "./metadata.ts";
 interface ReplicaWithLog {
   readonly directory: string;
   readonly identity: ReplicaIdentity;
-  /** Calls `each` with the log's entries, starting at index `from`. Resolves to the last entry that was compacted. */
+  /**
+   * Calls `each` with the log's entries, starting at index `from`. Resolves to the log's base: the index of the last
+   * entry that compaction removed.
+   */
   read(from: number, each: (entry: LogEntry) => boolean): Promise<{ readonly index: number }>;
 }
 
@@ -77,7 +80,7 @@ async function applyRemainingLog(
   if (stored.copying || base.index > stored.index)
     throw new CommandFailure(
       exitCodes.failure,
-      `The database in ${replica.directory} is damaged, or ends before its log begins.`,
+      `The database in ${replica.directory} is damaged, or too old for the replica's log to bring it up to date.`,
       ["Name another replica with --from, or free some space and start the market."],
     );
   for (const { index, term, payload } of entries) {

@@ -29,8 +29,8 @@ export interface BackupOutput {
 }
 
 /**
- * Thrown when the rows written so far come from a different snapshot than the state, and do not fit it. No replica is
- * damaged: the caller should copy another snapshot.
+ * Thrown when the rows already in the backup were copied from an earlier attempt's snapshot, and do not fit the
+ * snapshot that is being copied now. No replica is damaged: the caller should copy another snapshot.
  */
 export class RowsFromOtherSnapshot extends Error {
   override readonly name = "RowsFromOtherSnapshot";
@@ -95,7 +95,7 @@ export class BackupWriter implements IncomingCopy {
     if (!isBootstrapped(state)) {
       throw new OperatingFailure(
         "unavailable",
-        `The market is still being bootstrapped: ${items.length} of its ${state.definition.itemCount} items are loaded. Back it up once \`up\` says that it is ready.`,
+        `The market is still being created: ${items.length} of its ${state.definition.itemCount} items are loaded. Back it up once \`up\` says that it is ready.`,
       );
     }
     if (this.#hasRowsNewerThan(counters))
@@ -117,7 +117,8 @@ export class BackupWriter implements IncomingCopy {
       );
     }
     for (const part of encodeState(schema, state, statePartBytes)) {
-      // `encodeState` never splits the market's definition, so a part can be longer than a chunk.
+      // Split the encoded data again, because one part can exceed the chunk size: `encodeState` never splits the
+      // market's definition.
       for (let from = 0; from < part.length; from += statePartBytes)
         await this.#writeChunk("state", part.subarray(from, from + statePartBytes));
     }

@@ -43,13 +43,13 @@ async function comparableState(store: Store): Promise<unknown> {
   const { sessions: _, counters, ...rest } = sortedState(state) as { sessions: unknown; counters: object };
   const webhooks = state && rowsIn(state, webhooksTable).map(({ claim: __, failure: ___, ...row }) => row);
   const orders = await store.orders({ limit: 1_000_000 });
-  // Leave out the state hash, because it includes the webhooks, which a restore changes. The test checks it with
-  // `digest`.
+  // Leave out the state hash, because a restore changes the webhooks, and with them the hash. The test verifies the
+  // hash separately, with `store.digest()`.
   const unchanged = { ...counters, position: undefined, hash: undefined };
   return { index, term, rest: { ...rest, webhooks }, counters: unchanged, orders };
 }
 
-test("a backup contains the whole state, and a store restored from it passes its checks", async (t) => {
+test("a backup contains the whole state, and a store restored from it passes the integrity check", async (t) => {
   const model = sampleStoreWith(60);
   const output = new MemoryOutput();
   const contents = await backUp(output, [await openSource(t, 1, model), await openSource(t, 2, model)]);
@@ -67,7 +67,7 @@ test("a backup contains the whole state, and a store restored from it passes its
   assert.equal(contents.index, index);
 });
 
-test("a restore closes every front-end session, so that requests sent in it after the backup are never executed", async (t) => {
+test("a restore closes all front-end sessions, so that their requests from after the backup are never executed", async (t) => {
   const model = sampleStoreWith(60);
   const output = new MemoryOutput();
   await backUp(output, [await openSource(t, 1, model)]);
@@ -100,10 +100,7 @@ test("a backup is refused while a new market is still loading its initial items"
     return { ...frozen, state };
   };
   const sources = [await openSource(t, 1, withAlteredSnapshots(sampleStoreWith(3), duringBootstrap))];
-  await assert.rejects(
-    backUp(new MemoryOutput(), sources),
-    /still being bootstrapped: \d+ of its 5000 items/,
-  );
+  await assert.rejects(backUp(new MemoryOutput(), sources), /still being created: \d+ of its 5000 items/);
 });
 
 test("when the replica being copied fails, the backup continues from the next replica without starting over", async (t) => {
@@ -122,7 +119,7 @@ test("when the replica being copied fails, the backup continues from the next re
   );
 });
 
-test("if the rows copied so far are newer than the next replica's snapshot, the backup finishes from a newer snapshot", async (t) => {
+test("a backup that must switch replicas skips a snapshot that is older than the rows already copied", async (t) => {
   const older = sampleStoreWith(40);
   const model = sampleStoreWith(70);
   const dying = await openSource(
@@ -178,7 +175,7 @@ test("if the copied rows do not match the state's hash, the backup starts over f
   );
 });
 
-test("a backup copies from the leader only after the followers have sent nothing for a set time", async (t) => {
+test("a backup prefers followers, and copies from the leader only after a timeout without data from them", async (t) => {
   const model = sampleStoreWith(30);
   const refusing = await openSource(
     t,

@@ -25,7 +25,10 @@ const firstLineBytesMax = 24;
 
 const headerBytes = 9;
 const hashBytes = 32;
-/** The maximum size of a chunk. Ranges of rows are far smaller, and a larger state is split into several chunks. */
+/**
+ * The maximum size of a chunk. Chunks of rows are far smaller. A market state that exceeds it is split into several
+ * chunks.
+ */
 const chunkBytesMax = 64 * 1024 * 1024;
 /** How many bytes `readFirstAndLastChunks` reads from the end of the file: enough for the `end` chunk and the hash before it. */
 const tailBytes = 1024;

@@ -75,7 +75,8 @@ for (const [what, damage] of Object.entries(damageCases)) {
     for (let i = 0; i < byDepth(3, 3, 25); i++) {
       const changed = damage(bytes, chunkOffsets(bytes));
       await file.change(changed);
-      // A flipped bit in the first line may change the format number, which gives another error.
+      // Check only the error's code, not its message: a flipped bit in the first line may change the format number,
+      // which gives a different message.
       await assert.rejects(file.check(), { code: "wrong-data" }, `SEED=${seed}, change ${i}`);
     }
   });

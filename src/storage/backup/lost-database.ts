@@ -1,6 +1,7 @@
 /**
- * Inspects the replicas' files to find out whether a market that uses the embedded Raft log has lost its state. To
- * recover, a replica needs a database that includes everything that its log has compacted, or else a peer that has one.
+ * Inspects the replicas' files to find out whether a market that uses the embedded Raft log has lost its state. Entries
+ * that were compacted out of the log exist only in the databases. So at least one replica's database must be intact and
+ * must include them.
  */
 import { existsSync } from "node:fs";
 import { basename, join } from "node:path";
@@ -44,8 +45,8 @@ export async function readLastCompactedIndex(directory: string): Promise<number>
  * and is safe while the replica runs.
  */
 export async function findDatabaseLoss(directory: string): Promise<DatabaseLoss | undefined> {
-  // Read the log's base before the database's index. The log is never compacted beyond the database, so in this order a
-  // running replica cannot cause a false alarm.
+  // Read the log's last compacted index first, and the database's last applied index second. Compaction never passes
+  // the database, so with this order a running replica's database cannot wrongly appear too old.
   const base = await readLastCompactedIndex(directory);
   if (base === 0) return undefined;
   const marked = damageFoundEarlier(directory);
@@ -60,8 +61,8 @@ export async function findDatabaseLoss(directory: string): Promise<DatabaseLoss 
 }
 
 /**
- * Describes the loss of a database that is unusable because it ends at the log entry `index`, before the compacted log
- * begins.
+ * Describes a database that is too old to use: it ends at the log entry `index`, and the entries after that have been
+ * compacted out of the log.
  */
 export function outdatedDatabaseLoss(directory: string, index: number): DatabaseLoss {
   const aside = readRefillNote(directory);

@@ -98,7 +98,7 @@ class FileOutput implements BackupDestination {
       await link(this.#temporaryPath, this.#path);
     } catch (error) {
       if (systemErrorCode(error) === "EEXIST") throw fileExistsFailure(this.#path);
-      // Not every file system supports hard links.
+      // Fall back to a rename, because not every file system supports hard links.
       return await rename(this.#temporaryPath, this.#path);
     }
     return await unlink(this.#temporaryPath);
@@ -111,8 +111,8 @@ class FileOutput implements BackupDestination {
 }
 
 /**
- * Opens standard output as the destination of a backup. If the reader closes the pipe, the backup fails, because it is
- * incomplete. Other subcommands exit with 0 in that case.
+ * Opens standard output as the destination of a backup. If the reader closes the pipe early, the backup is incomplete
+ * and fails. (Other subcommands treat a closed pipe as success.)
  */
 export function openStandardOutput(): BackupDestination {
   const { stdout } = process;

@@ -44,9 +44,9 @@ export async function checkBackup(file: BackupFile): Promise<CheckedBackup> {
 }
 
 /**
- * Fills an empty store from a verified backup. With `restoration`, the store gets the initial state of the restored
- * market; without it, the state exactly as it was backed up. Throws `OperatingFailure("wrong-data")` if the rows do not
- * match that state.
+ * Fills an empty store from a verified backup. If `restoration` is given, the backed-up state is adapted to become the
+ * start of the restored market. Otherwise it is installed unchanged. Throws `OperatingFailure("wrong-data")` if the
+ * backup's rows do not match its state.
  */
 export async function fillStore(
   file: BackupFile,

@@ -1,7 +1,7 @@
 /**
  * Creates the order replicas of a market that is restored from a backup. The first replica's database is filled from
- * the backup and copied for the others. Each log is empty and continues after the last entry that the database
- * includes, as after a compaction.
+ * the backup, and then copied for the others. Each replica gets an empty log that starts after the database's last
+ * entry, as if it had just been compacted.
  */
 import { join } from "node:path";
 import { present } from "../../lib/assert.ts";

@@ -1,7 +1,7 @@
 /**
  * Derives the initial state of a restored market from the state in the backup. The original market kept running after
- * the backup. Its later commands are lost, but clients may still hold their positions and idempotency keys (see
- * protocol/restoration.ts).
+ * the backup. Its later commands are lost, but clients may still send log positions and idempotency keys from that time
+ * (see protocol/restoration.ts).
  */
 
 import { schema } from "../../app/schema.ts";
@@ -21,8 +21,8 @@ const positionsPerMs = 1_000;
 /** The time that corresponds to position 0. It is 2020 rather than 1970, to keep positions small. */
 const positionEpochMs = Date.UTC(2020, 0);
 /**
- * How far a restored market skips beyond the backup's position, if the position derived from the clock is not beyond
- * it.
+ * A restored market normally continues at a log position that is computed from the clock. If that is not beyond the
+ * backup's position, it skips this many positions instead.
  */
 const fallbackPositionGap = 1_000_000_000_000;
 /**
@@ -43,7 +43,10 @@ export function positionAfterRestore(backupPosition: number, wallClockMs: number
   return restored;
 }
 
-/** Builds the restoration record for a market that is restored now from a state with these counters. */
+/**
+ * Builds the record that describes a restore happening now: the backup's position and order count, and the position at
+ * which the restored market continues.
+ */
 export function newRestoration({ position: backupPosition, nextOrder: backupOrders }: Counters): Restoration {
   const resumedAfter = positionAfterRestore(backupPosition, performance.timeOrigin + performance.now());
   return { backupPosition, backupOrders, resumedAfter };
@@ -54,8 +57,8 @@ export const restoredAtMs = ({ resumedAfter }: Restoration): number =>
   Math.floor(positionEpochMs + resumedAfter / positionsPerMs);
 
 /**
- * Returns the restored market's initial state: the backup's state, moved to the new position. Each table's optional
- * `restored` function adjusts that table's rows.
+ * Returns the restored market's initial state: the backup's state, with its log position advanced to where the restored
+ * market continues. A table that declares a `restored` function has its rows adjusted by that function.
  */
 export function restoredState(state: MarketState, restoration: Restoration): MarketState {
   const at = restoredAtMs(restoration);

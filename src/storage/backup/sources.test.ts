@@ -63,7 +63,7 @@ const cases: readonly (readonly [string, readonly ProcessStatus[], number | unde
 ];
 
 for (const [what, replicas, expected] of cases) {
-  test(`for a backup, the log index of the last acknowledged entry is ${expected === undefined ? "unknown" : "known"} when ${what}`, () => {
+  test(`the log index that a backup must reach to include all acknowledged entries is ${expected === undefined ? "unknown" : "known"} when ${what}`, () => {
     assert.equal(acknowledgedThrough(replicas), expected);
   });
 }

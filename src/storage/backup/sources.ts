@@ -23,9 +23,9 @@ function serviceAddress({ id, name, address, port }: ProcessStatus): ServiceAddr
 const isCopyable = (row: ProcessStatus): boolean => row.up && row.state !== "recovering";
 
 /**
- * Returns a log index at or after every acknowledged entry, or `undefined` if fewer than a majority of the replicas
- * answered with a log that is known to be complete. An acknowledged entry is in the logs of a majority, and any two
- * majorities share a replica. So the highest last index in any majority is enough, with or without a leader.
+ * Returns a log index that is at least that of every acknowledged entry. This is the highest last index that a majority
+ * of the replicas report: every acknowledged entry is on a majority, and any two majorities overlap. So no leader is
+ * needed. Returns `undefined` if fewer than a majority answered with a log that is known to be complete.
  */
 export function acknowledgedThrough(replicas: readonly ProcessStatus[]): number | undefined {
   const voters = replicas.filter(({ membership = "voter" }) => membership === "voter");
@@ -44,7 +44,7 @@ function throwIfEntryCrashesReplicas(replicas: readonly ProcessStatus[]): void {
   const where = failed.host === undefined ? "" : `, on the host ${failed.host}`;
   throw new CommandFailure(
     exitCodes.failure,
-    `${failed.name} cannot apply entry ${entry} of the log, and no running replica has applied it.`,
+    `The newest state cannot be backed up: ${failed.name} cannot apply entry ${entry} of the log, and no running replica has applied it.`,
     [
       `Back up the state before that entry with --from ${failed.name}${where}. \`bazaar status\` shows how to recover.`,
     ],

@@ -138,7 +138,8 @@ async function copyFromPeers(
       random,
     });
   } catch (error) {
-    // The rows written so far are kept, and the next source is asked only for the rest.
+    // These two errors are not fatal: the caller retries with another replica. The rows written so far are kept, so
+    // only the rest is fetched.
     if (!(error instanceof SourcesStalled || error instanceof RowsFromOtherSnapshot)) throw error;
   } finally {
     clearTimeout(timer);

@@ -97,8 +97,8 @@ export function prepareChangeQuery(
   }
 
   /**
-   * The last position that this page searches for a customer's changes. The range is counted from the next stored row,
-   * not from `after`, because a restore skips trillions of positions.
+   * Returns the log position at which this page stops searching for a customer's changes. The distance is measured from
+   * the first stored row after `after`, because a restore may leave a gap of trillions of positions before that row.
    */
   function searchEnd({ after, through }: ChangesFilter): Position {
     const firstOrder = firstAfter(after, nextOrderNumber());

@@ -1,5 +1,5 @@
 /**
- * Erases customer data from the SQLite database, for each erasure that the journal records
+ * Erases a customer's personal data from the SQLite database, whenever the change journal records an erasure
  * (market/changes/erased-rows.ts).
  */
 
@@ -27,11 +27,11 @@ const fillerSql = (column: string): string =>
   `replace(hex(zeroblob(length(CAST(${column} AS BLOB)))), '00', 'x')`;
 
 /**
- * Returns a function that carries out the customer erasures in some journal rows. It must be called inside a
+ * Returns a function that carries out the customer erasures recorded in the given journal rows. Call it inside a
  * transaction. Rows whose customer was already erased stay as they are.
  *
  * Every text is first overwritten in place with filler of the same length. Otherwise copies would survive: when rows
- * become shorter, SQLite moves other rows within the page, and leaves their old bytes in its unused part.
+ * become shorter, SQLite moves other rows within the page, and leaves their old bytes in the page's unused space.
  */
 export function customerEraser(
   database: Database.Database,
@@ -95,8 +95,8 @@ export function customerEraser(
 }
 
 /**
- * Returns a function that removes an order from the legacy index tables, which contain customers and references as
- * plain text. They index the orders from before the file's format was upgraded (newest-format.ts).
+ * Returns a function that removes an order from the legacy index tables, which hold customers and references as plain
+ * text. Those tables cover the orders placed before the database's format was upgraded (newest-format.ts).
  */
 function legacyIndexEraser(database: Database.Database): (order: OrderColumns) => void {
   const isTable = database.prepare(

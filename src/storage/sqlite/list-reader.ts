@@ -20,8 +20,8 @@ import { Turns } from "./turns.ts";
 const waitingRequestsMax = 32;
 
 /**
- * The dedicated list thread is started once lists have taken this long in total on the shared thread. A few short lists
- * cost less than starting a thread.
+ * A dedicated thread for list queries is started once they have taken this long in total on the shared reader thread. A
+ * few short queries cost less than starting a thread.
  */
 const sharedThreadMsMax = 500;
 
@@ -40,7 +40,10 @@ export class ListReader {
   #pendingRequests = 0;
   #closed = false;
 
-  /** `shared` is the store's running reader thread, which the caller closes. */
+  /**
+   * `shared` is the store's general reader thread, which is already running. The caller remains responsible for closing
+   * it.
+   */
   constructor(shared: ReadThread, start: StartThread, now: () => number = () => performance.now()) {
     this.#sharedThread = shared;
     this.#createThread = start;
@@ -91,7 +94,9 @@ export class ListReader {
     }
   }
 
-  /** Starts the dedicated list thread. If that thread fails, a new one is started after the next request. */
+  /**
+   * Starts the dedicated thread for list queries. If that thread fails, a new one is started after the next request.
+   */
   #startThread(): ReadThread {
     const thread = this.#createThread(() => {
       this.#dedicatedThread = undefined;

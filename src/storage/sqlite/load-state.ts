@@ -32,8 +32,8 @@ const itemsPerRange = 5_000;
 /** Loads the state, and must be called in a transaction. Throws any kind of error if the tables are inconsistent. */
 export function loadState(database: Database.Database): LoadedState {
   const loaded = readLoadedState(database);
-  // Build the market only to validate the state: `restoreMarket` checks names, ids, counts, and the sessions that
-  // stored replies belong to.
+  // The result of `restoreMarket` is discarded. It is called only for its checks of names, ids and counts, and of the
+  // client sessions that stored replies refer to.
   if (loaded.state !== undefined) restoreMarket(loaded.state);
   return loaded;
 }
@@ -85,8 +85,8 @@ function readMarketState(
 }
 
 /**
- * Asserts that the append-only tables end where the state's counters say. During a state copy, they may have more rows
- * than that, but never fewer.
+ * Asserts that the last rows of the append-only tables match the state's next order number and log position. While
+ * another replica's state is being copied, the tables may be ahead of these counters.
  */
 function assertTablesMatchCounters(
   database: Database.Database,

@@ -29,15 +29,16 @@ export interface SqliteStoreOptions extends StoreOptions, Pick<WriterOptions, "p
   /** Whether the cluster is being created. If so, a database that is damaged or already has a state is refused. */
   readonly create: boolean;
   /**
-   * Called if the database is damaged, to ask whether the log or a peer can refill it. If not, the database gets a
-   * damage mark but stays in place, and `StoreDamage` is thrown.
+   * Called if the database is damaged, to ask whether it can be rebuilt from the log or from a peer. If not, the
+   * database is marked as damaged but stays in place, and `StoreDamage` is thrown.
    */
   readonly canRefill?: () => Promise<boolean>;
   /**
-   * The size of the write-ahead log, in pages of 4 KiB, at which a transaction also checkpoints it into the
-   * database. The log file may grow to twice that, and further while a reader holds an old state. The default is
-   * 4,096 (16 MiB). A page that many transactions change is then copied only once, and a restart has little to
-   * recover.
+   * The number of 4 KiB pages at which SQLite checkpoints its write-ahead log into the database. The log file may grow
+   * to twice that, and further while a reader holds an old state.
+   *
+   * The default is 4,096 (16 MiB). That is large enough to copy an often changed page only once, and small enough for a
+   * quick recovery after a restart.
    */
   readonly checkpointPages?: number;
   /** The delay in milliseconds between retries of a write on a full disk. The default is 250. */
@@ -53,8 +54,8 @@ export interface LoadedStore {
 
 export interface OpenedStore extends LoadedStore {
   /**
-   * The damaged database that this process or an earlier one quarantined, which means that the store is being refilled.
-   * It is set at every start until `endRefilling` is called.
+   * The damaged database file that was moved aside, by this process or an earlier one. It is set while the new store is
+   * being rebuilt, even across restarts, until `endRefilling` is called.
    */
   readonly setAside: QuarantinedFile | undefined;
 }
@@ -127,8 +128,8 @@ async function openAndLoadDatabase(options: SqliteStoreOptions, lock: DirectoryL
 }
 
 /**
- * Builds the market from `state` and the items that it reads from the database; nothing writes them meanwhile.
- * `restoreMarket` validates the whole state, so an error from it means that the file is damaged.
+ * Reads all items from the database, and builds the in-memory market from them and `state`. Nothing writes to the
+ * database meanwhile. If `restoreMarket` finds the state invalid, the file is reported as damaged.
  */
 async function loadMarketWithItems(file: string, reader: ReadThread, state: MarketState): Promise<Market> {
   const items: ItemRow[] = [];

@@ -19,8 +19,9 @@ import { joinOrderDetailsSql, type OrderStateColumns, orderStateFromColumns } fr
 import { orderChangesLoader } from "./tables/tables.ts";
 
 /**
- * Selects orders together with the market's next unused item id, so that their item ids can be checked against the same
- * state. That id is NULL during a state copy, when orders may be newer than the items.
+ * Selects orders together with the market's next unused item id, which is used to check that the orders' items exist.
+ * One statement reads both, so that they come from the same state. `next_item` is NULL while another replica's state is
+ * being copied, because the orders may then be newer than the items.
  */
 const orderStatesSql = `SELECT *, (SELECT next_item FROM state WHERE NOT EXISTS (SELECT 1 FROM copying)) AS next_item FROM order_states ${joinOrderDetailsSql}`;
 
@@ -29,8 +30,8 @@ interface OrderColumnsWithNextItem extends OrderStateColumns {
 }
 
 /**
- * Decodes an order, and throws if it refers to an item that does not exist. That is damage, and commands such as a
- * cancellation rely on the order's items.
+ * Decodes an order row. Throws if the order refers to an item that does not exist, which means that the database is
+ * damaged. Commands such as a cancellation assume that the order's items exist.
  */
 function decodeCheckedOrder(
   row: OrderColumnsWithNextItem,
@@ -55,8 +56,8 @@ export interface OrderQueries {
 /** The time limit for reading one page of orders. After it, the page is returned with the orders found so far. */
 const pageTimeLimitMs = 50;
 /**
- * How many order numbers are examined between two checks of the page's time limit. So every page makes some progress,
- * even on a busy processor.
+ * How many order numbers are examined between two checks of the page's time limit. Every page examines at least this
+ * many, so a search makes progress even on a busy processor.
  */
 const stepsPerTimeCheck = 64;
 
@@ -66,8 +67,8 @@ export function prepareOrderQueries(
 ): OrderQueries {
   const one = database.prepare(`${orderStatesSql} WHERE number = +?`);
   const newest = database.prepare(`${orderStatesSql} WHERE number > +? AND number < +? ORDER BY number DESC`);
-  // Finds out whether an order that should exist is missing. This is one statement, so that it sees one state: the
-  // order may have been written since the first look-up.
+  // Finds out whether an order is missing although its number has been assigned. It checks the counter and the orders
+  // in one statement, because the order may have been written since the caller's first look-up.
   const missingOrder = database.prepare(
     "SELECT 1 FROM state WHERE next_order > +$number AND NOT EXISTS (SELECT 1 FROM orders WHERE number = +$number) " +
       "AND NOT EXISTS (SELECT 1 FROM skipped_orders WHERE first <= +$number AND next > +$number)",
@@ -79,8 +80,8 @@ export function prepareOrderQueries(
   const withChanges = orderChangesLoader(database);
 
   /**
-   * Reads one order. Throws if an order that should exist is missing, because that is damage, and must not be reported
-   * as "no such order". Numbers that a restore skipped are exempt.
+   * Reads one order. Throws if the order's number was assigned but its row is missing: that is database damage, and
+   * must not be reported as "no such order". Order numbers that a restore skipped do not count as assigned.
    */
   const byNumber = (number: number): OrderState | undefined => {
     const row = one.get(number) as OrderColumnsWithNextItem | undefined;
@@ -103,7 +104,8 @@ export function prepareOrderQueries(
     const found: DescendingList[] = [];
     if (reference !== undefined) found.push((before) => finder.ofReference(reference, after, before));
     if (customer !== undefined) found.push((before) => finder.ofCustomer(customer, after, before));
-    // A customer or a reference has so few orders that examining them costs less than a scan of the search index.
+    // Use the search index only if the filter has no customer or reference. Those match so few orders that checking
+    // each one is cheaper than scanning the index.
     if (found.length === 0) {
       if (search !== undefined) found.push((before) => ofSearch(search, after, before));
       if (uses !== undefined) found.push((before) => ofUsedItem(uses, after, before));
@@ -114,13 +116,13 @@ export function prepareOrderQueries(
   };
 
   /**
-   * Yields each order number that the search examines, newest first, together with the order if it may match the
-   * filter.
+   * Yields each order number that the search examines, newest first. `state` is the order if it may match the filter,
+   * and otherwise undefined.
    */
   function* candidates(filter: OrderFilter): Iterable<{ number: number; state: OrderState | undefined }> {
     for (const { after, before } of rangesOf(filter)) {
-      // Yield one step even for a range without orders, so that the time limit is also checked during many empty
-      // ranges.
+      // Yield a placeholder even if this range of order numbers is empty, so that the caller can check its time limit
+      // while passing many empty ranges.
       if (before < Number.MAX_SAFE_INTEGER && before > 0) yield { number: before - 1, state: undefined };
       yield* candidatesBetween(filter, after, before);
     }
@@ -149,7 +151,7 @@ export function prepareOrderQueries(
 
   return {
     byNumber,
-    // Read in one transaction, because index runs may be merged meanwhile.
+    // Read each page in one transaction, because the writer may meanwhile merge the sorted runs of the order index.
     byFilter: database.transaction((filter) => {
       const page = new OrdersPageBuilder(filter);
       const untilMs = now() + pageTimeLimitMs;

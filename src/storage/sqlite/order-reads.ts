@@ -1,7 +1,9 @@
 /**
- * Reads orders from two places: the *write buffer*, which holds rows that are not on disk yet, and the file. An
- * order may be in the file while its cancellation is still in the buffer. Rows may also move from the buffer to the
- * file during a read. So every read looks at the buffer first and keeps the cancellations it finds there.
+ * Reads orders from two places: the database file, and the *write buffer*, which holds rows that are not on disk yet.
+ *
+ * An order may be in the file while its cancellation is still in the buffer. Rows may also move from the buffer to the
+ * file during a read. To miss nothing, every read looks at the buffer first, and remembers the cancellations that it
+ * finds there.
  */
 
 import type { OrderNumber } from "../../lib/units.ts";

@@ -76,13 +76,16 @@ export function prepareQueries(database: Database.Database) {
 
     /**
      * Opens a snapshot of the current state. It must be the first call to a dedicated thread, which afterwards runs
-     * only `snapshotPart` and `snapshotRows`. The result omits the rows of the state's tables, which `snapshotPart`
-     * returns in parts: receiving a million items at once would block the event loop for seconds.
+     * only `snapshotPart` and `snapshotRows`.
      *
-     * Everything except the append-only tables is read at once. For those tables, the state's counters tell which rows
-     * belong to the snapshot. Such rows change only if a customer is erased, which ends the snapshot. They are never
-     * deleted while the snapshot is open: a state copy into this store removes only rows that it added itself, and if
-     * the file is quarantined, this connection keeps the old file open.
+     * Ordinary tables, such as the items, are read now. They are left out of the result, and `snapshotPart` returns
+     * them in batches, because receiving a million items at once would block the caller's event loop for seconds.
+     *
+     * Append-only tables, such as the orders, are read later by `snapshotRows`. The state's counters tell which of
+     * their rows belong to the snapshot. Reading them later is safe:
+     * - A row changes only if a customer is erased, and that ends the snapshot.
+     * - Copying another replica's state into this store removes only rows that the copy itself added.
+     * - If the file is quarantined, this connection keeps the old file open.
      */
     openSnapshot() {
       erasures = countErasures.get();
@@ -95,8 +98,8 @@ export function prepareQueries(database: Database.Database) {
     },
 
     /**
-     * Returns the next rows of the snapshot's tables, other than the append-only ones, or `undefined` if there are no
-     * more.
+     * Returns the next batch of the snapshot's rows, or `undefined` after the last. Append-only tables, such as the
+     * orders, are not included: `snapshotRows` reads those.
      */
     snapshotPart: (): SnapshotPart | undefined => unsent?.next().value,
 
@@ -156,7 +159,8 @@ function idempotencyKeysQuery(database: Database.Database) {
     const found = select.get(after) as (StoredKeys | { readonly last: null }) & {
       readonly isDamaged: unknown;
     };
-    // A key of the wrong length would shift all later keys, which would then be mistaken for new keys.
+    // The query returns all keys concatenated. A key of the wrong length would misalign the later ones, and retries
+    // with those keys would be mistaken for new requests.
     assert(found.isDamaged !== 1, "an idempotency key does not have 16 bytes");
     return found.last === null ? undefined : found;
   };

@@ -25,8 +25,8 @@ export interface ReadOnlyView {
   readonly skippedOrders: readonly SkippedRange[];
   readonly definition: MarketDefinition;
   /**
-   * Whether another replica's state is being copied into this database. If so, it may have more orders than `nextOrder`
-   * says.
+   * Whether another replica's state is being copied into this database. If so, the database may have more orders than
+   * `nextOrder` says.
    */
   readonly copying: boolean;
   /** The current skus, keyed by item id. */

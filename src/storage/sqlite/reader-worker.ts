@@ -19,8 +19,8 @@ export interface ReaderOptions {
 }
 
 /**
- * The queries whose errors only reject the call, unless the database is damaged. They must not end the thread, because
- * they may run in the shared reader thread that the replica depends on (list-reader.ts).
+ * An error in one of these queries only rejects that call, unless the database is damaged. It must not end the thread,
+ * because these queries may share the reader thread that the replica depends on (list-reader.ts).
  */
 const nonFatalQueries: readonly string[] = ["orders", "changes", "revenue"] satisfies (keyof ReaderQueries)[];
 

@@ -53,7 +53,7 @@ describe("an SQLite store that was quarantined and is not refilled yet", () => {
   });
 
   longTest(
-    "a quarantine that is killed at any step is completed at the next start, with all files under one name",
+    "if the process is killed while quarantining a database, the next start finishes, and keeps the database's files together",
     async () => {
       const lying = { "": "not a database", "-wal": "frames", "-shm": "an index" };
       for (let calls = 0; ; calls++) {
@@ -61,8 +61,8 @@ describe("an SQLite store that was quarantined and is not refilled yet", () => {
         const ended = runKilledAfter(calls, () => setStoreAside(scratch.dir));
         const { store, setAside } = await scratch.openWithDetails();
         const what = `${calls} calls`;
-        // A kill before the first file operation loses the request to quarantine. The next start then finds the damage
-        // by itself.
+        // If the process is killed before its first file operation, nothing records that a quarantine was requested.
+        // The next start then detects the damage itself, and gives a different reason.
         assert.match(setAside?.reason ?? "", calls === 0 ? /not an SQLite database/ : /by request/, what);
         assert.equal(setAside?.file, `${scratch.file}.set-aside-1`, what);
         for (const [suffix, content] of Object.entries(lying)) {
@@ -80,14 +80,17 @@ describe("an SQLite store that was quarantined and is not refilled yet", () => {
     },
   );
 
-  longTest("a damaged database is quarantined even if the refill note cannot be written", async () => {
-    writeFileSync(scratch.file, "not a database");
-    mkdirSync(note());
-    assert.equal((await scratch.openWithDetails()).setAside?.file, `${scratch.file}.set-aside-1`);
-  });
+  longTest(
+    "a damaged database is quarantined even if the file that records the quarantine cannot be written",
+    async () => {
+      writeFileSync(scratch.file, "not a database");
+      mkdirSync(note());
+      assert.equal((await scratch.openWithDetails()).setAside?.file, `${scratch.file}.set-aside-1`);
+    },
+  );
 
   longTest(
-    "an unreadable refill note is reported as such, and does not prevent the store from opening",
+    "if the file that records a quarantine is unreadable, the store reports that and still opens",
     async () => {
       await createFilledDatabase(scratch, 5);
       const garbage = [

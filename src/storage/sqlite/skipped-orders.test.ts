@@ -11,7 +11,7 @@ import { openMemoryStore } from "../store/memory-store.ts";
 import type { Store } from "../store/port.ts";
 import { openSqliteStore } from "./open-sqlite-store.ts";
 
-test("orders on both sides of skipped order numbers can be looked up, listed, summed in reports and copied to another store", async (t) => {
+test("a gap in the order numbers does not disturb look-ups, lists, reports or copying the store", async (t) => {
   const root = mkdtempSync(join(tmpdir(), "bazaar-skipped-"));
   const stores: Store[] = [];
   t.after(async () => {

@@ -143,8 +143,8 @@ export class SqliteStore implements Store {
   #appendedIndex: LogIndex;
   #flushedIndex: LogIndex;
   /**
-   * The index of the last appended log entry that requires a write transaction. Entries that change only the counters
-   * may wait.
+   * The index of the newest log entry that must be written to the database. An entry that changes only the market's
+   * counters does not raise it, because such an entry can wait for a later write.
    */
   #dueIndex = 0;
   #stateSize: StateSize;
@@ -278,8 +278,8 @@ export class SqliteStore implements Store {
   }
 
   /**
-   * Handles the failure of a thread that the store can do without. The store itself fails only if the database is
-   * damaged.
+   * Handles the failure of a worker thread that is not essential. The store itself fails only if the thread found the
+   * database damaged.
    */
   #failIfDamaged(failure: OperatingFailure): void {
     if (failure instanceof StoreDamage) this.fail(failure);
@@ -317,14 +317,14 @@ export class SqliteStore implements Store {
   }
 
   /**
-   * Reads a page of orders. A filtered search decodes the buffered orders on the main thread, which also applies log
-   * entries. So if the write buffer is large, such searches run one at a time, with a pause after each, to give new
-   * orders priority.
+   * Reads a page of orders. A filtered search must decode the orders in the write buffer, and does so on the main
+   * thread, where it delays new orders. So if the buffer is large, such searches run one at a time, with a pause after
+   * each.
    */
   async orders(filter: OrderFilter, deadlineMs = Number.POSITIVE_INFINITY): Promise<OrdersPage> {
     if (filter.fulfillment !== undefined || (filter.search !== undefined && this.#buffer.hasOrderEvents)) {
-      // Flush first: a buffered change can make an old order match this filter, and only the database's indexes can
-      // find that order.
+      // Flush the write buffer first. A buffered change may have made an old order match this filter, and the
+      // database's indexes can find that order only once the change is written.
       if (this.#isDiskFull) throw unavailableFailure("the disk is full");
       await this.flush();
       return this.#listReads.orders(filter, deadlineMs);
@@ -339,8 +339,8 @@ export class SqliteStore implements Store {
       throw unavailableFailure("the list request timed out while it waited to be read");
     }
     const page = search();
-    // `search()` has already searched the write buffer synchronously, so the pause can start now. The rest of the page
-    // comes from the reader thread.
+    // The pause throttles only the search of the write buffer, which `search()` has already done synchronously. So
+    // start the pause now, without waiting for the rows from the reader thread.
     setTimeout(endTurn, searchPauseFactor * (performance.now() - beganMs));
     return page;
   }
@@ -390,8 +390,8 @@ export class SqliteStore implements Store {
   }
 
   /**
-   * Starts loading the stored idempotency keys into the Bloom filter, in the background. Without the filter, the first
-   * orders of a sale would have to wait for a reader thread to start.
+   * Starts loading the stored idempotency keys into the Bloom filter, in the background. Until the filter is ready,
+   * each key must be looked up by a reader thread, and the first orders of a sale would wait for that thread to start.
    */
   loadKeys(): void {
     if (!this.#copying) this.#storedKeys.load();

@@ -51,7 +51,7 @@ describe("the SQLite store's file", () => {
   afterEach(() => scratch.end());
 
   longTest(
-    "opening a database fails if it belongs to another replica or cluster, or has a state although the cluster is being created",
+    "opening a database fails if it belongs to another replica or cluster, or if a new market is to be created in a non-empty one",
     async () => {
       await createFilledDatabase(scratch, 5);
       const other = scratch.open({ identity: { cluster: "sample", replica: 2 } });
@@ -299,7 +299,7 @@ describe("a copy into the SQLite store", () => {
   beforeEach(() => [scratch, crashed].map((each) => each.begin()));
   afterEach(() => Promise.all([scratch, crashed].map((each) => each.end())));
 
-  it("after a crash during a state copy, the store has every completed range of rows, no partial one, and can resume the copy", async () => {
+  it("after a crash while copying another replica's state, the store keeps only the fully written row ranges and can resume the copy", async () => {
     const source = openMemoryStore();
     appendEntryRange(sampleRows(), 0, 400, [source]);
     const snapshot = await source.openSnapshot();

@@ -28,8 +28,8 @@ const pendingCallsMax = 10_000;
 export const threadLimits = { maxYoungGenerationSizeMb: 16, maxOldGenerationSizeMb: 256 };
 
 /**
- * The most rows, other than items, that are counted when sizing a thread's heap. Real tables are bounded, but a damaged
- * file may report any number.
+ * A thread's heap limit grows with the database's row count. This caps the count of rows other than items, because a
+ * damaged file may report any number.
  */
 const otherRowsMax = 2_000_000;
 
@@ -98,7 +98,7 @@ export class StoreThread<Calls extends CallableFunctions<Calls>> {
   #receive(report: ThreadReport): void {
     switch (report.kind) {
       case "result":
-        // The cast is safe: the id links the result to its call, and `call` has declared the result's type.
+        // The cast is safe, because the id links this result to its call, and `call` has declared the result's type.
         this.#pending.get(report.id)?.resolve(report.result as never);
         this.#pending.delete(report.id);
         return;
@@ -131,7 +131,10 @@ export class StoreThread<Calls extends CallableFunctions<Calls>> {
     this.#pending.clear();
   }
 
-  /** Ends the thread after its pending calls are complete. On a full disk, the current call is tried only once more. */
+  /**
+   * Ends the thread after its pending calls are complete. If a call keeps retrying because the disk is full, it gets
+   * only one more attempt.
+   */
   async close(): Promise<void> {
     const closed = new OperatingFailure("unavailable", "the store is closed");
     this.#failure ??= closed;

@@ -30,7 +30,7 @@ function countItemsInFirstTransaction(firstIdOf: (index: number) => number): num
   return changedItems(tail.sealOldest()).length;
 }
 
-test("the write buffer splits many distinct items over several transactions, but merges repeated changes of the same items into one", () => {
+test("the write buffer spreads many different items over several transactions, but merges repeated changes of one item", () => {
   assert.equal(
     countItemsInFirstTransaction((index) => 1 + (index - 1) * itemsPerEntry),
     40_000,

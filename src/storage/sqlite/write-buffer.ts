@@ -26,15 +26,18 @@ import { EntryGroup, type SealedGroup } from "./tables/entry-group.ts";
  */
 const weightLimits = {
   /**
-   * A group of log entries takes no more entries at this weight, so that its transaction takes about a tenth of a
-   * second at most.
+   * The maximum weight (roughly, number of rows) of one group of log entries. A group is written in one transaction,
+   * which then takes about a tenth of a second at most.
    */
   group: 40_000,
-  /** The capacity of the whole buffer. At this total weight, the replica must wait before it applies more entries. */
+  /**
+   * The maximum weight (roughly, number of rows) of the whole buffer. At this limit, the replica must wait before it
+   * applies more entries.
+   */
   tail: 100_000,
   /**
-   * Up to this total weight, a filtered search of the buffer, which decodes every order, takes a millisecond or two at
-   * most.
+   * The largest weight (roughly, number of rows) at which the buffer is cheap to search with a filter. Such a search
+   * decodes every order, and takes a millisecond or two at this size.
    */
   filtered: 4_000,
 } as const;
@@ -67,7 +70,7 @@ export class WriteBuffer {
     return this.#oldestGroup().state === undefined;
   }
 
-  /** Whether the oldest group has reached the size of a transaction. */
+  /** Whether the oldest group of log entries is large enough to be written as one full database transaction. */
   get isGroupFull(): boolean {
     return this.#groups.length > 1 || this.#oldestGroup().weight >= weightLimits.group;
   }
@@ -88,8 +91,8 @@ export class WriteBuffer {
   }
 
   /**
-   * Finishes the oldest group, and returns it for the writer thread. The group still answers reads until
-   * `removeWritten` is called. Later entries go to other groups.
+   * Closes the oldest group of log entries to further entries, and returns it for the writer thread to write. The group
+   * still answers reads until `removeWritten` is called.
    */
   sealOldest(): SealedGroup {
     const group = this.#oldestGroup();
@@ -97,7 +100,10 @@ export class WriteBuffer {
     return group.seal();
   }
 
-  /** Removes the oldest group once it is durable, and returns the index of its last log entry. */
+  /**
+   * Removes the oldest group of log entries from the buffer. Call this once the group is durable. Returns the index of
+   * its last entry.
+   */
   removeWritten(): LogIndex {
     const group = present(this.#groups.shift(), "the group that was written");
     this.#weight -= group.weight;

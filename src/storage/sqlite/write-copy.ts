@@ -84,8 +84,8 @@ export function copyWriter(database: Database.Database, orderIndex: OrderIndexWr
     begin: inTransaction(() => {
       if (readCopyMark(database) !== undefined) return;
       writeCopyMark(database, ownRowsHashSum(database));
-      // Upgrade the file format before copying, so that the legacy order indexes contain only the store's own orders.
-      // Unlike copied orders, those never have to be removed.
+      // Upgrade the file format before copying, so that the copied orders do not go into the old format's indexes. If
+      // the copy fails, they then need not be removed from those indexes.
       const state = readState(database);
       if (state === undefined || state.rules !== undefined) orderIndex.upgradeFile();
       dropAnswersIndex(database);
@@ -117,8 +117,8 @@ export function copyWriter(database: Database.Database, orderIndex: OrderIndexWr
 }
 
 /**
- * Drops the index of idempotency keys if the copy will bring all stored replies, so that it can be built once at the
- * end. Keys are random, so each insert would write to a random page of the index, and get slower as it grows.
+ * Drops the index of idempotency keys if the table of stored replies is still empty. Building the index once, after the
+ * copy, is faster: the keys are random, so each insert would write to a random page of the growing index.
  */
 function dropAnswersIndex(database: Database.Database): void {
   if (isNewestFormat(database) && readLastPosition(database, "answers") === 0)
@@ -145,8 +145,8 @@ export function buildAnswersIndex(database: Database.Database): void {
 }
 
 function readCopyProgress(database: Database.Database): CopyProgress {
-  // The store has every row up to its own state's position, so the copy can continue there even if a table's last row
-  // is older.
+  // The store already has all rows up to the position of its own state. So resume each table from at least that
+  // position, even if the table's last row is older.
   const { position } = readOwnStateBounds(database);
   const after = (table: Exclude<AppendOnlyTable, "orders">): number =>
     Math.max(position, readLastPosition(database, table));
@@ -158,15 +158,15 @@ function readCopyProgress(database: Database.Database): CopyProgress {
   };
 }
 
-/** The bounds of the state that the store had before the copy began. */
+/** Returns the next order number and the position that the store had before the copy began. */
 function readOwnStateBounds(database: Database.Database): StateBounds {
   const state = readState(database);
   return state === undefined ? { nextOrder: 0, position: 0 } : countersFromColumns(state);
 }
 
 /**
- * The hash sum of the append-only tables in the store's own state: the state hash minus the hashes of all other
- * rows.
+ * Returns the sum of the row hashes of the append-only tables, as they were before the copy began. The state hash is
+ * the sum of all row hashes, so this subtracts the hashes of all other rows from it.
  */
 function ownRowsHashSum(database: Database.Database): Hash128 {
   const state = readState(database);
@@ -194,9 +194,9 @@ function stateInstaller(
   const sessionAnswers = sessionAnswersWriter(database);
   const erase = customerEraser(database);
   /**
-   * Applies the copied customer erasures to rows that predate them: the store's own rows, and those copied from an
-   * older state. This must wait for the transaction that verifies the whole copy, because the store's own state still
-   * includes those customers' texts.
+   * The copy may include erasures of customers. This applies them to the older rows: those that the store already had,
+   * and those copied from an older snapshot. It must run in the transaction that verifies the whole copy, because until
+   * then the store's own state still includes those customers' data.
    */
   const eraseNewly = (): void => {
     const sum = copyMarkHashSum(database);
@@ -236,7 +236,7 @@ function refuseOlderState(database: Database.Database, { index, state: { counter
   if (own === undefined) return;
   if (index < own.log_index || counters.nextOrder < own.next_order || counters.position < own.position) {
     throw new DecodeError(
-      `the copied state is at log index ${index}, but the store is at ${own.log_index} already`,
+      `the copied state (log index ${index}) is older than this replica's own (log index ${own.log_index})`,
     );
   }
 }

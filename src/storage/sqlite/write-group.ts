@@ -81,8 +81,8 @@ export function appendOnlyWriters(
   database: Database.Database,
   orderIndex: OrderIndexWriter,
 ): { readonly [Table in AppendOnlyTable]: RowWriter<AppendOnlyRows[Table]> } {
-  // Let SQL produce the texts for `side` and `shape` from a flag, because a small number is cheaper to bind than a
-  // string. The usual values are passed as null, which `bulkInsert` does not bind at all.
+  // `side` and `shape` each have two possible texts. Bind a flag and let SQL choose the text, because a number is
+  // cheaper to bind than a string. For the common text the flag is null, which `bulkInsert` need not bind at all.
   const [side, shape] = ["iif(?, 'sell', 'buy')", "iif(?, 'lines', 'single')"];
   const orders = bulkInsert(database, "orders", ["?", "?", side, shape, "?", "?", "?", "?", "?"]);
   const cancel = database.prepare("INSERT INTO cancellations VALUES (?, ?, ?) ON CONFLICT DO NOTHING");
@@ -90,8 +90,8 @@ export function appendOnlyWriters(
   const batch = database.prepare("INSERT INTO batches VALUES (?, ?)");
   const record = bulkInsert(database, "journal", ["?", "?", "?"]);
   /**
-   * The previous journal row's entries and their JSON, cached because consecutive orders placed with the same API key
-   * share one array of entries.
+   * Caches the JSON text of the previous journal row's `entries`. Consecutive orders placed with the same API key share
+   * that array, so it is serialized only once.
    */
   let last = { entries: [] as JournalRow["entries"], text: "[]" };
   const addErasure = database.prepare("INSERT INTO erasures VALUES (?)");
@@ -177,7 +177,8 @@ export function appendOnlyWriters(
 }
 
 /**
- * The values of the columns that the tables `answers` and `session_answers` have in common, and that come last in both.
+ * Returns a stored reply's values for the last columns of the tables `answers` and `session_answers`, which are the
+ * same in both.
  */
 function answerColumns({ body, tick, outcome }: StoredReply) {
   return [

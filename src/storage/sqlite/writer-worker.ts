@@ -56,8 +56,8 @@ const { data: options } = workerData as ThreadData<WriterOptions>;
 const sendReport = (message: ThreadReport): void => storePort.postMessage(message);
 
 /**
- * The pause between two catch-up steps of the revenue sums or the search index. It gives priority to writing new
- * entries, and to other threads.
+ * The pause between two steps of bringing the revenue sums or the search index up to date. It gives priority to writing
+ * new entries, and to other threads.
  */
 const catchUpPauseMs = 50;
 
@@ -123,8 +123,8 @@ const allCalls = {
 };
 
 /**
- * Schedules a catch-up step if the revenue sums or the search index are behind. The step is queued as a call that
- * nobody waits for, so that it is retried on a full disk like any other.
+ * Schedules one step of updating the revenue sums or the search index, if either lags behind the stored orders. The
+ * step is queued as a call that nobody waits for, so that it is retried on a full disk like any other call.
  */
 function scheduleCatchUp(): void {
   if (!revenue.isBehind && !search.isBehind) return;
@@ -151,8 +151,8 @@ function runCopyStep(step: () => void): CopyStep {
  * because they may hold rows in memory that the database no longer has.
  */
 function createWriters(opened: Database.Database): void {
-  // The group writer and the copy writer must share one index writer, because it keeps the progress of merges in
-  // memory.
+  // The writers of new log entries and of state copies must share one index writer, because it keeps the progress of
+  // index merges in memory.
   const orderIndex = orderIndexWriter(opened);
   revenue = revenueWriter(opened);
   search = searchWriter(opened);

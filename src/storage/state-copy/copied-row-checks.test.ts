@@ -48,7 +48,7 @@ function checkInRanges<Table extends AppendOnlyTable>(
   return cursor;
 }
 
-test("checkRange returns the cursor of the next range, or the same cursor for an empty range", () => {
+test("checking a range of copied rows returns the cursor for the next range, and an empty range leaves the cursor unchanged", () => {
   assert.equal(checkInRanges("orders", orders), counters.nextOrder);
   assert.equal(checkInRanges("answers", answers), answers.at(-1)?.position);
   assert.equal(checkInRanges("cancellations", cancellations), cancellations.at(-1)?.position);
@@ -108,7 +108,7 @@ const damagedRowsByTable: {
   },
 };
 
-test("checkRange refuses copied rows that are missing, duplicated, out of order, or inconsistent with the copied state", () => {
+test("the check of copied rows refuses rows that are missing, duplicated, out of order, or inconsistent with the copied state", () => {
   const refused = <Table extends AppendOnlyTable>(table: Table): void => {
     for (const [what, rows] of Object.entries<AppendOnlyRows[Table][]>(damagedRowsByTable[table]))
       assert.throws(() => checkRows(table, rows), DecodeError, `${table} with ${what}`);
@@ -119,7 +119,7 @@ test("checkRange refuses copied rows that are missing, duplicated, out of order,
   refused("journal");
 });
 
-test("checkRange refuses a stored reply whose position is not after the range's cursor", () => {
+test("the check of copied rows refuses a stored reply at or before the position where the requested range starts", () => {
   assert.throws(() => checkRows("answers", answers, answers[0]?.position), DecodeError);
 });
 

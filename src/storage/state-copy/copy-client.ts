@@ -14,8 +14,8 @@ import { type Hello, helloFrame } from "../../protocol/hello.ts";
  */
 const answerTimeoutMs = 5_000;
 /**
- * How long a follower waits when it asks the leader which segments it has archived. If it waited longer, it could not
- * archive the entries itself in time.
+ * How long a follower waits for the leader to say which log segments it has archived. The timeout is short, so that the
+ * follower still has time to archive the entries itself.
  */
 const archivedTimeoutMs = 300;
 
@@ -88,7 +88,10 @@ export class CopyClient {
   }
 
   #onFrame(kind: number, body: ByteReader): void {
-    if (this.#pendingAnswer === undefined) throw new DecodeError("received an answer without a request");
+    if (this.#pendingAnswer === undefined)
+      throw new DecodeError(
+        "the replica that is being copied sent an answer although no request was pending",
+      );
     this.#pendingAnswer.resolve(readMessage(copyReplies, kind, body));
   }
 
@@ -101,8 +104,8 @@ export class CopyClient {
 }
 
 /**
- * Asks the peers for the newest rules version that they support, and returns the lowest answer. A replica that does not
- * answer counts as 1: programs that support only version 1 do not know this request.
+ * Asks each peer for the newest rules version that it supports, and returns the lowest answer. A peer that does not
+ * answer counts as version 1, because releases of that age do not understand the question.
  */
 export async function queryLowestRulesVersion(
   peers: readonly ServiceAddress[],

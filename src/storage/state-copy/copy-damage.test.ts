@@ -35,7 +35,7 @@ const orderDamages: Readonly<Record<string, (orders: OrderRow[]) => OrderRow[]>>
   "the orders end early": () => [],
 };
 for (const [what, change] of Object.entries(orderDamages)) {
-  test(`a state copy warns about a source replica in which ${what}, and copies from another replica instead`, async (t) => {
+  test(`a state copy warns and switches to another source replica if, in the first one, ${what}`, async (t) => {
     const model = sampleStoreWith(50);
     const damaged = await openSource(
       t,

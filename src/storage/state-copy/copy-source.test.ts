@@ -69,7 +69,7 @@ test("asking a replica for its archived segments returns their keys, or an empty
   assert.deepEqual(await queryArchivedSegments(source.address, copierHello), []);
 });
 
-test("a source replica sends its state in several parts, then rows from any cursor, and an empty range after the last row", async (t) => {
+test("a replica that is being copied sends its state in several messages, and serves its orders from any requested order number", async (t) => {
   const store = sampleStoreWith(100);
   const link = connectCopyClient(t, await openSource(t, 2, store));
   let part = await link.ask(beginRequest, "state");

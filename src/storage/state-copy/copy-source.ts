@@ -1,8 +1,9 @@
 /**
- * The server side of a state copy: sends the state of this replica's store at one log index to a *copier* (another
- * replica, or a backup), while this replica keeps working. The store reads and encodes the append-only rows without
- * delaying answers to clients; only items and sessions are encoded here. Each part is made on request, so a slow copier
- * costs nothing but the snapshot that the store holds for it.
+ * The server side of a state copy. It sends a snapshot of this replica's store, at one log index, to a *copier*
+ * (another replica, or a backup), while this replica keeps working.
+ *
+ * Only items and sessions are encoded here. The store reads and encodes the append-only rows, without delaying answers
+ * to clients. Each part is produced on request, so a slow copier costs only the snapshot that stays open for it.
  */
 
 import { schema } from "../../app/schema.ts";
@@ -21,7 +22,10 @@ import type { AppendOnlyTable } from "../store/row-ranges.ts";
 export const copySourceLimits = {
   /** The maximum number of concurrent copies from one replica. Further ones are refused. */
   copies: 2,
-  /** Approximate size of one part of the state. The market's definition is never split. */
+  /**
+   * The approximate size of one part of the state as it is sent. The market's definition is always sent in one part,
+   * however large it is.
+   */
   partBytes: 1024 * 1024,
   /**
    * The approximate size of one reply with rows of an append-only table. A reply has at least one row, if any is left.
@@ -96,7 +100,8 @@ class CopierLink implements ConnectionHandler {
     this.#connection = connection;
     this.#options = options;
     this.#admit = admit;
-    const expire = (): void => connection.close(new Error("the copier sent no request for too long"));
+    const expire = (): void =>
+      connection.close(new Error("the replica that is copying this state has sent no request for too long"));
     this.#idleTimer = setTimeout(expire, copySourceLimits.idleMs).unref();
   }
 
@@ -112,9 +117,10 @@ class CopierLink implements ConnectionHandler {
 
   frame(kind: number, body: ByteReader): void {
     const request = readMessage(copyRequests, kind, body);
-    if (this.#answering) throw new DecodeError("a copier sent a request before the last one was answered");
+    if (this.#answering)
+      throw new DecodeError("the copying replica sent a request before the last one was answered");
     if (!this.#isExpected(request))
-      throw new DecodeError(`a copier sent an unexpected request: ${request.kind}`);
+      throw new DecodeError(`the copying replica sent an unexpected request: ${request.kind}`);
     this.#answering = true;
     this.#computeAnswer(request).then(
       (answer) => this.#sendAnswer(answer),
@@ -163,11 +169,11 @@ class CopierLink implements ConnectionHandler {
     const { store } = this.#options;
     const refused = { kind: "refused", code: "unavailable" } as const;
     if (!this.#admit()) return refused;
-    // Check the log index before opening a snapshot, because clients repeat this request until the store has reached
-    // that index.
+    // Refuse early if the store has not reached the log index `atLeast`. Clients repeat the request until it has, and
+    // opening a snapshot for each attempt would be wasteful.
     await store.flush();
     if (store.flushed < atLeast) return refused;
-    // Rejects if the store is empty or is itself being copied into.
+    // This call rejects if the store is empty, or is itself receiving a copy from another replica.
     this.#openSnapshot = await store.openSnapshot();
     this.#stateParts = encodeState(schema, this.#openSnapshot.state, this.#options.partBytes);
     this.#nextPart = this.#stateParts.next().value ?? undefined;
@@ -201,8 +207,8 @@ class CopierLink implements ConnectionHandler {
       return;
     }
     this.#idleTimer.refresh();
-    // Close the connection if the send fails. That can only mean that it is lost, because one answer at a time stays
-    // far below the limit of its queue.
+    // A failed send can only mean that the connection is lost, so close it. The send queue cannot be full, because only
+    // one answer is sent at a time.
     if (!this.#connection.send<unknown>(copyReplies[answer.kind], answer)) this.#connection.close();
   }
 

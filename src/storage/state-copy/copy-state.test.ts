@@ -136,7 +136,7 @@ test("a state copy can be aborted while it keeps retrying an unreachable replica
   await assert.rejects(copying, /enough/);
 });
 
-test("a source replica that is behind the requested log index refuses the copy, and is copied once it has caught up", async (t) => {
+test("a source replica refuses a state copy while it is behind the requested log index, and serves it once it has caught up", async (t) => {
   const feed = new SampleEntries();
   const model = openMemoryStore();
   feed.append(10, model);
@@ -204,7 +204,7 @@ test("a state copy fails with the receiving store's error if that store cannot w
   await assert.rejects(copyState(copyOptions(full, [source])), /The disk is full/);
 });
 
-test("of three replicas that copy from one source, two copy at once and the third afterwards", async (t) => {
+test("when three replicas copy the state of one source, two are served at once and the third waits for its turn", async (t) => {
   const model = sampleStoreWith(entryCount);
   const twoAtIt = Promise.withResolvers<void>();
   let views = 0;

@@ -160,8 +160,8 @@ class StateCopy {
     try {
       await copy.install(index, term, state);
     } catch (error) {
-      // After a hash mismatch, the wrong rows may have come from any source, or may predate the copy. So give up only
-      // when every source has been tried.
+      // If the state hash does not match, this source is not necessarily at fault: the wrong rows may come from an
+      // earlier source, or from before the copy. So give up only after every source has led to a mismatch.
       if (!isWrongData(error)) throw error;
       this.#mismatchedSources.add(source.name);
       if (this.#options.peers().every(({ name }) => this.#mismatchedSources.has(name))) throw error;
@@ -216,7 +216,7 @@ async function fetchRows(
       // The cursor did not move, so the range was empty: the table has no more rows.
       if (next === cursor) break;
       writing = awaitRowsWritten(copy.add(table, rows));
-      // A failure is handled where `writing` is awaited; without this, Node would report an unhandled rejection.
+      // Prevent Node from reporting an unhandled rejection. A failure is handled later, where `writing` is awaited.
       writing.catch(() => undefined);
       cursor = next;
     }

@@ -38,7 +38,7 @@ export async function findAllOrders(
   }
 }
 
-/** All changes up to `through`, however many pages they take. */
+/** Returns all changes up to the position `filter.through`, reading as many pages as needed. */
 export async function findAllChanges(
   store: Pick<Store, "changes">,
   filter: Omit<ChangesFilter, "after">,

@@ -140,7 +140,7 @@ export function describeStoreConformance(name: string, subject: StoreUnderTest):
       assert.throws(again, /cannot append entry 1: the store is at index 1/);
     });
 
-    it("the store's digest reports an item whose stock is negative and does not match its orders", async () => {
+    it("verifying a store reports an item whose stock is negative and does not match its orders", async () => {
       append(20);
       let rows = entries.next().value as RowChanges;
       while (changedItems(rows).length === 0) rows = entries.next().value as RowChanges;
@@ -182,7 +182,7 @@ export function describeStoreConformance(name: string, subject: StoreUnderTest):
       }
     });
 
-    it("ordersNumbered returns orders with their cancellations in the requested sequence, and undefined for unknown numbers", async () => {
+    it("ordersNumbered returns the requested orders in sequence, with their cancellations, and undefined for unknown numbers", async () => {
       const next = await nextOrder();
       const numbers = Array.from({ length: next + 1 }, (_, number) => orderNumber(next - number));
       for (const asked of [numbers, [numbers[3], numbers[0], numbers[3]], []] as (typeof numbers)[]) {
@@ -263,8 +263,8 @@ export function describeStoreConformance(name: string, subject: StoreUnderTest):
       for (let i = 0; i < 60; i++) {
         append(1);
         const expected = await model.answers(keys);
-        // Start the lookup in the same turn of the event loop as the append. Before it resolves, writes may finish and
-        // new entries may arrive.
+        // Start the lookup immediately after the append, so that it races with the store's disk writes and with later
+        // appends.
         const asked = store.answers(keys).then((answers) => {
           for (const [n, answer] of expected.entries()) if (answer) assert.deepEqual(answers[n], answer);
         });
@@ -317,7 +317,7 @@ export function describeStoreConformance(name: string, subject: StoreUnderTest):
   });
 
   longTest(
-    `the digest of a healthy ${name} store recomputes the stored state hash, and reports no problems`,
+    `verifying a healthy ${name} store reproduces its stored state hash, and reports no problems`,
     async () => {
       await open();
       append(300);

@@ -72,7 +72,10 @@ export async function copyWholeSnapshot(
   return ranges;
 }
 
-/** Encodes a range that repeats the first of these cancellations at a much later position. */
+/**
+ * Encodes an invalid range of rows for a state copy: it repeats the first of these cancellations at a much later
+ * position.
+ */
 function duplicateCancellation(cancellations: Uint8Array): Uint8Array {
   const [first] = decodeRange(cancellations, cancellationRow.read);
   assert.ok(first !== undefined);
@@ -200,7 +203,7 @@ export function describeCopying(name: string, subject: StoreUnderTest): void {
       assert.equal((await store.load()).copying, false);
     });
 
-    it("a store refuses repeated or malformed ranges of copied rows, and the copy then succeeds with correct ones", async () => {
+    it("during a state copy, a store refuses duplicate or malformed rows, and still accepts correct rows afterwards", async () => {
       appendSampleEntries(entries, logIndex(0), 100, [source]);
       const snapshot = await source.openSnapshot();
       const copy = await store.beginCopy();
@@ -238,7 +241,7 @@ export function describeCopying(name: string, subject: StoreUnderTest): void {
       await assertSame();
     });
 
-    it("a store can install a state that is older than the rows copied so far, but not one older than its own state", async () => {
+    it("a state copy can end with an older snapshot than it began with, but not with one older than the store's own state", async () => {
       const early = appendSampleEntries(entries, logIndex(0), 30, [store, source]);
       const older = await source.openSnapshot();
       appendSampleEntries(entries, early, 20, [store, source]);
@@ -256,7 +259,8 @@ export function describeCopying(name: string, subject: StoreUnderTest): void {
       await copyWholeSnapshot(wanted, copy);
       assert.deepEqual(sortedState((await store.load()).state), sortedState(expected.state));
       assert.deepEqual((await store.digest()).problems, []);
-      // No rows of the newer snapshot remain, so the log entries that produced them can be appended again.
+      // Check that no rows copied from the newer snapshot remain: it must be possible to append the log entries that
+      // create those rows.
       const again = sampleEntries({ seed: 5, ordersPerEntry: 8 });
       for (let i = 0; i < 100; i++) again.next();
       appendSampleEntries(again, logIndex(100), 30, [store]);

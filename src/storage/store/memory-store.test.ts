@@ -8,7 +8,7 @@ const subject: StoreUnderTest = {
   open: async () => openMemoryStore(),
   close: async () => {},
 };
-// Quick test runs skip this suite, because the SQLite store's tests already compare the two stores.
+// Quick test runs skip this suite, because the SQLite store's tests already compare that store with the in-memory one.
 if (!isQuickRun) describeStoreConformance("memory", subject);
 describeCopying("memory", subject);
 if (!isQuickRun) describeErasing("memory", subject);

@@ -359,9 +359,11 @@ export class MemoryStore implements Store {
 
   #install(index: LogIndex, of: Term, state: MarketState, own: StateExtent): void {
     const { counters } = state;
-    if (counters.position < own.position) throw copyRefusal("the state is older than the store's own");
+    if (counters.position < own.position)
+      throw copyRefusal("the copied state is older than the state that this store already has");
     this.#removeBeyond(counters);
-    if (nextOrderNumberOf(this.#rows.orders) < counters.nextOrder) throw copyRefusal("orders are missing");
+    if (nextOrderNumberOf(this.#rows.orders) < counters.nextOrder)
+      throw copyRefusal("the copy has fewer orders than its state counts");
     const copied = { orders: [...this.#rows.orders], journal: [...this.#rows.journal] };
     applyErasures(
       copied,

@@ -1,4 +1,7 @@
-/** Decides whether an order meets the conditions of a filter. A store's indexes only propose the orders to examine. */
+/**
+ * Decides whether an order meets the conditions of a filter. A store's indexes only narrow down the candidates, and
+ * these checks make the final decision.
+ */
 import { fulfillmentStateOf, unitsByLine } from "../../market/changes/order-units.ts";
 import { currentMetadata, currentTracking } from "../../market/changes/shown-order.ts";
 import { partsOf } from "../../market/tables/order-line.ts";
@@ -27,8 +30,8 @@ export function matchesFilter(order: OrderRow, filter: OrderFilter): boolean {
 }
 
 /**
- * Checks the conditions of an order filter that depend on the order's later changes: its fulfilment, the text search
- * and missed shipping. The caller checks `status`.
+ * Checks the conditions of an order filter that depend on what happened after the order was placed: `fulfillment`,
+ * `search` and `shippingMissed`. The caller checks `status`.
  */
 export function matchesHistory(history: OrderHistory, filter: OrderFilter): boolean {
   const { search, fulfillment, uses, shippingMissed } = filter;
@@ -53,8 +56,8 @@ function matchesSearch(history: OrderHistory, { text, items }: NonNullable<Order
 }
 
 /**
- * Whether the buyer still has units of this item that were sold without shipping, and would have been committed if the
- * item had required shipping then.
+ * Whether the order has units of this item that were sold as needing no shipping, and that the buyer has neither
+ * cancelled nor returned. For a bundle, this considers its components, and its own stock if it has any.
  */
 function isShippingMissed(history: OrderHistory, item: number): boolean {
   const { order, cancellation } = history;

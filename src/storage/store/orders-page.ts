@@ -12,7 +12,10 @@ import { orderChangesCodec, orderRow, orderStateRow } from "../../market/tables/
 import { matchesFilter, matchesHistory } from "./order-matches.ts";
 import type { OrderFilter, OrdersPage } from "./port.ts";
 
-/** The size of encoded orders at which a page ends: a few thousand short orders, or two hundred orders of 100 lines. */
+/**
+ * A page ends when its encoded orders reach this size. That is a few thousand short orders, or two hundred orders of
+ * 100 lines.
+ */
 const pageBytes = 256 * 1024;
 
 export class OrdersPageBuilder {
@@ -32,7 +35,10 @@ export class OrdersPageBuilder {
     return this.count >= this.#filter.limit || this.#rows.length >= pageBytes;
   }
 
-  /** Adds an order that has passed `matchesFilter`, if it also meets the conditions that depend on its changes. */
+  /**
+   * Adds an order to the page if it meets the filter's conditions on later changes, such as its status. The caller has
+   * checked the other conditions with `matchesFilter`.
+   */
   add(order: OrderRow, changes: OrderChanges): void {
     const visible = changesAsOf(changes, this.#filter.asOf);
     if (!this.#hasStatus(order.number, visible) || !matchesHistory({ ...visible, order }, this.#filter))
@@ -76,7 +82,7 @@ export class OrdersPageBuilder {
 export interface BufferedChanges extends OrderChanges {
   /** Whether the order's customer was erased. */
   readonly isErased: boolean;
-  /** The positions of erased journal rows, which may include this order's events. */
+  /** The positions of the changes whose personal data was erased. They may include changes of this order. */
   readonly erasedChanges: ReadonlySet<Position>;
 }
 
@@ -107,7 +113,8 @@ export function applyBufferedChangesToPage(
     const state = applyBufferedChangesToOrder(orderStateRow.read(reader), changesOf(number));
     if (matchesFilter(state.order, filter)) builder.add(state.order, state);
   }
-  // If a buffered change made an order stop matching, set `next`, so that the caller knows that more orders may match.
+  // If a buffered change removed an order from the page, the page is short although more orders may match. Set `next`,
+  // so that the caller continues.
   const isComplete = builder.count === page.numbers.length;
   return { ...builder.complete(), next: page.next ?? (isComplete ? undefined : page.numbers.at(-1)) };
 }

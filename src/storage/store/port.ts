@@ -40,8 +40,8 @@ export interface LoadedState {
 }
 
 /**
- * The whole state at one log index, which another replica or a backup can copy while this store continues. `state`
- * has the small tables. The append-only tables are read in ranges (row-ranges.ts).
+ * A view of the whole state at one log index. Another replica or a backup can copy it while this store keeps accepting
+ * writes. `state` has the small tables. The large, append-only tables are read in ranges (row-ranges.ts).
  */
 export interface Snapshot {
   readonly index: LogIndex;
@@ -59,8 +59,8 @@ export interface Snapshot {
 export type CopyProgress = Readonly<Record<AppendOnlyTable, number>>;
 
 /**
- * A copy of another replica's state into this store. Rows of append-only tables that the store already has are
- * kept.
+ * A copy of another replica's state that this store is receiving. Rows of append-only tables that the store already has
+ * are kept.
  */
 export interface IncomingCopy {
   readonly progress: CopyProgress;
@@ -71,10 +71,12 @@ export interface IncomingCopy {
    */
   add(table: AppendOnlyTable, range: Uint8Array): Promise<void>;
   /**
-   * Complete the copy: the store now holds the state at `index`, durably when the promise resolves. Rows beyond
-   * that state, which were copied from a newer one, are removed. Rejects with `OperatingFailure("wrong-data")` if
-   * the state is older than the store's own, if orders are missing, or if the rows do not match the state hash. In
-   * the last case all copied rows are removed, and the copy starts again from the store's own state.
+   * Completes the copy. When the promise resolves, the store durably holds the state at `index`. Copied rows that are
+   * newer than that state are removed.
+   *
+   * Rejects with `OperatingFailure("wrong-data")` if the state is older than the store's own, if orders are missing, or
+   * if the rows do not match the state hash. After a hash mismatch, all copied rows are removed, and the copy starts
+   * again from the store's own state.
    */
   install(index: LogIndex, term: Term, state: MarketState): Promise<void>;
 }
@@ -89,8 +91,8 @@ export interface OrderFilter {
    */
   readonly uses?: number;
   /**
-   * Narrows `uses` to purchases in which the buyer still has units of that item that were sold while it did not require
-   * shipping.
+   * Narrows the `uses` filter to purchases whose shipping may have been missed: the buyer still has units that were
+   * sold while the item did not require shipping.
    */
   readonly shippingMissed?: true;
   /** Selects the orders of this customer, in any spelling (market/values/customer-key.ts). */
@@ -113,13 +115,13 @@ export interface OrderFilter {
   readonly until?: number;
   readonly status?: "filled" | "cancelled";
   /**
-   * Internal to the store: orders that count as cancelled because their cancellation is in the write buffer, although
-   * it is not in the database yet.
+   * For internal use by the store: further orders to treat as cancelled. Their cancellations are in the write buffer,
+   * but not in the database yet.
    */
   readonly alsoCancelled?: ReadonlySet<OrderNumber>;
   /**
-   * Shows orders as of this position: later cancellations and other changes are ignored, because the caller has not
-   * seen them yet.
+   * Shows orders as they were at this log position. Cancellations and other changes after it are ignored, because the
+   * caller has not seen them yet.
    */
   readonly asOf?: Position;
   readonly limit: number;
@@ -141,7 +143,7 @@ export interface OrdersPage {
   readonly next: OrderNumber | undefined;
 }
 
-/** The result of checking a store by recomputing its state hash and stock totals from all its rows. */
+/** The result of verifying a store: its state hash and stock totals are recomputed from all its rows. */
 export interface Digest {
   readonly position: Position;
   /** The state hash that the store has recorded. */
@@ -150,8 +152,8 @@ export interface Digest {
   readonly computed: Hash128;
   readonly orders: number;
   /**
-   * The first problems found, such as stock totals that do not add up (promise P3) or gaps in the order numbers. Empty
-   * if there are none.
+   * The first problems found, such as stock totals that do not add up (P3 in GUARANTEES.md) or gaps in the order
+   * numbers. Empty if there are none.
    */
   readonly problems: readonly string[];
 }
@@ -168,7 +170,7 @@ export interface Store {
   /** Resolves when the amount of unwritten data is below the store's limit. Await it after each append. */
   waitForCapacity(): Promise<void>;
 
-  /** The last durable log index. */
+  /** The index of the last log entry whose rows are durable in the store. */
   readonly flushed: LogIndex;
 
   /** Resolves when everything appended before the call is durable. */
@@ -185,16 +187,16 @@ export interface Store {
   orders(filter: OrderFilter, deadlineMs?: number): Promise<OrdersPage>;
 
   /**
-   * Reads one page of the change feed, including everything appended before the call. Changes other than orders and
-   * cancellations are available only from the time when the market began to keep a journal. Requests are queued and
-   * refused as for `orders`.
+   * Reads one page of the change feed, including everything appended before the call. Orders and cancellations are
+   * always available; other changes only since the market began to record them in its journal. Like `orders`, this
+   * waits in the queue of list requests, and may be rejected there.
    */
   changes(filter: ChangesFilter, deadlineMs?: number): Promise<ChangesPage>;
 
   /**
    * Reports the revenue of these periods, including everything appended before the call. It rejects for the same
-   * reasons as `orders`, and also while the store is still summing many orders that an older version or a state copy
-   * has written.
+   * reasons as `orders`. It also rejects while the revenue sums are far behind the orders, which happens after an
+   * upgrade or after copying another replica's state.
    */
   revenue(bounds: PeriodBounds, deadlineMs?: number): Promise<RevenueReport>;
 

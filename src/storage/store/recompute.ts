@@ -1,7 +1,7 @@
 /**
- * Recomputes a store's running totals from its rows: the state hash (promise P5), and for every item the sums which
- * show that nothing was oversold (promise P3). Every store implements `digest` with this function, so all apply the
- * same checks.
+ * Recomputes a store's running totals from its rows, so that they can be verified. The totals are the state hash
+ * (promise P5), and each item's unit counts, which show that nothing was oversold (promise P3). Every store implements
+ * `digest` with this function, so all apply the same checks.
  *
  * It reads iterables and keeps one small record per item. So its memory does not depend on the number of orders.
  */
@@ -26,14 +26,17 @@ import type { Digest } from "./port.ts";
 /** One consistent view of a store's rows. */
 export interface RowSource {
   readonly state: Omit<MarketState, "definition">;
-  /** All orders, ascending by number, each with its cancellation. */
+  /** All orders, ascending by number, each with its cancellation if it has one. */
   readonly orders: Iterable<OrderState>;
   readonly journal: Iterable<JournalRow>;
   /** The stored replies to requests with idempotency keys. */
   readonly answers: Iterable<StoredReply>;
 }
 
-/** The most problems that a digest reports. Further ones usually repeat the first. */
+/**
+ * The maximum number of problems that the consistency check reports. Further ones usually have the same cause as the
+ * first.
+ */
 const problemsMax = 20;
 
 /**

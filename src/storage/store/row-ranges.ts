@@ -16,8 +16,8 @@ import type { CancellationRow, OrderRow } from "../../market/tables/rows.ts";
 import { cancellationHash, cancellationRow, orderHash, orderRow } from "../../market/tables/rows.ts";
 
 /**
- * The row type of each append-only table. `answers` has only the replies stored under idempotency keys, not those of
- * front-end sessions.
+ * The row type of each append-only table. `answers` has the replies that are stored under idempotency keys. Replies to
+ * requests without such a key, which are kept per front-end session, are not in it.
  */
 export interface AppendOnlyRows {
   readonly orders: OrderRow;
@@ -68,7 +68,9 @@ export const rowFormats: { readonly [Table in AppendOnlyTable]: RowFormat<Append
 
 function checkPositionFollows(what: string, cursor: number, position: number): number {
   if (position > cursor) return position;
-  throw new DecodeError(`the ${what} at position ${position} does not follow position ${cursor}`);
+  throw new DecodeError(
+    `the ${what} at position ${position} is out of order: it must come after position ${cursor}`,
+  );
 }
 
 /**

@@ -1,8 +1,11 @@
 /**
- * Generates the log entries of a sample market, for tests of stores, by applying random commands to a real market. The
- * same seed gives the same entries, so any state can be reproduced and compared. The entries store and later delete
- * replies of front-end sessions, use idempotency keys for some requests, and cancel some orders, in the same entry or a
- * later one.
+ * Generates log entries for tests of stores, by applying random commands to a real market. The same seed gives the same
+ * entries, so any state can be reproduced and compared.
+ *
+ * The entries cover these cases:
+ * - replies are stored for front-end sessions, and deleted later;
+ * - some requests have idempotency keys;
+ * - some orders are cancelled, in the same entry or a later one.
  */
 
 import type { Command, CommandOf } from "../../app/schema.ts";
@@ -83,7 +86,7 @@ export function* sampleEntries({
     return n % 3 === 0 ? { ...id, batch: { place: n % 5, content: sampleKey(-n) } } : id;
   };
 
-  /** One or two spaces for a customer's name, so that each customer occurs in two spellings. */
+  /** Returns one or two spaces to put inside a customer's name, so that each customer occurs in two spellings. */
   const gap = (): string => (sequence % 3 === 0 ? "  " : " ");
 
   const order = (): CommandOf<"place"> => {
@@ -104,8 +107,8 @@ export function* sampleEntries({
   };
 
   /**
-   * Returns the next command of a two-part import that changes an item's stock. Some imports are abandoned, because no
-   * second part follows the first.
+   * Returns the next command of a sample import, which has two chunks and changes an item's stock. Some imports are
+   * abandoned after the first chunk.
    */
   const importCommands = (): Command[] => {
     const { parts } = indexOf(market, stagedPartsTable);
@@ -181,7 +184,7 @@ export function* sampleEntries({
       commands.push({ kind: "open-session" });
       sequence = 0;
     }
-    // End with a tick, so that the entry's last position has no stored answer.
+    // End with a tick command, to cover the case that no reply is stored for an entry's last command.
     return [...commands, { kind: "tick" }];
   };
 
@@ -199,7 +202,7 @@ export function* sampleEntries({
 export const sampleRows = (seed = 2): Iterator<RowChanges, never> =>
   sampleEntries({ seed, ordersPerEntry: 8 });
 
-/** Appends the next sample entries to every store, at the log indexes `from + 1` to `to`. */
+/** Takes the next entries from `entries`, and appends them to every store at the log indexes `from + 1` to `to`. */
 export function appendEntryRange(
   entries: Iterator<RowChanges, never>,
   from: number,
@@ -212,5 +215,5 @@ export function appendEntryRange(
   }
 }
 
-/** Some kinds of changes that every long sequence of sample entries contains. */
+/** Kinds of changes that tests can rely on finding in any long sequence of sample entries. */
 export const sampleChangeKinds = ["order-placed", "order-cancelled", "hold-made", "hold-ended"] as const;

@@ -48,7 +48,7 @@ test("a browser gets a start page that lists the running processes, and all its 
     assert.ok(seen.has(path), path);
 });
 
-test("the start page's links also work from /api/, and files of the program that are not in the manual get 404", async () => {
+test("the start page's links also work when it is served at /api/, and program files outside the manual get 404", async () => {
   const page = await (await fetchAsBrowser("/api/")).text();
   const [, target = ""] = / href="([^"]*\/stocks)"/.exec(page) ?? [];
   assert.equal((await fetchAsBrowser(new URL(target, new URL("/api/", world.url)).pathname)).status, 200);
@@ -75,7 +75,7 @@ test("the start page and the manual's pages contain no scripts, and load no exte
   }
 });
 
-test("every kind of page has a search box, and all queries get the same search page, which searches in the browser", async () => {
+test("every page of the manual has a search box, which leads to one static page that runs the search in the browser", async () => {
   const reply = await fetchAsBrowser("/search.html");
   assert.match(reply.headers.get("content-security-policy") ?? "", /; script-src( 'sha256-\S+')+$/);
   const results = await reply.text();

@@ -73,7 +73,8 @@ export function createHtmlPages(render = renderInThread): HtmlPages {
           ({ sections }) => sections,
           () => [],
         );
-        // The server treats `/api/` as `/api`, but a browser resolves relative links differently for the two.
+        // Unless the page is at the root, give it absolute links. The server treats `/api/` and `/api` as the same
+        // page, but a browser would resolve relative links differently on the two.
         return { html: await renderStartPage(market, sections, path === "/" ? "" : "/"), policy: pagePolicy };
       }
       const target = movedPages.get(path);

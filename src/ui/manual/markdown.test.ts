@@ -53,7 +53,7 @@ test("HTML in Markdown is escaped, except for the <details> and <summary> tags t
   );
 });
 
-test("cells of a table with long text are labelled with their column heading for phones, but cells of a numeric table are not", () => {
+test("in a table with long text, each cell carries its column heading for display on phones; in a numeric table it does not", () => {
   const table = (cell: string): string => render(`| | a "b" | c |\n|---|--:|---|\n| x | 1 | ${cell} |`).html;
   assert.match(table("2"), /"table".*<tr><td><\/td><th align="right">.*<td align="right">1<\/td>/s);
   assert.match(table("word ".repeat(20)), /"table text".*<td align="right" data-label="a &quot;b&quot;">1</s);

@@ -44,8 +44,8 @@ function renderHtml(source: string): string {
 }
 
 /**
- * A table counts as text, and not as figures, if any cell is longer than this. On a phone, the cells of a text table
- * are stacked vertically.
+ * A table with a cell longer than this is treated as prose rather than numbers. On a phone, its cells are then stacked
+ * vertically.
  */
 const figureCharactersMax = 80;
 
@@ -110,8 +110,8 @@ export function renderMarkdown(markdown: string, { isPage, picture }: LinkResolv
       return source === undefined ? escapeHtml(text) : `<img src="${source}" alt="${escapeHtml(text)}">`;
     },
     html: ({ text }) => renderHtml(text),
-    // After an inline tag such as `<code>`, Marked treats the following text as already escaped, so it must be escaped
-    // here.
+    // After an inline tag such as `<code>`, Marked assumes that the text is already escaped, and would output it raw.
+    // Escape it here.
     text: (token) => "escaped" in token && token.escaped === true && escapeHtml(token.text),
     // `tabindex` makes a code block focusable, so that it can be scrolled sideways by keyboard.
     code: ({ text }) => `<pre tabindex="0"><code>${escapeHtml(text)}</code></pre>\n`,

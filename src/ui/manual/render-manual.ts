@@ -50,8 +50,8 @@ function renderSidebar(
     const open = entries.some(({ path }) => path === current) ? " open" : "";
     return `<details${open}><summary>${escapeHtml(title)}</summary><ul>\n${entries.map(item).join("")}</ul></details>\n`;
   });
-  // Without a script, one `details` element cannot be open on wide screens and closed on narrow ones. So the list is
-  // rendered twice, once for each width.
+  // The table of contents must be open on wide screens and closed on narrow ones. One `details` element cannot do that
+  // without JavaScript, so the list is rendered twice.
   const list = groups.join("");
   return `<nav class="side" aria-label="Contents"><div class="wide">${list}</div>
 <details class="narrow"><summary>Contents</summary>${list}</details></nav>`;

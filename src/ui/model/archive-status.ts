@@ -17,7 +17,10 @@ export interface ArchiveNote {
   readonly topic?: "processes";
 }
 
-/** Advice for a gap or a damaged file. Neither can be repaired, so once acknowledged it is downgraded to a notice. */
+/**
+ * Builds the advice for a gap or a damaged file in the archive. Such a loss cannot be repaired, so once the operator
+ * has acknowledged it, its severity drops to `notice`.
+ */
 function lossAdvice(advice: string, isAcknowledged = false): Pick<ArchiveNote, "advice" | "severity"> {
   return isAcknowledged
     ? {
@@ -31,8 +34,8 @@ const withAcknowledgeAdvice = (advice: string): string =>
   `${advice} Then run \`bazaar archive acknowledge\`.`;
 
 /**
- * Describes which data is missing from the archive. `lagMs` measures only pending writes, so it describes the loss only
- * if everything written earlier can be restored.
+ * Describes which data is missing from the archive. `lagMs` says only how long unwritten entries have waited, so it is
+ * shown as the loss only if everything older can be restored.
  */
 function missingDataText({ isRestorable, fullCopyAtMs, lagMs, problem }: ArchiveStatus): string {
   if (isRestorable === false)

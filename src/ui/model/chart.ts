@@ -3,7 +3,7 @@ import type { FormattedEvent, Sample } from "./frames.ts";
 import { failureEventKinds } from "./recording.ts";
 
 export interface TimeWindow {
-  /** Unix milliseconds. */
+  /** The start (`from`) and end (`to`) of the time window, in Unix milliseconds. */
   readonly from: number;
   readonly to: number;
 }
@@ -67,7 +67,8 @@ export function svgLinePath(
     }
     const isJoined = sample.at - lastAt <= joinedGapPeriodsMax * everyMs;
     const point = `${timeToX(sample.at, window).toFixed(1)},${(height - (y * height) / max).toFixed(1)}`;
-    // `h0.1` draws a tiny dash, so that an isolated sample is still visible.
+    // Start a new line with a tiny horizontal dash (`h0.1` in SVG path syntax), so that an isolated sample is still
+    // visible.
     path += isJoined ? `L${point}` : `M${point}h0.1`;
     lastAt = sample.at;
   }

@@ -1,8 +1,11 @@
 /** The faults that the console can inject, and the equivalent shell commands. */
 
-/** A fault to inject or to end. The action is called `verb` to match the control requests sent to the supervisor. */
+/**
+ * A request to inject a fault or to end one. Its action is in the field `verb`, as in the supervisor's control
+ * requests.
+ */
 export type FaultRequest =
-  /** `name`: a process, or a group such as `leader`. */
+  /** `name` is the target: a process name, or a role such as `leader`. */
   | { readonly verb: "kill"; readonly name: string; readonly stayDown: boolean }
   | { readonly verb: "start" | "pause" | "resume"; readonly name: string }
   | { readonly verb: "cut"; readonly a: string; readonly b: string; readonly oneWay: boolean }

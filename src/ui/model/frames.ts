@@ -24,15 +24,15 @@ export interface Sample {
   /** The median latency of orders, as seen by clients. */
   readonly p50Ms: number | null;
   readonly p99Ms: number | null;
-  /** The longest time between two commits with orders; known only while orders arrive steadily. */
+  /** The longest pause between committed orders, in milliseconds. It is `null` unless orders arrive steadily. */
   readonly gapMs: number | null;
 }
 
-/** What the console may change. The server enforces it; the page only shows it. */
+/** What the console may change. The console's server enforces these permissions; the page only displays them. */
 export interface ConsolePermissions {
   /** Whether the console may place orders and change items. */
   readonly control: boolean;
-  /** Whether the console may inject faults and run simulated shoppers. */
+  /** Whether the console may inject faults and run simulated shoppers (`--lab`). */
   readonly lab: boolean;
 }
 
@@ -50,7 +50,7 @@ export type PromiseName = (typeof promiseNames)[number];
 export interface PromiseVerdict {
   readonly name: PromiseName;
   readonly verdict: "holds" | "not-judged" | "broken";
-  /** A description of what was checked to reach the verdict, such as `412 operations`. */
+  /** What was checked to reach the verdict on this promise, such as `412 operations`. */
   readonly evidence: string;
   /** When the guarantee was last checked, in Unix milliseconds. */
   readonly judgedAt: number | null;
@@ -63,9 +63,9 @@ export interface ShopperState {
   /** Shopping rounds per second, summed over all simulated shoppers. */
   readonly rate: number;
   readonly placed: number;
-  /** How many of the placed orders have been checked against the guarantees. */
+  /** How many of the placed orders have been checked for violations of the market's promises. */
   readonly judged: number;
-  /** Requests that failed although a majority of the replicas worked. */
+  /** The number of requests that failed although a majority of the replicas worked. */
   readonly errors: number;
 }
 
@@ -96,7 +96,7 @@ export interface StaticMarketInfo {
 }
 
 export type Frame =
-  /** `market` is the market's name. */
+  /** Describes the market. The field `market` is its name. */
   | ({ readonly kind: "market"; readonly at: number; readonly market: string } & StaticMarketInfo)
   | { readonly kind: "status"; readonly at: number; readonly cluster: ClusterStatus }
   | { readonly kind: "events"; readonly at: number; readonly events: readonly FormattedEvent[] }

@@ -26,7 +26,7 @@ test("only replicas that are running and connected count towards the majority", 
   assert.equal(quorumStatusOf(makeClusterStatus({}, { links: all })).spare, -1);
 });
 
-test("with an external log, one working replica is enough", () => {
+test("with the log in etcd or PostgreSQL, one working replica is enough to take orders", () => {
   const others = { engine: "etcd", links: { cuts: twoWayCut("order-1", "order-3"), slows: [] } };
   const changes = { "order-1": { life: "down" }, "order-2": { life: "down" } } as const;
   assert.equal(quorumStatusOf(makeClusterStatus({}, others)).spare, 2);
@@ -42,12 +42,12 @@ test("with an external log, one working replica is enough", () => {
   );
 });
 
-test("with the course engine, the predicted effect of a fault warns that nothing is safe", () => {
+test("with the course systems' protocol, the console's prediction for any fault says that nothing is safe", () => {
   const fault = { verb: "kill", name: "catalog-1", stayDown: false } as const;
   assert.match(describeFaultEffect(makeClusterStatus({}, { engine: "course" }), fault), /^Nothing is safe/);
 });
 
-test("the predicted effect of a fault says whether orders will pause, stop or continue", () => {
+test("the console's prediction for a fault says whether orders will pause, stop or continue", () => {
   const kill = (name: string) => ({ verb: "kill", name, stayDown: true }) as const;
   assert.match(
     describeFaultEffect(makeClusterStatus(), kill("leader")),

@@ -7,7 +7,10 @@ export type ProcessRow = ClusterStatus["processes"][number];
 
 export interface QuorumStatus {
   readonly replicas: number;
-  /** The number of working voters. With the embedded log, it is the largest group that any one replica can reach. */
+  /**
+   * The number of voting replicas that are working. With the embedded Raft log, only those count that the
+   * best-connected replica can reach, including itself.
+   */
   readonly connected: number;
   /** The number of connected replicas that are needed to accept orders. */
   readonly needed: number;
@@ -33,12 +36,14 @@ export function quorumStatusOf(cluster: ClusterStatus): QuorumStatus {
   const { processes, links } = cluster;
   const voters = processes.filter(isVoter);
   const working = voters.filter(isWorking);
-  // One replica is enough: an external log (etcd, PostgreSQL) has its own quorum, and the course engine uses none.
+  // Without the embedded Raft log, one working replica is enough. An external log (etcd, PostgreSQL) has its own
+  // quorum, and the course protocol uses none.
   if (!usesEmbeddedLog(cluster))
     return { replicas: voters.length, connected: working.length, needed: 1, spare: working.length - 1 };
   const isCut = (a: string, b: string): boolean =>
     links?.cuts.some(({ from, to }) => (from === a && to === b) || (from === b && to === a)) ?? false;
-  // Only the leader must reach a majority. Followers do not need connections to each other.
+  // Find the replica that reaches the most replicas. It is enough if one reaches a majority, because followers need no
+  // connections to each other.
   const reached = working.map(({ name }) => working.filter((peer) => !isCut(name, peer.name)).length);
   const connected = Math.max(0, ...reached);
   const needed = Math.floor(voters.length / 2) + 1;

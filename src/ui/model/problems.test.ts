@@ -10,7 +10,7 @@ test("a healthy cluster has no problems", () => {
   assert.deepEqual(findProblems(makeClusterStatus()), []);
 });
 
-test("when the majority is lost, the status says that acknowledged orders are safe only if every replica reported an intact log", () => {
+test("without a majority, the status calls acknowledged orders safe only if no replica may have lost its log", () => {
   const majority = (row: object) =>
     findProblems(makeClusterStatus({ "order-1": row, "order-2": row }, { leader: null }))[0];
   assert.match(majority({ life: "paused" })?.meaning ?? "", /are safe/);
@@ -19,7 +19,7 @@ test("when the majority is lost, the status says that acknowledged orders are sa
   assert.match(majority({ state: "recovering", awaits: "log" })?.remedy?.advice ?? "", /restore the market/);
 });
 
-test("the status says how many seconds an archive lacks only if the archive is known to be restorable", () => {
+test("the status reports the archive's lag in seconds only if the archive is known to be restorable", () => {
   const meaningOf = (status: object): string => {
     const archive = { location: "/archive", lagMs: 0, ...status };
     return (
@@ -35,7 +35,7 @@ test("the status says how many seconds an archive lacks only if the archive is k
   assert.match(meaningOf({ isRestorable: true, lagMs: 9_000 }), /lacks the last 9 s/);
 });
 
-test("paused sales are reported as a warning by default, or as a notice if the leader marks them so", () => {
+test("a paused sale is reported with the severity that the leader gives it, by default as a warning", () => {
   const note = { feature: "sales", title: "", meaning: "", advice: "" };
   const paused = [note, { ...note, severity: "notice" }] as const;
   const problems = findProblems(makeClusterStatus({ [`${makeClusterStatus().leader}`]: { paused } }));
@@ -45,7 +45,7 @@ test("paused sales are reported as a warning by default, or as a notice if the l
   );
 });
 
-test("paused processes, cut links and slow links are each reported as a problem, and a pause comes with the resume command", () => {
+test("paused processes, cut links and slow links are each reported as a problem, with `resume` as the fix for a pause", () => {
   const [problem] = findProblems(makeClusterStatus({ "order-1": { life: "paused" } }));
   assert.equal(problem?.title, "order-1 is paused");
   assert.deepEqual(problem.remedy?.request, { verb: "resume", name: "order-1" });
@@ -76,7 +76,7 @@ test("problems that affect clients are listed first, and self-resolving problems
   ]);
 });
 
-test("a host that does not answer is a problem, although none of its processes is listed", () => {
+test("a host that does not answer is reported as a problem, even if the status lists none of its processes", () => {
   assert.deepEqual(problemTitles(makeClusterStatus({}, { engine: "etcd", silentHosts: ["b"] })), [
     "The host b does not answer",
   ]);

@@ -21,7 +21,7 @@ export const problemTopics = [
 export type ProblemTopic = (typeof problemTopics)[number];
 
 export interface Problem {
-  /** The default is `processes`. */
+  /** The area of the market that the problem concerns. The default is `processes`. */
   readonly topic?: ProblemTopic;
   /** A `critical` problem affects clients. A `notice` resolves by itself. */
   readonly severity: "critical" | "warning" | "notice";
@@ -144,7 +144,7 @@ function archiveProblems(cluster: ClusterStatus): readonly Problem[] {
   }));
 }
 
-/** The distinct error messages that any process reports for the external log engine. */
+/** Returns the error messages that processes report about etcd or PostgreSQL, without duplicates. */
 export function engineProblems({ engineProblem, processes }: ClusterStatus): readonly string[] {
   const all = [...processes.map((row) => row.engineProblem), engineProblem];
   return [...new Set(all.filter((words) => words !== undefined))];
@@ -202,7 +202,7 @@ function hostProblems({ silentHosts = [] }: ClusterStatus): readonly Problem[] {
 export const hostText = ({ host }: { readonly host?: string }): string =>
   host === undefined ? "this host" : `the host ${host}`;
 
-/** Describes each draining host as "this host" or "the host NAME". */
+/** Lists the hosts that are being drained before a shutdown, each as "this host" or "the host NAME". */
 export function drainingHosts({ processes }: ClusterStatus): readonly string[] {
   return [...new Set(processes.filter(({ draining }) => draining).map(hostText))];
 }
@@ -263,7 +263,7 @@ function describeOutageEffect({ role, name, life }: ProcessRow, cluster: Cluster
 
 /** The description, advice and subcommand for each state from which a process does not recover by itself. */
 const outageTextsByState = {
-  paused: ["is paused", "Let it continue.", "resume"],
+  paused: ["is paused", "Resume it.", "resume"],
   down: ["is down", "Start it.", "start"],
   failed: ["has failed", "The command `status` says why. Fix the cause, then start it.", "start"],
 } as const;

@@ -58,7 +58,7 @@ test("the order rate is computed from successive order counts", () => {
   ]);
 });
 
-test("in a recording, a kill and the resulting exit count as one failure, and an unexpected exit counts as its own failure", () => {
+test("a recording counts a kill and the resulting exit as one failure, and an unexpected exit as another", () => {
   const exited = { kind: "process-exited", code: 1, signal: null, restartInMs: 0 } as const;
   const events = [
     makeRecordedEvent("order-1", { kind: "process-started", pid: 7 }),

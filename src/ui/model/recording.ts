@@ -42,7 +42,7 @@ export function failureEventIndexes(events: readonly RecordedEvent[]): readonly 
   return [...events.keys()].filter((place) => {
     const { process, event } = events[place] as RecordedEvent;
     if (event.kind === "process-killed") killed.add(process);
-    // An event with neither delay nor loss means that the links were healed.
+    // A "link-slowed" event with neither delay nor loss means that the links were healed, which is not a failure.
     if (event.kind === "link-slowed") return event.delayMs > 0 || event.loss > 0;
     if (event.kind !== "process-exited") return failureEventKinds.has(event.kind);
     const wasKilled = killed.delete(process);

@@ -16,12 +16,12 @@ const sales: readonly ListedSale[] = [
   { name: "past", status: "ended", items: ["Cap"], products: [] },
 ];
 
-test("until a sale ends, it includes its listed items, the variants of its products, and bundles that contain them", () => {
+test("a sale that has not ended covers its listed items, all variants of its listed products, and bundles that contain any of them", () => {
   const found = Array.from(salesByItem(items, sales), ([item, { name }]) => [item, name]);
   assert.deepEqual(Object.fromEntries(found), { Set: "drop", "Shoe 42": "drop", "Early bird": "show" });
 });
 
-test("an item is not listed as free of queues if it shares stock with an item that has a sale or a waiting list", () => {
+test("itemsWithoutQueue omits an item that shares its stock with an item in a sale or with a waiting list", () => {
   assert.deepEqual(itemsWithoutQueue(items, sales, new Set()), [{ name: "Cap" }]);
   assert.deepEqual(itemsWithoutQueue(items, [], new Set(["Set", "Hall"])), [{ name: "Cap" }]);
 });

@@ -1,5 +1,6 @@
 /**
- * Finds the items that buyers queue for. The console needs this because its operator's token would bypass the queue.
+ * Finds the items that buyers must queue for. The console has to work this out itself: it sends the operator's token,
+ * so its orders would bypass the queue instead of being refused.
  */
 
 export interface ListedSale {
@@ -16,7 +17,8 @@ export interface SaleItem {
 }
 
 /**
- * Maps each item's name to the sale that includes it, directly, by product, or as a bundle's part. Ignores ended sales.
+ * Maps each item's name to the sale that includes the item, ignoring sales that have ended. An item can be included
+ * directly, as a variant of an included product, or as a bundle that contains an included item.
  */
 export function salesByItem(
   items: readonly SaleItem[],
@@ -37,8 +39,8 @@ export function salesByItem(
 }
 
 /**
- * The items that can be ordered without taking units that buyers are queuing for, whether directly or through a
- * bundle's components. `awaited` contains the names of the items that have a waiting list.
+ * Returns the items that can be ordered without taking units that other buyers are queuing for. An order can take such
+ * units directly, or through a bundle's components. `awaited` contains the names of the items that have a waiting list.
  */
 export function itemsWithoutQueue<Item extends SaleItem>(
   items: readonly Item[],

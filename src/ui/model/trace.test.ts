@@ -37,7 +37,7 @@ test("the explanation of a slow order names the fault and the newly elected lead
   assert.match(explainOrderDelay({ events }), /client is unknown/);
 });
 
-test("an order's trace treats a front-end as a lease holder from the grant until the lease ends or the leader restarts", () => {
+test("the console counts a front-end as a lease holder from the grant until the lease ends or the leader restarts", () => {
   const granted = (at: number, holder: string, session: number, process = "order-3") =>
     ({ at, process, event: { kind: "lease-granted", holder, session } }) as const;
   const events = [

@@ -14,7 +14,10 @@ export interface OrderTrace {
   readonly order: unknown;
   /** The order's position in the log, counted in commands. */
   readonly position?: number;
-  /** Undefined if the log no longer has the entry, or cannot be searched quickly. `unknown` gives the reason. */
+  /**
+   * The log entry that contains the order. It is undefined if the log no longer has the entry, or cannot be searched
+   * quickly. The field `unknown` then says why.
+   */
   readonly entry?: LogEntry;
   readonly unknown?: string;
   /** The replica that appended the entry. */
@@ -29,13 +32,22 @@ export interface OrderTrace {
   readonly cancelled?: LogEntry;
   /** When each replica reported having applied the order. Known only for orders placed while the console was open. */
   readonly replicas: readonly { readonly process: string; readonly at: number }[];
-  /** How long the client waited for the order. Known only if the console's own client placed it. */
+  /**
+   * When the client sent the order, and how long it waited for the answer. Known only if the order was placed from the
+   * console.
+   */
   readonly timing?: TimedOrder;
-  /** The cluster's events while the client waited, or else around the time of the order. */
+  /**
+   * The cluster's events during the time that the client waited for the order. If that time is unknown, the events
+   * shortly before and after the order.
+   */
   readonly events: readonly FormattedEvent[];
 }
 
-/** The leader logs a lease's expiry late: when it appends the next entry, or up to this long afterwards. */
+/**
+ * The leader logs the expiry of a cache lease only when it next appends an entry. The expiry's event can have a
+ * timestamp up to this much later than that entry.
+ */
 const leaseExpiryReportDelayMs = 5;
 
 /** The front-ends that held a cache lease from `leader` at time `at`. `events` must be sorted by time. */

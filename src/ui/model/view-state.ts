@@ -54,8 +54,8 @@ export function applyFrame(state: ViewState, frame: Frame): ViewState {
   switch (frame.kind) {
     case "market": {
       const { kind: _, market: __, ...market } = frame;
-      // The server sends this frame first after every reconnect, and then resends its history, so start from an empty
-      // view.
+      // The server sends this frame first after every reconnect, and then resends all past events and samples. So start
+      // from an empty view.
       return { ...emptyViewState, ...market };
     }
     case "status":

@@ -1,7 +1,7 @@
 /**
  * Computes the discount and taxes of the new items in an exchange from those of the returned items. Tax rates stay the
- * same. The discount shrinks if the new items cost less, but never grows, because it may have been a fixed-amount
- * voucher. If old and new items cost the same, nothing is owed.
+ * same. The discount shrinks if the new items cost less. It never grows, because it may have come from a fixed-amount
+ * voucher. If old and new items cost the same, the buyer owes nothing.
  */
 import { present } from "../../lib/assert.ts";
 import {
@@ -52,8 +52,8 @@ export function computeReturnedAmounts(order: PricedLines, returned: ReturnedLin
     }) as const;
   const steps = withBreakdowns(order, [step(0, before), step(before, quantity)]);
   const { refundMinor: paidMinor, breakdown } = present(steps[1], "the return");
-  // `breakdown` assigns any rounding difference to the price of the goods, but an exchange must keep the list price. So
-  // move the difference to the discount, or to the taxes if there is no discount.
+  // `breakdown` absorbs any rounding difference in the price of the goods. An exchange must show the unchanged list
+  // price, so move that difference to the discount, or to the taxes if there is no discount.
   const surcharge = paidMinor - listPrice(returned);
   const discountMinor = Math.max(
     0,
@@ -74,8 +74,8 @@ interface Replacement {
 }
 
 /**
- * Matches the new lines of an exchange with returned lines of the same product. All unmatched new lines form one group,
- * which replaces the unmatched returned lines, if there are any.
+ * Determines which returned lines each new line of an exchange replaces. Lines of the same product are paired. The
+ * remaining new lines together replace the remaining returned lines, if any.
  */
 function matchReplacements(
   returned: readonly ReturnedLineWithAmounts[],
@@ -97,7 +97,7 @@ function taxesAtSameRates(
   const taxable = old.filter(({ paidMinor }) => paidMinor > 0);
   if (new Set(taxable.map(({ taxes }) => taxes.map(taxKey).join())).size > 1)
     throw new Error(
-      `The returned items have different taxes, so the tax of ${bases[0]?.name} is unclear. Enter the taxes, or exchange the items one by one.`,
+      `The returned items have different taxes, so the tax rate for ${bases[0]?.name} cannot be derived from them. Enter the taxes, or exchange the items one by one.`,
     );
   const oldValue = sum(taxable.map((line) => listPrice(line) - line.discountMinor));
   return (taxable[0]?.taxes ?? []).flatMap((tax, i) => {

@@ -94,7 +94,10 @@ export interface DialogReview {
 }
 
 type DialogAction =
-  /** `run` resolves to a success message. `edited` has only the fields that were changed. */
+  /**
+   * One step: submitting calls `run`, which resolves to a success message. `edited` has only the fields that were
+   * changed.
+   */
   | { run(values: FormValues, edited: FormValues): Promise<string> }
   /** Two steps: the first submit shows the review, and a second submit with unchanged values runs it. */
   | { review(values: FormValues): Promise<DialogReview> };

@@ -51,7 +51,7 @@ function ImportProblemList({ plan }: { readonly plan: ImportPlan }): JSX.Element
 }
 
 /**
- * Describes the changes that an imported row makes to an existing item, except the price, which the preview shows
+ * Describes how an imported row changes an existing item. A price change is left out, because the preview shows it
  * separately.
  */
 function nonPriceChangesText({ kind, values }: PlannedChange): string {
@@ -249,7 +249,8 @@ export function ImportScreen(): JSX.Element {
   const choose = async (input: HTMLInputElement): Promise<void> => {
     const [file] = input.files ?? [];
     if (file === undefined) return;
-    // Copy the file, because the user may edit it on disk meanwhile and then choose it again.
+    // Read the file into memory, so that this copy stays usable if the user edits the file on disk before choosing it
+    // again.
     const copy = file.size > fileBytesMax ? file : new File([await file.arrayBuffer()], file.name);
     input.value = "";
     setChosen({ file: copy, key: performance.now() });

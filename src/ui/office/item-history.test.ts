@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { movedUnitsText, readLatestItemChanges } from "./item-history.ts";
 import { type Request, RequestRefusedError } from "./office.ts";
 
-test("an item's 50 latest changes are found in fewer than 65 feed requests, even if the item was long inactive or the market was restored", async () => {
+test("an item's 50 latest changes take fewer than 65 feed requests to find, even after a long pause or a restore", async () => {
   const resumed = 2e14;
   const run = (length: number, from: number) => Array.from({ length }, (_, i) => from + i + 1);
   const cases = [

@@ -45,8 +45,9 @@ export async function readLatestItemChanges(
 ): Promise<{ readonly changes: readonly FeedChange[]; readonly isAll: boolean }> {
   let requests = 0;
   /**
-   * Reads the item's changes between two log positions. Returns `undefined` if that takes too many pages. The returned
-   * `from` is lower than `start` if `start` lies among the positions that a restore skipped.
+   * Reads the item's changes between the log positions `start` and `high`. Returns `undefined` if that takes too many
+   * pages. The result's `from` is where reading really began: it is below `start` if a restore has skipped that
+   * position.
    */
   const readWindow = async (start: number, high: number) => {
     const found: FeedChange[] = [];

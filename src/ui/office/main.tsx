@@ -161,7 +161,8 @@ function BackOffice(): JSX.Element {
   };
   const signOut = (why: string): void => {
     sessionStorage.removeItem(sessionStorageKey);
-    // The next user to sign in may not have permission for this screen.
+    // After a voluntary sign-out, go to the start screen, because the next user may not be allowed to see the current
+    // one.
     if (why === "") fragmentNavigation.go("/");
     setSession({ secret: null, failure: why });
   };

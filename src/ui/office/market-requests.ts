@@ -22,7 +22,10 @@ export function createMarketApi(
   secret: string,
   onRefusal?: (status: number) => void,
 ): MarketApi {
-  /** The idempotency keys of writes whose outcome is still unknown, by method, path and body. See `beginAttempt`. */
+  /**
+   * Remembers the idempotency key of each write whose outcome is unknown, so that a retry sends the same key. The map
+   * is keyed by the write's method, path and body. `beginAttempt` creates it.
+   */
   let unsettled: Map<string, string> | undefined;
   const request = async <Data>(method: string, path: string, body?: object): Promise<Reply<Data>> => {
     const isFile = body instanceof Blob;
@@ -44,8 +47,8 @@ export function createMarketApi(
       .catch(() => {
         throw noAnswerError(method, path, isFile);
       });
-    // An error that is not Bazaar's comes from a proxy, which may already have forwarded the write: the outcome is
-    // unknown.
+    // An error reply that is not in Bazaar's format comes from a proxy. The proxy may already have forwarded the write,
+    // so its outcome is unknown.
     if (method !== "GET" && !response.ok && !isBazaarError(answer?.error, response.status))
       throw noAnswerError(method, path, isFile);
     if (response.status < 500 && response.status !== 429) keys?.delete(change);

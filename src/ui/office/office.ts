@@ -42,9 +42,9 @@ export type Request = <Data>(method: string, path: string, body?: object) => Pro
 export interface MarketApi {
   readonly request: Request;
   /**
-   * Makes retries safe while a dialog is open: a write whose outcome is unknown is repeated with the same idempotency
-   * key, so it cannot be applied twice. After the returned function is called, an identical request counts as a new
-   * write.
+   * Call this when a dialog opens, to make its retries safe. A write with an unknown outcome is then repeated with the
+   * same idempotency key. Call the returned function when the dialog closes: after that, an identical request counts as
+   * a new write.
    */
   beginAttempt(): () => void;
 }

@@ -82,7 +82,7 @@ test("an exchange keeps the VAT rate, and never increases the discount", () => {
   assert.deepEqual(swap(11_900, { "tax-0": "0" }), [discountCode(-1_190)]);
 });
 
-test("in an exchange, each product and the shipping keep their own tax, and an ambiguous tax must be entered by hand", () => {
+test("in an exchange, each product and the shipping charge keep their own tax rate, and an ambiguous tax must be entered by hand", () => {
   const paid = [includedVat(19, 1_900, 0), includedVat(7, 70, 1), shippingCharge(595), includedVat(19, 95)];
   const atlas = { ...book, id: 4, name: "Atlas" };
   assert.deepEqual(exchangeAdjustments([shirt, book], paid, [atlas, largeShirt], { shipping: "2.38" }), [

@@ -25,7 +25,7 @@ export interface TaxBase {
   readonly valueMinor: number;
 }
 
-/** The adjustments that an exchange carries over from the returned units. */
+/** The discounts and taxes that an exchange's new lines take over from the returned units. */
 export interface CarriedAdjustments {
   readonly discounts: readonly Adjustment[];
   taxesOn(bases: readonly TaxBase[]): readonly Adjustment[];
@@ -142,8 +142,10 @@ function computeEnteredTaxes(
 }
 
 /**
- * Computes an order's shipping, discounts and taxes from the form. In an exchange, an entered discount adds to the
- * `carried` discounts, and entered taxes replace the carried taxes. Invalid input throws an error to show to the user.
+ * Computes an order's shipping, discounts and taxes from the form. Invalid input throws an error to show to the user.
+ *
+ * In an exchange, `carried` has the discounts and taxes taken over from the returned units. An entered discount is
+ * added to those discounts, while entered taxes replace those taxes.
  */
 export function computeAdjustments(
   lines: readonly QuotedLine[],

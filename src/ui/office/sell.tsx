@@ -1,5 +1,6 @@
 /**
- * The root component of the back office (the console's Sell area). It routes a URL to a screen that the user may see.
+ * The root component of the back office, which the console also shows as its Sell area. It selects the screen for the
+ * URL, among those that the user may see.
  */
 import type { FunctionComponent, JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
@@ -32,8 +33,8 @@ interface SellScreen {
   readonly path: string;
   readonly title: string;
   /**
-   * The screen is shown if the API key has one of these scopes. This is only a convenience: the market enforces the
-   * scopes.
+   * The screen is shown only if the user's API key has one of these scopes. This check is only a convenience, because
+   * the market itself enforces the scopes.
    */
   readonly scopes: readonly Scope[];
   readonly Page: FunctionComponent;
@@ -97,7 +98,8 @@ export function SellArea(props: {
   const { place, caller, addresses, api } = props;
   const { currency, decimals, scopes } = caller;
   const [{ changes, message }, setLatest] = useState({ changes: 0, message: "" });
-  // Keep a success message visible briefly after navigating, because saving a change often opens another screen.
+  // Hide the success message after a delay. It stays briefly even after navigation, because saving a change often opens
+  // another screen.
   const shownAt = useRef({ changes, place });
   if (shownAt.current.changes !== changes) shownAt.current = { changes, place };
   useEffect(() => {

@@ -35,8 +35,9 @@ export interface LoadState<Data> {
 }
 
 /**
- * A hook that calls `load` when `key` changes, and then every `everyMs` if the page is visible and no load is running.
- * The previous data stays available during a reload and after a failed one, so callers should show `failure` beside it.
+ * A hook that calls `load` whenever `key` changes. It reloads every `everyMs`, unless the page is hidden or a load is
+ * running. The previous data stays available during a reload and after a failed one, so callers should show `failure`
+ * beside it.
  */
 export function useLoaded<Data>(key: string, load: () => Promise<Data>, everyMs?: number): LoadState<Data> {
   const [version, setVersion] = useState(0);

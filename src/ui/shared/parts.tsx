@@ -79,7 +79,10 @@ export function ActionButton(props: {
   );
 }
 
-/** Offers a fix as a shell command, and also as a button if the console has the permission. */
+/**
+ * Shows the shell command that fixes a problem. If the console is permitted to apply the fix itself, it also shows a
+ * button for that.
+ */
 export function SuggestedFix(
   props: ScreenProps & { readonly request: FaultRequest; readonly label: string },
 ): JSX.Element {
@@ -153,7 +156,10 @@ export function EmptyState({ children }: { readonly children?: ComponentChildren
   return <p class="empty">{children}</p>;
 }
 
-/** Explains how to open a console with a permission that this console lacks. `text` introduces the command. */
+/**
+ * Explains how to start a console that has a permission which this console lacks. `text` is the sentence shown before
+ * the shell command.
+ */
 export function MissingPermission(props: {
   readonly state: ViewState;
   readonly right: keyof ConsolePermissions;

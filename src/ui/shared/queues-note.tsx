@@ -14,7 +14,10 @@ const countedWaitingCustomersMax = 100;
 interface QueuesProps {
   readonly actions: ConsoleActions;
   readonly item: Item;
-  /** All items that the screen has loaded. If `item` is a bundle, they show which products its components belong to. */
+  /**
+   * All items that the screen has loaded. If `item` is a bundle, this list is used to find the products of its
+   * components.
+   */
   readonly items: readonly Item[];
 }
 
@@ -41,8 +44,8 @@ async function describeQueues({ actions, item, items }: QueuesProps): Promise<st
 }
 
 /**
- * Load errors are ignored: the screen already reports outages, and older markets lack the sales and waiting-list
- * routes.
+ * Shows whether the item is in a sale or has a waiting list. Errors in loading that are ignored, because the screen
+ * already reports outages, and older markets lack these routes.
  */
 export function QueuesNote(props: QueuesProps): JSX.Element | null {
   const { data = [] } = useLoaded(props.item.name, () => describeQueues(props), refreshMs);

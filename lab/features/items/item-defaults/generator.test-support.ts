@@ -1,4 +1,4 @@
-/** Random commands of the feature `item-defaults`. */
+/** Generates random `set-item-defaults` commands for property tests. */
 
 import fc from "fast-check";
 import type { itemDefaults } from "../../../../src/features/items/item-defaults.ts";

@@ -110,7 +110,7 @@ export class Customers {
     if (made?.hold === undefined) return;
     const { hold } = made;
     shop.holdIds.push(hold);
-    /** The hold as each answer showed it. */
+    /** The versions of the hold that the market's answers have shown so far, oldest first. */
     const known = [made];
     const change = async (): Promise<void> => {
       const items = known.at(-1)?.lines?.map(({ item }) => item) ?? [];
@@ -142,7 +142,8 @@ export class Customers {
       await change();
     }
     const pay = () => confirm(schedule.chance(0.8) ? known.at(-1) : schedule.pick(known));
-    // Steps of one plan are sent concurrently, so that both requests can be in the log before the first is applied.
+    // Pick a combination of actions and send them concurrently, so that both requests can be in the log before the
+    // first is applied.
     const plan = schedule.pick([[pay], [pay], [change, pay], [change, release], []]);
     await Promise.all(plan.map((step) => step()));
     if (expiresIn <= 2) await this.#waitForHoldEnd(client, hold);

@@ -12,8 +12,9 @@ const order: OrderRow = {
 };
 
 /**
- * Builds replica rows with `quantity` free lamps at the location "north". Ten lamps were supplied, four of them to
- * north, where an ordered bundle took three. Seven are free at all locations together.
+ * Builds a replica's rows in which the location "north" has `quantity` free lamps. The correct value is 1: north got
+ * four of the ten supplied lamps, and an ordered bundle took three there. The item's total is always correct, with
+ * seven free lamps.
  */
 function rowsWithFreeAtNorth(quantity: number) {
   const places = [{ location: "north", isAside: false, quantity, held: 0, supplied: 4 }];

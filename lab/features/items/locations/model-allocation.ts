@@ -30,8 +30,8 @@ function stockNeededPerUnit({ items }: StockState, item: string): readonly (read
 }
 
 /**
- * Allocates free units to a purchase, or returns the possible refusals. When a hold is changed, `kept` are the lines
- * that it keeps; the caller must have removed that hold from `stock`.
+ * Allocates free units to a purchase, or returns the refusals that the market may give. If the purchase changes a hold,
+ * `kept` has the hold's lines that stay, and the caller must first remove the hold from `stock`.
  */
 export function allocate(stock: StockState, purchase: Purchase, kept: readonly Line[] = []): Allocation {
   const { from = sellingLocations(stock), split = true } = purchase;

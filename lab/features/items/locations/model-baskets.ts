@@ -18,8 +18,8 @@ const expectedHoldAnswer = (id: string, { version, lines }: ModelHold, state = "
 };
 
 /**
- * Stores a hold in the model. It takes the lines from the market's answer, `told`, because the market may group and
- * order equal units in several valid ways.
+ * Stores a hold in the reference model. The hold's lines are copied from the real market's answer, `told`, because the
+ * model cannot predict them: there are several valid ways to group the same units into lines.
  */
 export function storeHold(stock: StockState, id: string, hold: ModelHold, told: LinkedAnswer): Decision {
   const holds = new Map(stock.holds).set(id, { ...hold, lines: told.lines ?? hold.lines });

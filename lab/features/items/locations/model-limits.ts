@@ -6,8 +6,10 @@ import type { Line, LinkedAnswer } from "../../../check/linked-history.ts";
 import { type Purchase, pairKey, type StockState, sum } from "./model-stock.ts";
 
 /**
- * Returns a refusal for each product limit that the purchase would exceed. When a hold is changed, `kept` are the lines
- * that it keeps; the caller must have removed that hold from `stock`.
+ * Returns a refusal for each product's purchase limit that `purchase` would exceed.
+ *
+ * If the purchase changes an existing hold, pass the lines that stay in the hold as `kept`, and remove the hold from
+ * `stock` first.
  */
 export function limitRefusals(
   stock: StockState,

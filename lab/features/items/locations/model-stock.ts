@@ -89,8 +89,8 @@ export const sellableUnits = (stock: StockState, item: string): number =>
   sum(sellingLocations(stock).map((location) => freeUnitsAt(stock, item, location)));
 
 /**
- * Lists the units that the lines took from stock, keyed by item and location. If `target` is given, all units are keyed
- * to that location instead.
+ * Lists the units that the order lines took from stock, by item and location. If `target` is given, it replaces every
+ * location, as when the units are returned there.
  */
 export const unitsTakenByLines = (lines: readonly Line[], target?: string): readonly KeyedUnits[] =>
   lines.flatMap(({ takes }) =>
@@ -100,8 +100,8 @@ export const unitsTakenByLines = (lines: readonly Line[], target?: string): read
   );
 
 /**
- * Returns one location for each unit of `item` that the order line contains. For an item without stock of its own, the
- * location is `default`.
+ * Returns the stock location of each unit of `item` in the order line. For an item without stock of its own, such as a
+ * bundle, the location is `default`.
  */
 export function unitLocationsInLine(line: Line, item: string): readonly string[] {
   if (Object.hasOwn(line.takes, item)) return line.takes[item] ?? [];

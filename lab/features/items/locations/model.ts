@@ -154,8 +154,9 @@ function decide(
 type FactorsByName = readonly (readonly [name: string, factor: number])[];
 
 /**
- * Changes the stock of each of `items` at each of `locations` by the product of their two factors. For a transfer,
- * these are the quantity, and -1 or +1. Either all changes apply or none.
+ * Changes the stock of each of `items` at each of `locations`. Both lists pair a name with a number, and the change is
+ * the product of the two numbers. In a transfer, an item's number is the quantity, and a location's is -1 (source) or
+ * +1 (destination). Either all changes apply or none.
  */
 function adjustStock(
   stock: StockState,

@@ -190,8 +190,8 @@ const withoutPrices = (lines: RequestOf<"order">["lines"] = []): RequestOf<"orde
   lines.map(({ item, quantity }) => ({ item, quantity }));
 
 /**
- * Returns the fields that the history records for a write. Orders, confirmations and cancellations are recorded like
- * those of ordinary items, so that the checkers verify their order numbers.
+ * Returns the fields with which a write to bundles or locations is recorded in the history. Orders, confirmations and
+ * cancellations are recorded as for ordinary items, so that the history checkers verify their order numbers.
  */
 function historyFields(change: LinkedWrite, { number = -1, lines }: RequestTarget): Write["asked"] {
   if (change.kind === "order") return { op: "order", side: "buy", lines: change.lines };

@@ -49,8 +49,8 @@ const bundleReads: readonly LinkedRead[] = [
 ];
 
 /**
- * The limit on the units that clients move to the location "damaged". It equals the lowest `maxQuantity` of any
- * simulated market, because a transfer of more units would be rejected as malformed before it reached the log.
+ * Clients move at most this many units to the location "damaged". The value is the lowest `maxQuantity` of any
+ * simulated market: a larger transfer would be rejected as malformed, and never reach the log.
  */
 const damagedUnitsMax = 40;
 /**

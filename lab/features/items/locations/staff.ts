@@ -18,8 +18,8 @@ export async function openLocation(shop: LinkedItemsShop, client: number): Promi
 }
 
 /**
- * Draws an edit of a bundle's components. It may remove all components, which gives the item a stock of its own, but
- * never from the item "Seat".
+ * Draws a random edit of a bundle's components. Some edits remove all components, which gives the item a stock of its
+ * own. The bundle named "Seat" always keeps components.
  */
 export function drawBundleEdit({ clients: { schedule } }: LinkedItemsShop): RequestOf<"edit"> {
   const item = schedule.pick(bundleNames);

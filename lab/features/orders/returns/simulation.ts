@@ -1,6 +1,6 @@
 /**
- * Simulated shoppers return units of some orders, at most once per order. Those orders are never cancelled, because the
- * history would then have to record how many of their units are left.
+ * Makes simulated shoppers return units of some orders, at most once per order. The shoppers never cancel those orders,
+ * because checking such a cancellation would require recording how many units the order had left.
  */
 
 import { parseOrder } from "../../../../src/client/parse.ts";

@@ -134,8 +134,8 @@ export class TableReads {
   }
 
   /**
-   * Yields the selected orders, one range of order numbers at a time. The range is widened where few orders match, or
-   * where a restore has skipped numbers.
+   * Yields the selected orders, reading one range of order numbers at a time. It reads larger ranges where few orders
+   * match, or where a restore has left a gap in the numbers.
    */
   async *orders(selection: OrderSelection): AsyncGenerator<readonly OrderState[], void> {
     const { after = -1, before, ...conditions } = selection;
@@ -179,8 +179,8 @@ export class TableReads {
   }
 
   /**
-   * Returns the matching orders with `from <= number < to`, oldest first. It reads from `to` downwards, and stops early
-   * once it has `rowsPerPage` orders.
+   * Returns the matching orders with `from <= number < to`, oldest first. If there are many, it returns only the
+   * newest: it reads downwards from `to`, and stops once it has `rowsPerPage` orders.
    */
   async ordersBetween(conditions: OrderSelection, from: number, to: number): Promise<readonly OrderState[]> {
     const found: OrderState[] = [];
@@ -214,7 +214,10 @@ export class TableReads {
     return low;
   }
 
-  /** The position of the last order that precedes every order placed at or after `since`, or 0 if there is none. */
+  /**
+   * Returns a position from which to read everything since the time `since`. It is that of the last order before all
+   * orders placed at or after `since`, or 0 if there is none.
+   */
   async #findPositionBeforeTime(since: number): Promise<number> {
     const count = ((await this.#findNewestOrder({}))?.number ?? -1) + 1;
     const first = await this.#findFirstOrderNumber({ since: since - exportLimits.clockDifferenceMs }, count);

@@ -103,8 +103,8 @@ function renderChange(
   const stock = schema.movements(change).map(renderMovement);
   const attribution = attributionOf(row, change);
   const time = new Date(at).toISOString();
-  // Shops pay out each refund that the change feed shows. So a change that a restore has copied gets another kind, to
-  // prevent a second payout.
+  // A restore re-applies some changes, such as refunds, that the change feed has already shown. Show these copies with
+  // the kind "change-carried", so that shops do not pay out a refund twice.
   const origin = isCarried(change) ? carriedFromOf(row) : undefined;
   const kind = origin === undefined ? change.kind : "change-carried";
   const own = details === undefined ? "" : `,${details}`;

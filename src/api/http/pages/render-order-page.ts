@@ -15,12 +15,14 @@ export interface OrderPage {
   /** Orders are shown as they were at this position. */
   readonly position: Position;
   readonly more: boolean;
-  /** The order number at which the next page continues, if the replica stopped before its search was complete. */
+  /**
+   * If the replica stopped before its search was complete: the order number at which the next page resumes the search.
+   */
   readonly next?: number | undefined;
   readonly limit: number;
   /**
-   * If set, only orders with exactly this customer string are shown. The replica's search also returns other spellings
-   * of it.
+   * If set, only orders whose customer is exactly this string are shown. The filter is needed because the replica's
+   * search also returns orders with other spellings of the customer.
    */
   readonly owner?: string | undefined;
 }

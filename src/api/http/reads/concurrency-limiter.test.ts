@@ -26,8 +26,8 @@ class FakeRequest extends NodeHttpContext {
 }
 
 /**
- * Calls `act` from `calls` nested stack frames. The test uses more frames than a real request needs to reach its
- * refusal.
+ * Calls `act` from `calls` nested stack frames. The test uses this to simulate a call stack at least as deep as that of
+ * a real request.
  */
 function callAtStackDepth(calls: number, act: () => void): void {
   if (calls === 0) act();
@@ -111,7 +111,7 @@ test("a queued request that is about to expire is refused, and the next one with
   assert.deepEqual([ran, requests[1]?.statuses], [[0, 2], [503]]);
 });
 
-test("while interactive writes are slow, searches are throttled and start in arrival order", () => {
+test("while writes are slow, searches are throttled and start in arrival order", () => {
   const clock = { nowMs: 0 };
   const turns = new ConcurrencyLimiter({ ...listLimits, assumedStepMs: 1 }, monitorWithSlowWrites());
   const ran: string[] = [];
@@ -125,7 +125,7 @@ test("while interactive writes are slow, searches are throttled and start in arr
   assert.deepEqual(ran, ["a", "b"]);
 });
 
-test("while interactive writes are slow, requests for order lists run one at a time, with a pause after each", () => {
+test("while writes are slow, requests for order lists run one at a time, with a pause after each", () => {
   const clock = { nowMs: 0 };
   const turns = new ConcurrencyLimiter(listLimits, monitorWithSlowWrites());
   const requests = Array.from({ length: 5 }, () => new FakeRequest(0, () => clock.nowMs));

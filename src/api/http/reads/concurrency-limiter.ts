@@ -1,6 +1,7 @@
 /**
- * Limits how many expensive requests run at once, so that short requests are always served. A request that the `Pacer`
- * does not yet allow waits in a queue until its deadline. If the queue is full, the request is refused at once.
+ * Limits how many expensive requests run at once, so that short requests are always served. A request that may not
+ * start yet, as decided by a `Pacer`, waits in a queue until its deadline. If the queue is full, the request is refused
+ * at once.
  */
 
 import { type ChangeMonitor, type PacedWork, Pacer } from "../../../lib/pacing.ts";
@@ -18,8 +19,8 @@ interface ConcurrencyLimits extends PacedWork {
 const refusalsPerTick = 10;
 
 /**
- * A request with less time than this is refused instead of started. Under overload the oldest request is always about to
- * expire: without this margin, all work would go to replies that come too late.
+ * A request with less than this time left before its deadline is refused instead of started. Under overload, the oldest
+ * request is always about to expire, so without this margin all replies would come too late.
  */
 const timeLeftMinMs = 250;
 
@@ -74,7 +75,7 @@ export class ConcurrencyLimiter {
   }
 
   #startQueuedRequests(nowMs: number): void {
-    // A request that is answered synchronously calls this method recursively. Without the `#isStartingRequests` flag, hundreds of
+    // Guard against recursion: a request that is answered synchronously calls this method again, and hundreds of
     // refusals in a row would overflow the stack.
     if (this.#isStartingRequests) return;
     this.#isStartingRequests = true;

@@ -7,8 +7,9 @@ import type { NodeHttpContext } from "../request/http-context.ts";
 import type { Consistency } from "./consistency.ts";
 
 /**
- * The reads whose replies a front-end can cache: one item, by its id or by any spelling of its name (in Unicode NFC),
- * or the first page of the items of a topic, of a product or of the whole market.
+ * The reads whose replies a front-end can cache:
+ * - one item, by its id or by its name in any letter case (in Unicode NFC);
+ * - the first page of all items, or of the items with one topic or of one product.
  */
 export type CacheableRead =
   | { readonly kind: "id"; readonly id: number }

@@ -26,31 +26,30 @@ import { tryReadRows } from "./decoding.ts";
 export interface ReadServices {
   readonly replicas: ReplicaClient;
   readonly barriers: LeaderBarriers;
-  /** The market's restorations from backups. */
+  /** A record of each time that the market was restored from a backup. */
   readonly restorations: readonly Restoration[];
   readonly renderer: Renderer;
   readonly changeMonitor: ChangeMonitor;
-  /** Monotonic milliseconds. */
+  /** Returns the monotonic time in milliseconds. */
   now(): number;
 }
 
 /**
- * Returns the freshness requirement that a replica's state includes this log position. Without a position, any state is
+ * Returns the requirement that a read must reflect at least this log position. Without a position, a stale state is
  * accepted.
  */
 export function freshnessAt(position: Position | undefined): Freshness {
   return position === undefined ? { kind: "stale" } : { kind: "at-least", position };
 }
 
-/** Returns the freshness requirement that a replica's state includes both log positions. */
+/** Returns the requirement that a read must reflect at least the higher of the two log positions. */
 export function freshnessAtBoth(at: Position, atLeast: Position | undefined): Freshness {
   return freshnessAt(atLeast !== undefined && atLeast > at ? atLeast : at);
 }
 
 /**
- * Calls `then` with the log position that a linearizable read must include. The position comes from this front-end's
- * lease if it holds one, and otherwise from the leader (a read barrier). Passes undefined if neither gives a position
- * in time.
+ * Calls `then` with the log position that a linearizable read must reflect. The position comes from this front-end's
+ * cache lease if it holds one, and otherwise from the leader. Passes undefined if neither gives a position in time.
  */
 export function withLinearizableFreshness(
   { barriers, now }: ReadServices,
@@ -123,16 +122,21 @@ export function failRead(http: NodeHttpContext, consistency: Consistency): void 
   failReadWith(http, readTimeoutProblem(consistency));
 }
 
-/** Fails a read with the given error. Use it for reads that the client cannot retry with a weaker consistency. */
+/**
+ * Fails a read with the given error. Use it instead of `failRead` if the client has no option to retry with a weaker
+ * consistency.
+ */
 export function failReadWith(http: NodeHttpContext, unavailable: Problem): void {
   http.metrics.reads.unavailable++;
   respondProblem(http, unavailable, orderTierTiming(http));
 }
 
 /**
- * Calls `then` once some process has reached the log position in the client's `atLeast` parameter, and fails the read
- * if none does by the deadline. Call this before requesting a list: otherwise a process that waits for a made-up
- * position would appear to be stalled.
+ * Calls `then` once some process has reached the log position in the client's `atLeast` parameter. Fails the read if
+ * none does by the deadline.
+ *
+ * Call this before asking a process for a list. A client may send a position that is never reached, and the process
+ * would then wait for it and be mistaken for stalled.
  */
 export function whenPositionReached(
   { replicas, now }: ReadServices,

@@ -104,7 +104,8 @@ export class RowLookups {
   #readBehindBarrier<Row>(lookup: RowLookup<Row>): void {
     const { replicas, barriers } = this.#services;
     const otherwise = (): void => this.#readLastKnown(lookup);
-    // This front-end has known no leader for some time, so it does not wait for a barrier.
+    // If this front-end has known no leader for some time, do not wait for a leader to confirm the current position.
+    // Read the last known state instead.
     if (replicas.leaderlessMs >= orderTimes.leaderlessMs) return otherwise();
     const untilMs = lookup.http.startedMs + queryLimits.currentOrderMs;
     return barriers.getPosition(untilMs, (at) => {
@@ -139,7 +140,7 @@ export class RowLookups {
     const freshness = freshnessAt(consistency.atLeast);
     this.#services.replicas.ask(query, freshness, "replica", readDeadlineMs(http), (result) => {
       const found = decodeAnswer(lookup, result);
-      // A row that is missing from a stale state may exist in the current state.
+      // Do not trust "not found" from a stale replica, because the row may exist in the current state.
       const worth = found?.row === undefined ? "unusable" : lookup.inOldState(found.row);
       if (found === undefined || (worth === "unusable" && !stale)) failRead(http, consistency);
       else lookup.answer({ ...found, aged: stale || worth !== "final" });

@@ -11,7 +11,7 @@ for (const [what, close, isAnswered] of [
   ["resets its connection before the reply has abandoned", "resetAndDestroy", false],
   ["closes its connection after the reply has not abandoned", "destroy", true],
 ] as const) {
-  test(`a client that ${what} its request`, async (t) => {
+  test(`onAbandoned decides that a client that ${what} its request`, async (t) => {
     const asked = Promise.withResolvers<[IncomingMessage, ServerResponse]>();
     const { port } = await openTestListener(t, { answer: (...http) => asked.resolve(http) });
     const client = connect(port, "127.0.0.1");

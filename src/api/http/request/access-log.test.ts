@@ -94,7 +94,7 @@ describe("the access log", () => {
       socket.resetAndDestroy();
       await world.get("/nothing");
       replica.silent = false;
-      // A new term makes the front-end resend its unanswered submissions.
+      // Announce a new leader term, so that the front-end resends its unanswered orders.
       replica.lead(way.length + 2, 1, true);
       await until("the record", () => world.requests.some((record) => record.id === id));
       assert.equal(findLogRecord(world, id).order, world.market.orders.at(-1)?.number);

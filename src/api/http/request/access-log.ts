@@ -31,7 +31,10 @@ export class LoggedRequest {
   readonly startedMs: number;
   readonly trace: TracedRequest | undefined;
   route: string | undefined;
-  /** If the request belongs to a dialect, the method and path pattern of the dialect's route. */
+  /**
+   * If the request uses the API of a published course system (a *dialect*): the method and path pattern of that API's
+   * route.
+   */
   dialectRoute: string | undefined;
   keyId: number | undefined;
   /** The reason of the error, if the request failed. */
@@ -39,7 +42,10 @@ export class LoggedRequest {
   order: number | undefined;
   /** The order numbers of a batch, unsorted. */
   orders: number[] | undefined;
-  /** Whether the request's route changes the market. A dialect may order by `GET`. */
+  /**
+   * Whether the request's route changes the market. The HTTP method does not tell, because some course systems' APIs
+   * place orders with `GET`.
+   */
   isChange = false;
 
   constructor(id: string | undefined, method: string, startedMs: number, trace: TracedRequest | undefined) {
@@ -49,7 +55,7 @@ export class LoggedRequest {
     this.startedMs = startedMs;
   }
 
-  /** Records the route that matched. `segment` is the path parameter. */
+  /** Records the route that matched. `segment` is the value of the route's path parameter, such as an order number. */
   recordRoute({ method, path }: MeteredRoute, segment: string): void {
     this.route = path;
     this.isChange = method !== "GET";
@@ -147,7 +153,8 @@ export class AccessLog {
       clearTimeout(timer);
       this.#writeRecord(logged, request.url ?? "", status, (name) => response.getHeader(name)?.toString());
     };
-    // Node has no event for the beginning of a reply, and none at all for a reply to a client that has left.
+    // Wrap `writeHead` to learn the reply's status. Node emits no event when a reply begins, and no event at all for a
+    // reply to a client that has disconnected.
     const writeHead = response.writeHead.bind(response);
     response.writeHead = ((...head: Parameters<typeof writeHead>) => {
       writeHead(...head);

@@ -15,9 +15,9 @@ export interface AccessRule {
   /** Set if buyers may call the route. The handler must then restrict a buyer to their own data. */
   readonly buyers?: true;
   /**
-   * The strictest access mode of a market in which this route still admits callers without credentials. `tokenless`
-   * means an open market without `BAZAAR_TOKEN`. `private` is the strictest mode, so every caller then passes
-   * unchecked.
+   * When callers without credentials may use this route: in markets with this access mode or a more open one. `private`
+   * is the strictest mode, so it lets every caller pass unchecked. `tokenless` admits them only in an open market
+   * without `BAZAAR_TOKEN`.
    */
   readonly strangers: "private" | "shop" | "open" | "tokenless" | "never";
 }

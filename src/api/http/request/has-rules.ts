@@ -7,9 +7,9 @@ import type { RulesNotice } from "../../../protocol/service.ts";
 /**
  * Whether the market is known to use this rules version or a later one.
  *
- * `rules` is undefined until a leader has reported the version. Version 1 is assumed until then, because an older
- * replica cannot decode newer commands and queries. If that assumption would give a wrong answer, refuse the request
- * with `unsupported` or the route's `since`, or wait with `whenRulesKnown`.
+ * `rules` is undefined until a leader has reported the version. Until then this assumes version 1, because an older
+ * replica cannot decode newer commands and queries. A route for which that assumption gives a wrong answer must either
+ * wait with `whenRulesKnown`, or refuse the request (by calling `unsupported`, or by declaring `since`).
  */
 export function hasRulesVersion(rules: RulesNotice | undefined, version: number): boolean {
   return (rules?.version ?? 1) >= version;

@@ -6,7 +6,7 @@ import { sendRaw } from "../../../processes/frontend/testing/fake-world.test-sup
 import { NodeHttpContext, respond } from "./http-context.ts";
 import { createMetrics } from "./metrics.ts";
 
-test("a pipelined reply that is ready early is sent after its `100 Continue`, for text and binary bodies", async (t) => {
+test("when pipelined requests are answered out of order, each reply still follows its own `100 Continue`", async (t) => {
   const context = { metrics: createMetrics([], []), now: () => performance.now() };
   const text = '{"data":[]}';
   const bodies = [text, text, Buffer.from(text)];

@@ -21,17 +21,17 @@ export interface HttpContext {
   readonly request: { readonly rawHeaders: readonly string[] };
   readonly peer?: Peer;
   readonly metrics: Metrics;
-  /** Monotonic milliseconds. */
+  /** Returns the monotonic time in milliseconds. */
   readonly now: () => number;
   /** The monotonic time at which the request's headers had been read. */
   readonly startedMs: number;
-  /** The API's route that answers the request. Replies are timed by route. */
+  /** The API route that answers the request. The latency metrics are grouped by it. */
   readonly route: MeteredRoute | undefined;
   /** Who sent the request. It is set when the credentials have been checked, before the route's handler is called. */
   readonly caller: Caller;
   /**
-   * The access rule of a read, which is checked again before the reply is sent. The market may begin to require API
-   * keys while the read waits for a leader.
+   * For a read request: the rule that says who may read. It is checked again before the reply is sent, because the
+   * market may begin to require API keys while the request waits for a leader.
    */
   readonly readers?: AccessRule | undefined;
   /** Called once, when the reply is sent. */
@@ -107,21 +107,25 @@ export class NodeHttpContext implements HttpContext {
 }
 
 /**
- * Routes and answers an API request. For a dialect's request, `method` and `url` are those of the API call that it was
- * translated to.
+ * Routes and answers an API request. If the request was translated from a dialect (a published system's API), `method`
+ * and `url` are those of the resulting API call.
  */
 export type ServeApiRequest = (http: NodeHttpContext, method: string | undefined, url: string) => void;
 
-/** Translates between the API and a client that speaks a dialect (dialects/dialect-handler.ts). */
+/**
+ * Translates between Bazaar's API and a dialect: the API of a published course system (dialects/dialect-handler.ts).
+ */
 export interface DialectTranslator {
-  /** The JSON body for the API call. Routes read it instead of the body that the client sent. */
+  /**
+   * The request body, converted to the format of Bazaar's API. Routes read it instead of the body that the client sent.
+   */
   readonly body?: unknown;
   /**
-   * Set if the dialect's reply never contains the order's customer and reference. The translator then receives the full
-   * order, even if the caller may not see those fields.
+   * Set if the translated reply never contains the order's customer and reference. It is then safe to give the
+   * translator the full order, even if the caller may not see those fields.
    */
   readonly omitsCustomer?: true;
-  /** Turns the API's reply into the dialect's. */
+  /** Converts a reply of Bazaar's API to the format of the client's dialect (a published system's interface). */
   readonly translate: (status: number, body: string) => DialectReply;
 }
 
@@ -198,7 +202,8 @@ export async function respondInParts(
   headers.push("cache-control", cacheControl, "content-type", jsonType, "content-length", String(length));
   response.writeHead(status, headers);
   flushHeaders(response);
-  // Count the reply as unread, but ignore the limit: the reply to a write request is never refused.
+  // Add the reply to the memory used by replies that clients have not read yet. Send it even if that exceeds the limit,
+  // because the reply to a write request is never refused.
   admitReply(http, length);
   for (const part of parts) {
     if (isDisconnected(http)) return;
@@ -224,9 +229,9 @@ export function whenDrained(response: ServerResponse, socket: Socket): Promise<v
 }
 
 /**
- * Flushes the status line and headers before a binary body is written. Otherwise, for a pipelined reply that has to
- * wait, Node would send them before the same request's `100 Continue`, which the client would then read as part of the
- * body.
+ * Flushes the status line and headers before a binary body is written. This works around Node's handling of pipelined
+ * replies: it would otherwise send the headers ahead of a queued `100 Continue`, which the client would then read as
+ * part of the body.
  */
 function flushHeaders(response: ServerResponse): void {
   response.write("");
@@ -239,8 +244,8 @@ function writeResponse(
   headers: string[],
   type: string,
 ): void {
-  // JSON ends with a newline, so that a shell's prompt after `curl` starts on its own line. Dialects' replies
-  // are sent exactly as published.
+  // End JSON with a newline, so that the shell prompt after `curl` starts on its own line. Replies in a published
+  // system's format (a dialect) are sent unchanged.
   const end = type === jsonType ? "\n" : "";
   const body = typeof text === "string" ? text + end : text;
   const length = typeof body === "string" ? Buffer.byteLength(body) : body.length + end.length;
@@ -252,7 +257,8 @@ function writeResponse(
     response.end(end);
     return;
   }
-  // The body is all ASCII if it has as many bytes as characters. Node writes latin1 faster.
+  // If the body has as many bytes as characters, it is pure ASCII. Write it as latin1, which Node does faster than
+  // UTF-8.
   response.end(body, length === body.length ? "latin1" : "utf8");
 }
 
@@ -360,8 +366,9 @@ export interface TierTimes {
 }
 
 /**
- * Formats the value of the `Server-Timing` header. Waiting time is attributed to the tier that is waited for, even if
- * none of its processes can answer. For example, time without a leader counts for the order replicas.
+ * Formats the value of the `Server-Timing` header, which splits a request's time between the front-end, the order
+ * replicas and the catalogs. Time spent waiting for processes that are unavailable counts too. For example, time
+ * without a leader counts for the order replicas.
  */
 export function serverTiming(nowMs: number, startedMs: number, { orderMs, catalogMs }: TierTimes): string {
   let timing = `frontend;dur=${formatDuration(nowMs - startedMs - (orderMs ?? 0) - (catalogMs ?? 0))}`;

@@ -153,7 +153,8 @@ function receiveBody(
 function queueLargeBody(http: NodeHttpContext, bytes: Buffer, handleBody: HandleBody): void {
   const { request, metrics, startedMs } = http;
   const read = async (): Promise<void> => {
-    // Skip the body if its client has disconnected while it was queued: the client may have sent the request again.
+    // Skip the body if its client disconnected while it was queued. Nobody would get the reply, and the client may have
+    // sent the request again.
     if (!request.socket.destroyed && !isLastReplySent(http)) await handleBody(bytes);
   };
   const waits = metrics.bodies.large.enqueue({ bytes: bytes.length, startedMs, read });
@@ -177,7 +178,8 @@ function trackPartialBody({ request, metrics }: NodeHttpContext): (length: numbe
   const hold = (length: number): Problem | undefined => {
     if (held === undefined) {
       if (length === 0) return undefined;
-      // The client may disconnect before the rest has arrived.
+      // Stop counting this body's bytes when the request closes, because the client may disconnect before the body is
+      // complete.
       request.once("close", () => hold(0));
     }
     bodies.partialBytes += length - (held ?? 0);

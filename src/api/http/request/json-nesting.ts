@@ -25,7 +25,10 @@ export class JsonNestingChecker {
   readonly #maxDepth: number;
   #depth = 0;
   #isInString = false;
-  /** The offset up to which the text was scanned. An escaped character is skipped even if it has not arrived yet. */
+  /**
+   * The byte offset at which scanning continues. If the text so far ends in a backslash, the offset already skips the
+   * escaped character that has yet to arrive.
+   */
   #scannedBytes = 0;
 
   constructor(limit: number) {

@@ -27,8 +27,8 @@ export class LargeBodyQueue {
   }
 
   /**
-   * Calls `read` when it is this body's turn. The next body's turn comes when the returned promise has
-   * resolved. Returns false, and never calls `read`, if too many bodies wait already.
+   * Queues a large request body, and calls `body.read` when its turn comes. The next body waits until the promise from
+   * `read` has resolved. Returns false, and never calls `read`, if the queue is full.
    */
   enqueue(body: LargeBody): boolean {
     if (this.#waiting.length >= queueLimits.waiting) return false;

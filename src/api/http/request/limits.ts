@@ -24,34 +24,35 @@ export const outboxLimits = {
 /** Limits on batches of orders. "Work" is the estimated cost of applying commands (market/values/work.ts). */
 export const batchLimits = {
   /**
-   * Maximum estimated work of one batch; a larger batch is refused with 413. Without bundles and locations, the largest
-   * batch needs about 5 % of this.
+   * The maximum estimated cost of applying one batch (market/values/work.ts). A larger batch is refused with 413.
+   * Without bundles and locations, the largest batch needs about 5 % of this.
    */
   work: 4_500_000,
   /**
-   * A batch is submitted in parts of this much estimated work. Parts are half as large while interactive writes are
-   * being delayed (lib/pacing.ts).
+   * A batch is sent to the leader in parts, each with this estimated cost to apply. Parts are half as large while
+   * batches are throttled in favour of individual writes (lib/pacing.ts).
    */
   partWork: workPerTurn / 2,
   /**
-   * Maximum estimated work of all batch parts that are submitted and not yet answered. A higher limit would not make
-   * batches faster, and individual orders would wait behind them.
+   * Batches are sent to the leader in parts. This limits the total estimated cost of applying the parts that are not
+   * answered yet. A higher limit would not make batches faster, and individual orders would wait behind them.
    */
   windowWork: workPerTurn,
   /**
-   * A batch's deadline is extended by the time that it was queued behind other large bodies, up to this limit.
-   * Otherwise several of the largest batches would share one deadline, and could not pause for other writes. With a
-   * higher limit, the last reply would come after the client library's timeout of 30 seconds.
+   * Large request bodies are handled one at a time. A batch's deadline is extended by the time that it waited for its
+   * turn, up to this limit. Otherwise several large batches would all have to finish by the same deadline, and could
+   * not pause for other writes. With a higher limit, the last reply would come after the client library's timeout of 30
+   * seconds.
    */
   queuedMsMax: 17_000,
   /**
-   * After a client has disconnected from an unanswered batch, batches plan their pauses without the deadline extension
-   * (`queuedMsMax`) for this long.
+   * A batch's deadline is normally extended by the time that it was queued (`queuedMsMax`). After a client has given up
+   * on a batch, throttled batches ignore that extension for this long, so that they finish sooner.
    */
   hurryMs: 60_000,
   /**
-   * Maximum estimated work of all unanswered batches. Beyond this, new batches are refused with 429. The last accepted
-   * batch may exceed the limit.
+   * The maximum total estimated cost of applying all unanswered batches. Beyond this, new batches are refused with 429.
+   * The last accepted batch may exceed the limit.
    */
   admittedWork: 1_000_000,
   /** A long reply to a batch is written in parts of this many characters. */
@@ -64,9 +65,10 @@ export const queryLimits = {
   /** Delay before resending a read that a replica could not answer. */
   retryMs: 20,
   /**
-   * A process that has not answered a read within this time counts as slow, if other processes could answer it. A read
-   * that waits for a log position is then sent to the leader, once. A stale read of one item or order is sent to other
-   * replicas. A list request is sent elsewhere only if a probe also gets no answer within this time.
+   * If a process has not answered a read within this time, and others could answer it, the read is redirected:
+   * - A read that waits for a log position goes to the leader, once.
+   * - A stale read of one item or order goes to other replicas.
+   * - A list request goes elsewhere only if the process also fails to answer a small test read within this time.
    */
   slowAfterMs: 200,
   /**
@@ -82,8 +84,8 @@ export const queryLimits = {
   /** A replica that could not answer is avoided for this long. It gets reads only if there is no other. */
   avoidMs: 500,
   /**
-   * While the front-end holds a lease, it waits this long for any replica to report an order's status. Then it asks the
-   * leader for a read barrier instead.
+   * How long a front-end with a cache lease waits for any replica to answer an order look-up. After that, it gets the
+   * current read position from the leader, and asks again.
    */
   leasedOrderMs: 500,
   /**
@@ -116,16 +118,19 @@ export const changeFeedLimits = {
   concurrent: 200,
   /** The longest time that a reader may wait for changes. */
   waitSeconds: 30,
-  /** The longest wait for changes while the host is draining. With no wait at all, readers would poll in a tight loop. */
+  /**
+   * The longest time that a long poll of the change feed may wait while the host is draining. It is not 0, because
+   * readers would then poll in a tight loop.
+   */
   drainingWaitMs: 1_000,
   /**
-   * A replica may interrupt its search for an item's changes. The front-end then continues the search for up to this
-   * long.
+   * A replica may stop searching for an item's changes before it has found any. The front-end then asks it to continue,
+   * until this long after the request arrived.
    */
   continueMs: 1_000,
   /**
-   * A change that names a customer may be sent to a client for only this long after it was read from a replica. The
-   * reply to a request that erases a customer's data is delayed by the same time.
+   * A change that contains customer data may be sent to a client only within this time after it was read from a
+   * replica. The reply to an erasure is delayed by the same time, so that no erased data is sent after that reply.
    */
   freshMs: 250,
 } as const;
@@ -138,8 +143,8 @@ export const exportLimits = {
   /** The number of items that always fits into one answer from a catalog, however long their text fields are. */
   itemsPerPage: 400,
   /**
-   * The assumed maximum difference between the clocks of successive leaders. An export of a period's stock movements
-   * starts searching this long before the period.
+   * The assumed maximum difference between the clocks of successive leaders. Timestamps in the log can go back by this
+   * much, so an export of stock movements starts searching this long before the requested period.
    */
   clockDifferenceMs: 60 * 60_000,
 } as const;
@@ -149,11 +154,14 @@ export const cacheLimits = {
   defaultBytes: 64 * 1024 * 1024,
   /** After this long without a read, the lease is released and the cache emptied. */
   unusedMs: 30_000,
-  /** The number of recent lease requests whose grants are still accepted. Grants for older requests have expired. */
+  /**
+   * The front-end remembers this many of its latest requests for a cache lease. It ignores a grant for an older
+   * request, because that lease would already have expired.
+   */
   requestsRemembered: 8,
   /**
-   * Delay before an unanswered request for a new lease session is repeated. It must not be shorter: if both requests
-   * were answered, the second session would end the first.
+   * Delay before a front-end repeats an unanswered request for a new cache lease. With a shorter delay, both requests
+   * might be granted, and the second grant would end the first lease.
    */
   newSessionEveryMs: 100,
   /** Maximum number of reads that wait for a value to be loaded into the cache. Further ones are refused with 503. */
@@ -166,14 +174,17 @@ export const cacheLimits = {
 
 export const sessionLimits = {
   /**
-   * Maximum number of requests in one session whose replies the market must keep, because the client was told "outcome
-   * unknown" or retried with the idempotency key. At this limit the front-end opens a new session. The old session
-   * sends no more acknowledgements, which would be long; the market keeps its replies until the session expires.
+   * The maximum number of replies that one front-end session asks the market to keep for possible retries. A reply is
+   * kept if its client was told "outcome unknown", or has retried with the idempotency key.
+   *
+   * Every acknowledgement lists these requests, and so grows with them. At this limit, the front-end therefore opens a
+   * new session, and sends no more acknowledgements for the old one. The market keeps the old session's replies until
+   * it expires.
    */
   open: 1_000,
   /**
-   * The front-end acknowledges the market's replies after receiving this many, or after `acknowledgeMs` if it received
-   * at least one. Replicas write a reply to their store only if it is not acknowledged soon.
+   * A front-end acknowledges the market's replies once it has received this many, and at the latest after
+   * `acknowledgeMs`. This saves disk writes: replicas store a reply on disk only if it is not acknowledged soon.
    */
   acknowledgeEvery: 250,
   acknowledgeMs: 1_000,
@@ -201,20 +212,21 @@ export const httpLimits = {
    */
   connections: 20_000,
   /**
-   * If more than this fraction of `connections` is open, the connection is closed after any reply that tells a buyer to
-   * wait a long time.
+   * If more than this fraction of the maximum `connections` is open, the front-end closes a queued buyer's connection
+   * after telling them to wait a long time before the next poll.
    */
   crowdedShare: 1 / 2,
   /** At the connection limit, a connection that has been idle for this long may be closed to admit a new one. */
   evictableAfterMs: 1_000,
   /**
-   * If more than this fraction of `connections` is idle and not protected from eviction, the oldest of those may be
-   * closed before `evictableAfterMs`.
+   * An idle connection can normally be evicted only after `evictableAfterMs`. If idle connections without protection
+   * from eviction exceed this fraction of the maximum `connections`, the oldest may be evicted sooner.
    */
   newcomersShare: 1 / 8,
   /**
-   * If more than this fraction of `connections` is busy, the number of waiting long polls and TLS handshakes may not
-   * grow. The fraction is larger than the one allowed for live streams, and leaves more than `newcomersShare` free.
+   * If more than this fraction of the maximum `connections` is busy, the front-end lets no further long polls and TLS
+   * handshakes pile up. The value is above the fraction that live stock streams may use, and leaves more than
+   * `newcomersShare` of the connections free.
    */
   busyShare: 13 / 16,
   /** Connections that wait in the kernel to be accepted. A client that finds this queue full retries only after a second. */
@@ -239,7 +251,10 @@ export const httpLimits = {
   partialBodyBytes: 64 * 1024 * 1024,
   /** Replies of at least this size count towards `unreadReplyBytes` until their clients have received them. */
   largeReplyBytes: 64 * 1024,
-  /** A pipelined reply that waits behind another one counts towards `unreadReplyBytes` if it has at least this size. */
+  /**
+   * With HTTP pipelining, a reply may wait behind an earlier one. If it has at least this size, it counts towards the
+   * memory limit `unreadReplyBytes`.
+   */
   waitingReplyBytes: 4 * 1024,
   /**
    * Maximum total size of the replies that clients have not read yet. Beyond this, reads with large replies are refused
@@ -251,7 +266,8 @@ export const httpLimits = {
   /** A connection is closed if its client reads nothing of a large reply for this long. */
   unreadReplyMs: 10_000,
   /**
-   * How long a client may go on writing after its connection was refused, so that it can read the refusal.
+   * After refusing a connection, the front-end lets the client go on sending for this long, so that the client gets to
+   * read the refusal.
    */
   lingerMs: 2_000,
   /** Maximum body size for buyers, who are untrusted. It is enough for a hold of a hundred lines. */
@@ -269,11 +285,17 @@ export const httpLimits = {
 export const frontendTimes = {
   /** The interval of the front-end's only timer, which checks all deadlines. */
   tickMs: 10,
-  /** The timer's interval while no request is in progress. */
+  /** The interval of the front-end's timer while no request is in progress. */
   restMs: 50,
-  /** The timer's interval once nothing has been sent to a replica for twice this time. */
+  /**
+   * The interval of the front-end's timer while the front-end is idle, which means that it has sent nothing to a
+   * replica for 2 × `idleMs`.
+   */
   idleMs: 1_000,
-  /** While requests are waiting and the leader is silent, the front-end wakes the replicas at this interval. */
+  /**
+   * While requests wait for a silent leader, the front-end tells the replicas at this interval to resume the heartbeats
+   * and election timeouts that they suspend when idle.
+   */
   wakeMs: 50,
   /** How long a stopping process waits for orders in flight. */
   stopMs: 3_000,

@@ -34,13 +34,18 @@ export interface Metrics {
   rejected: number;
   /** Counts the errors that were sent to clients, by reason. */
   readonly errors: Record<string, number>;
-  /** The bytes of incomplete bodies, which json-body.ts limits, and the queue of large bodies. */
+  /**
+   * `partialBytes` is the total size of the request bodies that are still arriving; json-body.ts limits it. `large` is
+   * the queue in which large bodies wait.
+   */
   readonly bodies: { partialBytes: number; readonly large: LargeBodyQueue };
   /** The total size of the large replies that clients have not read yet. unread-replies.ts limits it. */
   readonly replies: { unreadBytes: number };
   /** Durations of replies that the cache found by their URL, before any routing. */
   readonly cachedReplies: DurationHistogram;
-  /** Durations of all other replies, by route. Requests without a route share one histogram. */
+  /**
+   * Durations of the replies that are not in `cachedReplies`, by route. Requests without a route share one histogram.
+   */
   readonly durations: Map<MeteredRoute | undefined, DurationHistogram>;
 }
 

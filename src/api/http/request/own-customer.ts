@@ -1,4 +1,4 @@
-/** Restricts a buyer to the customer that their token names. */
+/** Restricts a buyer to their own data: the requests and rows of the customer that their token names. */
 
 import type { HttpContext } from "./http-context.ts";
 import { type Problem, problem } from "./problem.ts";

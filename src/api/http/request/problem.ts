@@ -67,7 +67,7 @@ export interface ErrorKind {
   readonly status: number;
   /** Says when the error occurs, in complete sentences. The API reference shows it. */
   readonly meaning: string;
-  /** The schemas of the error's further fields. */
+  /** The schemas of any fields that the error has besides `code`, `reason` and `message`. */
   readonly facts?: v.ObjectEntries | undefined;
 }
 
@@ -143,7 +143,7 @@ export function describeValue(value: unknown): string {
 
 /**
  * Two wordings of an error for a write request that was certainly not executed. A client that sent an idempotency key
- * needs its own wording: it may have made an earlier attempt, which may have taken effect.
+ * needs its own wording, because an earlier attempt with that key may have taken effect.
  */
 interface NotExecutedProblems {
   /** The error for a client that sent no idempotency key. */
@@ -168,7 +168,10 @@ export const notSubmitted = notExecutedProblems(
 export const rulesChanged = notExecutedProblems(
   "The market was upgraded to a new rules version while this request was in progress.",
 );
-export const internalError = problem("internal", "The front-end failed; see its log.");
+export const internalError = problem(
+  "internal",
+  "The front-end hit an internal error. Its log has the details.",
+);
 export const internalErrorAfterSubmit = problem(
   "internal",
   "The front-end failed; see its log. The request may have been executed. Retry with this reply's Idempotency-Key to find out.",
@@ -183,7 +186,7 @@ export const tooManyLists = problem(
 );
 export const replicasTooOld = problem(
   "unavailable",
-  "The market does not support this request yet. It will when all of its order replicas run this version. Try again then.",
+  "The market does not support this request yet, because some of its order replicas still run an older version of Bazaar. Try again when all are upgraded.",
 );
 export const readTimedOut = problem(
   "unavailable",
@@ -210,7 +213,10 @@ export function positionLost(position: number): Problem {
   );
 }
 
-/** The error for a feed reader whose position was lost in a restore. `next` is the last earlier position that still exists. */
+/**
+ * The error for a reader of the change feed whose position was lost when the market was restored from a backup. `next`
+ * is the last earlier position that still exists.
+ */
 export function feedPositionLost(position: number, next: number): Problem {
   return problem(
     "position-lost",
@@ -219,7 +225,10 @@ export function feedPositionLost(position: number, next: number): Problem {
   );
 }
 
-/** The error for a reader who wants to continue after an order that was lost in a restore. */
+/**
+ * The error for a request to list the orders after a given one, if that order was lost when the market was restored
+ * from a backup.
+ */
 export function orderLost(order: number): Problem {
   return problem(
     "position-lost",

@@ -85,7 +85,7 @@ test("a client that pipelines many requests and reads no replies cannot use up t
   await until("all to be forgotten", () => replies.unreadBytes === 0);
 });
 
-test("a reply that is sent in parts counts towards the memory limit for unread replies until its client disconnects, even while queued", async (t) => {
+test("the replies queued for a client that does not read count towards the memory limit, until the client disconnects", async (t) => {
   let ended = 0;
   const parts = [Buffer.alloc(replyBytes / 2), Buffer.alloc(replyBytes / 2)];
   const { port, replies } = await startServer(t, (http) => {

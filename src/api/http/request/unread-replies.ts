@@ -27,7 +27,8 @@ class UnreadReplies {
 
   constructor(socket: Socket, replies: Metrics["replies"]) {
     this.#totals = replies;
-    // Node 24.9 reports a closed connection only to the reply that is being written.
+    // Release all of the connection's replies when it closes. Node 24.9 emits "close" only on the reply that is being
+    // written, not on those queued behind it.
     socket.once("close", () => {
       for (const response of this.#bytesByResponse.keys()) this.#release(response);
     });
@@ -68,7 +69,8 @@ export function isDisconnected({ request, response }: RequestAndResponse): boole
 export function admitReply(http: RequestAndResponse & { readonly metrics: Metrics }, bytes: number): boolean {
   const { request, response, metrics } = http;
   const { replies } = metrics;
-  // A reply that is queued behind another stays entirely in memory. Otherwise the kernel's buffer takes its first part.
+  // Pick the smallest reply size that is worth counting. A reply that is queued behind another stays entirely in
+  // memory, so its threshold is lower. Otherwise the kernel's socket buffer takes the first part of the reply.
   const least = response.socket === null ? httpLimits.waitingReplyBytes : httpLimits.largeReplyBytes;
   // A reply to a disconnected client is not counted: nothing is sent, and no event would ever release its bytes.
   if (bytes < least || isDisconnected(http)) return true;
@@ -80,7 +82,8 @@ export function admitReply(http: RequestAndResponse & { readonly metrics: Metric
     if (unread.bytes > 0 && unread.bytes + bytes > httpLimits.unreadConnectionBytes) return false;
   }
   unread.track(response, bytes);
-  // Node restores the connection's usual timeout for its next request.
+  // Close the connection if the client stops reading this reply. Node restores the connection's usual timeout for the
+  // next request.
   response.setTimeout(httpLimits.unreadReplyMs);
   return true;
 }

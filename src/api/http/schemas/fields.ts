@@ -24,7 +24,8 @@ const printableAscii = new RegExp(`^[ -~]{1,${textLengthMax}}$`);
 function readText(value: unknown): string | Invalid {
   if (typeof value !== "string") return mustBe(textRequirement, value);
   if (printableAscii.test(value)) return value;
-  // Oversized text is not normalised, because a client could make that arbitrarily expensive.
+  // Oversized text skips Unicode normalisation, because a client could otherwise make the server spend unbounded time
+  // on it.
   const text = value.length <= textLengthMax * 8 && value.isWellFormed() ? value.normalize("NFC") : value;
   const wrong =
     text.length > textLengthMax * 8 ? `is longer than ${textLengthMax} code points` : textProblem(text);

@@ -131,8 +131,8 @@ export const describe = <T>(description: string, schema: Reader<T>): Reader<T> =
  * order".
  */
 export function object<const E extends Entries>(what: string, entries: E): Reader<ValuesOf<E>> {
-  // A bit mask of the fields that are present avoids looking up the absent ones, which is slow. Beyond 32 fields,
-  // several share a bit.
+  // Give each field a bit, so that validation can note which fields are present and skip the slow look-up of absent
+  // ones. With more than 32 fields, several share a bit.
   const known = new Map(Object.keys(entries).map((name, i) => [name, 1 << i]));
   const required = Object.entries(entries).filter(([, { type }]) => type !== "exact_optional");
   const listed = known.size === 0 ? "there are none" : `known: ${[...known.keys()].join(", ")}`;
@@ -173,8 +173,8 @@ export function object<const E extends Entries>(what: string, entries: E): Reade
 }
 
 /**
- * The schema of an array of `min` to `max` elements. `what` names the elements in error messages, such as "lines". The
- * length is checked before any element.
+ * Returns the schema of an array of `min` to `max` elements. `what` is the plural noun for the elements in error
+ * messages, such as "lines". The array's length is validated before its elements.
  */
 export function list<T>(what: string, member: Reader<T>, max: number, min = 1): Reader<readonly T[]> {
   const read = getReadFunction(member);

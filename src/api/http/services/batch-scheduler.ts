@@ -8,27 +8,30 @@ import type { UnfinishedWork } from "../../../lib/pacing.ts";
 
 /** A batch that has begun and is not answered yet. All its orders must be submitted by its deadline. */
 export interface AdmittedBatch extends UnfinishedWork {
-  /** The estimated work of the batch's orders that have no result yet. */
+  /** The estimated processing cost of the batch's orders that have no result yet. */
   unfinishedWork: number;
 }
 
 export interface BatchScheduler {
   /** Whether new batches must be refused at present. */
   readonly full: boolean;
-  /** The target size of a batch's next part, in units of estimated work. */
+  /**
+   * The target size of the next part of a batch to submit, measured in estimated processing cost
+   * (market/values/work.ts).
+   */
   readonly partWork: number;
   /** Yields to other requests. To be awaited between the steps of reading a batch's body, and of sending its reply. */
   readonly pause: () => Promise<void>;
   /** Returns the deadline of a batch whose request arrived at `startedMs` and was queued until `turnMs`. */
   deadline(startedMs: number, turnMs: number): number;
   /**
-   * Admits a batch whose request arrived at `startedMs` and was queued until `turnMs`. The caller must have checked
-   * `full`.
+   * Starts tracking a batch whose estimated processing cost is `work`. Its request arrived at `startedMs`, and was
+   * queued until `turnMs`. The caller must first check that `full` is false.
    */
   begin(work: number, startedMs: number, turnMs?: number): AdmittedBatch;
   /**
-   * Reserves capacity for one part of a batch, and resolves when the part may be submitted. All of the reserved `work`
-   * must later be returned with `release`.
+   * Waits until there is capacity to submit one part of a batch, and reserves that capacity. `work` is the part's
+   * estimated processing cost. The caller must later return all of it with `release`.
    */
   reserve(work: number): Promise<void>;
   /** Returns some or all of the capacity that was taken with `reserve`. */
@@ -36,12 +39,13 @@ export interface BatchScheduler {
   /** Marks a batch as finished. Must be called once for every batch that `begin` returned. */
   end(batch: AdmittedBatch): void;
   /**
-   * Shortens the pauses between batch parts for a while. Call this when a client disconnects from an unanswered batch,
-   * which it may send again.
+   * Temporarily shortens the pauses that throttle batches, so that they finish sooner. Call this when a client
+   * disconnects before its batch is answered, because the client may send the batch again.
    */
   hurry(): void;
   /**
-   * Reports that the market has not answered an order in time. The deadlines of queued batches are then not extended.
+   * Reports that the market did not answer an order in time. Batches that are queued then get no extra time for their
+   * wait in the queue.
    */
   markUnanswered(): void;
 }

@@ -8,17 +8,19 @@ import type { ItemId, Position } from "../../../lib/units.ts";
 /** Gets read positions from the leader, at the cost of a round trip that concurrent reads share. */
 export interface LeaderBarriers {
   /**
-   * Calls `then` exactly once with the read position. The position is undefined if no leader answers by the deadline,
-   * or if too many reads are waiting.
+   * Calls `then` exactly once with the log position at which a read is linearizable. The position is undefined if no
+   * leader answers by the deadline, or if too many reads are waiting.
    */
   getPosition(deadlineMs: number, then: (at: Position | undefined) => void): void;
 }
 
-/** Lets uncached reads skip the leader's barrier while the lease is valid. */
+/**
+ * While the front-end holds a cache lease, even uncached reads can be linearizable without a round trip to the leader.
+ */
 export interface HeldLease {
   /**
-   * Finds the read position for a read that began before `nowMs`. Calls either `current` with the position or
-   * `leaseLost`, at once or within one lease period.
+   * Finds a log position at which a read that began before `nowMs` is linearizable, and calls `current` with it. If the
+   * lease ends first, it calls `leaseLost` instead. Either call comes within one lease period.
    */
   whenCurrent(nowMs: number, current: (at: Position) => void, leaseLost: () => void): void;
   /**
@@ -34,9 +36,9 @@ export interface HeldLease {
   isAppended(nowMs: number, at: Position): boolean;
   readonly cache: {
     /**
-     * Whether none of these items was invalidated after position `at`. With `isList`, it also requires that no item may
-     * have been added to a list since then. The result is valid only in the turn of the event loop in which
-     * `whenCurrent` gives a position.
+     * Whether none of these items was invalidated after position `at`. With `isList`, the result is also false if an
+     * item may have been added to a list since then. Call this only in the same turn of the event loop in which
+     * `whenCurrent` has reported a position.
      */
     isUnchanged(at: Position, items: readonly ItemId[], isList: boolean): boolean;
   };

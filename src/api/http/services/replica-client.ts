@@ -13,7 +13,7 @@ export type ListQuery = Extract<
 >;
 
 export type ReadResult =
-  /** `from` is the process that answered. It is set only while requests are traced. */
+  /** A successful read. `from` names the process that answered, and is set only while requests are being traced. */
   | (Extract<ReadReply, { kind: "rows" }> & { readonly from?: string })
   /** The deadline passed, or too many reads were in flight. */
   | { readonly kind: "failed"; readonly code: FailureCode };
@@ -66,18 +66,24 @@ export interface ReplicaClient {
   readonly reached: readonly number[];
   /** The version of the market's rules. Undefined until a leader has reported it. */
   readonly rules: RulesNotice | undefined;
-  /** The latest access-control notice received from any replica. */
+  /**
+   * The market's access level, and when its access settings last changed, according to the newest report from any
+   * replica.
+   */
   readonly gate: GateNotice;
   /**
-   * Whether an order line can draw on several stocks, because the market has bundles or locations, as the leader last
-   * reported.
+   * Whether the market has bundles or locations, as the leader last reported. If so, one order line can take units from
+   * several items or locations.
    */
   readonly hasParts: boolean;
-  /** Whether a feature has background work for front-ends, as the leader last reported. */
+  /**
+   * Whether some feature needs front-ends to run background tasks, such as delivering webhooks, as the leader last
+   * reported.
+   */
   readonly hasWork: boolean;
   /**
-   * Whether background tasks can stop polling the change feed. This is true when the leader has seen no change for some
-   * seconds, and has promised to report the next one.
+   * Whether the front-end's background tasks can stop polling the change feed. This is true when the leader has seen no
+   * change for some seconds. The leader then notifies the front-end of the next change.
    */
   readonly isWorkIdle: boolean;
   /** Whether all connected replicas (`reached`) support this protocol version. */

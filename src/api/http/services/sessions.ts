@@ -1,4 +1,7 @@
-/** A command without a client's idempotency key is identified by the front-end's session and a sequence number. */
+/**
+ * The interface to a front-end's session with the market. If a client sends no idempotency key, the session's id and a
+ * sequence number identify the command instead, so that it is executed only once.
+ */
 
 import type { SessionId } from "../../../lib/units.ts";
 

@@ -21,7 +21,10 @@ export interface RefusalView<R> {
   readonly message: string | { of(refusal: R, context: ViewContext): string }["of"];
   /** The schemas of the error's further fields. Their values are the refusal's fields of the same names. */
   readonly facts?: Entries;
-  /** Computes the values of the error's further fields (`facts`), instead of copying them from the refusal. */
+  /**
+   * Computes the values of the extra fields that `facts` declares for the HTTP error. By default they are copied from
+   * the refusal.
+   */
   values?(refusal: R): Readonly<Record<string, ErrorFields[string] | undefined>>;
   /** Returns header names and values, alternating in a flat list. */
   headers?(refusal: R): readonly string[];
@@ -34,9 +37,9 @@ export interface ReplyView<R> {
   /** Renders the JSON for the `data` field of the HTTP reply. */
   show(reply: R, context: ViewContext): string;
   /**
-   * Completes the stored reply of a repeated request, by reading the fields that the market does not store with it from
-   * a replica. `freshness` says how recent that replica's state must be. Calls `then` exactly once, with `undefined` if
-   * no replica answers.
+   * The market stores only some fields of a reply. When a repeated request gets the stored reply, this reads the
+   * missing fields from a replica whose state is as recent as `freshness` requires. Calls `then` exactly once, with
+   * `undefined` if no replica answers.
    */
   complete?(
     reply: R,

@@ -46,7 +46,7 @@ export interface ChangeStatus {
   /** The log position at which the market decided the request. Undefined if the market did not answer. */
   readonly position?: Position;
   readonly replayed: boolean;
-  /** Set if the result shows an order that another request has placed. */
+  /** Set if the order in this result was placed by an earlier request, and not by this one. */
   readonly isEarlier?: true;
   readonly problem?: Problem;
 }
@@ -125,11 +125,12 @@ export function determineResult(
   if (reply?.kind === "replayed") {
     const { position } = reply.answer;
     const earlier = findReferencedOrder(context, reply.answer.outcome) ?? reply.answer.outcome;
-    // Read at or after the position of the repeated request, so that customer data that was erased before it stays
-    // hidden.
+    // Read a state at least as new as this retry, not just the original request, so that customer data erased in
+    // between stays hidden.
     const freshness = { kind: "at-least", position: reply.position } as const;
     const repeat = (whole: Decision | undefined): void =>
-      // If the reply cannot be completed, the change was still executed. A retry with the same key returns its result.
+      // `whole` is undefined if the full reply could not be rebuilt. The write was executed anyway, so report an
+      // unknown outcome: a retry with the same idempotency key will return its result.
       then(
         whole === undefined
           ? failedResult(outcomeUnknown)
@@ -143,7 +144,8 @@ export function determineResult(
   } else if (reply?.kind === "too-old")
     then(tooOldResult(context, identity, reply.position, pending.maybeExecuted));
   else if (reply?.kind === "refused" && schema.isTransient(reply)) {
-    // A transient refusal says nothing about an earlier attempt, and a retry with the same idempotency key may succeed.
+    // The refusal is temporary, so a retry with the same idempotency key may succeed. If an earlier attempt may have
+    // been executed, report an unknown outcome, because this refusal does not rule that out.
     then(failedResult(pending.maybeExecuted ? outcomeUnknown : refusalToProblem(context, reply.refusal)));
   } else if (reply !== undefined) {
     const { position } = reply;
@@ -183,15 +185,18 @@ function replyToResult(
     const problem = refusalProblemWithKeyAdvice(context, identity, reply.refusal);
     return { kind: "problem", problem, position, replayed: false };
   }
-  // A kind of reply that has no view must belong to a different command, so this command's outcome is unknown.
+  // If this API cannot render this kind of reply, the reply must belong to a different command. So this command's
+  // outcome is unknown.
   if (!(reply.kind in context.views.replies)) return failedResult(outcomeUnknown);
   return { kind: "done", reply: reply as Decision, position, replayed: false };
 }
 
 /**
- * Handles the reply "too old", which means that the market no longer stores the request's reply. `maybeExecuted` says
- * that an earlier attempt may have been executed. One exception: if the request's id has the format of rules version 1,
- * and the market has since upgraded, the request was never executed and never will be.
+ * Builds the error for the market's reply `too-old`, which normally means that the request's stored reply has expired.
+ * If the request's id has the format of rules version 1, it means instead that the market has upgraded and will never
+ * execute the request.
+ *
+ * `maybeExecuted` says that an earlier attempt of the request may have been executed.
  */
 function tooOldResult(
   context: ChangeContext,
@@ -206,10 +211,12 @@ function tooOldResult(
 }
 
 /**
- * Rebuilds the reply to a repeated request by reading the order, because the stored reply has only the order's number.
- * The client gets the same reply as the first time, even if the order was cancelled since. So any replica that has
- * reached the position can answer, and the leader need not resend the orders of whole batches. With `isCurrent`, a
- * placed order is shown with its later cancellation and returns.
+ * Rebuilds the reply to a repeated request by reading the order from a replica. A stored reply has only the order's
+ * number, so that the leader need not resend the orders of whole batches.
+ *
+ * The client gets the same reply as the first time, even if the order was cancelled since, so any replica that has
+ * reached `position` can answer. But if `isCurrent` is set, a placed order is shown with its later cancellation and
+ * returns.
  */
 function fetchOrder(
   context: ChangeContext,
@@ -237,16 +244,17 @@ function fetchOrder(
 }
 
 /**
- * Whether the reply gets an `Idempotency-Key` header. No key is issued for a request that was certainly not executed.
+ * Whether the reply gets an `Idempotency-Key` header. A key that the client sent is always echoed. A key that the
+ * front-end generated is left out of a 503, because that request certainly had no effect.
  */
 function replyIncludesKey(identity: RequestIdentity, status: number): boolean {
   return identity.keySent || status !== 503;
 }
 
 /**
- * Tells the session whether the market must keep the stored replies of a finished request. A client that has the
- * idempotency key and is missing any result may repeat the whole request. So if any command has no result, the replies
- * of all the request's commands are kept.
+ * Records in the front-end's session whether the market must keep the stored replies of a finished request. If any
+ * command of the request got no result, a client that has the idempotency key may repeat the whole request. In that
+ * case the replies to all its commands are kept.
  */
 export function settleSequences(
   identity: RequestIdentity,
@@ -290,8 +298,8 @@ export function countResult(counts: ChangeCounts, { replayed, isEarlier, problem
 }
 
 /**
- * Refuses a well-formed write request that contains `changes` commands. With a 503 (no leader or no capacity), each
- * command counts as unavailable in the metrics, like one that failed after it was submitted.
+ * Refuses a well-formed write request without submitting it. `changes` is the number of commands in the request. If the
+ * status is 503, the metrics count each of those commands as unavailable.
  */
 export function rejectChange(
   context: ChangeContext,

@@ -36,7 +36,7 @@ test("an idempotency key issued for a batch is not valid for another batch, for 
   assert.equal(otherClusterKeys.read(key, batchContentHash).kind, "other-batch");
 });
 
-test("the tag in an issued idempotency key is 8 hex digits of an HMAC-SHA256 that eight consecutive sequence numbers share", () => {
+test("the signature in an issued idempotency key is 8 hex digits of an HMAC-SHA256, and one HMAC serves eight consecutive keys", () => {
   const tags = createHmac("sha256", Buffer.from(clusterSecret, "hex")).update("one:3:2").digest("hex");
   for (let i = 0; i < 8; i++)
     assert.equal(idempotencyKeys.issue(session, 16 + i), `bz-3-${16 + i}-${tags.slice(i * 8, i * 8 + 8)}`);
@@ -46,7 +46,7 @@ test("the tag in an issued idempotency key is 8 hex digits of an HMAC-SHA256 tha
   );
 });
 
-test("an issued idempotency key is refused as malformed if it is from another cluster, or its session, sequence number or tag was altered", () => {
+test("an idempotency key that Bazaar issued is refused as malformed if it is from another cluster, or any part of it was altered", () => {
   const key = idempotencyKeys.issue(session, 17);
   const forged = [
     otherClusterKeys.issue(session, 17),
@@ -102,7 +102,7 @@ test("the quoted and unquoted forms of an idempotency key give the same request 
   assert.notDeepEqual(quotes(0), id);
 });
 
-test("replies stored under rules version 1 are looked up by both spellings of the idempotency key, the one that was sent first", () => {
+test("a reply stored under rules version 1 is looked up by the idempotency key as sent, and then with its quotes added or removed", () => {
   const kept = (text: string): Hash128 => {
     const id = chosenKeyIds({ text, quoted: false }, "single", { version: 1, earlierKeys: false })(0);
     return id.kind === "key" ? id.key : assert.fail("another form");
@@ -120,7 +120,7 @@ test("replies stored under rules version 1 are looked up by both spellings of th
   assert.deepEqual(earlier("k", batchContentHash, 1), [kept("k/1"), kept('"k"/1')]);
 });
 
-test("an order whose number is reused after a restore gets a different secret, while orders from before the backup keep theirs", () => {
+test("after a restore, a reused order number gets a new order secret, while older orders keep their secrets", () => {
   const restoration = { backupPosition: 90, backupOrders: 10, resumedAfter: 5_000_000 };
   const again = { ...restoration, resumedAfter: 6_000_000 };
   const secretOf = (number: number, ...restorations: (typeof restoration)[]) =>

@@ -1,8 +1,10 @@
 /**
- * Idempotency keys, which identify repeated requests. A key that the client chose is hashed. A client that sent none is
- * issued one: `bz-<session>-<sequence>-<tag>`, or for a batch `bz-<session>-<first>-<count>-<tag>`. An issued key
- * contains the request's id, so any front-end can answer a retry. The tag is part of an HMAC with the cluster's secret,
- * so that a client cannot forge the key of another client's request.
+ * Idempotency keys, which identify repeated requests.
+ *
+ * A key that the client chose is stored as a hash. If the client sent none, the front-end issues one:
+ * `bz-<session>-<sequence>-<tag>`, or for a batch `bz-<session>-<first>-<count>-<tag>`. An issued key contains the
+ * request's id, so any front-end can answer a retry. The tag is part of an HMAC with the cluster's secret, so that a
+ * client cannot forge the key of another client's request.
  */
 import { hash, timingSafeEqual } from "node:crypto";
 import { formatHash, type Hash128 } from "../../../lib/hash128.ts";
@@ -37,7 +39,10 @@ export type ClientKey =
   | { readonly kind: "other-batch" }
   | { readonly kind: "malformed"; readonly problem: string };
 
-/** One HMAC yields the authentication tags for the idempotency keys of this many consecutive sequence numbers. */
+/**
+ * Each idempotency key that the market issues ends in an authentication tag, which is cut from an HMAC. One HMAC
+ * supplies the tags of this many consecutive keys.
+ */
 const tagsPerHmac = 8;
 const issuedKeyPattern = /^bz-([0-9]{1,16})-([0-9]{1,16})(?:-([0-9]{1,5}))?-([0-9a-f]{8})$/;
 
@@ -46,7 +51,8 @@ export class IdempotencyKeys {
   readonly #restorations: readonly Restoration[];
   readonly #hmac: Hmac;
   /**
-   * These three fields cache the latest HMAC, because consecutive sequence numbers take their tags from the same one.
+   * These three fields cache the latest HMAC. Each issued idempotency key ends in a tag that is cut from an HMAC, and
+   * several consecutive keys share one HMAC.
    */
   #cachedSession = -1;
   #cachedBlock = -1;
@@ -63,8 +69,8 @@ export class IdempotencyKeys {
   }
 
   /**
-   * Issues the idempotency key of a batch. The key is valid only for a batch with the hash `content`. Under rules
-   * version 1, `content` is undefined.
+   * Issues the idempotency key for a batch of orders. `content` is the hash of the batch, and the key is valid only for
+   * a batch with that hash. Under rules version 1, `content` is undefined.
    */
   issueBatch(session: SessionId, first: number, count: number, content: Hash128 | undefined): string {
     return `bz-${session}-${first}-${count}-${this.#computeBatchTag(session, first, count, content)}`;
@@ -101,8 +107,8 @@ export class IdempotencyKeys {
 
   /**
    * Parses and verifies the idempotency key that a client sent. A key that begins with `bz-` but was not issued by this
-   * cluster is malformed. A batch key that does not match `content`, which describes the current request, gives
-   * `other-batch`.
+   * cluster is reported as malformed. `content` identifies the current request's content. If the key was issued for a
+   * batch with different content, the result is `other-batch`.
    */
   read(sent: string, content: KeyedContent): ClientKey {
     const unquoted = unquote(sent);
@@ -168,13 +174,19 @@ function hashKey(text: string): Hash128 {
   ];
 }
 
-/** The request that an idempotency key belongs to: `single` for a single command, or the hash of a batch's content. */
+/**
+ * Identifies what an idempotency key was used for: `single` for a single command, or else the hash of a batch's
+ * content.
+ */
 export type KeyedContent = Hash128 | "single";
 
 /**
- * Returns a function that gives the request id of each order in a request with a client-chosen idempotency key. Under
- * rules version 1, an order of a batch had the key `<key>/<i>`, and quotes were part of a key. Replies stored at that
- * time must still be found, so both spellings are tried, beginning with the one that the client sent.
+ * For a request with a client-chosen idempotency key, returns a function that maps an order's index in the request to
+ * its request id.
+ *
+ * Rules version 1 derived ids differently: an order of a batch had the key `<key>/<i>`, and quotes counted as part of a
+ * key. Replies stored at that time must still be found. So the old ids are tried too, with and without quotes,
+ * beginning with the form that the client sent.
  */
 export function chosenKeyIds(
   key: ChosenKey,
@@ -187,7 +199,8 @@ export function chosenKeyIds(
     hashKey(content === "single" ? spelling : `${spelling}/${index}`);
   if (!hasRulesVersion(rules, batchKeysSince))
     return (index) => ({ kind: "key", key: earlierKey(spellings()[0], index) });
-  // The prefix avoids collisions with the hashes of rules version 1: no client's key can begin with a NUL character.
+  // Rules version 1 hashed idempotency keys without a prefix. The NUL prefix avoids collisions with those stored
+  // hashes, because no client's key can begin with a NUL character.
   const own = hashKey(`\0${key.text}`);
   return (index) => {
     const earlier = rules.earlierKeys ? spellings().map((spelling) => earlierKey(spelling, index)) : [];

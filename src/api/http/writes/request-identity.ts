@@ -20,7 +20,10 @@ import type { OpenSession } from "../services/sessions.ts";
 import type { ChangeContext } from "./change-context.ts";
 import { buyerKeyId, chosenKeyIds, sessionRequestId } from "./idempotency-keys.ts";
 
-/** The ids of a request's commands, and the idempotency key that its reply carries. */
+/**
+ * What identifies a write request: the ids by which the market recognises repeated commands, and the idempotency key to
+ * send with the reply.
+ */
 export interface RequestIdentity {
   /** The `Idempotency-Key` of the reply. */
   readonly key: string;
@@ -32,7 +35,10 @@ export interface RequestIdentity {
   readonly usesFirstRules?: boolean;
   /** Returns the request id of the command at this index in a batch. Other requests have only index 0. */
   id(index: number): RequestId;
-  /** The session that must be told how the request ended. Undefined if the client sent an idempotency key. */
+  /**
+   * The front-end session that assigned the request's sequence numbers. It must be told how the request ended.
+   * Undefined if the client sent an idempotency key.
+   */
   readonly session?: OpenSession;
   /** The sequence number of the request's first command in `session`. */
   readonly firstSequence?: number;
@@ -95,8 +101,8 @@ export function identifyRequest(
   const isFull = admission === "full" || (shape !== "single" && context.batchWindow.full);
   const refused = isFull ? tooManyRequests : admission === "leaderless" ? noLeader : undefined;
   const text = headerValue(http.request, "idempotency-key");
-  // Read the idempotency key even if the request is refused, because reading an issued key makes the market keep its
-  // stored replies.
+  // Parse the idempotency key even if the request will be refused. If a front-end issued the key, this is a retry, and
+  // `identityFromKey` makes the market keep the first attempt's replies for later retries.
   const identity =
     text === undefined
       ? (refused?.withoutKey ?? newIdentity(context, shape))
@@ -153,9 +159,9 @@ function identityFromKey(
 }
 
 /**
- * Makes the market keep the stored replies of a request that is retried with an issued idempotency key. That client
- * missed the reply once, and may miss it again. The session must be told now, so that no acknowledgement drops the
- * replies before the retry reaches the market.
+ * Makes the market keep the stored replies of a request that a client retries with an idempotency key issued by the
+ * front-end. That client missed the reply once, and may miss it again. This must happen before the retry is sent,
+ * because the front-end's next acknowledgement would let the market delete the replies.
  */
 function keepStoredReplies(session: OpenSession, first: number, count: number): void {
   for (let i = 0; i < count; i++) session.keepAnswer(first + i);

@@ -31,8 +31,8 @@ import { identifyRequest, type RequestIdentity, whenIdempotencyKeyReadable } fro
 export type CreateCommand = (identity: RequestIdentity) => IdentifiedCommand;
 
 /**
- * Reads the JSON body of a write request, and calls `read` with it once the request's idempotency key can be
- * interpreted.
+ * Reads the JSON body of a write request, and passes it to `read`. If the request has an idempotency key, it first
+ * waits until the market's rules version is known, because the key's interpretation depends on it.
  */
 export function readChangeBody(
   context: ChangeContext,
@@ -51,8 +51,8 @@ export interface AnswerOptions {
   /** Extra fields for the `data` object of a successful reply. */
   readonly replyFields?: object;
   /**
-   * If set, the reply to a repeated request shows the order with its later cancellation and returns, instead of as it
-   * was placed.
+   * If set, the reply to a repeated request shows the order as it is now, including any cancellation or returns. By
+   * default it shows the order as it was placed.
    */
   readonly showsCurrentOrder?: boolean;
   /** Overrides the renderer that would be chosen for the caller. */
@@ -91,8 +91,8 @@ const addDataFields = (body: string, fields: object | undefined): string =>
   fields === undefined ? body : JSON.stringify({ data: { ...fields, ...JSON.parse(body).data } });
 
 /**
- * Returns the context for rendering a reply to this caller. Buyers get the public renderer, which omits any hidden
- * items that their ordered items are made from.
+ * Returns the context for rendering a reply to this caller. Buyers get the public renderer, which omits hidden
+ * components of the bundles that they ordered.
  */
 function viewContextForCaller(
   context: ViewContext,
@@ -126,7 +126,7 @@ export function answerChange(
         headers,
       ),
     );
-  // Let the market drop the stored reply only after the HTTP reply is sent. If sending fails with a 500, a retry still
-  // needs the stored reply.
+  // Let the market drop its stored reply only after the HTTP reply has been sent. If this request ends with a 500
+  // instead, the client's retry will still need the stored reply.
   settleSequences(identity, status, [result]);
 }

@@ -35,7 +35,7 @@ function simulateApiKeyUse(everyMs: number): { reads: number; waits: number } {
   return counts;
 }
 
-test("when an API key is used only rarely, each of its requests causes exactly one read from the leader", () => {
+test("a rarely used API key is checked with exactly one read from the leader per request", () => {
   assert.deepEqual(simulateApiKeyUse(15_000), { reads: 4, waits: 4 });
   assert.deepEqual(simulateApiKeyUse(2_000), { reads: 30, waits: 30 });
 });

@@ -25,11 +25,14 @@ import { hasRulesVersion } from "../../http/request/has-rules.ts";
 import type { ReplicaClient } from "../../http/services/replica-client.ts";
 
 const keysValidMs = 1_000;
-/** After this time, every front-end's cached API keys have expired. Assumption: clock rates differ by at most 10 %. */
+/**
+ * The longest time that any front-end may keep using its cached API keys. It allows for clock rates that differ by up
+ * to 10 %.
+ */
 export const keyCacheExpiryMs = keysValidMs * leaseTimes.driftMargin;
 /**
- * If an API key is used when the cached keys are at least this old, the front-end refreshes them before they expire. An
- * isolated request thus causes only one read from the leader.
+ * When an API key is used and the cached keys are at least this old, the front-end refreshes them ahead of their
+ * expiry. There is no periodic refresh, so a single request causes at most one read from the leader.
  */
 const renewAfterMs = 400;
 const retryMs = 50;
@@ -53,7 +56,8 @@ interface Waiter {
 export class AccessCopy {
   readonly #host: AccessCopyHost;
   /**
-   * The access settings as last read from the leader. `kind` may be newer, because it also uses the replicas' notices.
+   * The access settings as last read from the leader. The getter `kind` may be more recent than `access.kind`, because
+   * it also uses updates that the replicas push.
    */
   access: AccessRow = defaultAccess;
   hasSuspendedKeys = false;
@@ -77,7 +81,10 @@ export class AccessCopy {
     this.#host = host;
   }
 
-  /** Whether `kind` is reliable: a replica has reported the kind of access, or no report can be expected. */
+  /**
+   * Whether the access mode in `kind` can be relied on. That is so once a leader has been heard. Without a leader, this
+   * host's saved level is trusted as soon as any replica is reached, or the wait for a leader has timed out.
+   */
   get isKnown(): boolean {
     const { replicas } = this.#host;
     if (replicas.rules !== undefined) return true;
@@ -87,7 +94,7 @@ export class AccessCopy {
     );
   }
 
-  /** The market's stored kind of access, as an index in `accessKinds`. A higher level is stricter. */
+  /** How strictly the market restricts access, as an index in `accessKinds`. A higher level is stricter. */
   get level(): number {
     const { gate, rules } = this.#host.replicas;
     const told =
@@ -109,7 +116,10 @@ export class AccessCopy {
       : this.access.hideSalesFigures === true;
   }
 
-  /** Whether the market may have API keys. If not, neither the replicas' notices nor this copy show any. */
+  /**
+   * Whether the market may have API keys. This is false only if no replica has reported any change of access settings
+   * or keys, and no key is cached.
+   */
   get mayHaveKeys(): boolean {
     return this.#host.replicas.gate.changed > 0 || this.#keys.size > 0;
   }
@@ -123,9 +133,11 @@ export class AccessCopy {
     const nowMs = this.#host.now();
     this.#keyLastUsedAtMs = nowMs;
     const { gate, rules } = this.#host.replicas;
-    // Older rules versions have no API keys. While the market's rules version is unknown, the key may exist.
+    // A market with an older rules version has no API keys, so there is nothing to refresh. This shortcut applies only
+    // once the version is known.
     if (rules !== undefined && !hasRulesVersion(rules, accessSince)) return true;
-    // The API key may have been created after this copy was read, and even after the replicas' last notice.
+    // The key may have been created after the cached keys were read. So they are new enough only if they cover the
+    // key's id (a log position), or were read after the request arrived.
     const isNewEnough = id <= this.#position || this.#readSentAtMs >= sinceMs;
     return isNewEnough && nowMs < this.#readSentAtMs + keysValidMs && gate.changed <= this.access.changed;
   }

@@ -47,7 +47,8 @@ export function keySecret(
 const keyToActor = ({ id, name }: KeyRow): Identity["actor"] => ({ key: { id, name } });
 
 /**
- * Hashes a secret with SHA-256. Converting via a string uses Node's buffer pool, which is cheaper than a new buffer.
+ * Hashes a secret with SHA-256. The digest is produced as a string and then copied, because `Buffer.from` uses Node's
+ * buffer pool, which is cheaper than allocating a new buffer.
  */
 const hashSecret = (secret: string): Buffer => Buffer.from(hash("sha256", secret, "binary"), "binary");
 
@@ -157,7 +158,8 @@ export class Credentials {
     expiresMs = Number.POSITIVE_INFINITY,
   ): Identity {
     const identity = { actor, expiresMs };
-    // Headers with extra spaces are not cached, because variations of one credential could fill the memory.
+    // Do not cache a header with repeated spaces. Otherwise a caller could fill the cache by sending one credential
+    // with ever different spacing.
     if (!authorization.includes("  "))
       this.#identitiesByHeader.set(Buffer.from(authorization, "latin1").toString("latin1"), identity);
     return identity;

@@ -44,7 +44,7 @@ describe("authentication and authorization of requests", { concurrency: true }, 
       [await buyerTokenHeaders(key, "ann", { exp: Date.now() }), /within a day; exp is in Unix seconds/],
       [bearer(unsigned), /not signed with HS256/],
       [await buyerTokenHeaders({ ...key, secret: reader.secret }, "ann"), /not signed with the secret/],
-      [await buyerTokenHeaders({ ...key, id: 999 }, "ann"), /cluster does not accept the token/],
+      [await buyerTokenHeaders({ ...key, id: 999 }, "ann"), /market does not accept this bearer token/],
       [await buyerTokenHeaders(reader, "ann"), /scope checkout/],
       [await buyerTokenHeaders(key, "x".repeat(129)), /sub .* is longer than 128/],
       [await buyerTokenHeaders(key, "Zoe\u0308"), /normal form C/],
@@ -109,7 +109,7 @@ describe("authentication and authorization of requests", { concurrency: true }, 
     assert.equal((await world.get("/orders?customer=ann@example.org", { headers: similar })).status, 403);
   });
 
-  test("after an API key is revoked, repeating its request gets 401, but a replacement key gets the stored reply", async (t) => {
+  test("a repeated request gets 401 if its API key was revoked, and gets the stored reply if sent with a new API key", async (t) => {
     const { world, key, web } = await startShopWithKey(t);
     const ann = await buyerTokenHeaders(key, "ann");
     assert.deepEqual(statusAndReason(await world.get("/stocks", { headers: ann })), okOutcome);
@@ -162,7 +162,7 @@ describe("authentication and authorization of requests", { concurrency: true }, 
     assert.deepEqual(statusAndReason(await poll), [401, "invalid-token"]);
   });
 
-  test("with `--guard-sells`, sell orders still need an API key with the stock scope after the market is switched to open access", async (t) => {
+  test("with `--guard-sells`, a sell order needs an API key with the stock scope even in a market with open access", async (t) => {
     const { world, web } = await startShopWithKey(t, { guardsSells: true });
     const both = bearer((await addKey(world, "depot", "checkout", "stock")).secret);
     await setAccess(world, { kind: "open" });
@@ -223,7 +223,7 @@ describe("authentication and authorization of requests", { concurrency: true }, 
       await world.get("/stocks/1", { headers: { "x-forwarded-for": "192.0.2.1" } });
   });
 
-  test("if the rules version is too old to store `--access`, the front-end enforces the setting itself and warns", async (t) => {
+  test("if the rules version is too old to store the `--access` setting, the front-end enforces it locally and warns", async (t) => {
     const world = await worldFor(t, { rules: 5, token: "sesame", config: { access: "shop", run: 1 } });
     assert.deepEqual(statusAndReason(await world.post("/orders", oneFishOrder)), [401, "unauthorized"]);
     assert.deepEqual(statusAndReason(await world.post("/orders", oneFishOrder, bearer("sesame"))), okOutcome);

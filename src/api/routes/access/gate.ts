@@ -35,17 +35,20 @@ export class AccessGate implements Gate {
   readonly #rateLimits = { buyers: new RateLimit(), strangers: new RateLimit(), wrong: new RateLimit() };
   readonly #anonymousCaller: Caller;
   /**
-   * Represents a request whose bearer token does not belong to this market. An open market refuses it only on routes
-   * that need a token.
+   * The caller used for a request whose bearer token was not issued by this market. An open market refuses it only on
+   * routes that need a token.
    */
   readonly #foreignTokenCaller: Caller;
   /**
-   * Represents a request whose JWT was assumed to belong to a gateway, without checking the API keys. The JWT may turn
-   * out to be a buyer's token if the market begins to require API keys.
+   * The caller used for a request whose JWT is assumed to come from an API gateway, and was not verified. If the market
+   * begins to require API keys, the JWT may turn out to be a buyer's token.
    */
   readonly #presumedGatewayCaller: Caller;
   readonly #callersByIdentity = new WeakMap<Identity, Caller>();
-  /** Whether to check the next request for proxy headers. Only one request per tick is checked. */
+  /**
+   * Whether to check the next request for headers such as `X-Forwarded-For`, which reveal a proxy in front of the
+   * market. Only one request is sampled per call of `tick`.
+   */
   #looksForProxy = true;
   #unreportedWrongCredentials = { count: 0, address: "" };
   #reportAtMs = 0;
@@ -144,8 +147,9 @@ export class AccessGate implements Gate {
   }
 
   /**
-   * Whether to treat a JWT as a gateway's own, which happens in an open market that has no API keys. A front-end may
-   * not know of new API keys yet, so it assumes this only for reads whose reply is the same for buyers and strangers.
+   * Whether to assume that a JWT belongs to an API gateway in front of the market, and is not a buyer's token. That is
+   * assumed in an open market without API keys. This front-end may not have heard of a new key yet, so the assumption
+   * is limited to reads that give buyers and strangers the same reply.
    */
   #isGatewayToken({ isBuyer }: UnverifiedCredential, { strangers }: AccessRule): boolean {
     return isBuyer && strangers === "shop" && this.isOpen && !this.#copy.mayHaveKeys;
@@ -224,7 +228,10 @@ export class AccessGate implements Gate {
     return rateLimitProblem("address", perAddress, "from this address");
   }
 
-  /** Refuses wrong credentials. They have a separate rate limit, so they cannot lock out other callers at the same address. */
+  /**
+   * Refuses a request with wrong credentials. Such requests have a separate rate limit, so that they cannot lock out
+   * other callers at the same address.
+   */
   #refuseWrongCredentials(
     request: RequestHead,
     peer: Peer,

@@ -23,7 +23,10 @@ export class Gatekeeper implements BackgroundHooks {
   readonly gate: AccessGate;
   readonly accessCopy: AccessCopy;
   readonly #context: RouteContext;
-  /** The file in the data directory that records the kind of access that this host last saw. */
+  /**
+   * The file in the data directory that records the market's kind of access (open, shop or private), as this host last
+   * saw it.
+   */
   readonly #accessFile: string | undefined;
   readonly #isUnencrypted: boolean;
   /** Whether the requested kind of access is only a minimum (`--min-access`), rather than exact (`--access`). */
@@ -48,7 +51,10 @@ export class Gatekeeper implements BackgroundHooks {
     else void this.#loadAccessLevel(this.#accessFile);
   }
 
-  /** Whether `bazaar up --access` has taken effect, or the market's rules version is too old to apply it. */
+  /**
+   * Whether the front-end can stop waiting for `bazaar up --access`: either the setting has taken effect, or the
+   * market's rules version is too old to apply it.
+   */
   isReady(): boolean {
     return this.accessCopy.requestedAccess === undefined || this.#isRulesVersionTooOld;
   }
@@ -56,7 +62,8 @@ export class Gatekeeper implements BackgroundHooks {
   get #isRulesVersionTooOld(): boolean {
     const needed = this.#isMinAccess ? correctionsSince : accessSince;
     const { rules } = this.#context.replicas;
-    // While the rules version is unknown, the front-end must keep waiting for `--access` to take effect.
+    // An unknown rules version does not count as too old, so that the front-end keeps waiting for `--access` to take
+    // effect.
     return rules !== undefined && !hasRulesVersion(rules, needed);
   }
 
@@ -119,8 +126,9 @@ export class Gatekeeper implements BackgroundHooks {
   }
 
   /**
-   * Submits the command that sets the kind of access requested by `bazaar up`. The market applies it once for each run
-   * of `up`. The front-end's copy of the access settings shows when that has happened.
+   * Submits a command that sets the market's access (open, shop or private) as requested by a flag of `bazaar up`. The
+   * market applies this command only once per run of `up`. The front-end learns that it was applied from its own copy
+   * of the access settings.
    */
   async #submitRequestedAccess(): Promise<void> {
     const { requestedAccess: requested } = this.accessCopy;

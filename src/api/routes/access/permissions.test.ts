@@ -1,5 +1,5 @@
 /**
- * Calls every route as every kind of caller, under every kind of access. The expected results are the table in
+ * Calls every route as every kind of caller, in every access mode of a market. The expected results are the table in
  * docs/access.md.
  */
 import assert from "node:assert/strict";

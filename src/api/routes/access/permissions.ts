@@ -7,7 +7,7 @@ import { type Problem, problem } from "../../http/request/problem.ts";
 
 const tokenMissingProblem = problem(
   "unauthorized",
-  "This call needs the cluster's token. Send it as Authorization: Bearer <token>.",
+  "This call needs the market's operator token (BAZAAR_TOKEN, or the file `token` in its data directory). Send it as Authorization: Bearer <token>.",
 );
 const keyMissingProblem = problem(
   "unauthorized",
@@ -19,7 +19,7 @@ const adminKeyMissingProblem = problem(
 );
 export const wrongTokenProblem = problem(
   "invalid-token",
-  "This cluster does not accept the token. Send a key's secret, a buyer's token with the key's id as kid, or the value of BAZAAR_TOKEN.",
+  "The market does not accept this bearer token. Send an API key's secret, a buyer's token whose kid header is the signing key's id, or the value of BAZAAR_TOKEN.",
 );
 const signingKeyInvalidProblem = problem(
   "invalid-token",
@@ -52,8 +52,8 @@ function keyStatusProblem(key: KeyRow | undefined): Problem | undefined {
 }
 
 /**
- * Returns the error if an API key, or a buyer whose token that key signed, may not use the route. The result does not
- * depend on the market's kind of access.
+ * Returns an error if the caller may not use the route. The caller is an API key, or a buyer whose token that key
+ * signed. The market's access mode (open, shop or private) makes no difference here.
  */
 export function keyPermissionProblem(
   allow: AccessRule,

@@ -75,7 +75,7 @@ describe("hidden items and hidden sales figures", { concurrency: true }, () => {
     await refused("item-not-found", "GET /stocks/Plain");
   });
 
-  test("a buyer cannot hold a hidden item, which appears not to exist, but keeps units held before it was hidden", async (t) => {
+  test("a buyer cannot hold a hidden item, but keeps the units that were held before it was hidden", async (t) => {
     const { id, buyer, admin, send, ok, refused } = await startShopWithHiddenItem(t);
     await admin("POST /sales", { name: "drop", items: ["Secret"] });
     const hold = await ok("POST /holds", bodyWithLines({ Plain: 2 }), buyer);
@@ -129,7 +129,7 @@ describe("hidden items and hidden sales figures", { concurrency: true }, () => {
     }
   });
 
-  test("a cached bundle no longer names one of its component items once that item or its product is hidden", async (t) => {
+  test("after a bundle's component or its product is hidden, cached replies for the bundle no longer name the component", async (t) => {
     const { admin, read, warm } = await startShopWithHiddenItem(t);
     await admin("POST /stocks", { name: "Box", topic: "sets", priceMinor: 1, uses: [{ name: "Plain" }] });
     const paths = ["/stocks/Box", "/stocks?topic=sets"];

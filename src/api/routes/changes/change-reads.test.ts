@@ -105,7 +105,7 @@ test("the error for a position lost in a restore names the position to continue 
   const { get } = await worldFor(t, {
     restorations: [
       { backupPosition: 1, backupOrders: 0, resumedAfter: 1_000 },
-      // This backup was made before the restored market had a command of its own.
+      // The second restore used a backup that was taken right after the first restore, before any new command.
       { backupPosition: 1_000, backupOrders: 0, resumedAfter: 2_000 },
       { backupPosition: 2_050, backupOrders: 0, resumedAfter: 3_000 },
     ],

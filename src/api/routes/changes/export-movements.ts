@@ -19,8 +19,8 @@ const movementColumns = [
 ] as const;
 
 /**
- * Yields one row for each item whose stock a change moved, or of which a change returned units. An item's current stock
- * equals its stock at the market's creation plus the `quantity` of all its rows.
+ * Yields one row for each change and each item that it affected, by moving the item's stock or by recording a return.
+ * An item's current stock equals its stock at the market's creation plus the `quantity` of all its rows.
  */
 export async function* exportMovements(
   ...[reads, , { format, ...period }]: Parameters<ExportTable<Period>>
@@ -89,7 +89,8 @@ function movementsWithReturns(
   if (change.kind !== "units-returned")
     return schema.movements(change).map((movement) => ({ ...movement, returned: 0 }));
   return change.lines.flatMap((line) => {
-    // The first movement is that of the returned item itself, so only it reports the returned quantity.
+    // Returning a bundle also moves its components' stock. Report the returned quantity only on the first movement,
+    // which is that of the returned item itself.
     const [first = { id: line.id, quantity: 0, held: 0 }, ...others] = returnedMovements(
       line,
       change.restocked,

@@ -41,7 +41,9 @@ interface CustomerRecords {
   readonly orders: ReadonlySet<OrderNumber>;
   /** Those of `orders` that still have units to ship. */
   readonly unshipped: readonly OrderNumber[];
-  /** The positions of the changes that name the customer, other than placed and cancelled orders. */
+  /**
+   * The positions of the change-feed records that name the customer, except those for placing or cancelling an order.
+   */
   readonly changes: ReadonlySet<Position>;
   /** The position after which the next request continues the search. Undefined if the search is complete. */
   readonly next: number | undefined;
@@ -105,7 +107,7 @@ async function eraseCustomer(
   { customer, after }: ErasureRequest,
 ): Promise<void> {
   const comparesKeys = hasRulesVersion(context.replicas.rules, customerKeysSince);
-  // Older rules versions erase only records whose customer matches exactly, not other spellings of the same customer.
+  // Newer rules versions also erase other spellings of the customer's name. Older ones erase only exact matches.
   const isErased = (row: PersonalRow): boolean => comparesKeys || row.customer === customer;
   const found = await findCustomerRecords(context, { customer, after }, isErased).catch((error: unknown) => {
     if (error instanceof TableUnavailable) return undefined;
@@ -114,7 +116,8 @@ async function eraseCustomer(
   if (found === undefined) return respondProblem(http, readTimedOut);
   const { orders, unshipped, changes, next } = found;
   let { position } = found;
-  // A table may name the customer even if no change in the feed does, so the first request always submits an erasure.
+  // The first request (`after` is 0) always submits an erasure, even if the search found nothing. The market's tables
+  // may name the customer even if no order or change does.
   if (orders.size + changes.size > 0 || after === 0) {
     const by = actorForCommands(context, http);
     const command = { customer, orders: [...orders], changes: [...changes], ...(by && { by }) };
@@ -129,8 +132,8 @@ async function eraseCustomer(
 }
 
 /**
- * Finds which of these orders still have units to ship. `numbers` is ascending, and includes all of the customer's
- * shippable orders in its range.
+ * Returns those of the customer's orders that still have units to ship. It searches from the first to the last of
+ * `numbers`, which must be ascending and must include all of the customer's shippable orders in that range.
  */
 async function findUnshippedOrders(
   reads: TableReads,
@@ -170,7 +173,8 @@ async function findCustomerRecords(
     }
   }
   const unshipped = await findUnshippedOrders(reads, customer, shipping);
-  // Changes made during the erasure may still name the customer, so ask for one more request if anything was found.
+  // If this search found anything, return a cursor even at the end of the history. Changes made during the erasure may
+  // still name the customer, so the caller must search once more.
   const { position } = reads;
   return {
     orders,

@@ -20,7 +20,7 @@ async function eraseCustomerFully(customer: string): Promise<readonly ErasureRep
   return parts;
 }
 
-test("a customer is erased over several requests, until no record names them", async () => {
+test("erasing a customer may take several requests, after which no record names them", async () => {
   const names = ["Ann", "Bob", "Ann"];
   for (const customer of names)
     await world.post("/orders", { name: "FishCo", quantity: 1, customer, reference: `for ${customer}` });

@@ -67,7 +67,8 @@ function lookUpHold({ context, http, parameter: hold, consistency }: Call<Hash12
     query: { kind: "hold", hold },
     consistency,
     decode: (rows) => readRows(rows, holdRow)[0],
-    // An active hold may end at any moment, so a stale state must not show it as active.
+    // An answer from a possibly outdated state is usable only if the hold has ended, which is final. A hold that was
+    // active then may have ended since.
     inOldState: ({ end }) => (end === undefined ? "unusable" : "final"),
     answer({ row, position, aged }) {
       const show = (found: HoldRow | undefined): void => {
@@ -76,8 +77,8 @@ function lookUpHold({ context, http, parameter: hold, consistency }: Call<Hash12
           respondProblem(http, refusalToProblem(context, { reason: "hold-not-found" }), headers);
         else respondData(http, renderHold(found, context.renderer.for(callerAudience(http.caller))), headers);
       };
-      // Only the shop's own callers may make a replica search its on-disk journal for a hold that is no longer in
-      // memory.
+      // If the hold is no longer in memory, a replica can search for it on disk. That is expensive, so only the shop's
+      // own callers may trigger it.
       const isSearched =
         row === undefined &&
         hasRulesVersion(context.replicas.rules, salesSince) &&
@@ -240,7 +241,8 @@ const routes: readonly Route<HoldLimits>[] = [
       const { ifExpired, version, adjustments = [], metadata, ...others } = call.body;
       const refused = adjustments.length > 0 ? call.http.caller.lacks(allowOperators("checkout")) : undefined;
       if (refused !== undefined) return rejectRequest(call.http, refused);
-      // Omit version 1, which is the default, so that older rules versions can still decode the command.
+      // Leave the hold's `version` out of the command if it is 1, the default, so that replicas with older rules can
+      // still decode the command.
       const request = {
         hold: call.parameter,
         ...others,
@@ -312,7 +314,7 @@ export const api = featureApi({
       facts: { secondsLeft: integer },
       values: ({ ticks }) => ({ secondsLeft: ticks }),
       message: ({ ticks }) =>
-        `You can hold additional units for only ${ticks} seconds, but the shop has extended this hold beyond that. Put the additional units into a new hold.`,
+        `No units can be added to this hold: you may hold units for at most ${ticks} seconds, and the shop has extended this hold beyond that. Put the additional units into a new hold.`,
     },
     "hold-too-large": {
       status: 409,

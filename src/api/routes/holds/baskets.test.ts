@@ -95,7 +95,7 @@ describe("holds with several lines (baskets)", { concurrency: true }, () => {
     ]);
   });
 
-  test("confirming an edited hold is refused unless the request has the hold's current version and no wrong total", async (t) => {
+  test("confirming an edited hold requires the hold's current version, and is refused if the given total is wrong", async (t) => {
     const { ok, refused, world } = await shopFor(t);
     const { id, totalMinor } = await ok("POST /holds", bodyWithLines({ FishCo: 1 }));
     await refused("hold-changed", `POST /holds/${id}/confirm`, { totalMinor: totalMinor - 1 });

@@ -215,7 +215,7 @@ test("requests for holds get 503 until the market adopts a rules version that su
   assert.equal((await world.post("/holds", oneFishOrder)).status, 200);
 });
 
-test("without a leader, a released hold can still be read, but an active hold only with consistency=stale", async (t) => {
+test("without a leader, a released hold can be read normally, but reading an active hold requires consistency=stale", async (t) => {
   const world = await worldFor(t, { replicas: 3 });
   const leader = present(world.replicas[2], "the leader");
   const [first, second] = [

@@ -32,8 +32,8 @@ const holdLongerThanADayProblem = malformed(
 );
 
 /**
- * Returns the longest duration in seconds for which this caller may hold units. A wrong token gets an error, instead of
- * being treated as a missing token.
+ * Returns the longest duration in seconds for which this caller may hold units. For an invalid token it returns an
+ * error, instead of the shorter limit for callers without a token.
  */
 export function longestHoldSeconds(
   { context, http }: AnyCall,

@@ -1,6 +1,6 @@
 /**
- * Defines the replies, errors and feed changes for late payments. Payments have no route of their own: they use `POST
- * /holds/:id/confirm` with `ifExpired`.
+ * Defines the API's replies, errors and change-feed records for payments that arrive after their hold has expired. Such
+ * payments have no route of their own. They use the route that confirms a hold, with `ifExpired`.
  */
 import { refusedPaymentsMax } from "../../../features/holds/payment-outcomes.ts";
 import { featureApi } from "../../http/feature-api.ts";

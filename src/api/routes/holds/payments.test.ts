@@ -112,7 +112,7 @@ describe("settling a payment for a hold", { concurrency: true }, () => {
       });
   });
 
-  test("each payment keeps its first outcome when repeated, and causes at most one refund, even after its hold is evicted or its customer erased", async (t) => {
+  test("a repeated payment gets its first outcome and at most one refund, even after its hold left memory or its customer was erased", async (t) => {
     const { ok, refused, pay, id, forget } = await startShopWithHold(t);
     await refused("hold-changed", ...pay({ totalMinor: 99 }));
     await refused("hold-changed", ...pay({ totalMinor: 100 }));
@@ -139,13 +139,13 @@ describe("settling a payment for a hold", { concurrency: true }, () => {
     assert.deepEqual(await refunds(), [":hold-changed", ":hold-changed", ":paid-twice"]);
   });
 
-  test("a payment with a wrong amount is not refunded if a plain confirmation with the same reference already created the order", async (t) => {
+  test("a payment with a wrong amount is not refunded if its hold was already confirmed with the same payment reference", async (t) => {
     const { ok, pay, id } = await startShopWithHold(t);
     const order = await ok(`POST /holds/${id}/confirm`, { reference: "pay-1" });
     assert.deepEqual(await ok(...pay({ totalMinor: 1 })), order);
   });
 
-  test("after 16 refused payments for one hold, the next wrong one gets too-many-payments, but the correct one still succeeds", async (t) => {
+  test("after 16 refused payments for one hold, another wrong payment gets too-many-payments, but a correct payment still succeeds", async (t) => {
     const { ok, refused, pay } = await startShopWithHold(t);
     for (let i = 0; i <= 16; i++)
       await refused(
@@ -156,7 +156,7 @@ describe("settling a payment for a hold", { concurrency: true }, () => {
   });
 
   for (const [rules, contents, queue] of [[8], [9, "contents-changed", "not-admitted"]] as const)
-    test(`under rules version ${rules}, a late payment ${contents ? "gets no" : "gets"} units of a bundle whose contents changed, or of an item whose sale began later`, async (t) => {
+    test(`under rules version ${rules}, a late payment ${contents ? "gets no" : "gets"} units if the bundle's contents changed, or a sale of the item began, after the hold was made`, async (t) => {
       const { ok, send, add, pay, world } = await startShopWithHold(t, { rules });
       await add("Box", { uses: [{ name: "FishCo" }] });
       const box = await ok("POST /holds", { name: "Box", quantity: 1, expiresIn: 1 });

@@ -19,7 +19,9 @@ export interface RecordedHoldSearch {
   readonly hold: HoldRow | undefined;
 }
 
-/** A small page is enough: the journal has only a row for a hold's end, and one for the outcome of each payment. */
+/**
+ * How many journal rows to request at a time. A hold has few: one for its end, and one for the outcome of each payment.
+ */
 const rowsPerPage = 10;
 
 /**

@@ -15,8 +15,9 @@ import { tryReadRows } from "../../http/reads/decoding.ts";
 import type { ChangeContext } from "../../http/writes/change-context.ts";
 
 /**
- * Reads the hold's personal data from a replica, and adds it to `reply`. `freshness` must require a state that includes
- * the repeated request. Calls `then` exactly once, with `undefined` if no replica answers.
+ * Reads the hold's personal data from a replica, and adds it to `reply`. `freshness` says how up to date that replica
+ * must be: it must have applied the repeated request. Calls `then` exactly once, with `undefined` if no replica
+ * answers.
  */
 export function completeReplayedHold<Reply extends { readonly hold: HoldRow }>(
   reply: Reply,
@@ -36,8 +37,8 @@ export function completeReplayedHold<Reply extends { readonly hold: HoldRow }>(
     if (found.kind !== "rows") return complete(undefined);
     const remembered = tryReadRows(found.rows, holdRow)?.[0];
     if (remembered !== undefined) return complete(remembered);
-    // Stored replies outlive ended holds, so fall back to the journal. It has the hold as it was created, or the
-    // waiting-list entry for which the hold was offered.
+    // The hold has ended and is no longer in memory, so read its creation from the change feed. That change has the
+    // hold or, for a waiting-list offer, the waiting-list entry.
     const query = { kind: "changes", after: answered.position - 1, limit: 1, withinMs } as const;
     return replicas.askList(query, freshness, deadlineMs, (page) => {
       const [made] =

@@ -36,7 +36,7 @@ test("the spelling index matches titles that differ by a typo, but not those wit
     assert.equal(find(title), undefined, title);
 });
 
-test("with `similar=ask`, an import is refused if a new row is spelt almost like an existing item that the file omits", async (t) => {
+test("with `similar=ask`, an import is refused if a new row's name is almost that of an existing item which is not in the file", async (t) => {
   const world = await worldFor(t, askSimilarOptions);
   const headings = "name,color,sku,price,quantity,retired\n";
   const others = Array.from({ length: 260 }, (_, i) => `Pin ${i},,,1,1\n`).join("");
@@ -91,7 +91,7 @@ test("an import notices when one row spells its product with a trailing period o
     await importSuccessfully(world, "name,price\nCap,1\nCap.,2", query);
 });
 
-test("when there are too many titles to compare for typos, the import warns or refuses instead of skipping some silently", async () => {
+test("if there are too many titles to check for typos, the import warns or refuses, and never skips the check silently", async () => {
   const many = importLimits.titlesCompared + 1;
   const check = async (similar: "ask" | "warn", rows: number, items: number): Promise<string> => {
     const titles = new CorrectedTitles(false, similar);
@@ -102,7 +102,7 @@ test("when there are too many titles to compare for typos, the import warns or r
     return JSON.stringify(await titles.check(() => false, find, undefined));
   };
   assert.match(await check("ask", 1, many), /"problem".*Kettle.* may be .*Kettel/);
-  assert.match(await check("ask", many, 1), /"problem".*too many to compare/);
+  assert.match(await check("ask", many, 1), /"problem".*too many to check/);
   assert.match(await check("warn", 1, many), /"warning":"Only 20000 titles/);
   assert.equal(await check("ask", many, 0), "[]");
 });
@@ -143,7 +143,7 @@ test("an Etsy listing with a reworded title is recognised as an existing item by
   assert.equal((await importSuccessfully(world, file("Stoneware cup"))).added, 0);
 });
 
-test("an import recognises a variant whose options are reformatted, and warns if its options are missing or its product is respelt", async (t) => {
+test("an import matches a variant despite reformatted options, and warns if the options are missing or the product name is spelt differently", async (t) => {
   const world = await worldFor(t, askSimilarOptions);
   await importSuccessfully(world, "product,options,sku,price\nShoe,size=42; color=red,A,9");
   for (const file of [

@@ -31,7 +31,7 @@ const incompleteComparisonWarning: FileWarning = {
 };
 
 const tooManyTitlesProblem: FileProblem = {
-  problem: `The file has more than ${titlesCompared} new titles, which are too many to compare with the market's. If you have corrected titles, import those rows first. If all are new, say --similar new.`,
+  problem: `The file has more than ${titlesCompared} new titles, which is too many to check whether some are existing items with a corrected spelling. Import any rows with a corrected title by themselves first. If all rows are new items, add --similar new.`,
 };
 
 /** The corrected titles and options found in one pass over the file. The next pass uses them to match rows to items. */
@@ -39,8 +39,8 @@ export interface TitleCorrections {
   /** Maps the `nameKey` of a title in the file to the title that the market has. */
   readonly titles: Map<string, string>;
   /**
-   * The existing variant that a row was recognised as, with the row's corrected options. Keyed by line number, because
-   * no cell contains a variant's full name.
+   * Maps a row's line number to the existing variant that the row was recognised as, and to the row's corrected
+   * options. The key is not a name, because no single cell contains a variant's full name.
    */
   readonly items: Map<number, { readonly item: ItemRow; readonly options: readonly Pair[] | undefined }>;
 }
@@ -56,8 +56,8 @@ interface SimilarPair {
 }
 
 /**
- * Whether the shop system's handles or ids show that a row and an existing item are different goods. Bazaar 0.4 did not
- * store all ids, so the row's former identifiers are checked too.
+ * Whether the ids from the exporting shop system prove that a row and an existing item are different goods. Bazaar 0.4
+ * did not store all of these ids, so the identifiers that the row would have had then are checked too.
  */
 function hasOtherSourceId({ source, usesPool }: ItemFileRow, stored: ItemSource | undefined): boolean {
   if (source === undefined || stored?.system !== source.stored.system) return false;
@@ -99,15 +99,21 @@ export class CorrectedTitles {
   readonly #newRowsByVariant = new Map<string, ItemFileRow>();
   /** The rows that add items, keyed by description. The value is `null` if several rows share the description. */
   readonly #newRowsByDescription = new Map<string, ItemFileRow | null>();
-  /** The product names (as `nameKey`s) in the rows that matched existing items, and those that the market has. */
+  /**
+   * Product names, normalised with `nameKey`. The first set has those in the file's rows that matched existing items.
+   * The second has those of the market's items.
+   */
   readonly #productsInFile = new Set<string>();
   readonly #productsInMarket = new Set<string>();
   readonly #straySpellings = new StraySpellings();
   readonly #hasNoIds: boolean;
   readonly #similarRowsMode: SimilarRowMode;
-  /** Whether a suspected correction refuses the file with a question, instead of only causing a warning. */
+  /**
+   * Whether a row that is likely an existing item with a corrected title makes the import fail and ask the user. If
+   * false, such a row only causes a warning.
+   */
   readonly #refusesLikelyMatches: boolean;
-  /** Whether a new row or an omitted item has no sku. */
+  /** Whether any of the compared rows or existing items has no sku. */
   #lacksSku = false;
   #hasSkippedRows = false;
   #findSimilarTitle: ReturnType<typeof buildSpellingIndex> | undefined;
@@ -149,9 +155,11 @@ export class CorrectedTitles {
   }
 
   /**
-   * Compares the new rows with the items that the file omits, and returns the warnings and problems. Returns
-   * `undefined` if the items could not be read. Without `findSources`, rows that have a shop system's id cause only
-   * warnings.
+   * Compares the rows that would add items with the existing items that are not in the file, and returns the warnings
+   * and problems. Returns `undefined` if the items could not be read.
+   *
+   * `findSources` looks up the existing items' ids in the shop system that they came from. Without it, rows that have
+   * such an id cause only warnings.
    */
   async check(
     isInFile: (id: number) => boolean,
@@ -205,9 +213,9 @@ export class CorrectedTitles {
   }
 
   /**
-   * Decides whether a row is one of the existing items that it resembles, and returns the question for the user, if
-   * any. If the row is accepted as an existing item, this records the correction. Its question then disappears in the
-   * next pass.
+   * Decides whether a new row is really one of the existing items that it resembles. Returns a question for the user if
+   * the user has to decide. If the row is accepted as an existing item, records the correction, so that the next pass
+   * over the file matches the row and asks nothing.
    */
   #resolveSimilarItems(all: readonly SimilarPair[]): FileProblem | undefined {
     const certain = all.filter(({ degree }) => degree === "certain");
@@ -238,7 +246,10 @@ export class CorrectedTitles {
     return similarTitleQuestion(variant ?? first);
   }
 
-  /** Finds the omitted items that resemble a new row. Only those are kept, because all items may not fit in memory. */
+  /**
+   * Pairs the file's new rows with similar existing items that are not in the file. Items are read page by page and
+   * only similar ones are kept, because all items together may not fit in memory.
+   */
   async #findSimilarPairs(
     pages: ItemPages,
   ): Promise<{ likenesses: SimilarPair[]; isComplete: boolean } | undefined> {
@@ -260,7 +271,8 @@ export class CorrectedTitles {
         if (this.#findRowsSimilarTo(item).length > 0) candidates.push(item);
       }
     }
-    // Compare the candidates again, because a resemblance also depends on titles and descriptions from later pages.
+    // Compare the candidate items with the new rows again, now that all items have been read. How similar they count as
+    // also depends on the titles and descriptions of the other items.
     const likenesses: SimilarPair[] = [];
     for (const [i, item] of candidates.entries()) {
       if (i % rowsPerComparison === 0) await setImmediate();
@@ -280,12 +292,14 @@ export class CorrectedTitles {
   }
 
   /**
-   * Rates a resemblance in spelling. `title` is the item's name or product, and `similar` is the new row's name or
-   * product.
+   * Decides whether the new row with the title `similar` is "likely" or only "possibly" `item` with a corrected
+   * spelling. `title` is the existing title that it resembles. Each title is an item name or a product name. Returns an
+   * empty list if the row cannot be this item.
    */
   #matchBySpelling(item: ItemRow, title: string, similar: string): readonly SimilarPair[] {
     const row = this.#newRowsByTitle.get(similar);
-    // Different skus prove that two items differ, but not that their products differ.
+    // Different skus rule out a match between two item names. Two product names may still match, because the row may be
+    // a new variant of the product.
     if (!row || (hasOtherSku(item, row) && (title === item.name || similar === row.name))) return [];
     const [now, before] = [row.product ?? similar, productNameOf(item) ?? title];
     const areBothKnown =
@@ -316,7 +330,8 @@ export class CorrectedTitles {
   }
 
   /**
-   * Finds the new rows that have this item's product and options but another name, or that are named like its product.
+   * Finds the new rows that may be this variant under another name: rows with the same product and options, and rows
+   * without options that have the product's name.
    */
   #matchByOptions(item: ItemRow): readonly SimilarPair[] {
     const product = item.links?.product;
@@ -341,7 +356,7 @@ async function* readOmittedItems(isInFile: (id: number) => boolean, find: FindIt
     for (; ids.length < rowsPerComparison; id++) if (!isInFile(id)) ids.push(id);
     const page = await find({ ids, names: [], skus: [] });
     if (page?.length !== 0) yield page;
-    // Item ids have no gaps, so a short page is the last one.
+    // Stop at a page with fewer items than requested. Item ids have no gaps, so it is the last page.
     if (page === undefined || page.length < ids.length) return;
   }
 }

@@ -160,7 +160,7 @@ test("an import warns how many new items start with a stock of 0", async () => {
   );
 });
 
-test("a row named differently from the item it matches is refused if it matched by product id, and gets a warning if by sku", async () => {
+test("an import refuses a row whose product id belongs to an item with another name, but only warns if its sku does", async () => {
   await postImport("Product ID,Name,Price\n901,Grüner Tee,18\n");
   const hose = "Product ID,Name,Price\n901,Garden Hose,99\n";
   assert.match(

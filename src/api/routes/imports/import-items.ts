@@ -182,7 +182,8 @@ export class ItemImports {
       hasRulesVersion(rules, correctionsSince) ? findRelatives : undefined,
     );
     if (!isCompared) return respondProblem(http, readTimedOut);
-    // Return without `await`, so that this plan can be garbage-collected while the file is compared again.
+    // Compare the file again, with the corrections that this pass has found. The call is not awaited, so that `plan`
+    // can be garbage-collected meanwhile.
     if (plan.corrections && earlier.length < importLimits.repeatedComparisons)
       return this.#importFile(http, bytes, options, [...earlier, plan.corrections]);
     const early = plan.hasLinks
@@ -243,8 +244,8 @@ export class ItemImports {
   }
 
   /**
-   * Looks up items, or their sources, in a state at or after position `at`. Resolves to undefined if the read fails.
-   * The market detects it if the rows change again before the import is applied.
+   * Looks up items, their import sources or their related items, at log position `at` or later. Resolves to undefined
+   * if the read fails. If the items change between this look-up and the import, the market detects that.
    */
   async #lookUpRows<Row>(
     kind: "matching" | "item-sources" | "item-relatives",

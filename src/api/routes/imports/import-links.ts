@@ -83,9 +83,9 @@ export class ImportLinks {
   }
 
   /**
-   * Adds a variant to its product, and copies the product's terms of sale (limits and sale dates) from the product's
-   * first row, because the market may receive this variant before that row. Returns an error message on a conflict, or
-   * on too many variants.
+   * Counts a variant towards its product, and returns its request with the product's terms of sale (limits and sale
+   * dates) added. The terms come from the product's first row in the file. Every variant needs them, because the market
+   * may receive it before that row. Returns an error message if the terms conflict, or if there are too many variants.
    */
   joinProduct(request: ProductRequest): ProductRequest | string {
     const key = foldName(request.name);

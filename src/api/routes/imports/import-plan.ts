@@ -56,8 +56,9 @@ interface PlanOptions extends Pick<ComparisonOptions, "setStock" | "market" | "m
 }
 
 /**
- * Chooses how many rows to compare in the next batch. Each batch reads all variants of the products that it mentions,
- * so the batch size grows to the number of variants of the largest product.
+ * Chooses how many rows to compare in the next batch. Each batch reads all variants of every product that it mentions.
+ * To avoid reading a large product again and again, a batch has at least as many rows as the largest product has
+ * variants.
  */
 function nextBatchSize({ byProduct }: CandidateItems): number {
   let rows: number = importLimits.rowsPerComparison;
@@ -71,7 +72,10 @@ export class ImportPlan {
   unchanged = 0;
   /** The number of rows that do not describe an item. */
   skipped = 0;
-  /** The number of rows whose quantity was ignored because its meaning is ambiguous. */
+  /**
+   * The number of rows whose quantity was ignored because their item already exists, and orders may have changed its
+   * stock.
+   */
   keptStocks = 0;
   addedWithoutQuantity = 0;
   /** Whether any row has a quantity. */
@@ -108,8 +112,8 @@ export class ImportPlan {
    */
   readonly #linesByItem = new Map<ItemId | string, number>();
   /**
-   * Problems about existing items that new rows may duplicate as variants. Each is reported unless the item has its own
-   * row.
+   * Errors about existing items that a new variant in the file may duplicate, keyed by the existing item's id. An error
+   * is dropped if the file also has a row for the existing item.
    */
   readonly #possibleDuplicates = new Map<ItemId, FileProblem>();
 
@@ -139,8 +143,9 @@ export class ImportPlan {
 
   /**
    * Compares every row with the market's items, and fills in this plan. Returns false if the items could not be read.
-   * `findSources` is absent if the rules version is too old to store shop systems' ids and to move stock between
-   * locations.
+   *
+   * `findSources` looks items up by their ids in other shop systems. It is absent under older rules versions, which can
+   * neither store such ids nor move stock between locations.
    */
   async compare(find: FindItems, findSources?: FindSources, findRelatives?: FindRelatives): Promise<boolean> {
     this.#findSources = findSources;
@@ -153,7 +158,8 @@ export class ImportPlan {
     let rows: ItemFileRow[] = [];
     let read = 0;
     for (const row of this.#file.rows()) {
-      // Invalid rows also count towards yielding to the event loop, because a file may contain nothing else.
+      // Yield to the event loop regularly. Count invalid rows too, or a file with only invalid rows would block the
+      // loop.
       if (++read % importLimits.rowsPerComparison === 0 || row === endOfTurn) await setImmediate();
       if (row === endOfTurn) continue;
       if ("problem" in row) this.#reportProblem(row);
@@ -187,7 +193,10 @@ export class ImportPlan {
     return true;
   }
 
-  /** The title corrections, if some new rows turned out to be existing items. The file must then be compared again. */
+  /**
+   * Set if some rows that looked like new items turned out to be existing items whose titles were corrected. The file
+   * must then be compared with the market again, using these corrections.
+   */
   get corrections(): TitleCorrections | undefined {
     const { corrections } = this.#correctedTitles;
     return corrections.titles.size + corrections.items.size > 0 ? corrections : undefined;
@@ -195,7 +204,8 @@ export class ImportPlan {
 
   async #checkTitles(find: FindItems): Promise<boolean> {
     const isInFile = (id: number): boolean => this.#linesByItem.has(id as ItemId);
-    // Older rules versions cannot find an item by a shop system's id, so stored ids are not looked up there.
+    // Skip the look-up by the id that an item has in another shop system if the market's rules version is too old to
+    // support it. `#findRelatives` is undefined in that case.
     const doubts = await this.#correctedTitles.check(
       isInFile,
       find,
@@ -205,7 +215,8 @@ export class ImportPlan {
     for (const doubt of doubts) if ("problem" in doubt) this.#reportProblem(doubt);
     const warnings = doubts.filter((doubt) => "warning" in doubt);
     this.warningCount += warnings.length;
-    // A reply lists only a limited number of warnings, so put those about similar titles first: they matter most.
+    // A reply lists only a limited number of warnings. These warnings, about titles that resemble an existing item's,
+    // matter most, so they go first.
     this.warnings.unshift(...warnings.slice(0, importLimits.listed));
     return true;
   }
@@ -380,7 +391,10 @@ export class ImportPlan {
     };
   }
 
-  /** Returns the earlier line, if any, that concerns the same item or gives an item the same new name or sku. */
+  /**
+   * Detects duplicate rows. Returns the number of an earlier line of the file that edits the same item, or that assigns
+   * the same name or sku. Returns `undefined` if there is none.
+   */
   #findDuplicateLine(line: number, change: ItemDifference): number | undefined {
     const keys: (ItemId | string)[] = [];
     if (change.kind !== "added") keys.push(change.item.id);

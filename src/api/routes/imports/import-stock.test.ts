@@ -110,7 +110,7 @@ test("importing an edited export applies only the edits, exactly once, even afte
   assert.match(await importErrorMessage(world, file, "?location=north"), /each location has its own column/);
 });
 
-test('the "covers bundles" column sets whether an item\'s limits also apply to bundles that contain it, and an older export does not reset it', async (t) => {
+test('the "covers bundles" column sets whether an item\'s purchase limits apply inside bundles, and importing an older export does not reset that setting', async (t) => {
   const world = await worldFor(t);
   const covered = async (): Promise<readonly string[]> =>
     Object.entries(await exportedCellsByItem(world)).flatMap(([name, cells]) =>
@@ -154,7 +154,7 @@ test("imported units go to the location named in their row, or else to the one i
   assert.deepEqual([A, B], [stock("4", "5"), stock("3", "1")]);
 });
 
-test("a Shopify inventory file replaces the stock that came from the products file, instead of adding to it", async (t) => {
+test("importing a Shopify inventory file replaces the stock from Shopify's products file, instead of adding to it", async (t) => {
   const world = await worldFor(t);
   const products =
     "Handle,Title,Option1 Name,Option1 Value,Variant Inventory Qty,Variant Price\nt,Tee,Size,S,5,9\nt,,,M,1,\n";
@@ -175,7 +175,7 @@ test("a Shopify inventory file replaces the stock that came from the products fi
   });
 });
 
-test("importing Shopify's and Square's stock counts one after another never counts a unit twice", async (t) => {
+test("importing several stock counts from Shopify and Square in sequence never counts a unit twice", async (t) => {
   const world = await worldFor(t);
   const products = "Handle,Title,Variant Inventory Qty,Variant Price\nt,Tee,10,9\n";
   const inventory = "Handle,Title,Option1 Value,SKU,HS Code,COO,Dock,Mall\nt,Tee,Default Title,,,,6,4\n";
@@ -233,7 +233,7 @@ test("under rules version 6, a simple file is imported, but a file with products
   assert.match(await exportItemsText(world), /\r\nA,,,,1,0,/);
 });
 
-test("an import finds all matching items even if a catalog's reply has room for only one", async (t) => {
+test("an import finds all matching items even if the catalog returns only one item per reply", async (t) => {
   const world = await worldFor(t);
   await importSuccessfully(world, "name,sku,price\nA,a,1\nB,b,1\nC,c,1\n");
   world.market.rowsMax = 1;
@@ -243,7 +243,7 @@ test("an import finds all matching items even if a catalog's reply has room for 
   );
 });
 
-test("if two Shopify products share a title, a file with only the second one updates the second one", async (t) => {
+test("if two Shopify products have the same title, importing a file with only the second product updates that product, not the first", async (t) => {
   const world = await worldFor(t);
   const headings = "Handle,Title,Option1 Name,Option1 Value,Variant Price\n";
   const second = (price: number): string => `mug-2,Mug,,,${price}\ntee-2,Tee,Size,S,${price}\n`;

@@ -63,7 +63,10 @@ function randomImportId(): Hash128 {
   return [a, b, c, d];
 }
 
-/** Submits the encoded rows in `parts`. Resolves to the position at which the import is complete, or to an error. */
+/**
+ * Runs an import whose encoded rows are split into `parts`. Resolves to the log position at which it is complete, or to
+ * an error.
+ */
 export async function submitImport(
   context: ChangeContext,
   parts: readonly Uint8Array[],

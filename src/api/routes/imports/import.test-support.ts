@@ -24,7 +24,10 @@ export interface Item {
   readonly requiresShipping?: true;
 }
 
-/** Options for a test market that runs with `--import-similar ask`. */
+/**
+ * Options for a test market whose imports ask for confirmation if a new row resembles an existing item
+ * (`--import-similar ask`).
+ */
 export const askSimilarOptions = { config: { importSimilar: "ask" } };
 
 export const setStockQuery = "?setStock=true";

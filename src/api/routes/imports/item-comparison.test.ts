@@ -83,7 +83,7 @@ test("an item's terms of sale, such as maxPerOrder, can be edited in an export, 
   assert.match(String(edited({ availableFrom: "01.03.2027" })), /must be a time/);
 });
 
-test("a row with availableFrom after availableUntil is refused, unless the item already has those dates or was exported with them", () => {
+test("an imported row whose availableFrom is after its availableUntil is refused, unless the file leaves those dates unchanged", () => {
   const terms = { availableFrom: "2027-03-02T09:00:00.000Z", availableUntil: "2027-03-01T09:00:00.000Z" };
   const stored = {
     terms: {
@@ -116,7 +116,7 @@ test("an edited export row changes nothing if its edits have already been import
   assert.deepEqual(editOrProblem(compareWithMarket(row, now)), {});
 });
 
-test("an edited quantity in an export is applied only once, and is refused if somebody else has adjusted the stock since", () => {
+test("importing an export with an edited quantity changes the stock only once, and is refused if somebody else has adjusted the stock since", () => {
   const row = exportedRow({ quantity: 15 });
   assert.deepEqual(editOrProblem(compareWithMarket(row, { quantity: 13, supplied: 17 })), {});
   assert.match(
@@ -169,7 +169,7 @@ const spreadsheetConversions: readonly (readonly [
   ["sku", "340123450000000018", "3.40123E+17"],
 ];
 
-test("an import ignores cells that a spreadsheet converted to numbers or booleans, and refuses those converted to dates", () => {
+test("an import ignores text cells that a spreadsheet program turned into numbers or booleans, and refuses those turned into dates", () => {
   const edit = (field: string, was: string, is: string): unknown => {
     const item = { ...cheese, [field]: was };
     const exported = parseExportedCell(formatExportedCell(item, "here"));
@@ -217,7 +217,7 @@ test("an edited quantity is refused if it would make the stock negative or excee
   );
 });
 
-test("a row exported from another market is treated as an ordinary row", () => {
+test("an imported row that another market exported is treated like a hand-written row", () => {
   assert.deepEqual(
     editOrProblem(compareWithMarket(exportedRow({ quantity: 15, priceMinor: 1 }), {}, "elsewhere")),
     {

@@ -143,7 +143,7 @@ export function compareRow(row: ItemFileRow, found: FoundItems, options: Compari
   const difference = `${quoted(sku ?? "")} belongs to ${quoted(item.name)}, but the row calls it ${quoted(name)}.`;
   if (options.hasMereIds)
     return refuseRow(
-      `The id ${difference} If the ids are your skus, say ${columnFlag("sku")} with their heading; if not, ${columnFlag("sku", "")} finds items by their names.`,
+      `The id ${difference} If this column has your skus, confirm that with ${columnFlag("sku")}. Otherwise add ${columnFlag("sku", "")} to match items by name.`,
     );
   return "edit" in compared
     ? { ...compared, warning: `The sku ${difference} The row is applied to that item, which keeps its name.` }
@@ -200,7 +200,7 @@ function planNewItem(row: ItemFileRow, options: ComparisonOptions): RowCompariso
   if (sku !== undefined && isCorruptedCode(sku)) return refuseRow(corruptedSkuProblem(sku));
   if (shopFile === "inventory")
     return refuseRow(
-      `There is no item ${name === undefined ? `with the sku ${quoted(sku ?? "")}` : quoted(name)}, and this file has only stocks. Import the shop's products first, or delete the row.`,
+      `There is no item ${name === undefined ? `with the sku ${quoted(sku ?? "")}` : quoted(name)}, and this file lists only stock levels, so it cannot add items. Import the shop's products first, or delete the row.`,
     );
   if (shopFile === "catalog" && priceMinor === undefined && columns.has("price"))
     return { kind: "skipped", note: "The row is skipped, because it has no price." };
@@ -226,7 +226,8 @@ function planNewItem(row: ItemFileRow, options: ComparisonOptions): RowCompariso
   if (typeof links === "string") return refuseRow(links);
   const change = changedTerms(row, undefined, new Set());
   if (typeof change === "string") return refuseRow(change);
-  // A new item has no terms of sale to remove. But an explicit "no" must override the market's defaults for these two.
+  // A new item has no terms of sale to remove. But an explicit "no" for `requiresShipping` or `coversBundles` is stored
+  // as `false`, to override the market's default.
   const terms = {
     ...(row.terms?.requiresShipping !== undefined && { requiresShipping: false }),
     ...(row.terms?.coversBundles !== undefined && { coversBundles: false }),

@@ -1,6 +1,6 @@
 /**
- * Indexes items by their options (size, colour), so that a row finds its variant quickly. An item family is all the
- * items imported from spreadsheet rows with the same name; it may have thousands.
+ * Indexes a family of items by their options (size, colour), so that an imported row finds its variant quickly. A
+ * family is all the items that came from spreadsheet rows with the same name, and may have thousands of members.
  */
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import type { Pair } from "../../spreadsheets/cells/pair-list.ts";
@@ -23,7 +23,8 @@ function compareOptions(row: readonly Pair[], item: readonly Pair[]): OptionsMat
   const named = row.map(({ name }) => optionValue(item, name));
   if (row.some(({ value }, i) => (named[i] ?? value) !== value)) return "other";
   if (row.length < item.length && !named.includes(undefined)) return "fewer";
-  // An option may have another heading than before, such as `Colour` for `Color`.
+  // If the item has no option of that name, compare by position instead. The column may have been renamed, such as from
+  // `Color` to `Colour`.
   const isEqual = row.every(({ value }, i) => (named[i] ?? item[i]?.value) === value);
   return isEqual && row.length === item.length ? "same" : "unclear";
 }

@@ -1,4 +1,4 @@
-/** Compares the names and skus of rows and items. */
+/** Helpers that compare an import file's rows with the market's items, by name and by SKU. */
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { nameKey } from "../../spreadsheets/columns/exported-item.ts";
 import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";

@@ -68,7 +68,8 @@ export function changedTerms(
     const cell = terms[column];
     const before = formatSaleTermCell(column, current);
     if (cell === undefined) {
-      // An empty cell removes a setting only if the row comes from an export in which that cell was filled.
+      // An empty cell removes the item's setting only if the user has cleared it: the row comes from an export in which
+      // that cell had a value.
       const isRemoved = columns.has(column) && exported?.had(column, undefined) === false;
       if (isRemoved && before !== undefined) changes[column] = null;
       continue;
@@ -82,8 +83,9 @@ export function changedTerms(
 }
 
 /**
- * Returns an error message if the row's availableFrom is after its availableUntil. Existing items may have such dates,
- * so they are accepted if the item has them now, or had them when it was exported from any market.
+ * Returns an error message if the row's availableFrom is after its availableUntil. Existing items may have such
+ * reversed dates, so there is no error if the dates are unchanged: equal to the item's current dates, or to those in
+ * the export that the row comes from.
  */
 export function saleDatesProblem(
   { exported, terms = {} }: ItemFileRow,

@@ -13,20 +13,24 @@ export const importLimits = {
   /** Maximum number of ids, names and skus that one query looks up. */
   keysPerQuery: 2_000,
   /**
-   * Maximum number of new titles that are checked for resemblance to existing items. With `similar=warn`, it also
-   * limits how many existing items they are compared with.
+   * An import checks whether new items' titles resemble those of existing items. This is the maximum number of new
+   * titles to check. With `similar=warn`, it is also the maximum number of existing items to compare them with.
    */
   titlesCompared: 20_000,
   /**
-   * Maximum number of extra passes over a file: one after corrected titles were recognised, and one for those products'
-   * options.
+   * How often an import may repeat its comparison of the file with the market. One repetition is needed if seemingly
+   * new rows turn out to be existing products with corrected titles, and another to match those products' options.
    */
   repeatedComparisons: 2,
   /**
-   * Maximum encoded size of one part of an import. It is small because a replica checks and applies a part in one step.
+   * An import's rows are sent to the market in parts of at most this encoded size. The size is small because a replica
+   * checks and applies a part without yielding to other requests.
    */
   partBytes: 32 * 1024,
-  /** How many commands that each apply one part of a committed import are submitted at the same time. */
+  /**
+   * A committed import is applied in parts, with one command each. This many of those commands may be in flight at
+   * once.
+   */
   partsInFlight: 4,
   /** Maximum number of problems and changes that a reply lists. */
   listed: 100,

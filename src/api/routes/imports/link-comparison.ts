@@ -1,6 +1,6 @@
 /**
- * Reads an imported row's links to other things: its product, and the items whose stock it uses. Finds which were
- * edited.
+ * Finds how an imported row changes an item's *links*: the product that it belongs to, and the items whose stock it
+ * uses.
  */
 
 import { hasRepeatedName, type ItemLinks, type ProductRequest } from "../../../market/items/item-links.ts";
@@ -23,9 +23,9 @@ export interface NamedUse {
 }
 
 export interface LinksChange {
-  /** `null`: the item leaves its product. */
+  /** The product that the item becomes a variant of. `null` removes the item from its product. */
   readonly product?: ProductRequest | null;
-  /** An empty list means that the item no longer uses other items. */
+  /** The components whose stock the item uses. An empty list removes all of them. */
   readonly uses?: readonly NamedUse[];
 }
 
@@ -42,7 +42,8 @@ export function changedLinks(
 ): LinksChange | string {
   const { exported } = row;
   const isEdited = (column: LinkColumn, cell: string | undefined): boolean => {
-    // An empty cell removes the item's product or uses only if the row comes from an export.
+    // An empty cell normally means "no change". Only in a row from Bazaar's own export does it remove the item's
+    // product or components.
     if (cell === undefined && (exported === undefined || !columns.has(column))) return false;
     if (exported?.had(column, cell)) return false;
     const before = formatLinkCell(column, current);
@@ -110,7 +111,8 @@ function readProductTerms(pairs: readonly Pair[]): ItemTerms | undefined | strin
   }
   const row = { line: 0, terms };
   const change = saleDatesProblem(row, undefined) ?? changedTerms(row, undefined, new Set());
-  // A new product has no terms of sale to remove, so the change holds only values and can serve as its terms.
+  // `change` can be used as the new product's terms of sale: a new product has no terms to remove, so `change` contains
+  // no `null`.
   return typeof change === "string" || Object.keys(change).length > 0
     ? (change as ItemTerms | string)
     : undefined;

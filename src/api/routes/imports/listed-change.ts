@@ -8,8 +8,8 @@ export interface ListedChange {
   readonly name: string;
   readonly kind: "added" | "changed";
   /**
-   * The new values, with product and uses formatted as in a file. An existing item's stock is given as the change in
-   * units.
+   * The item's new field values. Its product and bundle components are formatted as in a spreadsheet cell. For an
+   * existing item, the stock is given as the number of units added or removed.
    */
   readonly values: object;
 }

@@ -167,7 +167,7 @@ test("importing another size of a product adds a variant and leaves the existing
   assert.match(await importWarnings(world, "name,Cut,price\nVest Cut,M,10"), /cells under "Cut" are ignored/);
 });
 
-test("importing a file again with its size column changes nothing if it was first imported with that column ignored", async (t) => {
+test("a file that was imported with its size column ignored can be imported again with that column, and nothing changes", async (t) => {
   const world = await worldFor(t);
   const vests = "name,Talla,sku,price\nVest,S,A,9\nVest,M,B,9\nCap,L,,5";
   await importSuccessfully(world, vests, "?column=options=");

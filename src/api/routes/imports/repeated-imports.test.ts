@@ -34,13 +34,14 @@ const shopifyProductsFile = csvWithHeadings(
 );
 const shopifyInventoryFile = csvWithHeadings("Handle,Title,Option1 Value,SKU,Dock,HS Code,COO");
 /**
- * Builds a file without shop-system ids. Its items are stored without a source, like those that version 0.3 imported.
+ * Builds a file without a shop platform's product ids. Its items are stored without such an id, like all items that
+ * version 0.3 imported.
  */
 const plainFile = csvWithHeadings("name,price,quantity,topic");
 const jugRows = ["jug-1,Jug,,,5,1", "jug,Jug,,,7,1"];
 
 for (const isOld of [false, true])
-  test(`two Shopify products with the same title but different handles stay two items when re-imported in another order${isOld ? ", even if their handles were not stored" : ""}`, async (t) => {
+  test(`re-importing two Shopify products with the same title in reverse order keeps them as two items${isOld ? ", even if their handles were not stored" : ""}`, async (t) => {
     const world = await worldFor(t);
     await importSuccessfully(
       world,
@@ -85,7 +86,7 @@ test("re-imported WooCommerce variants are matched by their ids, in any order an
     assert.partialDeepStrictEqual(await importSuccessfully(world, woo(...order)), { added: 0, changed: 0 });
 });
 
-test("a new Shopify handle with an existing title adds an item, but is refused as ambiguous if the existing item has no handle", async (t) => {
+test("a Shopify product with a new handle but an existing item's title is added, unless that item has no handle, which is refused as ambiguous", async (t) => {
   const world = await worldFor(t);
   await importSuccessfully(world, shopifyProductsFile("clock,Clock,,,900,1"));
   await importSuccessfully(world, shopifyProductsFile("clock-1,Clock,,,20,2"));
@@ -122,7 +123,7 @@ test("a Shopify row whose handle or option changed is matched by its sku, and is
 });
 
 for (const heading of ["sku", "size"])
-  test(`a spreadsheet that splits an existing item into variants by ${heading} is refused until that item is retired`, async (t) => {
+  test(`a file that splits an existing item into variants with the column ${heading} is refused until that item is retired`, async (t) => {
     const world = await worldFor(t);
     await importSuccessfully(world, plainFile("Tee,9,5"));
     const split = csvWithHeadings(`name,${heading},price,quantity,topic`)("Tee,S,9,2", "Tee,M,9,3");
@@ -134,7 +135,7 @@ for (const heading of ["sku", "size"])
     for (const added of [2, 0]) assert.equal((await importSuccessfully(world, split)).added, added);
   });
 
-test("when several rows have an existing item's name, the row with its sku matches it, and the others add items", async (t) => {
+test("of several imported rows with an existing item's name, only the row with the same sku is matched to that item", async (t) => {
   const world = await worldFor(t);
   const sizes = csvWithHeadings("name,sku,size,price,quantity,topic");
   await importSuccessfully(world, sizes("Tee,s,,9,2"));
@@ -224,7 +225,7 @@ for (const heading of ["quantity", "quantity @ north"])
     assert.deepEqual(await describeImportedItems(world), ["Jug: 9 at 5"]);
   });
 
-test("a file with both skus and product ids uses the skus, which replace ids that an earlier import stored as skus", async (t) => {
+test("if a file has both skus and product ids, its skus replace any ids that an earlier import stored as skus", async (t) => {
   const world = await worldFor(t);
   await importSuccessfully(world, csvWithHeadings("Product ID,Name,Price,Category")("71,Jug,5"));
   const both = csvWithHeadings("Product ID,Product Code/SKU,Name,Price,Category,Product UPC/EAN");
@@ -249,7 +250,7 @@ test("a file with both skus and product ids uses the skus, which replace ids tha
 });
 
 longTest(
-  "an inventory file can move the stock of more than 5,000 items, but a dry run refuses to reduce that many stocks",
+  "an inventory file that reduces the stock of over 5,000 items is refused in a dry run, but one that reduces none is imported",
   async (t) => {
     const world = await worldFor(t);
     const rows = (end: string) =>

@@ -1,4 +1,7 @@
-/** Property tests that, in every file format, a row matches the same item whatever other rows the file has. */
+/**
+ * Property tests for imports: in every file format, the item that a row is matched to must not depend on the file's
+ * other rows.
+ */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
@@ -27,8 +30,8 @@ const arbitraryProducts = fc.array(
 );
 
 /**
- * A step edits one product in the simulated shop, and then imports a partial file. `ranks` says which rows that file
- * has (those that are not null), and in what order.
+ * Generates a test step: edit one product in the simulated shop, and then import some of the shop's rows. `ranks` has
+ * one element per row: null leaves the row out, and a number sets its place in the file.
  */
 const arbitraryStep = fc.record({
   edit: fc.constantFrom("none", "title", "variant"),
@@ -98,7 +101,8 @@ async function runImportSteps(
     );
     for (const [k, item] of before.entries()) {
       if (rows.some(({ id }) => id === item.price)) continue;
-      // Correcting a title also renames the product of variants that the file omits, so ignore that difference.
+      // Correcting the title "Kettel" renames the whole product, which also affects variants that are not in the file.
+      // Ignore that one difference.
       const product = after[k]?.product?.replace("Kettle", "Kettel");
       assert.deepEqual(
         { ...after[k], product },
@@ -125,7 +129,7 @@ const fixedExamples = [false, true].map(
   ],
 );
 
-test("importing a partial file, a corrected title or a new variant duplicates no item and changes no other", async (t) => {
+test("re-importing a shop's file with fewer rows, a corrected title or a new variant neither duplicates items nor changes unrelated ones", async (t) => {
   assert.deepEqual(
     shopNames.filter((name) => !fileFormats.some((format) => format.name === name)),
     [],

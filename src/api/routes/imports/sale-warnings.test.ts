@@ -89,7 +89,7 @@ test('an imported WooCommerce variation marked "virtual" needs no shipping, even
   assert.match(await order("Paper"), /unfulfilled/);
 });
 
-test("an import that turns on shipping for an item warns that its earlier orders, even in bundles, are not listed for shipping", async (t) => {
+test("an import that makes an item require shipping warns that the item's earlier orders, including bundles, are not in the list to ship", async (t) => {
   const world = await worldFor(t);
   await importSuccessfully(world, "name,price,quantity,uses\nLP,5,9,\nCD,5,9,\nBox,9,,LP=1");
   await world.post("/orders", { lines: [{ name: "Box", quantity: 1 }] });

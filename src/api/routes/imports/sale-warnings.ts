@@ -1,10 +1,13 @@
-/** Warns when a row puts an item on sale, or changes its shipping, in a way that the user may not expect. */
+/** Warns when an imported row puts an item on sale, or changes its shipping, in a way that the user may not expect. */
 import { onHand } from "../../../market/items/item-stock.ts";
 import { requiresShipping } from "../../../market/items/item-table.ts";
 import type { ItemDifference } from "./item-comparison.ts";
 import { quoted } from "./quoted.ts";
 
-/** Returns a row's warnings. Rows with the same cause get the same text, so that it is reported once. */
+/**
+ * Returns the warnings for an imported row. The texts do not mention the item, so that equal warnings of many rows can
+ * be reported once.
+ */
 export function rowSaleWarnings(change: ItemDifference): readonly string[] {
   if (change.kind === "added") {
     const { priceMinor, terms } = change.item;
@@ -22,13 +25,14 @@ export function rowSaleWarnings(change: ItemDifference): readonly string[] {
 }
 
 /**
- * Warns if a row turns on `requiresShipping` for an item that was already sold, because it applies only to later
- * orders.
+ * Warns if an imported row turns on `requiresShipping` for an item that already has orders, because the setting applies
+ * only to new orders.
  */
 export function unshippedOrdersWarning(change: ItemDifference): string | undefined {
   if (change.kind === "added" || !change.edit.terms?.requiresShipping) return undefined;
   const { item } = change;
-  // `volume` omits units that were sold in bundles, so also compare the units supplied with those on hand.
+  // `volume` (the units sold) omits units that were sold inside bundles. So also check whether fewer units are on hand
+  // than were supplied.
   const wasSold = item.volume > 0 || item.supplied > onHand(item);
   if (!wasSold || requiresShipping(item)) return undefined;
   return `${quoted(item.name)} now requires shipping, but its earlier orders are not listed as orders to ship. Find them with GET /orders?uses=${encodeURIComponent(item.name)}&shippingMissed=true.`;

@@ -4,7 +4,7 @@ export interface Variant {
   readonly product: number;
   /** The variant's id, which also serves as its price. */
   readonly id: number;
-  /** Empty for a product without variants. */
+  /** The variant's size. It is empty for a product without variants. */
   readonly size: string;
   readonly sku: string;
   title: string;
@@ -27,7 +27,10 @@ export interface FileFormat {
   readonly needsSkus?: true;
   /** Set if the format has no ids, so that only a sku distinguishes a corrected title from a new item. */
   readonly hasNoIds?: true;
-  /** For a format that lists only stock, the format of the file that adds the items. */
+  /**
+   * Set if the format has only stock counts, and cannot add items. It is the format of the file that the test uses to
+   * add them first.
+   */
   readonly catalog?: FileFormat;
 }
 

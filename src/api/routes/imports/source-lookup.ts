@@ -31,11 +31,11 @@ export type FindRelatives = (keys: {
 export interface CandidateItems {
   readonly items: FoundItems;
   readonly sources: ReadonlyMap<number, ItemSource | undefined>;
-  /** The items, keyed by the `sourceKey` of their source. */
+  /** The items, keyed by their identity in the shop platform from which they were imported (see `sourceKey`). */
   readonly bySource: ReadonlyMap<string, ItemRow>;
   readonly byHandle: ReadonlyMap<string | undefined, readonly ItemRow[]>;
   readonly byVariant: ReadonlyMap<string | undefined, readonly ItemRow[]>;
-  /** Some variants of each product, by the `nameKey` of its name. */
+  /** Maps a product's normalised name (`nameKey`) to some of its variants, not necessarily all. */
   readonly byProduct: ReadonlyMap<string, readonly ItemRow[]>;
 }
 
@@ -43,8 +43,9 @@ const distinct = <T>(values: readonly (T | undefined)[]): readonly T[] =>
   [...new Set(values)].filter((value) => value !== undefined);
 
 /**
- * Finds every item that one of these rows may refer to. Resolves to undefined if a read fails. `findSources` and
- * `findRelatives` are absent if the market's rules version does not support those queries.
+ * Finds every existing item that one of the imported `rows` may refer to. Resolves to undefined if a read fails. The
+ * look-up functions `findSources` and `findRelatives` are undefined if the market's rules version does not support
+ * them.
  */
 export async function lookUpCandidates(
   rows: readonly ItemFileRow[],
@@ -82,7 +83,7 @@ export async function lookUpCandidates(
     ),
   });
   if (matching === undefined) return undefined;
-  // Remove duplicates: a query that was split in two may find the same item in both halves.
+  // Remove duplicates: a large look-up is split into several requests, and two of them may return the same item.
   const items = [...new Map(matching.map((item) => [item.id, item])).values()];
   const ids = items.map(({ id }) => id).filter((id) => !sources.has(id));
   const others = ids.length === 0 ? [] : await ask({ ids, handles: [], products: [] });

@@ -1,8 +1,11 @@
 /**
- * Decides which existing item each row of a shop system's export refers to. It tries the row's source (its handle and
- * variant in that system), then its id, its sku, and finally its name. A name matches only items that have no source in
- * that system. Rows that depend on their name are deferred until all other rows are matched, so that the order of the
- * rows does not matter.
+ * Decides which existing item each row of a shop system's export refers to. It tries these, in order:
+ * 1. the row's *source*: its product's handle (identifier) and its variant in that system;
+ * 2. its id;
+ * 3. its sku;
+ * 4. its name, but only against items that have no source in that system.
+ *
+ * Matching by name is put off until all other rows are matched, so that the order of the rows does not matter.
  */
 import type { ItemSource } from "../../../features/imports/sources.ts";
 import { isRetired } from "../../../market/items/item-table.ts";
@@ -47,7 +50,10 @@ function sourceInSameSystem(
 const findItemBySource = (source: ItemSource, found: CandidateItems): ItemRow | undefined =>
   found.bySource.get(sourceKey(source));
 
-/** The items that were imported with the same handle as this one, including itself. */
+/**
+ * The items that were imported from the same product of the shop system (the same handle) as `item`, including `item`
+ * itself.
+ */
 function itemsWithSameHandle(item: ItemRow, source: RowSource, found: CandidateItems): readonly ItemRow[] {
   return found.byHandle.get(sourceInSameSystem(item, source, found)?.handle ?? "") ?? [];
 }
@@ -70,24 +76,36 @@ function hasSameOrCorrectedTitle(
 
 export class SourceMatcher {
   readonly #file: ItemFile;
-  /** The line on which each handle and variant first appeared, keyed by `sourceKey`. Used to detect duplicate rows. */
+  /**
+   * The line on which each product variant of the shop system first appeared, keyed by `sourceKey`. Used to detect
+   * duplicate rows.
+   */
   readonly #linesBySource = new Map<string, number>();
   readonly #matchedIds = new Set<number>();
   /** The names of the items that this file adds. All names in these sets and maps are normalised with `nameKey`. */
   readonly #addedNames = new Set<string>();
-  /** The titles of rows that matched an item with a different name, such as one with a code appended. */
+  /**
+   * The titles of the rows whose matched item has a different name, for example because a code was appended to make
+   * that name unique.
+   */
   readonly #sharedNames = new Set<string>();
-  /** The product name chosen for each handle, and the set of all chosen product names. */
+  /**
+   * The product name chosen for each handle (a product's identifier in the shop system). The set below has all the
+   * chosen names.
+   */
   readonly #productsByHandle = new Map<string, string>();
   readonly #takenProducts = new Set<string>();
   /**
-   * The deferred rows: those that have an existing item's name, keyed by its id, and variants that wait for their
-   * product.
+   * Rows that are matched only after all other rows. This map has the rows named like an existing item, keyed by that
+   * item's id. The list below has variants whose product is not matched yet.
    */
   readonly #deferredRowsByItem = new Map<number, ItemFileRow[]>();
   readonly #deferredVariants: ItemFileRow[] = [];
   readonly #renamedVariants = new Map<number, SourceMatch>();
-  /** For each handle whose variants share one stock: the name of the item that holds this stock. */
+  /**
+   * For each imported product whose variants share one stock, the name of the item that holds this stock. The key is
+   * the product's handle (its identifier in the shop system).
+   */
   readonly #sharedStockItemByHandle = new Map<string, string>();
   #mayDefer = true;
 
@@ -95,7 +113,10 @@ export class SourceMatcher {
     this.#file = file;
   }
 
-  /** Matches a row to an item. Returns a question for the user if that is ambiguous, and `undefined` if the row is deferred. */
+  /**
+   * Matches a row to an item. If the match is ambiguous, returns a question for the user. Returns `undefined` if the
+   * row is put aside until all other rows are matched (see `takeDeferred`).
+   */
   match(row: ItemFileRow, source: RowSource, found: CandidateItems): SourceMatch | string | undefined {
     const key = sourceKey(source.stored);
     const first = this.#linesBySource.get(key) ?? row.line;
@@ -119,8 +140,8 @@ export class SourceMatcher {
     if (typeof item === "string") return item;
     const byId = item || row.formerSku === undefined ? undefined : found.items.withSku(row.formerSku);
     if (byId && !sourceInSameSystem(byId, source, found)) return formerSkuQuestion(byId);
-    // For a numeric id, the stored handle includes the title. After a change of title, find the siblings by their old
-    // handle.
+    // If a product's id is numeric, its stored handle includes its title. So after a change of title, look up the
+    // product's other variants under the old handle.
     const retitled = item && item === identified && !known ? itemsWithSameHandle(item, source, found) : [];
     const product =
       row.product &&
@@ -139,8 +160,8 @@ export class SourceMatcher {
     }
     const system = item && found.sources.get(item.id)?.system;
     const isForeign = ![undefined, genericTableSystem, source.stored.system].includes(system);
-    // If a file lists a variant without its product's row, the variant keeps the product's handle that is already
-    // stored.
+    // Keep the item's stored identity in the shop system if it is already known, or belongs to another system. Also
+    // keep it if the file lists a variant without its product's row, and so lacks the product's handle.
     const keepsSource = known || isForeign || (identified && !row.product && productNameOf(item));
     return {
       row: {
@@ -154,7 +175,10 @@ export class SourceMatcher {
     };
   }
 
-  /** Returns the deferred rows. Call this after the file's last row, and match them again. */
+  /**
+   * Returns the rows whose matching was postponed. Call this after the file's last row, and pass each returned row to
+   * `match` again.
+   */
   takeDeferred(): readonly ItemFileRow[] {
     this.#mayDefer = false;
     const rows = [...this.#deferredRowsByItem.values(), this.#deferredVariants].flat();
@@ -162,15 +186,16 @@ export class SourceMatcher {
   }
 
   /**
-   * Returns the edits for variants that the file omits but whose product it renames. A new title renames the whole
-   * product.
+   * If the file renames a product, returns the edits for those of its variants that the file omits. They need one too,
+   * because a new title renames the whole product.
    */
   editsOfOmittedVariants(): readonly SourceMatch[] {
     return [...this.#renamedVariants].flatMap(([id, match]) => (this.#matchedIds.has(id) ? [] : match));
   }
 
   /**
-   * Finds an item that was imported with the row's id but another title. It may be an unrelated item of another shop.
+   * Finds an item that was imported earlier with the same id as this row, but with another title. The id may come from
+   * another shop, so a doubtful match returns a question for the user.
    */
   #matchById(row: ItemFileRow, source: RowSource, found: CandidateItems): MatchOutcome {
     const { id, plain } = source;
@@ -210,10 +235,12 @@ export class SourceMatcher {
     if (item === undefined || this.#matchedIds.has(item.id)) return undefined;
     const before = sourceInSameSystem(item, source, found);
     if (before === undefined) return item;
-    // The format has no ids, and this item has the row's name but another handle. So it was renamed in the market too.
+    // The file's format has no ids. This item has the row's name, but was imported under another product handle. So the
+    // product was renamed in both the shop system and the market.
     if (this.#file.shop?.hasNoIds && before.handle !== source.stored.handle)
       return this.#file.sources?.has(before) ? undefined : item;
-    // A variant with an id of its own may get a new one, or be exported without its product.
+    // The item was imported before under another identity. It may still be the same variant: the shop system may have
+    // given it a new id, or exported it without its product.
     const isRelated = before.handle === source.stored.handle || before.variant === source.stored.variant;
     return source.handle === undefined && isRelated && !this.#file.sources?.has(before) ? item : undefined;
   }
@@ -284,8 +311,8 @@ export class SourceMatcher {
   }
 
   /**
-   * Chooses the product name for a handle. Two handles never get the same product, because they would then share its
-   * purchase limits and its sale.
+   * Chooses the name of the product for a handle, which is a product's identifier in the shop system. Two handles never
+   * get the same name, because their items would then share purchase limits and a sale.
    */
   #chooseProductName(
     line: number,

@@ -5,7 +5,10 @@
 import { firstIndexWhere } from "../../../lib/binary-search.ts";
 import { isSameName } from "./item-likeness.ts";
 
-/** How many neighbouring titles are compared on each side of a title, in each of the two sort orders. */
+/**
+ * To find similar titles, all titles are sorted in two ways. In each sorted list, a title is compared with this many
+ * neighbours on each side.
+ */
 const neighboursCompared = 4;
 
 /**

@@ -24,7 +24,7 @@ async function startMarketWithMugs(t: TestContext, heading = "quantity", path = 
   return { world, count, sheet: (await exportItemsText(world)).replace(/,[^,]*\r\n/g, "\n") };
 }
 
-test("importing a correct stock count changes nothing, whether its heading means available units or units on hand", async (t) => {
+test("importing a stock count that matches the market changes nothing, whether the column lists available units or units on hand", async (t) => {
   const { world, count, sheet } = await startMarketWithMugs(t);
   for (const heading of ["Available", "Qty available", "Stock disponible", "available @ default"])
     assert.equal(await count(`sku,${heading}\nM,7`), 7, heading);
@@ -51,7 +51,7 @@ for (const [heading, path] of [
   ["quantity @ north", "/orders"],
   ["quantity", "/holds"],
 ] as const)
-  test(`a stocktake typed into an export is refused if it may put held or sold units back on sale (${heading}, ${path})`, async (t) => {
+  test(`importing an export with edited stock counts is refused if it may put held or sold units back on sale (${heading}, ${path})`, async (t) => {
     const { world, count, sheet } = await startMarketWithMugs(t, heading, path);
     const counted = (units: number): string => sheet.replace(/^(Mug,.*?),7,/m, `$1,${units},`);
     assert.equal(await count(sheet), 7);
@@ -77,7 +77,7 @@ test("a `counted` column is read as the quantity, or ignored with a warning if t
   assert.match(await importErrorMessage(world, sheet, setStockQuery), /Delete the column "as exported"/);
 });
 
-test("a shelf count typed into an export is refused with `setStock`, because it would put sold but unshipped units back on sale", async (t) => {
+test("with `setStock`, importing a stock count that includes sold but unshipped units is refused", async (t) => {
   const { world } = await startMarketWithMugs(t);
   const counted = (await exportItemsText(world)).replace(/^(Mug,.*?),7,/m, "$1,10,");
   assert.match(

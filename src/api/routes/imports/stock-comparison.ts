@@ -18,17 +18,21 @@ import type { QuantityMeaning } from "../../spreadsheets/columns/quantity-meanin
 import { quoted } from "./quoted.ts";
 
 export interface StockOptions {
-  /** Whether a row's quantity replaces an existing item's stock. Does not apply to rows with an `as exported` cell. */
+  /**
+   * Whether a row's quantity replaces the stock of an existing item. Ignored for rows from Bazaar's own export, which
+   * have an `as exported` cell.
+   */
   readonly setStock: boolean;
   /**
-   * Says whether the file's quantities at a location include held and committed units. Default: `onHand`, which does.
+   * Returns how to read the file's quantities at a location: with or without the held and committed units. The default
+   * is `onHand`, which includes them.
    */
   readonly meaningAt?: (location: string) => QuantityMeaning;
   /** The most units that the market allows of one item. */
   readonly maxStock: number;
   /**
-   * Whether the file's stores together have all of the shop's units, even those that an earlier file put at location
-   * `default`.
+   * Whether the file's quantities per store add up to the shop's entire stock. If so, they also cover the units that an
+   * earlier import put at the location `default`.
    */
   readonly listsAllStores?: boolean;
   /** The file's quantities may be sums over all locations. */
@@ -49,7 +53,10 @@ export interface StockChange {
 
 export interface StockComparison {
   readonly change: StockChange;
-  /** Whether a quantity in the file differs from the stock but was ignored, because it may be outdated. */
+  /**
+   * Whether the import keeps the current stock although the file gives a different quantity. The file's quantity is
+   * ignored because it may be outdated.
+   */
   readonly keptStock: boolean;
   /** A warning that is worded identically for all rows with the same cause, so that it is reported once. */
   readonly note?: string;
@@ -141,9 +148,11 @@ export function compareStocks(
 }
 
 /**
- * Returns the quantities, by location, with which a row replaces an item's stock. A shop system's products file puts
- * all units at the location `default`, and its inventory file lists the same units by store. Importing both must not
- * count them twice. Returns a question for the user if the row is ambiguous.
+ * Returns the quantities, by location, that replace an item's stock when `row` is imported. If the row is ambiguous,
+ * returns a message that asks the user to clarify.
+ *
+ * Shop systems export the same units twice: as one total in the products file, which is imported at the location
+ * `default`, and by store in the inventory file. Importing both files must not double the stock.
  */
 function countedStocks(
   row: ItemFileRow,
@@ -190,7 +199,8 @@ function deltaFromCount(
   if (meaning === "exported" && reserved > 0 && quantity > place.quantity)
     return `For ${about}, ${reserved} units are held or sold and not yet shipped, and an export's quantity leaves them out. If your ${quantity} include them, replace "quantity" in the heading by "on hand", and otherwise by "available".`;
   if (meaning !== "onHand") return quantity - place.quantity;
-  // Units that the shop system has already deducted for unshipped orders must not be deducted again by the market.
+  // The other shop system's quantity may already exclude units that are sold but not yet shipped. Add those back,
+  // because the market subtracts them itself.
   const deducted = row.committed?.find((at) => nameKey(at.location) === nameKey(location))?.quantity ?? 0;
   const counted = quantity + Math.min(deducted, committed);
   if (counted < held && held <= reserved)
@@ -222,8 +232,9 @@ function deltaFromEditedExport(
 }
 
 /**
- * If an edit removes units at the location `default` and adds units at stores, this expresses it as a move. Unlike
- * stock reductions, moves are not limited in number per import.
+ * If a stock change removes units at the location `default` and adds units at other locations, rewrites the matching
+ * amount as a move between them. This helps because an import may contain only a limited number of stock reductions,
+ * but any number of moves.
  */
 export function expressAsMove(
   { delta = 0, stocks = [] }: StockChange,

@@ -1,4 +1,7 @@
-/** Errors and warnings for imports that would change less stock than the user may expect. */
+/**
+ * Builds the errors and warnings for an import that would leave stock unchanged where the user probably expects it to
+ * change.
+ */
 
 import type { FileProblem } from "../../spreadsheets/cells/file-problem.ts";
 import { listHeadings } from "../../spreadsheets/columns/column-choice.ts";
@@ -11,14 +14,17 @@ function yesNoColumnWarning({ columns }: ItemFile): string {
   return `The column ${JSON.stringify(heading)} has only 0 and 1, which may mean no and yes. If it counts units, say ${columnFlag("quantity", heading)}; if not, ${columnFlag("quantity", "")} leaves it out.`;
 }
 
-/** Returns an error if `setStock` cannot be used with this file, because it has no column that clearly counts units. */
+/**
+ * Returns an error if the import option `setStock` cannot be used with this file, because the file has no column that
+ * clearly counts units.
+ */
 export function setStockProblem(file: ItemFile): FileProblem | undefined {
   const { columns, stores, mayBeYesNo } = file;
   const ignoredColumns = file.ignoredColumns();
   if (mayBeYesNo) return { problem: yesNoColumnWarning(file) };
   if (columns.has("quantity") || stores.length > 0 || ignoredColumns.length === 0) return undefined;
   return {
-    problem: `Stocks are to be replaced, but no column was recognised as the quantity. These were ignored: ${listHeadings(ignoredColumns)}. If one counts units, and does not just say yes or no, name it with ${columnFlag("quantity")}. Otherwise import without --set-stock.`,
+    problem: `--set-stock needs a quantity column, but none was recognised. These columns were ignored: ${listHeadings(ignoredColumns)}. If one counts units, and does not just say yes or no, name it with ${columnFlag("quantity")}. Otherwise import without --set-stock.`,
   };
 }
 

@@ -28,7 +28,8 @@ export class StraySpellings {
   readonly #titlesWithStrayMarks: TitleInFile[] = [];
 
   add({ line, name, sku, variant, product = variant?.name }: ItemFileRow, isNew: boolean): void {
-    // Different skus prove that two items differ, but not that their products differ.
+    // Track the spelling of the row's product name. Without a product, track the item's name, unless the row has a sku:
+    // a sku already tells similarly named items apart.
     const text = product ?? (sku === undefined ? name : undefined);
     if (text === undefined) return;
     const key = nameKey(text);
@@ -40,8 +41,8 @@ export class StraySpellings {
   }
 
   /**
-   * Returns each stray spelling with the usual one. A spelling that the market already has never counts as the stray
-   * one.
+   * Returns each title that is spelt unusually, together with its usual spelling. A spelling that the market already
+   * has is never reported as the unusual one.
    */
   findStrays(): readonly StraySpelling[] {
     return this.#titlesWithStrayMarks.flatMap((title) => {

@@ -3,8 +3,8 @@
  * `Size`. The row is matched by its sku, or else by its name and options together. The other rows of the file affect
  * only what a new item is called.
  *
- * If only one row has a name, it becomes an item without a product. Such an item cannot have options, so they are
- * stored in its source record, for later imports to match.
+ * A row whose name no other row shares becomes an item without a product. Such an item cannot have options. So the
+ * row's options are stored in the item's import record (`ItemSource`), where later imports can match them.
  */
 import type { ItemSource } from "../../../features/imports/sources.ts";
 import { isRetired } from "../../../market/items/item-table.ts";
@@ -23,9 +23,14 @@ import type { CandidateItems } from "./source-lookup.ts";
 export interface TableMatch {
   /** The row, with the name of its matched item if there is one. */
   readonly row: ItemFileRow;
-  /** The source record to store with the item, by which later imports recognise its name and options. */
+  /**
+   * A record of the row's name and options. It is stored with the item, so that later imports can recognise the item.
+   */
   readonly source?: ItemSource | undefined;
-  /** Existing items that this new row may duplicate, unless each of them has its own row. */
+  /**
+   * Existing items of which this new row may be a duplicate. An item is ruled out if another row of the file matches
+   * it.
+   */
   readonly rivals?: readonly ItemRow[];
   /** A warning to show only if the row changes something. */
   readonly note?: string | undefined;
@@ -35,10 +40,16 @@ interface VariantSearch {
   readonly row: ItemFileRow;
   readonly variant: TableVariant;
   readonly found: CandidateItems;
-  /** The item name and product name that the row would get as a variant, and that product's variants in the market. */
+  /**
+   * `names` has the item name and the product name that the row would get as a variant. `variants`, below, has that
+   * product's existing variants.
+   */
   readonly names: TableVariant["plain"];
   readonly variants: readonly ItemRow[];
-  /** The product's variants, and the items without a product that came from rows of the same name. */
+  /**
+   * The existing items that may be the same article as the row: the product's variants, and items without a product
+   * that were imported from rows with the same name.
+   */
   readonly family: ReadonlySet<ItemRow>;
   readonly relatives: ItemsByOptionsMatch;
 }
@@ -53,8 +64,8 @@ export class TableMatcher {
   readonly #families = new WeakMap<CandidateItems, Map<string, ItemFamily>>();
 
   /**
-   * Matches a row to an item. Returns a question for the user if that is ambiguous, and `undefined` if the row
-   * describes a product.
+   * Matches a row to an item. If the match is ambiguous, returns a question for the user. Returns `undefined` if the
+   * row describes a whole product and not one of its variants.
    */
   match(row: ItemFileRow, variant: TableVariant, found: CandidateItems): TableMatch | string | undefined {
     const search = this.#prepareSearch(row, variant, found);
@@ -67,8 +78,8 @@ export class TableMatcher {
     if (row.isPool && variants.length > 0 && !isRetired(item))
       return `The row is ambiguous: it may describe the item ${quoted(item.name)}, or a stock that the variants of that name share. Give the variants quantities, or delete their rows.`;
     this.#matchedIds.add(item.id);
-    // An earlier import ignored the options column, and appended the sku to this item's name. Leave it without a
-    // product.
+    // Detect an item that an earlier import created while ignoring the options column, with the sku appended to its
+    // name. Such an item keeps its name, and does not join the product.
     if (
       bySku &&
       !productNameOf(item) &&
@@ -141,7 +152,8 @@ export class TableMatcher {
     // Several rows have this name and these options, so a code was appended to this row's name to make it unique.
     if (![variant.name, variant.plain.name].some((name) => isSameName(name, row.name)))
       return same.find((item) => row.coded && !this.#matchedIds.has(item.id) && !hasOtherSku(item, row));
-    // A row without a price cannot add an item, so it need not list all options.
+    // Prefer items with the same options as the row. A row without a price can only update an item, so it may also
+    // match while listing only some of the item's options.
     const [item, other] = same.length === 0 && row.priceMinor === undefined ? fewer : same;
     return other === undefined ? item : same.find(({ name }) => isSameName(name, names.name));
   }
@@ -173,7 +185,10 @@ export class TableMatcher {
     };
   }
 
-  /** Reserves and returns the row's source record, unless another item already has it. */
+  /**
+   * Returns the record by which later imports will recognise the row's item, and marks it as used. Returns `undefined`
+   * if another item already has the same record.
+   */
   #reserveSource({ variant: { stored }, found }: VariantSearch): ItemSource | undefined {
     const isStored = found.byHandle
       .get(stored.handle)

@@ -16,7 +16,7 @@ async function startShopWithBundles(t: TestContext, terms: object = {}) {
   return { ...shop, left };
 }
 
-test("if an item has coversBundles, buying it inside bundles cannot bypass its purchase limit or its sale date", async (t) => {
+test("with coversBundles, an item's purchase limit and sale date also apply when it is bought inside a bundle", async (t) => {
   const { ok, refused, world } = await startShopWithBundles(t, { availableFrom: futureTime });
   assert.partialDeepStrictEqual(await ok("GET /stocks/Pair"), {
     maxPerCustomer: 1,
@@ -34,7 +34,7 @@ test("if an item has coversBundles, buying it inside bundles cannot bypass its p
   await ok("POST /orders", orderForAnn({ Bundle: 10 }));
 });
 
-test("releasing, returning or cancelling a bundle frees exactly the purchase limit that it used, even if the items were edited since", async (t) => {
+test("giving back a bundle restores exactly the purchase allowance that it used, even after its items were edited", async (t) => {
   const { ok, left } = await startShopWithBundles(t, { maxPerCustomer: 5, coversBundles: false });
   const earlier = await ok("POST /holds", orderForAnn({ Bundle: 1 }));
   await ok("PATCH /stocks/LP", { coversBundles: true });
@@ -51,7 +51,7 @@ test("releasing, returning or cancelling a bundle frees exactly the purchase lim
   assert.equal(await left(), 5);
 });
 
-test("if a product has coversBundles, a multipack in that product counts once towards its limit, and its variants cannot leave it", async (t) => {
+test("a multipack counts once towards the purchase limit of its product, and variants cannot leave a product whose limit covers bundles", async (t) => {
   const { ok, refused, left } = await startShopWithBundles(t, {
     maxPerCustomer: null,
     coversBundles: false,
@@ -66,7 +66,7 @@ test("if a product has coversBundles, a multipack in that product counts once to
   assert.equal(await left(), 1);
 });
 
-test("the maxPerOrder of a retired, hidden component still limits its bundles, and the refusal does not name the component", async (t) => {
+test("a hidden component's maxPerOrder still limits its bundles, and the refusal does not reveal the component", async (t) => {
   const { ok, refused } = await startShopWithBundles(t, { retired: true, hidden: true, maxPerOrder: 3 });
   const refusal = await refused("max-quantity-exceeded", "POST /orders", orderForAnn({ Pair: 2 }));
   assert.partialDeepStrictEqual(refusal, { name: "Pair", requested: 2, available: 1 });

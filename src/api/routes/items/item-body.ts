@@ -123,8 +123,8 @@ function newItemSchema({ name, other }: TextSchemas): Reader<ItemDefinition & Wi
   return convert(body, (fields) => {
     const split = splitTerms(fields);
     if (split instanceof Invalid) return split;
-    // A new item has no settings to remove, so drop the nulls. But an explicit "no" must override the market's two
-    // defaults.
+    // `null` means "remove this setting", so a new item can ignore it. The exceptions are `requiresShipping` and
+    // `coversBundles`: there `null` becomes `false`, to override the market's default.
     const terms: ItemTerms = {
       ...Object.fromEntries(Object.entries(split.terms).filter(([, term]) => term !== null)),
       ...(split.terms.requiresShipping === null && { requiresShipping: false }),

@@ -24,7 +24,10 @@ export function changeItem(call: Call<ItemReference>): void {
   }));
 }
 
-/** Submits a new or changed item. `original` parses the body as rules version 1 did. */
+/**
+ * Reads the request's body with `schema`, and submits the command that adds or changes an item. `original` is the body
+ * parser of rules version 1, which is needed to recognise a repeat of a request from that time.
+ */
 function submitItemCommand<Body extends { readonly note?: string }>(
   call: Call,
   schema: Reader<Body>,
@@ -48,10 +51,12 @@ function submitItemCommand<Body extends { readonly note?: string }>(
 }
 
 /**
- * Replays the stored reply if this request repeats one from rules version 1. That version recognised a repeated item
- * change by its texts exactly as sent, whereas later versions normalise them first. So while such replies may still be
- * stored, the change is first submitted in the old form, which can only replay a reply and executes nothing. Calls
- * `otherwise` if there is no stored reply.
+ * Sends the stored reply if this request repeats one that was executed under rules version 1. Otherwise calls
+ * `otherwise`.
+ *
+ * Version 1 recognised a repeated item change by its texts exactly as sent, whereas later versions normalise them
+ * first. So while replies from version 1 may still be stored, the change is first submitted in the old form. In that
+ * form it can only replay a reply, and executes nothing.
  */
 function replayRulesV1Reply(
   call: Call,

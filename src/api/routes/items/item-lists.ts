@@ -57,8 +57,8 @@ export function listItems({
   const audience = callerAudience(http.caller);
   if (filters.sort === "sales" && audience === "public-without-figures")
     return rejectRequest(http, figuresHiddenProblem);
-  // While the rules version is unknown, the query includes hidden items, and `context.items` removes them from the
-  // reply.
+  // Ask the replica to leave out hidden items only if the market's rules version is known to support that. Otherwise
+  // `context.items` removes them from the reply.
   const isPublic = audience !== "staff" && hasRulesVersion(context.replicas.rules, integritySince);
   const list = buildItemsQuery(isPublic ? { ...filters, isPublic } : filters, context);
   if ("status" in list) return rejectRequest(http, list);

@@ -1,4 +1,4 @@
-/** The fields of requests that name an item's product, the items that it uses, and its locations. */
+/** The request fields for an item's links: its product, its components (if it is a bundle), and its locations. */
 
 import type { ItemEdit } from "../../../features/items/edit-fields.ts";
 import { itemId } from "../../../lib/units.ts";
@@ -116,7 +116,7 @@ export function readLinks({
   uses: used,
 }: LinkFields): Pick<ItemEdit, "product" | "uses"> | Invalid {
   if (chosen !== undefined && typeof name !== "string")
-    return invalid("options apply only to the variants of a product; add product");
+    return invalid("options apply only to the variants of a product; add the field product");
   return {
     ...(name !== undefined && {
       product: name === null ? null : { name, ...(chosen && { options: chosen }) },

@@ -76,7 +76,7 @@ describe("stock at several locations", { concurrency: true }, () => {
     await refused("location-not-found", "POST /holds", { ...bodyWithLines({ Shoe: 1 }), from: ["west"] });
   });
 
-  test("returned units go back to the location that the order took from last, unless the return names a location", async (t) => {
+  test("returned units go back to the last location that supplied the order, unless the return names a location", async (t) => {
     const { ok, where } = await startShopWithLocations(t);
     const { number } = await ok("POST /orders", bodyWithLines({ Shoe: 7 }));
     await ok(`POST /orders/${number}/return`, { lines: [{ line: 0, quantity: 1 }] });
@@ -133,7 +133,7 @@ describe("stock at several locations", { concurrency: true }, () => {
     );
   });
 
-  test("an import refuses an export in which a location's heading was renamed, and warns about an export from another market", async (t) => {
+  test("an exported file is refused on import if a location's column was renamed, and gets a warning if it is from another market", async (t) => {
     const [{ world }, other] = [await startShopWithLocations(t), await shopFor(t)];
     const exported = await (await fetch(`${world.url}/stocks?format=csv`)).text();
     const load = (body: string) =>

@@ -24,8 +24,8 @@ interface StockStream {
   readonly subject: WatchTarget;
   readonly pages: Set<WatchingPage>;
   /**
-   * The browser pages that wait for their first event, each with the number of the last round that began before it
-   * connected.
+   * The browser pages that have connected but have not had their first event. Each maps to the number of the last
+   * update round that began before it connected.
    */
   readonly joining: Map<WatchingPage, number>;
   stock: StockSnapshot | undefined;
@@ -151,8 +151,8 @@ export class LiveStreams implements BackgroundHooks {
   }
 
   /**
-   * Runs one round of stock updates. Unless `isUpdate` is set, it only serves new subscribers, and rereads no existing
-   * stream.
+   * Runs one round of sending current stock to live streams. If `isUpdate` is false, the round only serves new
+   * subscribers, and does not reread the stock of existing streams.
    */
   async #runRound(isUpdate: boolean): Promise<void> {
     const { lease, barriers, now } = this.#context;
@@ -182,8 +182,8 @@ export class LiveStreams implements BackgroundHooks {
   }
 
   /**
-   * Publishes the streams whose stock is known to be current at position `at`, and returns the streams that must be
-   * reread.
+   * Sends the known stock to each stream's subscribers if it is still current at log position `at`. Returns the other
+   * streams, whose stock must be read again.
    */
   #publishUnchangedStreams(at: Position | undefined, isLeased: boolean, isUpdate: boolean): StockStream[] {
     const { lease } = this.#context;
@@ -238,8 +238,8 @@ export class LiveStreams implements BackgroundHooks {
         targetNotFoundProblem(stream.subject),
         this.#replyHeaders(page, stream.atLeast, false),
       );
-    // Subscribers who connected during this round keep waiting: the item may have been created just before they
-    // connected.
+    // Subscribers who connected after this update round began are not refused: the item may have been created just
+    // before they connected, so they wait for the next round.
     stream.stock = undefined;
     this.#broadcastEvent(stream, endOfStreamEvent);
   }
@@ -250,8 +250,8 @@ export class LiveStreams implements BackgroundHooks {
   }
 
   /**
-   * Removes and returns the waiting subscribers who connected before this round began. Only for them is the round's
-   * result sure to include every change that they may already know of.
+   * Removes and returns the waiting subscribers who connected before the current update round began. Later subscribers
+   * must wait for the next round, because they may already know of a change that this round has missed.
    */
   #takeWaitingPages({ joining }: StockStream): readonly WatchingPage[] {
     const pages: WatchingPage[] = [];

@@ -179,14 +179,14 @@ describe("the live stock stream (GET /live)", { concurrency: true, timeout: 60_0
       await refused("malformed", `GET /live?${query}`);
   });
 
-  test("if a market serves its items at /live, the stream is still available at /api/-/live", async (t) => {
+  test("if a market's items are served at /live, the live stock stream is still available at /api/-/live", async (t) => {
     const { world, ok } = await shopFor(t, { config: { market: { ...stocks, resource: "live" } } });
     assert.equal((await ok("GET /live?limit=1")).length, 1);
     const page = await openLiveStream(`${world.url}/api/-/live?name=FishCo`);
     assert.deepEqual(await page.next(), stockEvent("FishCo", 1_000));
   });
 
-  test("ends all streams when the front-end stops", async (t) => {
+  test("all live stock streams end when the front-end stops", async (t) => {
     const { world, watch } = await startShopWithRareItem(t, leasedOptions);
     const page = await watch("name=Rare");
     const stopped = world.frontend.stop();

@@ -23,7 +23,10 @@ export interface PageEventSource {
 export interface WatchingPage {
   readonly http: NodeHttpContext;
   readonly source: PageEventSource;
-  /** Who may see the events. A stream that may include hidden items ends for anonymous callers once the market requires keys. */
+  /**
+   * Who may see the stream's events. If the market starts to require API keys, anonymous callers lose any stream that
+   * may include hidden items.
+   */
   readonly allow: AccessRule;
   readonly onClosed: (page: WatchingPage) => void;
   /** The response headers to send. Set by `begin`, and cleared once they are written. */
@@ -156,8 +159,8 @@ export class OpenPages {
       const lacking = caller.lacks(page.allow);
       if (lacking !== undefined) return this.refuse(page, lacking);
     }
-    // Cork the socket by hand. Otherwise Node would put off the system call until the time slice has ended.
-    // `response.cork` would make several system calls for one chunk.
+    // Cork and uncork the socket, so that the event is sent at once in a single system call. Without corking, Node
+    // would delay the write until the current synchronous code ends. `response.cork` would make several system calls.
     request.socket.cork();
     if (headers !== undefined) writeHead(http, headers);
     const isNew = page.sent !== source.event;

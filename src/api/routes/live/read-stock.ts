@@ -26,7 +26,7 @@ export interface StockSnapshot {
   readonly items: string | undefined;
   /** The items whose changes invalidate this result. */
   readonly dependencies: readonly ItemId[];
-  /** The positions at which the first and the last read were answered. One result may take several reads. */
+  /** The log positions at which the first and the last of the queries behind this result were answered. */
   readonly oldest: Position;
   readonly newest: Position;
 }

@@ -11,7 +11,8 @@ import { route } from "../../http/route.ts";
 import { string } from "../../http/schemas/replies.ts";
 
 /**
- * The back office's HTML, built by scripts/pages.ts. It embeds its content security policy, except what needs a header.
+ * The back office's HTML file, built by scripts/pages.ts. It contains its own content security policy, except for
+ * directives that work only in an HTTP header.
  */
 const pageFile = new URL("dist/office.html", programFolder);
 const pageHeaders = ["content-security-policy", "frame-ancestors 'none'", "referrer-policy", "no-referrer"];

@@ -65,7 +65,7 @@ describe("shipping of orders", { concurrency: true }, () => {
     assert.deepEqual(await shelf(), [3, 0, 3]);
   });
 
-  test("a sold bundle's components stay committed at their location until shipped, even if shipping is turned off for them later", async (t) => {
+  test("a sold bundle's components stay committed at their location until shipped, even if they no longer require shipping", async (t) => {
     const { ok, add, buy, shelf } = await startHoodieShop(t, 1);
     await ok("POST /locations", { name: "north" });
     await ok("PATCH /stocks/M", { location: "north", delta: 2 });
@@ -78,7 +78,7 @@ describe("shipping of orders", { concurrency: true }, () => {
     await ok("PATCH /stocks/M", { location: "north", onHand: 0, expected: 0 });
   });
 
-  test("a large order accepts only a limited number of partial fulfillments and returns, but its remaining units can still be shipped", async (t) => {
+  test("a large order allows only a limited number of partial shipments and returns, after which the rest can still be shipped", async (t) => {
     const { ok, refused, add, shelf } = await startHoodieShop(t);
     const uses = Array.from({ length: 9 }, (_, i) => ({ name: `Part${i}`, units: 1 }));
     for (const { name } of uses) await add(name, { quantity: 2_000 });
@@ -186,7 +186,7 @@ describe("exchanges", { concurrency: true }, () => {
     assert.deepEqual(await kinds("/orders/1/history"), ["order-placed"]);
   });
 
-  test("an exchange is checked against purchase limits by its net effect, also when the units go to another customer", async (t) => {
+  test("an exchange is checked against purchase limits by its net change in units, even if the new order is for another customer", async (t) => {
     const { ok, refused, buy, swap } = await startHoodieShop(t);
     await ok("PATCH /product-groups/Hoodie", { maxPerCustomer: 1 });
     await buy({ M: 1 }, { reference: "pay-1", metadata: { address: "1 High St" } });
@@ -209,7 +209,7 @@ describe("exchanges", { concurrency: true }, () => {
     await ok(...swap({ L: 1 }));
   });
 
-  test("an exchange can take back the units that it returns, but no further units that a waiting list is waiting for", async (t) => {
+  test("an exchange may buy the same units that it returns, but no additional units while a waiting list is waiting for them", async (t) => {
     const { ok, refused, buy, swap } = await startHoodieShop(t, 1);
     await buy({ M: 1 });
     await ok("POST /waiting-list", { name: "M", customer: "bob" });

@@ -146,7 +146,8 @@ export const api = featureApi({
   ],
   replies: {
     placed: {
-      // In a market without an operator token everybody may read every order, so the order needs no secret.
+      // An order's secret lets its holder read the order. Omit it if the market has no operator token, because
+      // everybody may then read every order.
       show: (state, { renderer, hasToken, idempotencyKeys }) =>
         renderer.placed(
           state.order,

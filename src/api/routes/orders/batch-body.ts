@@ -117,7 +117,8 @@ async function parseInParts(
     if (nesting.exceedsLimit(bytes.subarray(0, looked))) return undefined;
     isLast = looked >= bytes.length;
     const to = isLast ? bytes.length - end.length : nesting.lastMemberComma;
-    // No order ends in this part, because one order can be longer than a part. Read on.
+    // The bytes scanned in this step contain no end of an order, because an order can be longer than `partBytes`. Scan
+    // further.
     if (to < from) continue;
     const members = parseMembers(bytes, from, to);
     if (members === undefined) return undefined;

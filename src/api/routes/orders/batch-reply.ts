@@ -1,6 +1,7 @@
 /**
- * Builds the body of a batch's reply while its results arrive. The largest body has tens of megabytes. It is kept in
- * buffers, because the garbage collector would stop the thread to copy strings.
+ * Builds the reply body for a batch of orders, as the orders' results arrive. The body can have tens of megabytes. It
+ * is kept in buffers rather than strings, because the garbage collector blocks the thread while it copies large
+ * strings.
  */
 import { batchLimits } from "../../http/request/limits.ts";
 

@@ -6,7 +6,7 @@ import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import { views } from "../index.ts";
 import { BatchSubmission } from "./batch-submission.ts";
 
-test("each retry of a timed-out batch places more of its orders, even if replaying stored replies is as slow as placing orders", async () => {
+test("each retry of a timed-out batch places more of its orders, even if replaying the already placed ones is slow", async () => {
   const shop = openShop();
   let nowMs = 0;
   const context = {

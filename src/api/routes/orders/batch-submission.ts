@@ -31,7 +31,10 @@ export class BatchSubmission {
   readonly #actor: Actor | undefined;
   readonly statuses: ChangeStatus[];
   readonly reply: BatchReply;
-  /** If the caller sets this to a list before `run`, the numbers of the placed orders are added to it. */
+  /**
+   * An optional output. If the caller assigns an array before calling `run`, the placed orders' numbers are appended to
+   * it.
+   */
   orderNumbers: number[] | undefined;
   /** If set before `run`, this trace records the path of the batch's first order. */
   trace: TracedRequest | undefined;

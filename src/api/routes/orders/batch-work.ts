@@ -1,7 +1,9 @@
 /**
- * Estimates a batch's work (what its orders cost to apply) before the batch begins. One order line may take units of
- * twenty other items, at many locations. Only the market knows that, so the front-end asks the leader. A batch that
- * could not finish in time is refused, because each retry would spend its time on replaying the earlier replies.
+ * Estimates the processor time that a batch of orders needs, before the batch begins. One order line may take units of
+ * twenty other items, at many locations. The front-end does not know that, so it asks the leader.
+ *
+ * A batch that could not finish in time is refused. Retrying would not finish it either, because each retry would use
+ * up its time on replaying the earlier replies.
  */
 
 import type { EncodedOrders } from "../../../features/orders/encoded-orders.ts";
@@ -17,8 +19,8 @@ import { identifyRequest } from "../../http/writes/request-identity.ts";
 const integerCodec = varint();
 
 /**
- * Adds the cost of bundle components and locations to each order's work estimate. Resolves to an error if the batch
- * must not begin.
+ * Increases each order's estimated processing cost to account for bundle components and stock locations. Resolves to an
+ * error if the batch must be refused.
  */
 export async function addStockWork(
   context: ChangeContext,
@@ -27,7 +29,8 @@ export async function addStockWork(
   deadlineMs: number,
 ): Promise<Problem | undefined> {
   const { replicas, batchWindow } = context;
-  // Without a leader there is no need to ask: `identifyRequest` will refuse the batch at once.
+  // Skip the estimate if the market has no bundles or locations. Also skip it without a leader, because
+  // `identifyRequest` then refuses the batch at once.
   if (!replicas.hasParts || replicas.admission(context.now(), 0) === "leaderless") return undefined;
   const hasKey = headerValue(http.request, "idempotency-key") !== undefined;
   let work = 0;
@@ -63,8 +66,9 @@ function tooMuchWorkProblem(fitting: number): Problem {
 }
 
 /**
- * Whether an earlier request with this idempotency key was accepted, for example when the bundles were smaller. Such a
- * batch must not be refused now, because its client would then place the same orders again under new keys.
+ * Whether an earlier request with this idempotency key was accepted. The batch may have become too costly since then,
+ * for example because its bundles have grown. It must still not be refused, because its client would then place the
+ * same orders again under new keys.
  */
 async function wasBatchAcceptedBefore(
   context: ChangeContext,

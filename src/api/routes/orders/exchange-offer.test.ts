@@ -28,7 +28,7 @@ async function startShopWithOffer(t: TestContext) {
 }
 
 describe("an exchange that accepts the customer's own waiting-list offer", { concurrency: true }, () => {
-  test("an exchange for an offer takes the offered unit at the offered price, and the returned unit goes to the next waiting customer", async (t) => {
+  test("an exchange can use a waiting-list offer at the offered price, and the returned unit is offered to the next waiting customer", async (t) => {
     const { ok, add, refused, swap, offer } = await startShopWithOffer(t);
     await ok("PATCH /stocks/L", { priceMinor: 3000 });
     await ok("POST /sales", { name: "drop", items: ["L"], opensAt: "2030-01-01T00:00:00Z" });
@@ -47,7 +47,7 @@ describe("an exchange that accepts the customer's own waiting-list offer", { con
     await ok("POST /orders", { ...bodyWithLines({ S: 1 }), customer: "ann" });
   });
 
-  test("a refused exchange leaves the offer open, and after a successful one a payment for the same offer gets refund-due", async (t) => {
+  test("a waiting-list offer stays open after a refused exchange, and paying for it after a successful exchange gets refund-due", async (t) => {
     const { ok, refused, swap, offer } = await startShopWithOffer(t);
     const cheaper = { lines: [{ name: "L", quantity: 1, maxPriceMinor: 2499 }] };
     for (const wrong of [{ customer: "bob" }, bodyWithLines({ L: 2 }), bodyWithLines({ M: 1 }), cheaper])
@@ -61,7 +61,7 @@ describe("an exchange that accepts the customer's own waiting-list offer", { con
     });
   });
 
-  test("an exchange for an offer that has passed to the next customer is refused, and returns no units", async (t) => {
+  test("an exchange is refused, and returns no units, if its waiting-list offer has passed to the next customer", async (t) => {
     const { ok, refused, swap, offer } = await startShopWithOffer(t);
     await ok(`DELETE /holds/${offer}`);
     await refused("hold-released", ...swap());

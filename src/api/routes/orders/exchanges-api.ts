@@ -64,7 +64,9 @@ const newExchange = convert(object("an exchange", exchangeFields), (body) => {
   const { side: _, ...purchase } = order;
   const { differenceMinor, offer, note } = body;
   if (offer && purchase.sourcing)
-    return invalid("an offer already has its locations; leave out the choice of locations");
+    return invalid(
+      "the offer's units are already reserved at certain locations; leave out the fields from and split",
+    );
   return {
     request: {
       returned,

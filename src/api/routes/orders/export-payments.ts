@@ -16,12 +16,13 @@ import { neutralizeFormula } from "./orders-csv.ts";
 interface Payment {
   readonly kind: "payment" | "exchange" | "exchange-return" | RefundStep["kind"];
   readonly at: number;
-  /** 1 for payments. -1 for refunds and reversals of refunds, whose amounts are stored as money paid to the buyer. */
+  /**
+   * The factor that converts the amounts to money received by the shop. It is 1 for payments. It is -1 for refunds and
+   * their reversals, whose amounts are stored as money paid to the buyer.
+   */
   readonly sign: 1 | -1;
   readonly totalMinor: number;
-  /**
-   * The part of the total that was settled by an exchange's credit for returned goods, so that no money moved for it.
-   */
+  /** In an exchange, the part of the total that was paid with the credit for the returned goods, and not with money. */
   readonly creditMinor: number;
   readonly breakdown: RefundBreakdown;
   readonly refundReference?: string | undefined;
@@ -81,8 +82,8 @@ function amountCells({ sign, totalMinor, creditMinor, breakdown }: Payment): rea
 
 const paymentsLayouts = {
   /**
-   * The default layout. A refund's row has only its total, so that the other columns add up to the sales report's gross
-   * amounts.
+   * The default CSV layout. A refund's row shows only its total and leaves the other amount columns empty. Those
+   * columns then add up to the gross amounts in the sales report.
    */
   payments: {
     headings: amountHeadings,

@@ -39,7 +39,7 @@ const trackingBody = annotate(
 );
 
 interface OrderView extends Pick<typeof orderRouteOptions, "allow" | "reply"> {
-  /** Writes the order as JSON. By default the whole order is shown. */
+  /** Serializes an order as JSON for the reply. If omitted, the reply has all of the order's fields. */
   readonly show?: (history: OrderHistory) => string;
 }
 

@@ -161,7 +161,7 @@ test("a malformed new item is refused with the reason, and a valid one has surpl
   assert.deepEqual(readItemRequest(written), { ...item, title: "A red fox", topic: "woods" });
 });
 
-test("a malformed change of an item is refused with the reason, and a valid one becomes a command with only the changed fields", () => {
+test("a malformed request to change an item is refused with a reason, and a valid one yields a command with only the given fields", () => {
   assertRefused(readItemChange, [
     [
       [],
@@ -199,7 +199,8 @@ test("a malformed change of an item is refused with the reason, and a valid one 
 });
 
 /**
- * Test strings at and around the limits. Unpaired surrogates are left out, because JSON Schema cannot describe them.
+ * Sample strings at and around the validation limits. Unpaired surrogates are left out, because JSON Schema cannot
+ * describe them.
  */
 const sampleWords = ["tux", "", "7", "a\0", "é", "🦊".repeat(128), tooLongText];
 const arbitraryTexts = fc.constantFrom<unknown>(...sampleWords, 5, null);

@@ -70,7 +70,7 @@ test("searching orders with `q` matches their current metadata values and tracki
     assert.deepEqual(ascendingOrderNumbers(await ok(`GET /orders?q=${encodeURIComponent(q)}`)), numbers, q);
 });
 
-test("the `uses` filter finds orders of an item and of its bundles, and `shippingMissed` those placed before it required shipping", async (t) => {
+test("the `uses` filter finds orders of an item or its bundles; `shippingMissed` finds orders placed before the item required shipping", async (t) => {
   const { world, add, ok, refused } = await shopFor(t);
   await add("Shirt", { quantity: 20 });
   await add("LP", { quantity: 20, requiresShipping: true });
@@ -98,7 +98,7 @@ test("the `uses` filter finds orders of an item and of its bundles, and `shippin
   await refused("malformed", "GET /orders?shippingMissed=true");
 });
 
-test("an export includes every matching order, even if many follow a long range without matches", async (t) => {
+test("an export of orders includes all matches, even if they come after a long run of orders that do not match", async (t) => {
   const { world, add, ok } = await shopFor(t);
   await add("Ticket", { quantity: 9 });
   for (const customer of ["bob", "bob", "ann", "ann", "ann"])

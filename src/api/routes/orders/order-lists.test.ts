@@ -65,13 +65,13 @@ describe("listing orders (GET /orders)", () => {
     const { found, pages } = await numbers("limit=25");
     assert.deepEqual(found, all);
     assert.ok(pages >= 6, "pages are short");
-    // The front-end keeps searching after an empty page, so the client sees none.
+    // The front-end skips pages without matches, so the client gets the result in one page.
     assert.deepEqual(await numbers("customer=rare"), { found: [7], pages: 1 });
     assert.deepEqual((await numbers("customer=nobody")).found, []);
     world.market.scannedRowsMax = Number.POSITIVE_INFINITY;
   });
 
-  test("a page of orders shows one consistent state, even if orders are placed and cancelled between its partial reads", async () => {
+  test("a page of orders shows one consistent state, even if orders are placed and cancelled while it is being read", async () => {
     const { market, replicas } = world;
     const hold = (): void => {
       for (const replica of replicas) {
@@ -128,11 +128,11 @@ describe("listing orders (GET /orders)", () => {
     });
     await until("the refusals", () => replies.length >= 3);
     for (const reply of replies)
-      assert.match(reply, /^HTTP\/1.1 503 .*retry-after: 1.*orders have priority/s);
+      assert.match(reply, /^HTTP\/1.1 503 .*retry-after: 1.*placing orders has priority/s);
     assert.equal((await world.post("/orders", fish)).status, 200);
     for (const replica of world.replicas) replica.releaseLists();
     await until("all replies", () => replies.length === accepted + 3);
-    // On a busy machine the last ones in the queue may reach their deadline.
+    // Not all accepted list requests need to succeed: on a busy machine, the last ones in the queue may time out.
     const listed = replies.filter((reply) => reply.startsWith("HTTP/1.1 200")).length;
     assert.ok(listed > listLimits.concurrent && listed <= accepted, `${listed} lists`);
     for (const socket of sockets) socket.destroy();

@@ -48,7 +48,10 @@ interface PendingOrdersRead {
   readonly filter: Extract<ListQuery, { kind: "orders" }>;
   readonly consistency: Consistency;
   readonly http: NodeHttpContext;
-  /** The lowest position at which an earlier partial search for this page found no orders. */
+  /**
+   * Set if earlier queries for this page ran out of time without finding an order. It is the lowest log position at
+   * which they read.
+   */
   readonly emptyAt?: Position;
 }
 
@@ -75,8 +78,8 @@ export class OrderLists {
   list({ http, query, consistency }: Call<undefined, ValuesOf<typeof orderFilters>>): void {
     const { limit = requestLimits.pageDefault, consistency: _, atLeast, ...conditions } = query;
     const buyer = http.caller.actor?.buyer;
-    // The `checkout` scope may look up orders by customer or reference. Listing all orders needs the `read` scope, and
-    // so does the `uses` filter, because it reveals hidden items.
+    // A caller with the `checkout` scope may look up orders by customer or reference. Listing all orders needs the
+    // `read` scope. The `uses` filter also needs the `read` scope, because it can reveal hidden items.
     const isLookUp = (buyer ?? query.customer ?? query.reference) !== undefined && query.uses === undefined;
     const refused =
       otherCustomerProblem(http, query.customer) ??
@@ -153,8 +156,9 @@ export class OrderLists {
   }
 
   /**
-   * Returns the request's `after` if that order may have been lost in a restore, because it is newer than the backup.
-   * Stale reads are not checked, because their client may know newer orders than the replica that answers.
+   * Returns the order number in the request's `after` parameter if a restore may have lost that order, because it is
+   * newer than the backup. Returns undefined for stale reads, whose client may rightly know orders that the answering
+   * replica lacks.
    */
   #possiblyLostOrder({ filter: { after }, consistency }: PendingOrdersRead): OrderNumber | undefined {
     if (after === undefined || consistency.stale) return undefined;

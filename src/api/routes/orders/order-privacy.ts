@@ -27,8 +27,8 @@ const malformedSecretProblem = malformed(
 );
 
 /**
- * Removes the customer's texts from an order, and all adjustment labels except those of taxes, because they may be
- * promotion codes.
+ * Removes the customer's personal data from an order. Also removes the labels of adjustments other than taxes, because
+ * a discount's label may be a promotion code.
  */
 export function redactForStrangers(state: OrderState): OrderState {
   const order = withoutCustomer(state.order);

@@ -48,14 +48,15 @@ describe("reading an order through a front-end that has a lease", () => {
   });
   afterEach(() => freezeReplicasAt(world.replicas, undefined));
 
-  test("with a lease, a cancelled order is never shown as active even if followers lag, mostly without a read barrier", async () => {
+  test("with a lease, a cancelled order is never shown as active even if followers lag, and most reads need no check with the leader", async () => {
     const leader = present(world.replicas[2], "the leader");
     await until("a lease is held", () => leader.leases.sessionsBegun > 0);
     const { path, before } = await placeAndCancelOrder(world);
     freezeReplicasAt(world.replicas.slice(0, 2), before);
     const { barrierCount: barriers } = leader;
     for (let i = 0; i < 6; i++) assert.deepEqual(statusAndAge(await world.get(path)), freshlyCancelled);
-    // A few barriers are allowed: the front-end falls back to one if a replica is slow to answer.
+    // Some reads may still need a leadership check (barrier), because the front-end falls back to one if a replica is
+    // slow to answer.
     assert.ok(leader.barrierCount - barriers < 6, `${leader.barrierCount - barriers} barriers`);
   });
 
@@ -69,7 +70,7 @@ describe("reading an order through a front-end that has a lease", () => {
 describe("reading an order through a front-end that has no lease", () => {
   const world = shareWorld({ replicas: 3 });
 
-  test("without a lease, the front-end uses a read barrier, so that a cancelled order is never shown as active", async () => {
+  test("without a lease, the front-end checks with the leader before reading an order, so a cancelled order is never shown as active", async () => {
     const leader = present(world.replicas[2], "the leader");
     const { path, before } = await placeAndCancelOrder(world);
     freezeReplicasAt(world.replicas.slice(0, 2), before);
@@ -86,7 +87,7 @@ describe("reading an order through a front-end that has no lease", () => {
     assert.deepEqual(statusAndAge(await reading), freshlyCancelled);
   });
 
-  test("without a leader, an uncancelled order is shown with an Age header, and an unknown order gets 503 rather than 404", async () => {
+  test("without a leader, an order that may since have been cancelled is shown with an Age header, and an unknown order gets 503, not 404", async () => {
     const { path, before } = await placeAndCancelOrder(world);
     world.replicas[2]?.lead(1, undefined, false);
     await until("nobody leads", () =>

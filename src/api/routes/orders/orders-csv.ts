@@ -90,7 +90,7 @@ function formatSourceLocations({
 }
 
 export interface CsvOptions extends OptionalColumns {
-  /** Keep all texts as clients wrote them, including formulas. */
+  /** If set, texts are exported exactly as clients wrote them, even if a spreadsheet would run them as formulas. */
   readonly raw?: boolean;
   readonly skus?: Skus;
   /** The number of decimal places in amounts. Defaults to that of the currency. */

@@ -42,7 +42,7 @@ test("a parcel can ship from any location that has its units", async (t) => {
   };
 
   await t.test(
-    "a parcel shipped from a location first takes its own order's units that are booked there",
+    "a parcel uses the units that its own order has booked at the shipping location, without rebooking any others",
     async () => {
       await stock(1, 1);
       const order = await buy(2);
@@ -56,7 +56,7 @@ test("a parcel can ship from any location that has its units", async (t) => {
   );
 
   await t.test(
-    "if another parcel took an order's booked unit, the order ships from the location that still has a unit",
+    "if an order's booked unit was shipped for another order, the order ships from the location that still has a unit",
     async () => {
       for (const body of [{ location: "north" }, {}]) {
         const { b } = await crossed();
@@ -69,7 +69,7 @@ test("a parcel can ship from any location that has its units", async (t) => {
   );
 
   await t.test(
-    "if another parcel took an order's booked unit, cancelling the order restocks or writes off the unit at the other location",
+    "if an order's booked unit was shipped for another order, cancelling the order restocks or writes off the substitute unit at its own location",
     async () => {
       await ok(`${(await crossed()).b}/cancel`);
       await expect([1, 0], [1, 0]);
@@ -91,7 +91,7 @@ test("a parcel can ship from any location that has its units", async (t) => {
   );
 
   await t.test(
-    "a delivery to a location replaces the unit that a parcel took from another order there, which frees the unit elsewhere",
+    "if an order's booked unit was shipped for another order, restocking that location frees the substitute unit at the other location",
     async () => {
       await crossed();
       await ok(`PATCH /stocks/${name}`, { delta: 3, location: "south" });
@@ -100,7 +100,7 @@ test("a parcel can ship from any location that has its units", async (t) => {
   );
 
   await t.test(
-    "importing a correct stock count changes nothing after a parcel took another order's unit",
+    "importing a correct stock count changes nothing, even after a unit booked for one order was shipped for another",
     async () => {
       await crossed();
       const body = `name,location,on hand\n${name},north,1\n${name},south,0\n`;
@@ -114,7 +114,7 @@ test("a parcel can ship from any location that has its units", async (t) => {
   );
 
   await t.test(
-    "if a parcel takes a held unit, releasing the hold offers the waiting list the unit at the other location",
+    "if a held unit was shipped for an order, releasing the hold offers its substitute at the other location to the waiting list",
     async () => {
       await stock(1, 1);
       const order = await buy();
@@ -132,7 +132,7 @@ test("a parcel can ship from any location that has its units", async (t) => {
   );
 
   await t.test(
-    "shipping a bundle from a not-for-sale location puts the units that were booked for it back on sale",
+    "shipping a bundle from a location that does not sell frees the units that were booked for it at other locations",
     async () => {
       await stock(1, 1, 5);
       await add("Pair", { uses: [{ name, units: 2 }] });

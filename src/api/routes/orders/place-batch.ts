@@ -48,8 +48,8 @@ export function placeBatch(call: Call): void {
     throw error;
   };
   const place = async (bytes: Buffer): Promise<void> => {
-    // A batch whose client has disconnected gets no extra time for having queued, because its retry may be queued
-    // behind it.
+    // Time spent in the queue normally extends a batch's deadline. It does not if the client has disconnected, because
+    // the client's retry may be waiting behind this batch.
     const turnMs = isAbandoned ? http.startedMs : context.now();
     await new Promise<void>((resolve) => whenIdempotencyKeyReadable(context, http, resolve));
     const batch = await readBatchBody(bytes, context.batchWindow.pause, (order) =>

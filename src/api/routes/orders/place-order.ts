@@ -14,7 +14,7 @@ const sellOrdersForbiddenProblem = problem(
   "Orders of type sell need a key with the scopes checkout and stock.",
 );
 
-/** The features that an order or batch uses which need a certain rules version or permission. */
+/** Which optional features an order or batch uses. Each of them requires a minimum rules version or a permission. */
 export interface OrderTraits {
   readonly namesSku: boolean;
   readonly namesLocations: boolean;
@@ -59,8 +59,8 @@ export function ordersProblem(
     (hasAdjustments ? caller.lacks(allowOperators("checkout")) : undefined);
   if (refused !== undefined) return refused;
   if (context.config.guardsSells !== true || !sells) return undefined;
-  // Refuse strangers explicitly: a market without an operator token may have been switched to open access since it
-  // started.
+  // Refuse strangers explicitly, because the permission check alone may let them through: a market without an operator
+  // token may have been switched to open access since it started.
   return (
     caller.lacks(allowOperators("stock")) ??
     (caller.actor === undefined ? sellOrdersForbiddenProblem : undefined)

@@ -1,6 +1,6 @@
 /**
- * The request field `restockField`. With `false`, a return, cancellation or release writes its units off instead of
- * restocking them.
+ * The `restock` field of a request that returns units, cancels an order or releases a hold. With `false`, the units are
+ * written off instead of going back into the stock.
  */
 import { flag } from "../../http/schemas/fields.ts";
 import { describe, optional } from "../../http/schemas/reader.ts";

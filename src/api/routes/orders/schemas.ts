@@ -64,7 +64,10 @@ const orderLineSchema = namedSchema(
   ),
 );
 
-/** The schemas of the required and the optional fields that `Renderer.purchase` writes. */
+/**
+ * The schemas of the fields that orders and holds have in common (see `Renderer.purchase`): first the required fields,
+ * then the optional ones.
+ */
 export const purchaseRequiredFields = {
   lines: array(orderLineSchema),
   total: describe("In the currency's main unit.", decimal),
@@ -80,7 +83,7 @@ export const purchaseOptionalFields = {
   customer: string,
 };
 
-/** The fields of an order in replies. The order number appears under each of its field names. */
+/** The fields that every order has in a reply. The order number appears twice, as `number` and `order_number`. */
 const orderRequiredFields = {
   number: integer,
   order_number: describe("The same as `number`.", integer),

@@ -1,4 +1,4 @@
-/** Reads the orders that are still to ship, and finds the shelves that have their units. */
+/** Reads the orders that have not been fully shipped, and decides from which stock location to pick their units. */
 import { type PackingOrder, packingOrder } from "../../../market/changes/packing-order.ts";
 import { onHand, stockByLocation } from "../../../market/items/item-stock.ts";
 import type { ItemRow, OrderState } from "../../../market/tables/rows.ts";
@@ -11,14 +11,14 @@ export const readUnshippedOrders = (reads: TableReads, conditions: OrderConditio
   reads.orders(toOrderSelection({ ...conditions, fulfillment: ["unfulfilled", "partial"] }));
 
 /**
- * Decides from which location to pick each unit of a list of orders. Normally that is the location where the unit is
- * booked. If other parcels have already taken that location's units, another location supplies them.
+ * Decides from which location to pick each unit for a list of orders. Normally that is the location recorded in the
+ * order. If earlier shipments have taken the units from there, another location supplies them.
  */
 export class StockPicker {
   readonly #reads: TableReads;
   /**
-   * For each item, the locations whose shelf differs from what is booked there, with how many more units each can
-   * supply.
+   * For each item, the locations whose physical stock differs from the units assigned to them. `left` is how many more
+   * units can be picked there.
    */
   readonly #shelvesByItem = new Map<
     number,
@@ -29,7 +29,10 @@ export class StockPicker {
     this.#reads = reads;
   }
 
-  /** Returns the orders with a pick location for each part, and the rows of all their items. */
+  /**
+   * Assigns a stock location to every unit that these orders still have to ship. Returns the orders with those
+   * locations, and the rows of all their items.
+   */
   async pick(states: readonly OrderState[]) {
     const orders = states.map(packingOrder);
     const ids = orders.flatMap(({ lines, parts }) => [...lines, ...parts].map(({ id }) => id));
@@ -61,7 +64,8 @@ export class StockPicker {
       missing -= quantity;
       return quantity === 0 ? [] : { ...part, quantity, location: shelf.location };
     });
-    // If the units do not add up, the item and the order were read at different moments. Keep the booked location then.
+    // If the locations have too few units, the item's stock and the order were read at different moments. In that case
+    // keep the location that the order records.
     return missing === 0 ? found : [part];
   }
 }

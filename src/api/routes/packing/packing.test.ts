@@ -4,7 +4,7 @@ import { BazaarClient } from "../../../client/client.ts";
 import { bodyWithLines, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
 import { addKey, bearer } from "../access/access.test-support.ts";
 
-test("the /to-ship routes, used by warehouse staff whose API key has only the `fulfill` scope", async (t) => {
+test("warehouse staff can use the /to-ship routes with an API key that has only the `fulfill` scope", async (t) => {
   const { ok, add, refused, world } = await shopFor(t);
   const { secret } = await addKey(world, "fulfill");
   const packer = bearer(secret);
@@ -67,7 +67,7 @@ test("the /to-ship routes, used by warehouse staff whose API key has only the `f
   );
 
   await t.test(
-    "the list of orders to ship has only the unshipped units that require shipping, and marks fully refunded orders",
+    "the list of orders to ship shows only units that still have to be shipped, and marks fully refunded orders",
     async () => {
       const { orders, next = "" } = await client.ordersToShip({ limit: 1 });
       assert.deepEqual(
@@ -152,7 +152,7 @@ test("the /to-ship routes, used by warehouse staff whose API key has only the `f
   );
 
   await t.test(
-    "the shipping export names another location for an order whose booked unit a different parcel took",
+    "the shipping export lists another location for an order if a different order's parcel took the unit booked for it",
     async () => {
       await ok("POST /locations", { name: "south" });
       await add("Mug", { quantity: 1, requiresShipping: true });
@@ -166,7 +166,7 @@ test("the /to-ship routes, used by warehouse staff whose API key has only the `f
   );
 
   await t.test(
-    "a partly exchanged order counts as fully refunded once the rest is refunded, unless it still has a free item to ship",
+    "a partly exchanged order counts as fully refunded once its remaining amount is refunded, unless it still has a free item to ship",
     async () => {
       await add("Sticker", { quantity: 5, priceMinor: 0, requiresShipping: true });
       const [refunded, gift] = [await buy({ LP: 2 }), await buy({ LP: 1, Sticker: 1 })];

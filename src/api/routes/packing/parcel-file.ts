@@ -19,7 +19,7 @@ const headerRowsMax = 20;
 export interface ParcelRow {
   readonly fileLine: number;
   readonly order: OrderNumber;
-  /** Absent if the row's units have not been shipped yet. */
+  /** The parcel's tracking number. Absent if the row's units have not been shipped yet. */
   readonly tracking?: string;
   readonly location?: string;
   /** If absent, the row covers all of the order's unshipped units. */

@@ -25,8 +25,8 @@ const taxSchema = reply(
 );
 
 /**
- * The schema of an amount of money in the report. These amounts are absent before rules version 9, and `taxes` before
- * version 10.
+ * The schema of an optional amount of money in the report. Markets before rules version 9 report none of these amounts.
+ * The `taxes` field below needs version 10.
  */
 const optionalAmount = (meaning: string) => optional(describe(meaning, integer));
 const paymentFields = {

@@ -17,7 +17,10 @@ export interface TimeZone {
   offsetAt(quarter: number): number;
 }
 
-/** Only zone names are allowed, because Intl would also accept an offset of any number of minutes. */
+/**
+ * Matches the name of a time zone. It excludes numeric offsets such as "+01:07", which Intl would accept although they
+ * are not multiples of 15 minutes.
+ */
 export const zoneNamePattern = /^[A-Z][\w/+-]{1,63}$/;
 
 /** Looks up a time zone by its IANA name. Returns undefined if there is no such zone. */

@@ -79,7 +79,7 @@ test("a report without a date range covers today", async () => {
   assert.equal(periods.length, 24);
 });
 
-test("a sales report can cover 1,096 days, or 92 by hour, and longer or malformed ranges get 400 with advice", async () => {
+test("a sales report covers at most 1,096 days, or 92 days if hourly, and a longer or malformed range gets 400 with advice", async () => {
   assert.equal((await fetchReport("from=2027-01-01&to=2029-12-31")).periods.length, 1_096);
   assert.equal((await fetchReport("from=2027-07-01&to=2027-09-30&by=hour")).periods.length, 92 * 24);
   for (const [query, message] of [
@@ -108,6 +108,6 @@ test("sales reports and order histories get 503 while a replica runs an older ve
   for (const path of ["/reports/sales", "/orders/0/history"]) {
     const answer = await older.get(path);
     assert.deepEqual(statusAndReason(answer), [503, "unavailable"]);
-    assert.match(answer.body.error?.message ?? "", /when all of its order replicas run this version/);
+    assert.match(answer.body.error?.message ?? "", /order replicas still run an older version/);
   }
 });

@@ -83,8 +83,8 @@ export class RevenueReports {
 }
 
 /**
- * Computes the amounts paid and refunded. Revenue is net of returns, so the value of returned goods is added back to
- * it.
+ * Computes the amounts that buyers paid and were refunded. Revenue excludes returned goods, so their value is added
+ * back to get the amount paid.
  */
 function renderPayments(
   { revenueMinor, returnedMinor }: RevenueTotals,

@@ -57,7 +57,7 @@ describe("waiting lists for sold-out items", { concurrency: true }, () => {
     assert.deepEqual([customer, reference, await ok("GET /waiting-list")], ["cy", "w3", []]);
   });
 
-  test("a restock makes at most 100 offers at once, and keeps enough units for the other waiting customers until the next tick", async (t) => {
+  test("a restock makes at most 100 offers per tick, and reserves units for the customers who are still waiting", async (t) => {
     const { ok, refused, join, restock, offered, world } = await startShopWithSoldOutItem(t);
     const names = Array.from({ length: 105 }, (_, i) => `c${i}`);
     for (const name of names) await join(name);
@@ -185,7 +185,7 @@ describe("a customer's place in a waiting list", { concurrency: true }, () => {
     assert.equal((await ok(`POST /holds/${id}/confirm`)).customer, "ann");
   });
 
-  test("while offers are paused, customers whose offers are released keep their places, and nobody else can buy those units", async (t) => {
+  test("if an offer is released while offers are paused, its customer keeps their place and nobody else can buy the units", async (t) => {
     const { ok, send, refused, join, restock, offered, waiting, world } = await startShopWithSoldOutItem(t);
     const client = new BazaarClient({ url: world.url });
     t.after(() => client.close());
@@ -211,7 +211,7 @@ describe("a customer's place in a waiting list", { concurrency: true }, () => {
     assert.deepEqual(await waiting(), ["1 cy 1 Rare"]);
   });
 
-  test("a waiting-list place counts everybody ahead who waits for the same sold-out stock, except those waiting for retired items", async (t) => {
+  test("a customer's place counts everybody ahead who waits for the same stock, unless they wait for a retired item", async (t) => {
     const { ok, add, join, waiting } = await startShopWithSoldOutItem(t);
     await add("Hall", { quantity: 9 });
     for (const name of ["Adult", "Child"]) await add(name, { uses: [{ name: "Rare" }] });

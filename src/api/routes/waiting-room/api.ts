@@ -112,7 +112,10 @@ function renderSaleView(
   return renderSaleReply(context, audience === "staff" ? sale : { ...sale, ...visible }, time, more);
 }
 
-/** Returns the callback for a read of sales. It answers the request with the JSON or the error that `body` returns. */
+/**
+ * Returns a callback that answers the HTTP request once the sales have been read. `body` converts them to the
+ * response's JSON, or to an error.
+ */
 function salesReadResponder(
   { context, http }: Call,
   body: (found: FoundSales) => string | Problem,
@@ -168,8 +171,8 @@ function pollQueue({ context, http, parameter: name, body }: QueuePollCall, room
 }
 
 /**
- * Admits a customer past the queue. The ticket contains the customer's name, so it is added to the reply here, and
- * never stored in the log.
+ * Lets a customer skip the queue. Their admission ticket contains their name, which must stay out of the log. So the
+ * front-end adds the ticket to the reply itself.
  */
 function admitCustomer(
   call: Call<string, unknown, { readonly customer: string }>,

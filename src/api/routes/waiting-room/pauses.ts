@@ -1,6 +1,7 @@
 /**
  * Computes how many seconds a waiting buyer should pause before polling again. A long pause is allowed only if the sale
- * has an admission barrier ahead of the buyer: a promise that their rank will not be admitted before a certain time.
+ * has promised not to admit that buyer's place in the queue before a certain time. Such a promise is called an
+ * admission barrier.
  */
 import {
   firstAdmissibleTick,
@@ -10,26 +11,31 @@ import {
 import type { SaleView } from "../../../features/waiting-room/queries.ts";
 
 /**
- * A buyer's pause grows by one second for every so many buyers ahead. In a crowded sale the number is `perUnit` times
- * the available units, kept between `crowded` and `usual`, so that buyers poll less often when few units are left.
+ * A waiting buyer's polling interval grows by one second for every N buyers ahead. Normally N is `usual`. In a crowded
+ * sale, N is `perUnit` times the available units, clamped between `crowded` and `usual`, so that buyers poll less often
+ * when few units are left.
  */
 const placesPerSecond = { usual: 200, crowded: 50, perUnit: 0.1 } as const;
-/** At a sale's opening, the next polls of the buyers who came early are spread out to this many per second. */
+/**
+ * Buyers who arrived before a sale opens do not all poll at the moment of the opening. Their polls are spread out to
+ * this many per second.
+ */
 const openingPollsPerSecond = 5_000;
 /**
- * A long pause lasts a random share, in this range, of the time until the buyer can first be admitted. Assumption:
- * clock rates differ by at most 10 %.
+ * A long polling pause lasts a random fraction, in this range, of the time until the buyer can first be admitted. The
+ * maximum allows for clock rates that differ by up to 10 %.
  */
 const longPauseShare = { min: 0.65, max: 0.9 } as const;
 /**
- * Long pauses end this much earlier: the last known tick may be almost over, and the buyer's return must still reach
- * the leader.
+ * A long polling pause is shortened by this safety margin. The market's clock may be almost a second further than the
+ * last known tick, and news of the buyer's next poll still has to reach the leader.
  */
 const longPauseMarginSeconds = 2;
 
 /**
- * Returns the pause in seconds: `short`, or longer if an admission barrier allows it. `ageMs` is how long ago the
- * sale's state was requested from the leader, and `jitter` is a random number from 0 to 1.
+ * Returns how many seconds a buyer should wait before polling again. That is `short`, or longer if the sale has
+ * promised not to admit this `rank` until later. `ageMs` is how long ago the sale's state was requested from the
+ * leader, and `jitter` is a random number from 0 to 1.
  */
 function computePauseSeconds(
   { sale, ticks }: SaleView,
@@ -48,8 +54,8 @@ function computePauseSeconds(
 }
 
 /**
- * The pause for a buyer before the sale opens. Ranks are still secret then, so everybody is treated as the first in
- * line.
+ * Returns the seconds until a buyer's next poll, before the sale opens. The buyers' places in the queue are still
+ * secret then, so everybody is treated as first in line.
  */
 export function pauseBeforeOpening(view: SaleView, ageMs: number, jitter: number, opensIn: number): number {
   return computePauseSeconds(

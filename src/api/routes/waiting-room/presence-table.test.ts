@@ -6,7 +6,7 @@ import { type Presence, PresenceTable } from "./presence-table.ts";
 
 const salt = 0x9e37_79b9;
 
-test("the table of present buyers behaves like a plain Map, and counts them correctly, while a crowd arrives, leaves and returns", () => {
+test("the table of present buyers agrees with a plain Map while a crowd arrives, leaves and returns", () => {
   const [table, model, random] = [new PresenceTable(salt), new Map<number, Presence>(), seededRandom(3)];
   const lots = Array.from({ length: 40_000 }, () => Math.floor(random() * 2 ** 32));
   const [missed, threshold] = [2 ** 20, 2 ** 22];
@@ -37,7 +37,7 @@ test("the table of present buyers behaves like a plain Map, and counts them corr
   assert.equal(table.size, model.size);
 });
 
-test("when all buyers at the front of a long queue leave, the next count immediately lists the buyers behind them", () => {
+test("when all buyers at the front of a long queue leave, the next census finds the buyers behind them", () => {
   const table = new PresenceTable(salt);
   for (let rank = 0; rank < 20_000; rank++) table.set(rank, { rank, dueMs: 0, untilMs: rank });
   assert.deepEqual(

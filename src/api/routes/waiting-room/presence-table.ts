@@ -18,7 +18,7 @@ const initialCapacity = 64;
  * memory, because the operating system allocates pages only when they are first written.
  */
 const growthFactor = 128;
-/** Each count of the buyers also checks this many rows, and removes the buyers who have left. */
+/** Buyers who have left the queue are removed gradually: each call of `takeCensus` checks this many rows for them. */
 const rowsPerSweep = 8_192;
 
 export interface Presence {
@@ -83,14 +83,14 @@ export class PresenceTable {
   }
 
   /**
-   * Counts the buyers who are present, by rank. A buyer has left if their `untilMs` is before `nowMs`, or their rank is
-   * below `rankMin`.
+   * Counts the buyers who are still present, by their rank in the queue. A buyer counts as gone if their `untilMs` is
+   * before `nowMs`, or their rank is below `rankMin`.
    */
   takeCensus(nowMs: number, rankMin: number, threshold: number): Census {
     this.#removeDepartedBuyers(nowMs, rankMin);
     const census = this.#sampleAndCount(nowMs, rankMin, threshold);
-    // If all the sampled buyers have left or were admitted, the queue would wrongly seem empty, so count again with a
-    // new sample.
+    // Long queues are counted from a sample of the buyers. If everyone in the sample has left or was admitted, the
+    // queue would wrongly seem empty, so count again with a new sample.
     const listsNobody = census.isCut && (census.near.at(-1) ?? -1) < threshold;
     return listsNobody ? this.#sampleAndCount(nowMs, rankMin, threshold) : census;
   }

@@ -1,6 +1,6 @@
 /**
- * Simulates whole sales in virtual time and without a network: two front-ends' waiting rooms, the leader's pacing of
- * admissions, and the market's rules.
+ * Simulates whole sales in virtual time and without a network. It runs the waiting rooms of two front-ends, the
+ * leader's logic for when to admit buyers, and the market's commands.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -28,12 +28,18 @@ const opensAfterMs = 5_000;
 interface SaleScenario {
   readonly buyers: number;
   readonly units: number;
-  /** The fractions of buyers who leave before the opening (`early`), and who leave once they are admitted (`late`). */
+  /**
+   * `early` is the fraction of buyers who leave before the sale opens. `late` is the fraction who leave after they are
+   * admitted.
+   */
   readonly early?: number;
   readonly late?: number;
   /** The time from admission to order, during which the buyer does not poll. */
   readonly choosingMs?: number;
-  /** When a host dies. The leader loses its in-memory counts of the queue, and the first front-end disappears. */
+  /**
+   * The time at which a host dies. The leader then loses its in-memory counts of queued buyers, and the first front-end
+   * disappears.
+   */
   readonly hostDiesMs?: number;
   /** Simulates overload: the delay of buyers' polls grows over time, up to this value. */
   readonly backlogMs?: number;
@@ -41,7 +47,7 @@ interface SaleScenario {
   readonly outageMs?: readonly [number, number];
   /** If set, all buyers arrive within one second from this time. By default they arrive before the opening. */
   readonly burstMs?: number;
-  /** This many admitted buyers do not want the last unit. */
+  /** The number of admitted buyers who decline to buy when only one unit is left. */
   readonly declining?: number;
   readonly rules?: Partial<typeof barrierRules.first>;
   /** If set, buyers poll again after at most this many seconds, even if they were told to wait longer. */
@@ -166,7 +172,7 @@ test("the sale does not stall when most of the queue has left, before or after b
   assert.ok(seconds < 420 && admitted < 450, `${seconds} s, ${admitted} admitted`);
 });
 
-test("no extra buyers are admitted while admitted buyers are still choosing", () => {
+test("no extra buyers are admitted while admitted buyers are still deciding whether to order", () => {
   assert.equal(simulateSale({ buyers: 300, units: 100, choosingMs: 50_000 }).admitted, 100);
 });
 
@@ -181,7 +187,7 @@ test("queued buyers are not treated as having left when overload delays all of t
   assert.ok(admitted < 180, `${admitted} admitted`);
 });
 
-test("a buyer who is late to poll still counts as present while the front-end has a backlog of requests, for up to ten minutes", () => {
+test("a buyer who misses a poll keeps counting as queued for up to ten minutes if the front-end has a backlog of requests", () => {
   const shop = openShop();
   const { market } = shop;
   const sale = { name: "drop", items: ["Äpfel"], products: [], admissionSeconds: 120, nonce, seedHash: "" };
@@ -209,7 +215,7 @@ test("a buyer who is late to poll still counts as present while the front-end ha
   assert.equal(countedAt(700_000, 500), 0);
 });
 
-test("after an outage of all front-ends, the first buyers to return do not cause the others to be skipped", () => {
+test("after an outage of all front-ends, queued buyers keep their turn even if buyers behind them poll again first", () => {
   assert.equal(simulateSale({ buyers: 600, units: 100, outageMs: [4_500, 50_000] }).admitted, 100);
 });
 
@@ -224,14 +230,15 @@ test("admissions speed up when admitted buyers keep declining the last unit", ()
 });
 
 /**
- * Settings under which a few hundred buyers get the long pauses of a large crowd. Admission barriers ignore the stock,
- * as if the units had been added after the barriers were set.
+ * Settings under which a few hundred buyers are told to poll as rarely as a large crowd would be. The leader's barriers
+ * (promises not to admit certain buyers before a given time) are set regardless of the stock, as if the units had been
+ * added later.
  */
 const crowdedRules = { barrierTicksMax: 300, farPollsPerTick: 0.5, unbarredPerUnit: 0, unbarredPerTick: 0.5 };
 
-test("the same buyers win a sale when they are told to poll rarely, even if processes die or their clients poll early", () => {
-  // The buyers arrive just before the leader sets admission barriers, so that nobody is admitted before the barriers
-  // exist.
+test("a sale has the same winners when buyers are told to poll rarely, even if processes die or buyers poll early", () => {
+  // The buyers arrive just before the leader next sets barriers (promises not to admit certain buyers before a given
+  // time). So nobody is admitted before the barriers exist.
   const sale = { buyers: 300, units: 240, burstMs: 8_000 };
   const namesOf = ({ winners }: ReturnType<typeof simulateSale>) => winners.map(({ name }) => name).sort();
   const expected = namesOf(simulateSale(sale));
@@ -251,7 +258,7 @@ test("the same buyers win a sale when they are told to poll rarely, even if proc
   }
 });
 
-test("if buyers were told not to poll until after the opening, nobody is admitted before they have returned", () => {
+test("a sale admits nobody until the buyers who were told to wait past its opening time have polled again", () => {
   const rules = { barrierEveryTicks: 2, earlyPollsPerTick: 0.5 };
   const { pauses, admitted, skipped, seconds } = simulateSale({
     buyers: 300,
@@ -263,7 +270,7 @@ test("if buyers were told not to poll until after the opening, nobody is admitte
   assert.deepEqual([admitted, skipped.length], [100, 0]);
 });
 
-test("a promise not to admit a rank before some tick is kept despite a stale admit command, a later promise and a restore", () => {
+test("a sale keeps its promise not to admit buyers from a given rank on before a given time, despite later commands and a restore", () => {
   const shop = openShop();
   const { market } = shop;
   const sale = { name: "drop", items: ["Äpfel"], products: [], admissionSeconds: 120, nonce, seedHash: "" };
@@ -286,7 +293,7 @@ test("a promise not to admit a rank before some tick is kept despite a stale adm
   assert.deepEqual(restored?.barriers, [{ rank: 0, until: market.ticks + 600 }]);
 });
 
-test("the leader marks a sold-out sale as having no queue, which unblocks the waiting list, even if a front-end has not reported", () => {
+test("the leader clears a sold-out sale's hasQueue flag without waiting for every front-end to report its queue", () => {
   const { market } = openShop();
   const run = (...commands: Parameters<typeof apply>[1]["commands"]) =>
     apply(market, { at: startTimeMs, commands }, new StoredRowCache(schema));

@@ -22,15 +22,15 @@ import { type Presence, PresenceTable } from "./presence-table.ts";
 import { createLotDrawer, deriveSaleSeed, issueTicket, type Ticket } from "./ticket.ts";
 
 /**
- * A buyer counts as having left when their next poll is overdue by this many seconds plus half of their pause. For a
- * long pause, half of the longest short pause is added instead.
+ * How many seconds a buyer's poll may be late before the buyer counts as having left the queue. Half of the buyer's
+ * polling interval is added to this. For that purpose, the interval is capped at `maxPollSecondsWithoutBarrier`.
  */
 const graceSeconds = 3;
-/** How many buyers' polls the room samples for each estimate of the delay that affects all buyers. */
+/** How many polls the waiting room samples for each estimate of how late all buyers' polls currently arrive. */
 const delaySampleSize = 100;
 /**
- * Once this many buyers are tracked, a new buyer is tracked only if their place in the queue is at most `nearPlaceMax`.
- * The table has spare rows for those.
+ * Once the waiting room tracks the presence of this many buyers, it adds only buyers near the front of the queue (up to
+ * place `nearPlaceMax`). The presence table has spare rows for them.
  */
 const trackedBuyersMax = 1_000_000;
 const nearPlaceMax = 40_000;
@@ -50,7 +50,10 @@ export interface QueuePlace {
 }
 
 export class WaitingRoom {
-  /** Lets the leader distinguish this room's reports from those of other rooms, including rooms of an earlier process. */
+  /**
+   * A random id for this instance. It lets the leader tell this instance's reports of waiting buyers from those of
+   * other front-ends, or of this front-end before a restart.
+   */
   readonly id = randomInt(2 ** 32);
   view: SaleView;
   /** When the leader last sent the sale's state, by the monotonic clock. */
@@ -60,12 +63,15 @@ export class WaitingRoom {
   readonly #signingKeys: RouteContext["idempotencyKeys"];
   readonly #drawLot: (customer: string) => number;
   /**
-   * The market's time minus this process's monotonic clock. The time that the leader reports lags by up to a tick, so
-   * the highest offset seen is the most accurate.
+   * The market's time minus this process's monotonic clock. The market's time, as the leader reports it, lags by up to
+   * a tick (about a second). So the highest offset seen is the most accurate.
    */
   #clockOffsetMs: number;
   readonly #present = new PresenceTable(this.id);
-  /** The estimated delay of all buyers' polls, as under overload. A buyer who is only this late has not left. */
+  /**
+   * An estimate of how late all buyers' polls currently arrive, for example under overload. This delay is allowed for
+   * before a buyer is considered to have left.
+   */
   #commonDelayMs = 0;
   #sampledDelaysMs: number[] = [];
 
@@ -104,16 +110,16 @@ export class WaitingRoom {
   }
 
   /**
-   * Handles one poll by a buyer, and returns their place. `customer` must be normalised with `customerKey`. `ticket` is
-   * the ticket that the buyer sent, if any.
+   * Handles one poll by a buyer, and returns their place in the queue. `customer` must be normalised with
+   * `customerKey`. `ticket` is the signed proof of their place from an earlier poll, if they sent one.
    */
   visit(customer: string, ticket: Ticket | undefined, nowMs: number): QueuePlace {
     const { sale, ticks, available, held, census } = this.view;
     const time = nowMs + this.#clockOffsetMs;
     const threshold = admissionThresholdOf(sale);
     const lot = this.#drawLot(customer);
-    // Before the opening, every buyer takes part in the lottery. That includes a buyer with a later ticket, issued by a
-    // front-end that had not yet heard that the opening was postponed.
+    // Buyers who arrive before the sale opens get their places by lottery. So does a buyer whose ticket says that they
+    // arrived after the opening: it came from a front-end that did not yet know that the opening was postponed.
     const isEarly = time < sale.opensAt && threshold === 0;
     const hasPlace = ticket !== undefined && !isEarly && !isPresaleAdmission(sale, ticket);
     const had = hasPlace && equalHash(ticket.sale, sale.nonce) ? ticket.arrival : undefined;
@@ -157,7 +163,8 @@ export class WaitingRoom {
       this.#markPresent(lot, place, this.#presenceDuringPause(rank, retryIn, nowMs), nowMs);
       return { ticket: issued, status, retryIn, sale: state, available, held, rank, place };
     }
-    // An admitted buyer may stop polling while choosing items, so keep them counted as present for that long.
+    // An admitted buyer may stop polling while choosing items. Count them as present for the time that this is expected
+    // to take.
     const choosing = sale.unitsPerBuyer === undefined ? sale.admissionSeconds / 2 : sale.admissionSeconds;
     const untilMs = nowMs + 1_000 * Math.max(2 + graceSeconds, isSoldOut ? 0 : choosing);
     this.#markPresent(lot, place, { rank, dueMs: Number.POSITIVE_INFINITY, untilMs }, nowMs);
@@ -181,8 +188,8 @@ export class WaitingRoom {
   }
 
   /**
-   * Records how late a buyer polled, and updates the estimate of the common delay. It uses the lower quartile of the
-   * sample, because buyers who have polled another front-end in between wrongly seem late here.
+   * Records how late a buyer polled, and updates the estimate of the delay that affects all buyers. The estimate is the
+   * lower quartile of the samples, because a buyer who has meanwhile polled another front-end wrongly seems late here.
    */
   #recordPollDelay(delayMs: number): void {
     if (delayMs < 0 || this.#sampledDelaysMs.push(delayMs) < delaySampleSize) return;
@@ -192,8 +199,8 @@ export class WaitingRoom {
   }
 
   /**
-   * Records a buyer as present. A customer with several tickets is counted once, at the best rank with which they still
-   * poll.
+   * Records that a buyer is still in the queue. A customer who polls with several tickets (places in the queue) is
+   * counted once, at the best of those places.
    */
   #markPresent(lot: number, place: number, presence: Presence, nowMs: number): void {
     const known = this.#present.get(lot);

@@ -13,8 +13,9 @@ const reportEveryMs = 500;
 /** An empty room is closed after this time without a request. */
 const roomIdleTimeoutMs = 10_000;
 /**
- * While the front-end has a backlog of requests, overdue buyers still count as present, but for at most this long. It
- * is limited because counting buyers who have really left slows the sale down.
+ * While the front-end is behind with its requests, a buyer whose poll is overdue still counts as present, because the
+ * poll may be in the backlog. This limits that grace period, because counting buyers who have really left slows the
+ * sale down.
  */
 const backlogMsMax = 600_000;
 
@@ -45,8 +46,9 @@ export class WaitingRooms implements BackgroundHooks {
   }
 
   /**
-   * Finds a sale's room, and calls `then` exactly once: immediately if the sale is known to be running. Otherwise it
-   * asks the leader, because a new sale may have the name of an ended one.
+   * Finds a sale's waiting room by the sale's name, and passes the result to `then`, exactly once. If the sale is known
+   * to be running, that happens immediately. Otherwise the leader is asked first, because a new sale may have reused
+   * the name of an ended one.
    */
   find(given: string, then: (found: RoomLookup) => void): void {
     const [name, nowMs] = [foldName(given), this.#context.now()];
@@ -81,8 +83,9 @@ export class WaitingRooms implements BackgroundHooks {
     const { idempotencyKeys, now, backlogSinceMs } = this.#context;
     const { room, waiting } = slot;
     Object.assign(slot, { askedMs: sentMs, isAsking: true, waiting: [] });
-    // Count buyers as of the start of the backlog, because an overdue buyer's poll may still be in it. If that buyer
-    // counted as gone, the leader would admit their rank without reserving a unit for them.
+    // If requests are backlogged, count the buyers who were present when the backlog began, because a buyer's overdue
+    // poll may be stuck in it. If that buyer counted as gone, the leader would admit them without reserving a unit for
+    // them.
     const caughtUpMs = Math.max(backlogSinceMs(), sentMs - backlogMsMax);
     const report = room && {
       sale: room.view.sale.id,
@@ -102,8 +105,8 @@ export class WaitingRooms implements BackgroundHooks {
         slot.room = typeof found === "object" && view?.sale.state !== "ended" ? found : undefined;
       slot.isAsking = false;
       for (const then of waiting) then(found);
-      // Requests that arrived during the query need another one if it found no room: the sale may have been created
-      // since.
+      // Answer the requests that arrived while the leader was being asked. If it found no running sale, ask again for
+      // them, because the sale may have been created in the meantime.
       if (slot.room !== undefined) for (const then of slot.waiting.splice(0)) then(slot.room);
       else if (slot.waiting.length > 0) this.#reportToLeader(name, slot, now());
       else this.#slots.delete(name);

@@ -99,7 +99,7 @@ test("an item cannot start using another item's stock while some of its own unit
   assert.equal(await why("PATCH /stocks/Adult", { uses: [{ name: "Hall", units: 2 }] }), "held");
 });
 
-test("a sale's `available` counts a stock that several of its bundles share only once, in whatever order they are listed", async (t) => {
+test("when several bundles in a sale use the same item, the sale's `available` counts that item's stock only once", async (t) => {
   const { ok, add } = await startShopWithImports(t);
   await add("Hall", { quantity: 5, retired: true });
   await add("Family", { uses: [{ name: "Hall", units: 4 }] });

@@ -50,7 +50,7 @@ describe("sales with a waiting room", { concurrency: true }, () => {
     await ok("POST /orders", rare);
   });
 
-  test("a buyer who joins before the opening gets a rank that anybody can verify from the published seed, and joining twice does not change it", async (t) => {
+  test("a buyer who joins the queue before the opening gets a lottery rank that the published seed proves, and joining again does not change it", async (t) => {
     const { ok, visit, waitFor, created, why, world } = await startShopWithSale(t, {
       items: ["Rare"],
       opensAt: "2026-01-01T00:01:00Z",
@@ -81,7 +81,7 @@ describe("sales with a waiting room", { concurrency: true }, () => {
     assert.ok((await visit({ customer: "bob" })).rank >= 2 ** 28);
   });
 
-  test("a sale's `admitsIn` says how long admissions wait for buyers on long polling pauses, after the opening was moved earlier", async (t) => {
+  test("after a sale's opening is moved earlier, `admitsIn` gives the seconds until all waiting buyers have polled and admissions can begin", async (t) => {
     const { ok, visit, beCounted, world } = await startShopWithSale(t, {
       items: ["Rare"],
       opensAt: "2100-01-01T00:00:00Z",
@@ -134,7 +134,7 @@ describe("sales with a waiting room", { concurrency: true }, () => {
     await waitFor("sold-out", { ticket });
   });
 
-  test("a paused sale admits nobody, and units that its queue needs are not offered to the item's waiting list", async (t) => {
+  test("a paused sale admits nobody, and keeps units for its queue instead of offering them to the item's waiting list", async (t) => {
     const { ok, waitFor, visit, beCounted, world, quantities } = await startShopWithSale(t);
     const { number } = await ok("POST /orders", { name: "Rare", quantity: 2 }, localTokenHeaders);
     const entry = await ok("POST /waiting-list", { name: "Rare", customer: "bob", quantity: 2 });

@@ -92,7 +92,7 @@ export const saleChange = annotate(
         return { kind: "reschedule-sale", opensAt: body.opensAt } as const;
       if (body.pacing !== undefined && body.opensAt === undefined)
         return { kind: "pace-sale", pacing: body.pacing } as const;
-      return invalid("give either opensAt or pacing");
+      return invalid("a change of a sale must have exactly one of the fields opensAt and pacing");
     },
   ),
   {

@@ -71,7 +71,8 @@ export interface Ticket extends Omit<Admission, "lot"> {
 }
 
 /**
- * Caches the last sale id (nonce) that was parsed from a ticket, because nearly all tickets belong to the same sale.
+ * Caches the last sale id parsed from a ticket (the sale's random `nonce`), because nearly all tickets belong to the
+ * same sale.
  */
 let lastNonce = { text: "", sale: parseHash("") };
 

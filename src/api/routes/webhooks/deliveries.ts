@@ -136,8 +136,8 @@ export class Deliveries {
   }
 
   /**
-   * Returns a function that reads the next page of changes. In an idle market, once it has caught up, it first waits
-   * for a new change or for this class's next periodic check.
+   * Returns a function that reads the next page of the change feed. If the last page was empty and the market is idle,
+   * that function does not poll: it first sleeps until a new change or the next periodic check wakes it.
    */
   #createPageReader(): (after: Position) => Promise<ChangePage | undefined> {
     let hasCaughtUp = false;
@@ -167,7 +167,8 @@ export class Deliveries {
       const running = this.#runningDeliveries.get(row.id);
       if (running !== undefined) {
         retryIfResumed(running, row);
-        // Keep only a newer secret: a read from a lagging replica must not bring back one that was rotated out.
+        // Adopt the row only if its secret is newer. A read from a lagging replica must not bring back a secret that
+        // was rotated out.
         if (currentSecretPosition(row) > currentSecretPosition(running.row)) running.row = row;
       } else if (row.failure?.isFinal === true) continue;
       else if (row.claim === undefined)
@@ -193,8 +194,8 @@ export class Deliveries {
   }
 
   /**
-   * Reports delivery progress to the market, claims new webhooks, and periodically renews the claims on this
-   * front-end's own.
+   * Reports the progress of deliveries to the market, and takes over the webhooks in `claims`. It also periodically
+   * renews this front-end's right to deliver to its webhooks.
    */
   async #reportProgress(claims: readonly WebhookReport[]): Promise<void> {
     const nowMs = this.#host.now();
@@ -220,7 +221,10 @@ export class Deliveries {
     if (claims.length > 0) [this.#nextRoundMs, this.#nextRenewalMs] = [nowMs, nowMs];
   }
 
-  /** Ends a delivery whose receiver wants no more changes, after the market has recorded that. */
+  /**
+   * Ends the delivery to a receiver that wants no more changes. Call it after the market has recorded the webhook's
+   * final failure.
+   */
   #endFailedDelivery({ webhook, error = "" }: Delivery): void {
     if (!this.#runningDeliveries.has(webhook)) return;
     this.#failedWebhookCount++;

@@ -118,7 +118,7 @@ function createDelivery(
   });
 }
 
-test("a failed delivery attempt is reported to the market only once, so that a later report cannot undo an operator's resume", async () => {
+test("a webhook's delivery failure is included in only one progress report to the market", async () => {
   let posts = 0;
   const post = async (): Promise<AttemptResult> => (++posts === 1 ? { kind: "delivered" } : failedAttempt);
   const delivery = createDelivery(marketWithOrders(), { post, wallClock: () => 0 });

@@ -2,8 +2,9 @@
  * Delivers changes to one webhook, in order: each is sent only after the receiver has accepted the previous one. So the
  * receiver may get a change twice, but never misses an earlier one.
  *
- * A change may wait for hours, and its customer may be erased meanwhile. So a change that names a customer is sent only
- * if it was read within the last `changeFeedLimits.freshMs`, and the reply to an erasure is delayed by the same time.
+ * A change may wait for hours, and its customer's data may be erased meanwhile. So a change with customer data is sent
+ * only if it was read within the last `changeFeedLimits.freshMs`. The reply to an erasure is delayed by the same time,
+ * so that no erased data is sent after that reply.
  */
 
 import { schema } from "../../../app/schema.ts";
@@ -65,8 +66,8 @@ export class Delivery {
   /** The time of the change that is being delivered, in Unix milliseconds. */
   #currentChangeAt: number | undefined;
   /**
-   * The changes from the last `readLatest`, keyed by id, and the time after which they must be read again before
-   * sending.
+   * A cache of the changes that `readLatest` last returned, keyed by id. After `untilMs` they must be read again before
+   * they are sent, because customer data may have been erased.
    */
   #recentlyRead = { untilMs: 0, changes: new Map<string, RenderedChange>() };
   #stopped = false;
@@ -99,8 +100,9 @@ export class Delivery {
   }
 
   /**
-   * Builds the progress report for the market. It has a failure only if that is new since the `last` report, because
-   * repeating an old failure would undo an operator's resume.
+   * Builds the report of delivery progress that is stored in the market. It includes a failure only if an attempt has
+   * failed since the `last` report. Repeating an old failure would mark the webhook as failing again after an operator
+   * has resumed it.
    */
   buildReport(last: AttemptCounts, releases: boolean): WebhookReport {
     const accepted = this.attemptCounts.delivered > last.delivered;
@@ -154,7 +156,8 @@ export class Delivery {
       if (error instanceof DecodeError) return false;
       throw error;
     }
-    // Reset the lag only after an empty page. A page with changes may be followed by more that are about as old.
+    // Reset the delivery lag only after an empty page, which shows that the webhook has caught up. After a page with
+    // changes, more changes of about the same age may be waiting.
     if (last === undefined) this.#currentChangeAt = undefined;
     this.#deliveredPosition = next;
     return last !== undefined;
@@ -212,8 +215,8 @@ export class Delivery {
 }
 
 /**
- * Whether a change has personal data. A note attached to it counts too, because notes are erased with the order's
- * customer.
+ * Whether a change in the feed contains a customer's personal data. A note attached to the change also counts as
+ * personal data, because erasing a customer erases the notes on their orders.
  */
 const namesCustomer = ({ row, change }: RenderedChange): boolean =>
   row.changes.some(

@@ -3,8 +3,8 @@ export const webhookLimits = {
   /** How often the front-end looks for webhooks to deliver to, and reports what it has delivered. */
   roundMs: 1_000,
   /**
-   * How often a front-end renews its claims on the webhooks that it delivers to, if it has nothing else to report. The
-   * market ends a claim after 15 seconds.
+   * Each webhook is claimed by one front-end, which makes its deliveries. This is how often that front-end renews its
+   * claim if it has no progress to report. A claim expires after 15 seconds.
    */
   renewMs: 5_000,
   /** How long a delivery waits before reading changes again, after a read found none. */

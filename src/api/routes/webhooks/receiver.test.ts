@@ -131,7 +131,7 @@ test("a webhook request is sent again on a new connection if the receiver has cl
   let requests = 0;
   const receiver = await startServerAndReceiver(t, (request, response) => {
     requests++;
-    // The second request on the first connection gets no reply.
+    // Drop the connection when it is reused for the second request, as if it had been closed while idle.
     if (requests === 2) request.socket.destroy();
     else response.end();
   });
@@ -161,7 +161,7 @@ test("a webhook request fails if no server listens, or if close() is called whil
 test("a webhook request times out if DNS or the receiver does not answer, or if the reply stalls", async (t) => {
   let requests = 0;
   const server = createServer((_, response) => {
-    // At first there is no reply, then one that does not end, then a good one.
+    // The first request gets no reply, the second a reply that never ends, and the third a complete one.
     if (++requests === 2) response.write("thanks");
     else if (requests === 3) response.end();
   });
@@ -197,7 +197,7 @@ test("a webhook request is never sent to a disallowed address, whether it is giv
     assert.deepEqual(await receiver.post("{}", {}), notAllowed, host);
   }
   assert.equal(connections, 0);
-  // The open connection's address is checked again, even if the lookup allowed it.
+  // Allow the address at the DNS lookup, but not when it is checked again on the open connection. Nothing must be sent.
   let asked = 0;
   const changing = { allows: () => ++asked === 1, lookup: resolvesTo("127.0.0.1") };
   const closed = new Promise((resolve) =>

@@ -55,7 +55,8 @@ export class Receiver {
       connecting = openAllowedConnection(this.#url, this.#options, (error, connection) => {
         // Clear the field only if it still holds this socket: a later attempt may have begun to connect already.
         if (this.#connectingSocket === connecting) this.#connectingSocket = undefined;
-        // The callback's type requires a connection, but Node itself omits it on errors.
+        // The cast is safe: on an error there is no connection, and Node's own code omits it then too, despite the
+        // callback's type.
         opened?.(error, connection as Socket);
       });
       this.#connectingSocket = connecting;
@@ -92,7 +93,8 @@ export class Receiver {
     const { promise, resolve } = Promise.withResolvers<AttemptResult | "connection-was-stale">();
     const { pathname, search, host } = this.#url;
     const sent = request({
-      // The agent opens the connections. `host` and `port` only serve as the key of the keep-alive connection.
+      // `#agent` decides where to connect. Node uses `host` and `port` here only to find a keep-alive connection to
+      // reuse.
       host: this.#url.hostname,
       port: this.#url.port,
       agent: this.#agent,

@@ -3,9 +3,9 @@ import type { Random } from "../../../lib/random.ts";
 import { webhookLimits } from "./limits.ts";
 
 /**
- * Returns the pause before the next retry. It equals the time for which the delivery has been failing, so pauses
- * roughly double. This needs no count of attempts, which a front-end that takes over would not know. Jitter keeps
- * several webhooks with the same receiver from retrying together.
+ * Returns the pause before a webhook delivery is retried. The pause equals the time for which the delivery has been
+ * failing, so it roughly doubles each time. It does not depend on a count of attempts, because another front-end may
+ * take over and would not know the count. Jitter keeps webhooks with the same receiver from retrying together.
  */
 export function retryPauseMs(failingMs: number, random: Random): number {
   const { firstPauseMs, longestPauseMs } = webhookLimits;

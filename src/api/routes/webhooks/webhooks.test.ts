@@ -83,7 +83,7 @@ async function rotateSecret(world: World, id: number, body = {}, headers = {}): 
   return answer.body.data as unknown as Webhook;
 }
 
-test("after a webhook's secret is rotated, deliveries are signed with both secrets during the overlap, and with only the new one if there is none", async (t) => {
+test("after a webhook's secret is rotated, deliveries are signed with both secrets, or with only the new one if the overlap period is 0", async (t) => {
   const world = await worldFor(t, { allowsPrivateWebhooks: true });
   world.market.wallClock = Date.now();
   const secrets: (string | undefined)[] = [];
@@ -126,7 +126,7 @@ test("after a webhook's secret is rotated, deliveries are signed with both secre
   await signedBy("2");
 });
 
-test("after a rotation, the example receiver that still has the old secret accepts deliveries during the overlap", async (t) => {
+test("after a secret rotation, the example receiver with the old secret still accepts deliveries while both secrets are valid", async (t) => {
   const world = await worldFor(t, { allowsPrivateWebhooks: true });
   world.market.wallClock = Date.now();
   const port = await choosePort();
@@ -161,7 +161,8 @@ test("a receiver that answered 410 Gone gets nothing until its webhook is resume
   assert.deepEqual([ids.length, (await listWebhooks(world))[0]?.status], [2, "failed"]);
   assert.match(await (await fetch(`${world.url}/metrics`)).text(), /bazaar_webhooks_failed\S* 1/);
   assert.equal((await world.post(`/webhooks/${id}/resume`, {})).status, 200);
-  // The receiver answers 410 once more. This time, resume the webhook as soon as the market has recorded the failure.
+  // The receiver answers 410 again, so the webhook fails a second time. Wait only until the market has stored that
+  // failure, and then resume the webhook at once.
   await until(
     "the next failure",
     () => ids.length === 3 && world.market.webhooks[0]?.failure?.isFinal === true,
@@ -176,7 +177,7 @@ for (const [status, what] of [
   [500, "a repeated attempt"],
   [204, "a change that has waited"],
 ] as const) {
-  test(`when ${what} is sent to a webhook, it omits a customer who was erased meanwhile, even if a follower lags`, async (t) => {
+  test(`a webhook delivery omits the data of a customer who was erased before it was sent, even if a follower lags: ${what}`, async (t) => {
     const world = await worldFor(t, { allowsPrivateWebhooks: true, replicas: 2 });
     const bodies: string[] = [];
     let first: ServerResponse | undefined;

@@ -63,7 +63,8 @@ interface StrippedNumber {
 /** Removes what only decorates a number: spaces and apostrophes between thousands, and a currency. */
 export function stripNumberFormatting(cell: string): StrippedNumber {
   const isPlain = /^[\x20-\x7e]*$/.test(cell);
-  // Superscript digits may be cents or a footnote, and normalisation would turn them into ordinary digits.
+  // Leave a cell with superscript digits unchanged. They may be cents or a footnote, and the normalisation below would
+  // turn them into ordinary digits.
   if (!isPlain && /\p{No}/u.test(cell)) return { number: cell, currency: undefined };
   // NFKC normalisation also turns full-width digits into ordinary ones, and no-break spaces into spaces.
   const text = (isPlain ? cell : cell.normalize("NFKC")).trim().replace(/^\u2212/, "-");

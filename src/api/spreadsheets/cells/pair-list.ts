@@ -5,7 +5,7 @@
 
 export interface Pair {
   readonly name: string;
-  /** Empty if the cell has only the name. */
+  /** The text after `=`. Empty if the pair has only a name. */
   readonly value: string;
 }
 

@@ -66,8 +66,8 @@ const possibleDatePattern = new RegExp(
  */
 export function isDateConvertedFrom(text: string, before: string): boolean {
   const format = (date: string): string => date.replace(/\d+/g, "0");
-  // If both have the same pattern of digits and separators, a person probably edited the text; a spreadsheet would have
-  // reformatted it.
+  // If `text` has the same pattern of digits and separators as `before`, a person probably edited it. A spreadsheet
+  // would have changed the format.
   if (!possibleDatePattern.test(before) || format(text) === format(before)) return false;
   return (dateWithMonthPattern.test(text) && /\d/.test(text)) || numericDatePattern.test(text);
 }

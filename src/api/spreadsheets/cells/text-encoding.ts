@@ -35,7 +35,10 @@ const binaryFileSignatures: readonly (readonly [start: string, what: string])[] 
 /** This many bytes are searched for the zero bytes of UTF-16. */
 const sampleBytes = 4_096;
 
-/** Detects UTF-16 without a byte order mark: separators, digits and line ends have a zero byte, always on the same side. */
+/**
+ * Detects UTF-16 without a byte order mark. ASCII characters, such as separators and digits, then have a zero byte:
+ * always at odd offsets in little-endian, and at even offsets in big-endian.
+ */
 function detectUtf16(bytes: Uint8Array): "utf-16le" | "utf-16be" | undefined {
   const sample = bytes.subarray(0, sampleBytes);
   const zeros = [0, 0];
@@ -105,8 +108,8 @@ const mojibakePatterns = [
   // Punctuation or symbols inside a word. Accented letters of MS-DOS, Mac OS and Eastern European code pages decode
   // like this: `K„se`, `£ódź`.
   /\p{L}[‚ƒ„…†‡ˆ‰‹‘“”•˜›¡¢£¤¥¦§¨©«¬®¯°±²³´µ¶·¸¹º»¼½¾¿×÷]\p{Ll}/u,
-  // Mac OS's é and ö decode to these letters. They are also common in Eastern European text, whose other letters would
-  // be wrong.
+  // In a Mac OS file, é and ö decode to these letters. They also indicate an Eastern European file, whose other
+  // accented letters Windows-1252 would get wrong.
   /[ŠšŽžŸ]/,
   // A capital with an accent after a small letter.
   /\p{Ll}[ŒÀ-ÖØ-Þ]/u,

@@ -4,8 +4,8 @@ import { openItemFile } from "../item-file.ts";
 import { readNamedColumns } from "./named-columns.ts";
 
 /**
- * Returns the heading that the import chooses for each item field, or its error. `named` are the user's own choices, in
- * the syntax of `--column`.
+ * Returns the column heading that the import chooses for each item field, or the import's error. `named` holds the
+ * user's own choices, in the syntax of `--column`.
  */
 async function chosenHeadings(
   file: string,
@@ -47,7 +47,7 @@ test('a heading with a word that changes its meaning, such as "Minimum stock" or
     assert.deepEqual(await chosenHeadings(`name,${heading}\nA,5\n`), { name: "name" }, heading);
 });
 
-test("a heading that is exactly a known name wins over a partial match, and two equal matches give an error that asks the user to choose", async () => {
+test("an exactly matching heading wins over a partial match, and a tie gives an error that asks the user to choose", async () => {
   assert.equal((await chosenHeadings("name,Qty available,Stock\nA,5,6\n")).quantity, "Stock");
   assert.match(
     await importProblem("name,Qty available,Qty on hand\nA,5,6\n"),

@@ -17,7 +17,10 @@ export interface TableSample {
 export interface ColumnChoice {
   /** Maps each item field that the table has to its column's index. */
   readonly columns: ReadonlyMap<ItemColumn, number>;
-  /** The index of `Product ID`, if a heading such as `Product Code/SKU` was preferred as the sku. */
+  /**
+   * The index of the column `Product ID`, if the table has one but another column, such as `Product Code/SKU`, was
+   * chosen as the sku.
+   */
   readonly idPlace?: number;
   /**
    * Set if the quantity column has only 0 and 1, under a heading such as `In stock`, so that its values may mean no and
@@ -70,7 +73,8 @@ export function chooseColumns(
     const rivals =
       column === "price" ? priceColumnIndexes(places, free, table) : bestMatchingColumns(places, table);
     const filled = rivals.filter((i) => nonEmptyCells(i, table.rows).length > 0);
-    // A discount column is not used as the price merely because the regular price column is empty.
+    // Normally an empty candidate column loses to a filled one. But a `Sale price` column may hold discounts, so it
+    // must not win merely because the regular price column is empty.
     const isDiscount = filled.some((i) => salePricePattern.test(normalizeHeading(headings[i] ?? "")));
     const [chosen, other] = isDiscount ? rivals : filled.length > 0 ? filled : rivals.slice(0, 1);
     if (chosen === undefined) continue;
@@ -132,8 +136,8 @@ function findProductIdColumn({ headings, meanings }: TableSample): number | unde
 }
 
 /**
- * Decides what a `Product` column means. It groups variants only if the file also has options or product-level terms of
- * sale. Otherwise it holds the item names.
+ * Decides what a `Product` column means. If the file also has columns for options or for a product's terms of sale, it
+ * names the product that groups the variants. Otherwise it holds the item names.
  */
 function reinterpretProductColumn(table: TableSample, named: NamedColumns): TableSample {
   const hasVariants = table.meanings.some(
@@ -148,7 +152,10 @@ function reinterpretProductColumn(table: TableSample, named: NamedColumns): Tabl
 const isBazaarExport = ({ meanings }: TableSample): boolean =>
   meanings.some((one) => one?.column === "exported");
 
-/** Whether a column that should have `name=value` pairs has free text instead, such as a description of an item's uses. */
+/**
+ * Whether a column that should have `name=value` pairs has free text instead. For example, a column `Uses` may describe
+ * what an item is good for, instead of listing a bundle's components.
+ */
 function isFreeTextColumn(place: number, table: TableSample): boolean {
   const pair = table.meanings[place]?.column === "uses" ? /=\s*\d+\s*(?:;|$)/ : /=/;
   const cells = nonEmptyCells(place, table.rows);
@@ -195,8 +202,8 @@ export const isStocktakeHeading = (heading = ""): boolean =>
   stocktakeHeadings.includes(normalizeHeading(heading));
 
 /**
- * Of the candidate columns, returns those whose headings match best. A stocktake column such as `counted` loses a tie,
- * and loses to any other column if it is empty.
+ * Of the candidate columns, returns those whose headings match best. If a stocktake column such as `counted` matches as
+ * well as another column, the other is preferred. An empty stocktake column is chosen only as a last resort.
  */
 function bestMatchingColumns(
   places: readonly number[],
@@ -217,9 +224,11 @@ const regularPricePattern = /regul|régul|normal/;
 const nonSellingPricePattern = /cost|purchas|wholesale|buy|supplier|vendor|total|date|sales? ?price/;
 
 /**
- * Returns the candidate columns for the price. In a shop platform's export, `Sale price` is a discount that few items
- * have; in other files it is the price, as opposed to the cost. So a regular price column wins over it. If there is
- * some other price that customers may pay, both columns are returned, and the user must choose.
+ * Returns the columns that may hold the selling price. If it returns several, the user must choose.
+ *
+ * `Sale price` is ambiguous. In a shop platform's export it is a discount that few items have, while in other files it
+ * is the normal selling price. So a column such as `Regular price` is preferred to it. If `Sale price` is still the
+ * best match, any other column that may be a selling price is returned with it.
  */
 function priceColumnIndexes(
   places: readonly number[],
@@ -239,8 +248,8 @@ function priceColumnIndexes(
 }
 
 /**
- * Returns the candidate columns for the quantity. A yes/no column never qualifies. A column that may be yes/no
- * qualifies only if there is no other.
+ * Returns the candidate columns for the quantity. A column that certainly holds yes/no values is excluded. One that
+ * might, such as a column of 0 and 1, is used only if there is no other candidate.
  */
 function quantityColumnIndexes(places: readonly number[], table: TableSample): readonly number[] {
   const counts = places.filter((i) => classifyYesNoColumn(i, table) === "no");
@@ -257,7 +266,8 @@ function classifyYesNoColumn(place: number, { headings, rows }: TableSample): "y
   const isQuestion = heading.includes("?");
   const cells = nonEmptyCells(place, rows);
   if (cells.length > 0 && cells.every((cell) => /^(?:y|n|yes|no)$/i.test(cell))) return "yes";
-  // In a stocktake sheet, this column may instead say whether, when or by whom an item was counted.
+  // In a stocktake sheet, a column with a heading such as `Counted` may hold no quantities. It may instead say whether,
+  // when or by whom each item was counted.
   if (
     isStocktakeHeading(heading) &&
     cells.length > 0 &&

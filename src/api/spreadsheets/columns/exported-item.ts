@@ -17,7 +17,10 @@ export type TextField = (typeof textFields)[number];
 const fingerprintedFields = [...textFields, ...fixedSaleTermColumns, ...linkColumns] as const;
 type Field = (typeof fingerprintedFields)[number] | (typeof flagColumns)[number];
 
-/** In every version of the format, the cell begins with the names of the item's flags. */
+/**
+ * Matches the start of an `as exported` cell: the names of the item's yes/no settings that were on, each followed by a
+ * colon. This prefix is the same in every version of the format.
+ */
 const flagsPattern = new RegExp(`^(?:(?:${flagColumns.join("|")}):)*`);
 
 export interface ExportedItem {
@@ -26,8 +29,9 @@ export interface ExportedItem {
   readonly id: number;
   readonly priceMinor: number;
   /**
-   * The item's stock at this location at export time. `supplied` is its `adjustedUnits` at that time; if the current
-   * value differs, somebody has adjusted the stock since.
+   * The item's stock at this location when it was exported. `supplied` is the net number of units that restocks, edits
+   * and transfers had added by then (`adjustedUnits`). It shows whether somebody has adjusted the stock since the
+   * export.
    */
   stockAt(location: string): { readonly quantity: number; readonly supplied: number };
   /** Whether, at export time, the item had available units at any location other than `locations` and `default`. */

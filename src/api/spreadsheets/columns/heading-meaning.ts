@@ -59,7 +59,8 @@ function qualifiedHeadingPatterns(currency: string): readonly (readonly [ItemCol
     if (qualifiers === undefined) return [];
     const names = itemColumns[column];
     const words = [...qualifiers, ...names.filter((name) => !name.includes(" "))];
-    // The number of words is bounded, because names such as `stock` and `stock level` can be split in several ways.
+    // Allow at most four extra words. Without a limit the pattern could backtrack heavily, because names such as
+    // `stock` and `stock level` overlap.
     const others = `${alternationPattern(column === "price" ? [...words, currency.toLowerCase()] : words)}{0,4}`;
     const subject = "(?:products?|items?|articles?|variants?|artikel|produkt)?";
     return [[column, new RegExp(`^${subject}${others}${alternationPattern(names)}${others}$`)] as const];

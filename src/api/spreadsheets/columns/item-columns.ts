@@ -154,7 +154,8 @@ export const itemColumns: Readonly<Record<ItemColumn, readonly [string, ...strin
   availableUntil: ["available until"],
   unit: ["unit", "unit of measure", "uom", "einheit", "mengeneinheit", "unité", "unidad", "unità", "eenheid"],
   location: ["location"],
-  // In most files, the column with this heading holds the item names (see `chooseColumns`).
+  // In most files, a column headed "product" really holds the item names. `chooseColumns` decides which meaning
+  // applies.
   product: ["product"],
   options: ["options"],
   productTerms: ["product terms"],

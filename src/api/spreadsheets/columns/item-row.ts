@@ -15,9 +15,9 @@ import { columnFlag } from "./named-columns.ts";
 import { type SaleTermColumn, saleTermColumns } from "./term-columns.ts";
 
 /**
- * The names of an imported item and its product with the shop's code appended, such as `Mug (mug-2)`. They are used if
- * an earlier row has the same name. If the market already has an item with such a name, the row matches it, even in a
- * file without the earlier row.
+ * An imported item's name and product name, made unique by appending the shop system's id, as in `Mug (mug-2)`. They
+ * are used if an earlier row has the same plain name. A row always matches an existing item with such a name, even in a
+ * file without that earlier row.
  */
 export interface CodedNames {
   readonly name: string;
@@ -51,7 +51,7 @@ export interface RowSource {
  * A row's product variant, in a generic table (not a shop platform's export) that has option columns such as `Size`.
  */
 export interface TableVariant extends Pick<RowSource, "stored" | "plain" | "coded"> {
-  /** The name that the product's variants share. */
+  /** The product's name, which all of its variants share. */
   readonly name: string;
   readonly options: readonly Pair[];
   /**
@@ -66,8 +66,8 @@ interface RowIdentity {
   /** In a generic table, the row's original name, if the sku was appended to make it unique. */
   readonly baseName?: string;
   /**
-   * The other name that the item may have in the market. An item's name depends on whether other rows of the file share
-   * it.
+   * An alternative name under which the market may already have this item. There can be two, because an import names an
+   * item differently if other rows of the file have the same name.
    */
   readonly otherName?: string;
   readonly coded?: CodedNames;
@@ -100,7 +100,10 @@ export interface ItemFileRow extends RowIdentity {
   readonly line: number;
   readonly name?: string;
   readonly sku?: string;
-  /** The row's `Product ID`, which version 0.3 stored as the sku although the file has skus. */
+  /**
+   * The value of the row's `Product ID` column. Bazaar 0.3 wrongly stored it as the item's sku, even if the file had a
+   * sku column.
+   */
   readonly formerSku?: string;
   readonly title?: string;
   readonly topic?: string;
@@ -139,7 +142,10 @@ export interface RowFormat {
  */
 export const textCharactersMax = 1_000;
 
-/** Maximum length of a cell with `name=value` pairs. It is several times what an item can have. */
+/**
+ * Maximum length of a cell with `name=value` pairs, such as a variant's options. The limit is several times the length
+ * of the longest valid list.
+ */
 const pairCharactersMax = 20_000;
 
 /** Matches UTF-8 text that was at some point wrongly decoded as Windows-1252, and the Unicode replacement character. */

@@ -4,18 +4,27 @@ import { itemColumns } from "./item-columns.ts";
 import { fixedSaleTermColumns } from "./term-columns.ts";
 
 /**
- * `onHand` is every unit on the shelf, and `available` is what can be bought. `exported` is the available quantity in a
- * market's export, which a person may have overwritten with a count of the shelf.
+ * What the numbers in an imported quantity column mean:
+ * - `onHand`: all units on the shelf.
+ * - `available`: the units that can be bought.
+ * - `exported`: the available units, as written by Bazaar's own export. A person may have overwritten them with a count
+ *   of the shelf.
  */
 export type QuantityMeaning = "onHand" | "available" | "exported";
 
-/** The headings of two read-only columns, which an item export has only if some item requires shipping. */
+/**
+ * The headings of two read-only stock columns in Bazaar's export of items. The export has them only if some item
+ * requires shipping.
+ */
 export const readOnlyStockHeadings = ["committed read-only", "on hand read-only"] as const;
 
 const onHandHeadingPattern = /[oi]n ?hand|physical|counted|gezählt/;
 const availableHeadingPattern = /avail|sellable|salable|\bfree\b|lieferbar|verfügbar|dispon[ií]|beschikbaar/;
 
-/** Classifies a quantity column. `heading` is the column's heading without the store name. */
+/**
+ * Decides what the numbers in a quantity column mean, such as units on hand or units available. `heading` is the
+ * column's heading without any location's name. `headings` are all headings of the file.
+ */
 export function quantityMeaning(heading: string, headings: readonly string[]): QuantityMeaning {
   const words = normalizeHeading(heading);
   if (onHandHeadingPattern.test(words)) return "onHand";

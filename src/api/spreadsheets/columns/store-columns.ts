@@ -4,7 +4,8 @@ import { restoreFormulas } from "../cells/formula-text.ts";
 export interface FileLocation {
   readonly name: string;
   /**
-   * Whether the location's stock is for sale. If the file does not say, a newly created location's stock is for sale.
+   * Whether the stock at this location is for sale. If the file does not say, a newly created location defaults to
+   * true.
    */
   readonly sells?: boolean;
 }

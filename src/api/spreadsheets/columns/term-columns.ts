@@ -2,8 +2,8 @@
 import type { ItemTerms } from "../../../market/items/item-terms.ts";
 
 /**
- * Every item export has these columns. The `as exported` cell holds a fingerprint of each, so this list must not
- * change.
+ * Every item export has these columns. The list must never change: each exported row has a fingerprint of these cells
+ * (in its `as exported` column), which a later import compares with.
  */
 export const fixedSaleTermColumns = [
   "retired",

@@ -11,7 +11,10 @@ import type { Restriction } from "./restrictions.ts";
 const foreignYesNoPattern =
   /^(?:f|on|off|nee|waar|onwaar|nej|nei|sant|falskt|kyllä|ei|sì|sim|não|nao|verdadeiro|tak|nie|prawda|fałsz|ano|áno|ne|igen|nem|da|nu|evet|hayır|ya|tidak|có|không|да|нет|не|так|ні|истина|ложь|ναι|όχι|כן|לא|نعم|لا|是|否|はい|いいえ|예|아니요|[✓✔✗✘×○])$/iu;
 
-/** These letters mean yes beside `N` or `F`, but alone they may be sizes. */
+/**
+ * O, S and T abbreviate "yes" in some languages, but they may also be sizes. So they alone do not make a column a
+ * yes/no column.
+ */
 const ambiguousYesLetters = /^[ost]$/i;
 
 /** Matches the headings of shop platforms' yes/no columns that have no bearing on whether an item is for sale. */
@@ -24,7 +27,10 @@ export class YesNoColumnDetector {
   /** The indexes of the columns that have contained only yes and no so far, each with up to two of its values. */
   readonly #candidates = new Map<number, Set<string>>();
 
-  /** The columns in `restrictions` are excluded, because they have their own warnings. */
+  /**
+   * `restrictions` are the columns that are known to restrict an item's sale. They are skipped here, because they have
+   * their own warnings.
+   */
   constructor(headings: readonly string[], restrictions: readonly Restriction[], isShopFile: boolean) {
     this.#headings = headings;
     this.#isShopFile = isShopFile;

@@ -114,14 +114,14 @@ for (const [format, lines, rows] of shopFileCases)
     assert.deepEqual([read.format, read.rows], [format, rows]);
   });
 
-test("importing a shop's export drops a sku that is too long, and numbers two options that have the same name", async () => {
+test("importing a shop's export drops a sku that is too long, and adds a number to an option name that occurs twice", async () => {
   const headings = "Handle,SKU,Name,Sold by weight,Option 1 name,Option 1 value,Option 2 name,Option 2 value";
   const { rows, warnings } = await summarizeFile(`${headings}\nrug,${"x".repeat(65)},Rug,N,Size,2,Size,3`);
   assert.deepEqual(rows, ["Rug - 2 / 3 of Rug (Size=2; Size 2=3)"]);
   assert.match(warnings.join(), /sku is too long/);
 });
 
-test("a variant finds its product by handle in any Unicode normal form, and causes a warning if no product has its handle", async () => {
+test("an imported variant finds its product by the Handle column in any Unicode normal form, and gets a warning if no product matches", async () => {
   const read = (handle: string) =>
     summarizeFile(
       [

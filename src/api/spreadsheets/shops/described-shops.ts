@@ -1,7 +1,7 @@
 /**
- * The shop platforms whose exports can be read from a declaration alone, without custom code. To support another one,
- * declare it here. Columns that a declaration does not list, and those that restrict selling, are recognised as in any
- * other table.
+ * Declares the export formats of shop platforms that need no custom code. To support another platform, add it here.
+ * Columns that a declaration omits are recognised by their headings, as in any spreadsheet. So are columns that
+ * restrict selling.
  */
 
 import { noPattern } from "../cells/yes-no.ts";
@@ -14,7 +14,7 @@ interface ShopDescription
     Pick<ShopFormat, "name" | "signs" | "columns" | "translations" | "hasNoIds"> {
   /** Matches the heading of a per-location quantity column, and captures the location's name. */
   readonly stores?: RegExp;
-  /** Matches the part of a heading to ignore. */
+  /** Matches a remark in a column heading. The remark is ignored when the column is identified. */
   readonly remark?: RegExp;
   /** For each column, a pattern for the part of a cell that is removed before the cell is read. */
   readonly dropped?: Readonly<Partial<Record<ItemColumn, RegExp>>>;
@@ -37,7 +37,10 @@ export function createShopFormat(description: ShopDescription): ShopFormat {
   };
 }
 
-/** Builds the heading pairs for options 1, 2 and so on, by replacing `#` in `name` and `value` with each number. */
+/**
+ * Builds the pairs of column headings for product options 1, 2 and so on. `name` and `value` are templates, in which
+ * `#` stands for the option's number.
+ */
 export const numberedOptionHeadings = (
   name: string,
   value: string,
@@ -52,7 +55,7 @@ const shopDescriptions: readonly ShopDescription[] = [
     hasNoIds: true,
     signs: ["Title", "Currency code", "Materials", "Image1"],
     columns: { name: ["Title"], title: ["Description"] },
-    // An Etsy listing with variations has a comma-separated list of skus, which is dropped.
+    // An Etsy listing with variations has several comma-separated skus in one cell. Ignore such a cell.
     dropped: { sku: /^.*,.*/s },
     hasChoices: [/./, "Variation 1 values"],
   },

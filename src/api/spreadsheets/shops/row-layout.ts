@@ -49,14 +49,14 @@ export interface RowLayout {
   /** The column with the amount that a variant adds to its product's price. */
   readonly surcharge?: string;
   /**
-   * The column that says how stock is tracked: "no" or `none` if it is not, and `product` if the variants share one
-   * stock.
+   * The column that says how the platform tracks a product's stock. "no" or `none` means not at all, and `product`
+   * means that its variants share one stock.
    */
   readonly tracking?: readonly string[];
   readonly discounts?: readonly string[];
   /** The conditions under which rows are skipped, keyed by the reason. */
   readonly skipped?: Readonly<Record<string, RowCondition>>;
-  /** Matches rows of products that have variants which the file does not list as rows. */
+  /** Matches the row of a product whose variants have no rows of their own in the file. */
   readonly hasChoices?: RowCondition;
 }
 
@@ -127,7 +127,7 @@ interface Product {
   readonly cells: ColumnCells;
   readonly optionNames: readonly string[];
   readonly tracking: string;
-  /** Whether the product's row is also its first variant. */
+  /** Whether the product's row in the file also describes the product's first variant. */
   readonly isVariant: boolean;
 }
 
@@ -138,8 +138,8 @@ interface VariantSummary {
   hasQuantity: boolean;
   lacksPrice: boolean;
   /**
-   * Set if some variant has no name of its own or refers to its parent. The product's row then cannot be a separate
-   * item.
+   * Set if some variant has no name of its own, or names its parent product. Such variants depend on the product's row,
+   * so that row cannot be an unrelated item.
    */
   needsProduct: boolean;
   readonly skus: Set<string>;
@@ -151,7 +151,7 @@ export class LayoutReader implements ShopReader {
   readonly #layout: RowLayout;
   readonly #products = new Map<string, Product>();
   readonly #variantsByProduct = new Map<string, VariantSummary>();
-  /** The keys of the products that have several rows. */
+  /** The identifiers of the products that have several rows in the file. */
   readonly #multiRowProducts = new Set<string>();
   readonly #previousProductKey = { survey: "", item: "" };
 
@@ -192,7 +192,8 @@ export class LayoutReader implements ShopReader {
       note("The variant's product is not in the file, so it is read as an item by itself.");
     const options = readRowOptions(row, layout);
     if (product === undefined || (!isVariant && !own.name)) return { id: "", cells, options };
-    // In a generic table, a size or colour alone does not make a row a variant, so the row keeps its ordinary name.
+    // If this is the product's only row, treat it as an ordinary item with its own name. In a generic table, having a
+    // size or colour does not by itself make a row a variant.
     if (layout.parent && isVariant && !this.#multiRowProducts.has(key))
       return { id: product.id, cells, options };
     const counts = product.keys.flatMap((one) => this.#variantsByProduct.get(one) ?? []);
@@ -215,7 +216,8 @@ export class LayoutReader implements ShopReader {
     if (counts.length === 0) {
       if (matchesCondition(row, layout.hasChoices))
         note("The file has no rows for the product's variants, so it becomes one item.");
-      // Without a handle, the id combines name and sku, because neither need be unique by itself.
+      // Use the product's handle (the shop platform's identifier) as the id. Without a handle, combine name and sku,
+      // because neither need be unique by itself.
       return row(...(layout.handle ?? []))
         ? { id: product.id, cells }
         : { id: `${key}\n${own.sku}`, hint: "", cells };
@@ -246,9 +248,9 @@ export class LayoutReader implements ShopReader {
   }
 
   /**
-   * In a generic table, a row without options may be a separate item that merely has the same name as some variants.
-   * Returns the number of those variants, and whether the row seems to be their product. Returns `undefined` if the row
-   * is certainly their product, or their shared stock.
+   * Decides whether a row without options, in a generic table, is the product of the variants that share its name, or
+   * an unrelated item. Returns the number of those variants, and a guess (`isProduct`). Returns `undefined` if there is
+   * no doubt: the row is their product, or their shared stock.
    */
   #classifyRowBesideVariants(
     { cells, isVariant }: Product,
@@ -284,8 +286,9 @@ export class LayoutReader implements ShopReader {
     const options = given.length > 0 ? given : [{ name: "Variant", value: own.sku || own.name || "" }];
     const cells = { ...own };
     if (optionList !== undefined || productKey(own.name ?? "") === productKey(name)) cells.name = "";
-    // If the product's first row is itself a variant, its price is not inherited. If this row also has its own name,
-    // the terms of sale are not inherited either.
+    // A variant's empty cells inherit from the product's first row, with two exceptions if that row is itself a
+    // variant. The price is then not inherited. The terms of sale are not inherited either, if the current row has its
+    // own name.
     const terms =
       product.isVariant && own.name
         ? []

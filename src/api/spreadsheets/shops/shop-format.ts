@@ -16,8 +16,9 @@ export type ShopRow = (...headings: readonly string[]) => string;
 
 export interface ShopItem {
   /**
-   * The item's id in the file, which distinguishes items with the same name or sku. It is empty if the sku suffices. A
-   * variant's id may be its product's handle, followed by its option values, one per line.
+   * The item's id in the file, which distinguishes items with the same name or sku. It is empty if the sku suffices.
+   * For a variant, it may consist of the product's handle (its URL name) and the option values, separated by line
+   * breaks.
    */
   readonly id: string;
   /**
@@ -35,12 +36,15 @@ export interface ShopItem {
     /** The text that follows the product's name in the variant's name. Default: the values of the options. */
     readonly label?: string;
   };
-  /** The options of a row in a generic table that shares its name with no other row, and so is not a variant. */
+  /**
+   * Set for a row that has options but is not a variant, because no other row shares its name. This occurs only in
+   * tables that are not a known shop platform's export.
+   */
   readonly options?: readonly Pair[];
   readonly beside?: TableVariant["beside"];
   /**
-   * The other name that the item may have in the market. An item's name depends on whether other rows of the file share
-   * it.
+   * An alternative name by which to look for the item in the market. An earlier import may have named it differently,
+   * because the name depends on whether the product has other variants in the file.
    */
   readonly otherName?: string;
   /** Set if this item only holds the stock that its product's variants share. */
@@ -63,9 +67,9 @@ export interface ShopFormat {
   /** The headings that a file must have to be recognised as this format. `|` separates alternatives. */
   readonly signs: readonly string[];
   /**
-   * The headings that supply each item field, the preferred one first. If the file has several of the price headings,
-   * the user must choose. A field whose headings are all absent is recognised as in any other table, unless its list is
-   * empty.
+   * For each item field, the column headings that can supply it, the preferred one first. If the file has several price
+   * columns, the user must choose one. If it has none of a field's headings, the generic headings for that field are
+   * tried. An empty list disables that fallback.
    */
   readonly columns: Readonly<Partial<Record<ItemColumn, readonly string[]>>>;
   /** Other spellings of headings, such as those in other languages. `#` stands for a number. */
@@ -78,28 +82,32 @@ export interface ShopFormat {
     Partial<Record<ItemColumn, (cell: string, row: ShopRow, note: AddRowWarning) => string>>
   >;
   /**
-   * The headings of selling restrictions that the converters in `values` already apply, so that they need no warning.
+   * An import warns about columns that restrict an item's sale in a way that it cannot apply. These headings need no
+   * warning, because the converters in `values` apply them.
    */
   readonly applies?: readonly string[];
-  /** Set if each item has a globally unique id that no other shop uses. Products then have no id. */
+  /**
+   * Set if the platform gives each item a globally unique id (Square calls it a token). Such a file has no ids for
+   * products.
+   */
   readonly hasTokens?: true;
   /** Set if rows have neither a handle nor an id, so that the title identifies them. */
   readonly hasNoIds?: true;
   /** Set if the file lists only the stock of existing items. */
   readonly isInventory?: true;
   /**
-   * Set if the file's per-location columns account for all of the shop's units, including those that an earlier import
-   * put at the location `default`.
+   * Set if the file's per-location columns together list all of the shop's units. That includes any units that an
+   * earlier import has put at the location `default`.
    */
   readonly listsAllStores?: true;
   /**
-   * The headings of the column with the units that are sold but not yet shipped, which the platform's quantities
-   * exclude.
+   * The possible headings of the column that counts units sold but not yet shipped. The platform's quantity column does
+   * not include those units.
    */
   readonly committed?: readonly string[];
   /** Set if the platform exports prices with more decimals than it displays, so that the import must round them. */
   readonly roundsPrices?: true;
-  /** Strips the part of a heading that is ignored for matching. */
+  /** Removes from a column heading any remark that must be ignored when the heading is matched. */
   readonly bareHeading?: (heading: string) => string;
   /** If this is the heading of a per-location quantity column, returns the location's name. */
   storeOf?(heading: string): string | undefined;

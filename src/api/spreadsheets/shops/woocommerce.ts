@@ -1,7 +1,9 @@
 /**
- * Reads WooCommerce's product export. A `variation` row refers to its `variable` product by sku or as `id:12`. If the
- * stock is kept on the product instead of its variations, the product is imported as a retired item, on whose stock the
- * variations draw.
+ * Reads WooCommerce's product export. A row of type `variation` refers to its parent, of type `variable`, by sku or as
+ * `id:12`.
+ *
+ * WooCommerce may keep the stock on the parent instead of its variations. The parent is then imported as a retired
+ * item, which cannot be ordered, and the variations use its stock.
  */
 import { stripIdDecimals } from "../cells/spoiled-codes.ts";
 import type { ColumnCells } from "../columns/item-columns.ts";
@@ -33,11 +35,14 @@ const inheritsStock = ({ quantity = "" }: ColumnCells): boolean => /^(?:parent)?
 
 function createReader(): ShopReader {
   const parents = new Map<string, { readonly id: string; readonly cells: ColumnCells }>();
-  /** The products whose stock is shared by variations, by the identifier that those variations use. */
+  /**
+   * The ids or skus of the products whose stock is shared by their variations, written as the variations' rows refer to
+   * them.
+   */
   const shared = new Set<string>();
   /**
-   * The products that share their stock with a virtual variation. The item that holds such a stock must not require
-   * shipping, or the virtual variation would require it too.
+   * The products whose stock is shared by a virtual variation (one that is not shipped). Such a product must not be
+   * marked as requiring shipping, because the virtual variation would inherit that.
    */
   const virtual = new Set<string>();
   return {

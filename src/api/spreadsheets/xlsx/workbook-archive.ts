@@ -35,7 +35,10 @@ export async function openArchive(bytes: Uint8Array): Promise<ReadPart> {
   const file = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   const archive = await fromBufferPromise(file, { validateEntrySizes: false });
   const { parts, unpackedBytes, tokenBytes } = workbookLimits;
-  if (archive.entryCount > parts) throw new WorkbookRefusal(`The workbook has more than ${parts} parts.`);
+  if (archive.entryCount > parts)
+    throw new WorkbookRefusal(
+      `The workbook is too complex: its .xlsx file contains more than ${parts} internal files.`,
+    );
   const entries = new Map<string, Entry>();
   for await (const entry of archive.eachEntry()) entries.set(entry.fileName, entry);
   // The sizes in the zip directory may be false, so the unpacked bytes are counted as they are read.

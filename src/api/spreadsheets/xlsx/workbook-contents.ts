@@ -68,7 +68,9 @@ export async function readWorkbookContents(read: ReadPart): Promise<WorkbookCont
     },
   });
   if (!isWorkbook)
-    throw new WorkbookRefusal("The file is an archive or a workbook such as .ods, but not .xlsx.");
+    throw new WorkbookRefusal(
+      "The file is not an .xlsx workbook. It is another kind of ZIP file, such as .ods.",
+    );
   const strings: string[] = [];
   await read(
     pathsByType.get("sharedStrings") ?? "xl/sharedStrings.xml",

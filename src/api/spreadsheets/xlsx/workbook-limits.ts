@@ -7,7 +7,7 @@ export const workbookLimits = {
   unpackedBytes: 128 * 1024 * 1024,
   /** Maximum size of all sheets as CSV. A workbook stores a repeated text once, so its own size does not limit this. */
   textBytes: 128 * 1024 * 1024,
-  /** Maximum size of one tag or text. */
+  /** Maximum size of one XML tag or text node. */
   tokenBytes: 4 * 1024 * 1024,
   parts: 5_000,
   /**

@@ -64,7 +64,7 @@ function sheetCellVisitor(contents: WorkbookContents, writer: SheetWriter): XmlV
 }
 
 function cellText(value: string, { type, style, isFormula }: StoredCell, contents: WorkbookContents): string {
-  // Programs that write formulas without computing them store an empty value or 0 as the result.
+  // Treat these results as uncomputed: programs that write formulas without computing them store an empty value or 0.
   if (isFormula && (value === "" ? type === "n" : Number(value) === 0 && contents.needsCalculation))
     return uncomputedFormula;
   if (value === "") return "";
@@ -74,8 +74,9 @@ function cellText(value: string, { type, style, isFormula }: StoredCell, content
   if (type !== "n") return value;
   const { isDate, isScientific, digits = 0, currency } = contents.formats[style] ?? {};
   if (isDate) return dateCell(serialDaysToUnixMs(Number(value), contents.countsFrom1904));
-  // A sku such as `12E3` is stored as 12000, and only its scientific format reveals the conversion. Longer numeric
-  // codes have kept their digits.
+  // Excel turns a sku such as `12E3` into the number 12000, and only the cell's scientific format reveals that. Mark
+  // such cells. Numbers with more than six significant digits are left alone, because they are numeric codes that have
+  // kept their digits.
   if (isScientific && /^\d{1,6}0+$/.test(value)) return scientificCell(value);
   return numberCell(/^\d+$/.test(value) ? value.padStart(digits, "0") : value, currency);
 }

@@ -145,7 +145,7 @@ test('date cells are read as UTC in both Excel date systems, and "available unti
   }
 });
 
-test("a workbook's shared string is assembled from its rich-text parts, and counts towards the size limit each time it is used", async (t) => {
+test("a workbook's shared string is joined from its rich-text parts, and each use counts towards the size limit", async (t) => {
   const limits: { textBytes: number } = workbookLimits;
   t.mock.property(limits, "textBytes", 100);
   const strings =

@@ -36,7 +36,7 @@ test("a silent process on another machine is probed once, and then disconnected"
   assert.deepEqual(pass(1_010), ["give up 5"]);
 });
 
-test("an answer resets a link's silence timer", () => {
+test("any answer from a peer resets the timer that detects a dead link", () => {
   const { detector, pass } = createDetector();
   assert.deepEqual(pass(2_900), ["ask 5"]);
   detector.noteActivity(5);

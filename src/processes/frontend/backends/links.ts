@@ -9,19 +9,22 @@ import { Dialer } from "../../../lib/net/dialer.ts";
 import type { OutgoingFrame } from "../../../lib/net/frame.ts";
 import { type Hello, helloFrame } from "../../../protocol/hello.ts";
 
-/** A service and the number of its current link. The number is 0 while the service is disconnected. */
+/**
+ * A service, and in `link` the number that identifies the current connection to it. The number is 0 while the service
+ * is disconnected.
+ */
 export interface Peer {
   readonly address: ServiceAddress;
   readonly link: number;
 }
 
 export interface LinksHost<P extends Peer> {
-  /** Returns a link number that has never been used. */
+  /** Returns a number to identify a new connection (a link). No number is returned twice. */
   nextLink(): number;
   /** Called when a link is established and the hello message has been sent. */
   opened(peer: P): void;
   frame(peer: P, kind: number, body: ByteReader): void;
-  /** Called when the peer's link, whose number was `link`, has closed. */
+  /** Called when the connection to `peer` has closed. `link` is the number that identified this connection. */
   closed(peer: P, link: number): void;
 }
 
@@ -42,7 +45,10 @@ export class Links<P extends Peer> {
     return this.#peers;
   }
 
-  /** Connects to exactly these services from now on. Links to services that stay are kept. */
+  /**
+   * Makes `addresses` the set of connected services: connects to new ones, and disconnects from those no longer listed.
+   * The other connections stay open.
+   */
   update(
     addresses: readonly ServiceAddress[],
     peerAt: (address: ServiceAddress) => P & { link: number },
@@ -86,7 +92,7 @@ export class Links<P extends Peer> {
     this.#host.closed(peer, link);
   }
 
-  /** The number of established links. */
+  /** The number of established connections to services. */
   get size(): number {
     return this.#byLink.size;
   }

@@ -52,7 +52,7 @@ const describeSettlements = (settlements: readonly Settlement<string>[]): readon
   });
 
 describe("the outbox", () => {
-  test("queues orders while there is no leader, sends them in one frame, and resends them to a new leader", () => {
+  test("the outbox queues orders while there is no leader, sends them in one frame, and resends them to a new leader", () => {
     const world = new World();
     const correlationId = world.submit("a");
     world.submit("b");
@@ -70,7 +70,7 @@ describe("the outbox", () => {
     assert.deepEqual([outbox.size, outbox.bytes], [1, 1]);
   });
 
-  test("fails a repeatedly refused order before its deadline, unless an earlier attempt may have been executed", () => {
+  test("an order that the leader keeps refusing fails before its deadline, unless an earlier attempt may have been executed", () => {
     const world = new World();
     const refused = world.submit("refused");
     world.setLeader(1);
@@ -126,7 +126,7 @@ describe("the outbox", () => {
       "outcome-unknown",
     ],
   ];
-  test("fails an order at its deadline with outcome-unknown if it may have been executed, and otherwise with unavailable", () => {
+  test("an order that times out fails as outcome-unknown if it may have been executed, and otherwise as unavailable", () => {
     for (const [what, happens, fate] of endings) {
       const world = new World();
       world.submit("a");
@@ -136,7 +136,7 @@ describe("the outbox", () => {
     }
   });
 
-  test("resends a refused order only after the retry delay", () => {
+  test("the outbox resends a refused order only after the retry delay", () => {
     const world = new World();
     world.submit("a");
     world.setLeader(1);
@@ -147,7 +147,7 @@ describe("the outbox", () => {
     assert.equal(world.sent.length, 2);
   });
 
-  test("refuses new orders when it holds too many orders or bytes, or has had no leader for too long", () => {
+  test("the outbox refuses new orders when it holds too many orders or bytes, or has had no leader for too long", () => {
     const { outbox } = new World();
     assert.equal(outbox.admission(leaderlessMs - 1, 1), "open");
     assert.equal(outbox.admission(leaderlessMs, 1), "leaderless");
@@ -158,7 +158,7 @@ describe("the outbox", () => {
     assert.equal(outbox.admission(0, 1), "full");
   });
 
-  test("splits resent orders into frames of limited size", () => {
+  test("the outbox splits resent orders into frames of limited size", () => {
     const world = new World();
     for (const request of ["a", "b"]) world.submit(request, new Uint8Array(outboxLimits.frameBytes));
     world.setLeader(1);
@@ -183,7 +183,7 @@ const randomEvent = fc.oneof(
   weighted(3, step("wait", { ms: fc.integer({ min: 1, max: 4_000 }) })),
 );
 
-test("under random events, the outbox settles every order once by its deadline, and reports a definite failure only if no attempt can have succeeded", () => {
+test('under random events, the outbox gives every order exactly one outcome by its deadline, and says "no effect" only if no attempt can have succeeded', () => {
   fc.assert(
     fc.property(fc.array(randomEvent, { maxLength: 80 }), (course) => {
       let nowMs = 1;

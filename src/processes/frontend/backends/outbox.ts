@@ -19,7 +19,10 @@ import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import type { SubmissionOutcome } from "../../../protocol/service.ts";
 import { CorrelationTable } from "./correlation-table.ts";
 
-/** A submission in flight. `request` belongs to the caller and is returned in the settlement. */
+/**
+ * A submitted command that has no outcome yet. `request` is any value of the caller's, and is handed back with the
+ * outcome.
+ */
 export interface PendingSubmission<T> {
   readonly correlationId: number;
   readonly command: Uint8Array;
@@ -54,7 +57,7 @@ export class Outbox<T> {
   #leader: { readonly link: number; readonly term: number } | undefined;
   #leaderlessSinceMs: number;
   #outgoing: PendingSubmission<T>[] = [];
-  /** Refused submissions, in the order of their retry times. */
+  /** The submissions that a replica refused and that wait to be resent, oldest refusal first. */
   #retries: PendingSubmission<T>[] = [];
   #resends = 0;
 
@@ -87,7 +90,10 @@ export class Outbox<T> {
     return "open";
   }
 
-  /** Queues a command, which the next `flush` sends once there is a leader. The caller must have checked `admission`. */
+  /**
+   * Queues a command, which the next `flush` sends once there is a leader. The caller must first check with `admission`
+   * that the outbox accepts new commands.
+   */
   submit(nowMs: number, command: Uint8Array, request: T): PendingSubmission<T> {
     const pending: PendingSubmission<T> = {
       correlationId: this.#pending.next,
@@ -107,7 +113,10 @@ export class Outbox<T> {
     return pending;
   }
 
-  /** Handles a new leader or term by resending all submissions in flight. `leader` is `undefined` if no leader is known. */
+  /**
+   * Handles a new leader or term by resending all commands that have no outcome yet. `leader` is `undefined` if no
+   * leader is known.
+   */
   leaderChanged(nowMs: number, leader: { readonly link: number; readonly term: number } | undefined): void {
     const before = this.#leader;
     if (leader?.link === before?.link && leader?.term === before?.term) return;
@@ -171,7 +180,10 @@ export class Outbox<T> {
     pending.link = link;
   }
 
-  /** Handles a replica's answer to a submission. Returns the settlement if the submission is finished. */
+  /**
+   * Handles a replica's answer to a submitted command. Returns the command's final outcome, or `undefined` if the
+   * answer does not finish the command.
+   */
   result(nowMs: number, link: number, result: SubmissionOutcome): Settlement<T> | undefined {
     const pending = this.#pending.get(result.correlationId);
     if (pending === undefined) return undefined;
@@ -196,7 +208,10 @@ export class Outbox<T> {
     return undefined;
   }
 
-  /** Settles submissions that are past their deadline, and queues those that are due for a retry. */
+  /**
+   * Fails the submissions that are past their deadline, and returns their outcomes. Also queues those that are due for
+   * a retry.
+   */
   tick(nowMs: number): readonly Settlement<T>[] {
     this.#requeueRetries(nowMs);
     const settlements: Settlement<T>[] = [];

@@ -13,14 +13,18 @@ const { slowAfterMs, retryMs } = queryLimits;
 const deadlineMs = 3_000;
 
 /**
- * How a simulated process treats reads: `well` answers all, `refusing` refuses list queries, `slow` leaves list queries
- * unanswered, `stopped` answers nothing, and `empty` has no market yet and refuses everything.
+ * How a simulated process treats reads:
+ * - `well` answers all of them.
+ * - `refusing` refuses list queries.
+ * - `slow` leaves list queries unanswered.
+ * - `stopped` answers nothing.
+ * - `empty` has not loaded the market yet, and refuses everything.
  */
 type Behaviour = "well" | "refusing" | "slow" | "stopped" | "empty";
 
 /**
- * Replicas 1 to 3, of which 3 leads, and catalogs 11 and 12, with a real `ReadDispatcher` and a clock that
- * the test sets.
+ * The test environment: a real `ReadDispatcher`, a clock that the test sets, fake replicas 1 to 3, and fake catalogs 11
+ * and 12. Replica 3 is the leader.
  */
 class World {
   readonly #behaviourByLink = new Map<number, Behaviour>();
@@ -50,7 +54,7 @@ class World {
     this.#reads.ask(query, { kind: "stale" }, "list", this.nowMs + deadlineMs, answered);
   }
 
-  /** Delivers an answer on this link for a request that finished long ago. */
+  /** Simulates a very late answer: the process at `link` answers a request that has already finished. */
   answerLate(link: number): void {
     this.#reads.answer(this.nowMs, link, { kind: "failed", correlationId: 0, code: "unavailable" });
   }
@@ -108,7 +112,7 @@ class World {
 }
 
 describe("a list query", () => {
-  test("goes round robin to followers if it lists orders, and to catalogs if it lists items", () => {
+  test("list queries go round robin to followers for orders, and to catalogs for items", () => {
     const world = new World();
     for (const query of [ordersQuery, ordersQuery, itemsQuery, itemsQuery]) world.ask(query);
     world.flush();
@@ -116,7 +120,7 @@ describe("a list query", () => {
     assert.deepEqual(world.outcomes, ["rows", "rows", "rows", "rows"]);
   });
 
-  test("stays with a slow process until its deadline, and is not sent to a second process", () => {
+  test("a list query waits for a slow process until the deadline, and is not sent to a second process", () => {
     for (const query of [ordersQuery, itemsQuery]) {
       const world = new World();
       world.setBehaviour("slow", 1, 2, 11, 12);
@@ -128,7 +132,7 @@ describe("a list query", () => {
     }
   });
 
-  test("is sent to a follower even if that follower was too busy for a look-up", () => {
+  test("a list query is sent to a follower even if that follower was too busy for an earlier look-up", () => {
     const world = new World();
     world.setBehaviour("slow", 1, 2);
     world.lookUpOrder();
@@ -139,7 +143,7 @@ describe("a list query", () => {
     assert.deepEqual(world.askedLinks.slice(3), [1]);
   });
 
-  test("is refused at once if its preferred processes are all overloaded, instead of falling back to the leader or to replicas", () => {
+  test("a list query is refused at once if the followers or catalogs that should serve it are all overloaded", () => {
     for (const [query, able] of [
       [ordersQuery, [1, 2]],
       [itemsQuery, [11, 12]],
@@ -152,7 +156,7 @@ describe("a list query", () => {
     }
   });
 
-  test("moves on from stopped processes, and later list queries avoid those processes until they answer again", () => {
+  test("a list query skips stopped processes, and later list queries avoid them until they answer again", () => {
     const world = new World();
     world.setBehaviour("stopped", 11, 12, 1);
     world.ask(itemsQuery);
@@ -168,7 +172,7 @@ describe("a list query", () => {
     assert.equal(world.askedLinks.at(-1), 12);
   });
 
-  test("is resent to another process if its process stops while the query is waiting", () => {
+  test("a list query is resent to another process if the first process stops before answering", () => {
     const world = new World();
     world.setBehaviour("slow", 1, 2);
     world.ask(ordersQuery);
@@ -180,7 +184,7 @@ describe("a list query", () => {
     assert.deepEqual([world.askedLinks, world.outcomes], [[first, 3 - first], ["rows"]]);
   });
 
-  test("goes to the leader if no other process is connected, and waits for a connection if none is", () => {
+  test("a list query goes to the leader if only the leader is connected, and waits if no process is connected", () => {
     const world = new World([]);
     world.setReplicaLinks([3], 3);
     for (const query of [ordersQuery, itemsQuery]) world.ask(query);
@@ -195,7 +199,7 @@ describe("a list query", () => {
     assert.deepEqual([world.askedLinks.at(-1), world.outcomes.length], [5, 3]);
   });
 
-  test("is resent when its connection closes, and retried while no process has a market yet", () => {
+  test("a list query is resent if its connection closes, and is retried while no process has loaded the market yet", () => {
     const world = new World();
     world.setBehaviour("slow", 1, 2);
     world.ask(ordersQuery);

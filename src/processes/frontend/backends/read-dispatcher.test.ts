@@ -40,7 +40,7 @@ class World {
     this.dispatcher.catalogsChanged(catalogs);
   }
 
-  /** Returns the links on which reads were sent since the previous call. */
+  /** Returns the numbers of the connections (links) on which reads were sent since the previous call. */
   takeSentLinks(): readonly number[] {
     const links = this.sent.map(({ link }) => link);
     this.sent = [];
@@ -77,8 +77,8 @@ class World {
   }
 }
 
-describe("a read", () => {
-  test("is tried at two or three replicas if all stay silent, and fails at its deadline", () => {
+describe("the dispatching of reads to replicas", () => {
+  test("a read that no replica answers is tried at two or three replicas, and fails at its deadline", () => {
     const silences: readonly (readonly [Query, Freshness, times: number])[] = [
       [itemQuery, stale, 3],
       [orderQuery, stale, 3],
@@ -97,7 +97,7 @@ describe("a read", () => {
     }
   });
 
-  test("with a minimum position goes to the leader if a follower lags, and later reads avoid that follower", () => {
+  test("a read that needs a minimum position goes to the leader if a follower lags, and later reads avoid that follower", () => {
     for (const query of [orderQuery, ordersQuery]) {
       const world = new World([1, 2, 3], 2);
       for (let i = 0; i < 3; i++) world.ask(query, atLeast, "replica", 0);
@@ -112,7 +112,7 @@ describe("a read", () => {
     }
   });
 
-  test("that waits for a position at a silent leader is sent to another replica", () => {
+  test("a read that waits for a log position is sent to another replica if the leader does not answer", () => {
     const world = new World([1], 1);
     world.ask(orderQuery, atLeast, "replica", 0);
     world.dispatcher.linksChanged([1, 2], 1);
@@ -120,7 +120,7 @@ describe("a read", () => {
     assert.deepEqual(world.takeSentLinks(), [1, 2]);
   });
 
-  test("that a replica refuses is sent to another at once, and that replica is avoided for a while", () => {
+  test("a read that a replica refuses is sent to another at once, and the refusing replica is avoided for a while", () => {
     for (const query of [orderQuery, itemQuery]) {
       const world = new World([1, 2]);
       world.ask(query, stale, "replica", 0);
@@ -131,7 +131,7 @@ describe("a read", () => {
     }
   });
 
-  test("that was sent to two replicas accepts the answer of either, once", () => {
+  test("a read that was sent to two replicas completes once, with whichever answer comes first", () => {
     const world = new World([1, 2]);
     world.ask(orderQuery, stale, "replica", 0);
     world.advanceTime(10, slowAfterMs);
@@ -141,7 +141,7 @@ describe("a read", () => {
     assert.deepEqual(world.outcomes, ["rows"]);
   });
 
-  test("avoids a replica that was too slow for an earlier read, until that replica answers again", () => {
+  test("a replica that was too slow for one read gets no further reads until it answers again", () => {
     const world = new World([1, 2]);
     world.ask(orderQuery, stale, "replica", 0);
     world.advanceTime(10, slowAfterMs);
@@ -155,7 +155,7 @@ describe("a read", () => {
     assert.deepEqual(nextLinks(), new Set([1, 2]));
   });
 
-  test("that needs the leader waits until there is one, and is retried with a delay after a refusal", () => {
+  test("a read that needs the leader waits until there is one, and is retried with a delay after a refusal", () => {
     const world = new World([1, 2]);
     world.ask(itemQuery, latest, "leader", 0);
     for (let nowMs = 0; nowMs < 10 * retryMs; nowMs += 10) {
@@ -173,7 +173,7 @@ describe("a read", () => {
     assert.deepEqual(world.takeSentLinks(), [2]);
   });
 
-  test("fails at its own deadline, even if an older read has a later deadline", () => {
+  test("a read fails at its own deadline, even if an older read has a later deadline", () => {
     const { dispatcher } = new World([1], 1);
     const failed: number[] = [];
     for (const untilMs of [3_000, 1_000])
@@ -183,11 +183,11 @@ describe("a read", () => {
   });
 });
 
-describe("a read that catalogs may answer", () => {
+describe("the dispatching of reads that catalogs may answer", () => {
   /** Creates a dispatcher that is connected to replicas 1 and 2, and to catalogs 11 and 12. */
   const both = (): World => new World([1, 2], 1, [11, 12]);
 
-  test("goes to the catalogs round robin, or to a replica if there is no catalog, and reports who answered", () => {
+  test("reads go to the catalogs round robin, or to a replica if there is no catalog, and each result says which kind of process answered", () => {
     const world = both();
     for (let i = 0; i < 4; i++) world.ask(itemsQuery, atLeast, "catalog", 0);
     assert.deepEqual([...world.takeSentLinks()].sort(), [11, 11, 12, 12]);
@@ -199,7 +199,7 @@ describe("a read that catalogs may answer", () => {
     assert.deepEqual([...world.fromCatalog, ...without.fromCatalog], [true, false]);
   });
 
-  test("goes to the next catalog at once after a refusal, and the refusing catalog is then avoided", () => {
+  test("a read that a catalog refuses goes to the next catalog at once, and the refusing catalog is then avoided", () => {
     const world = both();
     world.ask(itemQuery, atLeast, "catalog", 0);
     world.refuse(11);
@@ -209,7 +209,7 @@ describe("a read that catalogs may answer", () => {
     assert.deepEqual(new Set(world.takeSentLinks()), new Set([11, 12]));
   });
 
-  test("is not retried in a tight loop when the only catalog keeps refusing it", () => {
+  test("a read is not retried in a tight loop when the only catalog keeps refusing it", () => {
     const world = new World([], undefined, [11]);
     world.ask(itemQuery, atLeast, "catalog", 0);
     for (let nowMs = 0; nowMs < retryMs; nowMs += 5) {
@@ -219,7 +219,7 @@ describe("a read that catalogs may answer", () => {
     assert.ok(world.takeSentLinks().length <= queryLimits.catalogSwitches + 1);
   });
 
-  test("falls back from silent catalogs to a replica, even if it is a list query", () => {
+  test("a read falls back to a replica if no catalog answers, even if it asks for a list of items", () => {
     for (const query of [itemQuery, itemsQuery]) {
       const world = both();
       world.ask(query, atLeast, "catalog", 0);
@@ -232,7 +232,7 @@ describe("a read that catalogs may answer", () => {
     }
   });
 
-  test("is sent again when the catalog's connection ends", () => {
+  test("a read is sent again when the connection to its catalog closes", () => {
     const world = both();
     world.ask(itemQuery, atLeast, "catalog", 0);
     const [first = 0] = world.takeSentLinks();

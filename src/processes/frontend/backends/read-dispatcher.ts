@@ -39,8 +39,8 @@ interface PendingRead extends ReadRequest, TimerEntry<PendingRead> {
   /** How many more times the read may switch links without waiting for `retryMs`. */
   switchesLeft: number;
   /**
-   * Set when a responsive process refuses this list query, and so is overloaded. The query is then offered only to
-   * other processes in that same group.
+   * Set when an overloaded process refuses this list query: the group of that process, such as the followers. The query
+   * is then retried only within that group.
    */
   overloadedGroup: LinkGroup | undefined;
 }
@@ -55,7 +55,8 @@ function allowedSwitches(recipient: Recipient, freshness: Freshness): number {
   if (recipient === "list") return Number.POSITIVE_INFINITY;
   if (recipient === "catalog") return queryLimits.catalogSwitches;
   if (recipient !== "replica") return 0;
-  // A read with a minimum position may move once: a replica that is still waiting for that position has wasted no work.
+  // A read that requires a minimum log position may switch to another replica once. This wastes no work, because the
+  // first replica is only waiting to reach that position.
   return freshness.kind === "stale" ? queryLimits.staleSwitches : 1;
 }
 
@@ -202,8 +203,8 @@ export class ReadDispatcher {
       if (read.switchesLeft > 0) this.#schedule(read, nowMs + queryLimits.slowAfterMs);
       const frame = frames.get(link) ?? [];
       if (frame.length === 0) frames.set(link, frame);
-      // Send a probe ahead of the list query, so that the probe is answered first. A process that passes the probe but
-      // refuses the query is overloaded.
+      // Send a cheap probe query just before each list query, to tell an overloaded process from a stopped one. An
+      // overloaded process answers the probe but refuses the list query.
       if (read.recipient === "list") frame.push(Object.assign(this.#addProbe(nowMs, read, link), { link }));
       if (frame.push(read) >= queryLimits.requestsPerFrame) {
         frames.delete(link);
@@ -242,8 +243,8 @@ export class ReadDispatcher {
   }
 
   /**
-   * Returns the first link on the read's route that the read has not tried and that is not marked as avoided. If all
-   * untried links are avoided, returns the one whose mark expires first.
+   * Chooses the connection to send the read to, among those that it has not tried yet. Takes the first one, in order of
+   * preference, that is not marked in `#avoidedUntil`. If all are marked, takes the one whose mark expires first.
    */
   #chooseLink(nowMs: number, read: PendingRead): number | undefined {
     const { recipient, tried, overloadedGroup } = read;
@@ -255,8 +256,8 @@ export class ReadDispatcher {
         const link = links[at % links.length] as number;
         if (tried.includes(link)) continue;
         const untilMs = this.#avoidedUntil.get(link) ?? nowMs;
-        // List queries avoid only stopped processes, not slow ones. Otherwise the queries of busy followers would all
-        // end up at the leader.
+        // A list query skips a process only if it has stopped, not if it is merely slow. Otherwise, when the followers
+        // are busy, all list queries would go to the leader.
         if (recipient === "list" ? untilMs !== avoidedAsStopped : untilMs <= nowMs) {
           group.nextIndex = (at + 1) % links.length;
           return link;
@@ -296,8 +297,9 @@ export class ReadDispatcher {
   }
 
   /**
-   * Handles a read that has gone unanswered for `slowAfterMs`. A list query stays, and its process is probed again. Any
-   * other read moves to another process if there is one, so that a stopped or lagging process does not delay it.
+   * Handles a read that has gone unanswered for `slowAfterMs`. A list query keeps waiting, and a probe checks that its
+   * process is still alive. Any other read is sent to another process if there is one, so that a stopped or lagging
+   * process does not delay it.
    */
   #handleSlowRead(nowMs: number, read: PendingRead, link: number): void {
     if (read.recipient === "list") {

@@ -127,8 +127,9 @@ export class Replicas implements ReplicaClient {
   #lastLeaderMs: number;
   #flushScheduled = false;
   /**
-   * The position that `#reportAwaitedPosition` last reported to the leader, and when. The record expires, because a client may
-   * have asked for a position that does not exist, which would suppress all further reports.
+   * The highest log position that this front-end has told the leader its reads wait for, and when. Only higher
+   * positions are reported again. The record expires, because otherwise one read for a far-future position would
+   * suppress all later reports.
    */
   #lastAwaitedReport = { position: 0, reportedMs: 0 };
   /**
@@ -136,11 +137,14 @@ export class Replicas implements ReplicaClient {
    * idle.
    */
   #lastUsedMs: number;
-  /** The last time at which the leader sent a frame, or this front-end sent wake-up frames to the replicas. */
+  /**
+   * When the replicas were last known not to be idle: the leader sent a frame, or this front-end sent them `wake`
+   * frames.
+   */
   #lastAwakeMs = 0;
   /**
-   * The items that commands submitted since the last flush will change. The next flush claims them, that is,
-   * acknowledges their cache invalidations in advance.
+   * The items that the commands submitted since the last flush will change. The next flush acknowledges the cache
+   * invalidation of these items in advance, which is called claiming them.
    */
   #itemsToClaim: ItemReference[] = [];
   #resendsReported = 0;
@@ -181,7 +185,7 @@ export class Replicas implements ReplicaClient {
       closed: ({ address }) => this.#catalogsChanged("peer-lost", address),
     });
     this.#deadLinkDetector = new DeadLinkDetector(this.#lastLeaderMs, {
-      // Any answer shows that the link is alive, even a refusal.
+      // The probe's answer is ignored: any answer, even a refusal, shows that the link is alive.
       probe: (link) =>
         this.#reads.ask(
           { kind: "position" },
@@ -288,9 +292,11 @@ export class Replicas implements ReplicaClient {
   }
 
   /**
-   * Submits a command. The caller must have checked `admission`. `settled` is called exactly once, by the deadline at
-   * the latest. Pass `toClaim` only if it lists every item that the command changes. The front-end then acknowledges
-   * the cache invalidations of those items in advance (a claim), for the first attempt only.
+   * Submits a command to the leader. Check `admission` first. `settled` is called exactly once with the outcome, at the
+   * latest at the command's deadline.
+   *
+   * `toClaim` is an optional optimisation, and must list every item that the command changes. The front-end then
+   * acknowledges the cache invalidation of those items in advance, with the first attempt only.
    */
   submit(
     nowMs: number,
@@ -352,9 +358,10 @@ export class Replicas implements ReplicaClient {
   }
 
   /**
-   * Handles a frame from a replica. A frame that cannot be decoded closes the connection before any of it is used.
-   * Replies and rows inside a frame stay encoded here, except for the rows of change-feed frames. The code that made
-   * the request decodes them, and reports damage to its client instead of throwing.
+   * Handles a frame from a replica. If the frame cannot be decoded, none of it is used, and the connection is closed.
+   *
+   * Only change-feed rows are decoded here. Other replies and rows are passed on as bytes to the code that requested
+   * them. If they are damaged, that code sends its client an error instead of throwing.
    */
   #frameReceived(replica: Replica, kind: number, body: ByteReader): void {
     const nowMs = this.#host.now();
@@ -440,8 +447,8 @@ export class Replicas implements ReplicaClient {
 
   #leadershipChanged(nowMs: number): void {
     const before = this.#leader;
-    // Ignore replicas that have not sent a leadership notice yet. Such a process may be stopped, since its operating
-    // system would still accept connections.
+    // Count a replica as responsive only once it has sent a message about who leads. An open connection proves nothing,
+    // because the operating system also accepts connections for a paused process.
     const responsive = this.#replicaLinks.peers.filter(
       ({ link, notice }) => link !== 0 && notice !== undefined,
     );
@@ -468,8 +475,9 @@ export class Replicas implements ReplicaClient {
   }
 
   /**
-   * Whether the front-end has been unused long enough to tick at its slowest rate. This is never true with links to
-   * other machines, because those are monitored continuously (dead-link-detector.ts).
+   * Whether the front-end has been unused for long enough to run its timer at the slowest rate. It is never idle if it
+   * is connected to a replica on another machine, because such connections need constant monitoring
+   * (dead-link-detector.ts).
    */
   get #isIdle(): boolean {
     const isUnused = this.#host.now() - this.#lastUsedMs > 2 * frontendTimes.idleMs;
@@ -480,8 +488,8 @@ export class Replicas implements ReplicaClient {
   }
 
   /**
-   * Wakes idle replicas. Otherwise the followers would take a second longer to replace a leader that hung while the
-   * market was idle.
+   * Tells idle replicas that requests are arriving again. Idle followers wait a second longer before they replace a
+   * hung leader.
    */
   #wakeReplicas(nowMs: number): void {
     this.#lastAwakeMs = nowMs;
@@ -536,8 +544,8 @@ export class Replicas implements ReplicaClient {
   }
 
   /**
-   * Tells the leader which position readers wait for. Followers, and through them catalogs, would otherwise learn of
-   * the newest commit only with the next heartbeat.
+   * Tells the leader the highest log position that these reads need, so that it announces that commit at once.
+   * Otherwise followers, and the catalogs that follow them, would learn of it only with the next heartbeat.
    */
   #reportAwaitedPosition(leader: number, requests: readonly ReadRequest[]): void {
     if ((this.#replicaLinks.peer(leader)?.notice?.protocol ?? 1) < protocolSince.awaited) return;

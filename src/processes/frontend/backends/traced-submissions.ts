@@ -1,4 +1,7 @@
-/** The submissions in flight whose requests are traced (protocol/request-events.ts). */
+/**
+ * Tracks the unanswered commands that this front-end has submitted for traced HTTP requests, to add their steps to the
+ * traces (protocol/request-events.ts).
+ */
 import type { SubmissionCallback } from "../../../api/http/services/replica-client.ts";
 import type { TracedRequest } from "../../../protocol/request-events.ts";
 import type { PendingSubmission } from "./outbox.ts";
@@ -6,8 +9,8 @@ import type { PendingSubmission } from "./outbox.ts";
 export class TracedSubmissions {
   readonly #traces = new Map<SubmissionCallback, TracedRequest>();
   /**
-   * The traced requests whose items will be in the next claim (advance acknowledgement of cache invalidations) sent to
-   * the leader.
+   * The traced requests whose items have not been claimed yet. (A claim tells the leader in advance that this front-end
+   * will not serve those items from its cache.) Each trace gets a step when the claim is sent.
    */
   #tracesAwaitingClaim: TracedRequest[] = [];
 
@@ -16,8 +19,8 @@ export class TracedSubmissions {
   }
 
   /**
-   * Registers a traced submission. Returns a wrapper of `settled`, which the caller must pass to the outbox in its
-   * place.
+   * Starts tracing a command that is submitted for a traced request. Returns a wrapper of the completion callback
+   * `settled`, which also ends the tracing. The caller must submit the command with the wrapper instead of `settled`.
    */
   add(trace: TracedRequest, settled: SubmissionCallback, claims: boolean): SubmissionCallback {
     if (claims) this.#tracesAwaitingClaim.push(trace);
@@ -35,7 +38,10 @@ export class TracedSubmissions {
     this.#tracesAwaitingClaim = [];
   }
 
-  /** Reports that these submissions are being sent. Returns the frames that tell the leader which of them are traced. */
+  /**
+   * Adds a "command sent" step to the trace of each of these commands that is traced. Returns the messages that tell
+   * the leader which commands to trace.
+   */
   recordSending(
     submissions: readonly PendingSubmission<SubmissionCallback>[],
     to: string,

@@ -50,7 +50,7 @@ function worldWithWarmCache(...cached: readonly CacheableRead[]) {
   };
 }
 
-test("while a front-end has claimed an item for a write, cached reads of that item and its page wait, but other reads do not", () => {
+test("while a front-end is writing an item, cached reads of that item and of lists that contain it wait, but other reads do not", () => {
   for (const reference of [itemById(2), { kind: "name", name: "ITEM2" } as const]) {
     const { world, claim, end } = worldWithWarmCache(itemById(1), itemById(2), pageRead);
     claim(itemById(9));
@@ -67,7 +67,7 @@ test("while a front-end has claimed an item for a write, cached reads of that it
   }
 });
 
-test("a cache miss is fetched at once, and its reply waits only if the fetched item is claimed for a pending write", () => {
+test("on a cache miss the item is fetched at once, and the reply is delayed only if this front-end is writing that item", () => {
   const { world, claim, end } = worldWithWarmCache();
   claim({ kind: "name", name: "Item2" });
   const [other, claimed] = [world.read(itemById(1)), world.read(itemById(2))];
@@ -79,7 +79,7 @@ test("a cache miss is fetched at once, and its reply waits only if the fetched i
   assert.deepEqual([claimed?.answered, refilled?.answered], ["shown", "shown"]);
 });
 
-test("a fetched item is not served if the front-end's own claimed write invalidated it during the fetch", () => {
+test("a fetched item is not served if the front-end's own write changed it during the fetch", () => {
   const { world, claim, cover, end } = worldWithWarmCache();
   claim(itemById(2));
   const read = world.read(itemById(2));
@@ -89,7 +89,7 @@ test("a fetched item is not served if the front-end's own claimed write invalida
   assert.equal(read?.answered, "no");
 });
 
-test("a read waits for the item claims that were open when it began, but not for later claims", () => {
+test("a read waits for this front-end's writes that were pending when the read began, but not for later writes", () => {
   const { world, claim, cover, end, readPastCache } = worldWithWarmCache(itemById(1));
   claim(itemById(1));
   const [cached, uncached] = [world.read(itemById(1)), readPastCache()];
@@ -100,7 +100,7 @@ test("a read waits for the item claims that were open when it began, but not for
   assert.deepEqual([cached?.answered, uncached, world.reads.waiting], ["shown", [7], 0]);
 });
 
-test("reads that wait for a claim ignore end notices from other links or sessions, and continue without the cache when the lease expires", () => {
+test("a read that waits for a pending write is not released by messages from another lease session, and bypasses the cache once the lease expires", () => {
   const { world, claim, readPastCache } = worldWithWarmCache(itemById(1));
   claim(itemById(1));
   const [cached, uncached] = [world.read(itemById(1)), readPastCache()];
@@ -112,7 +112,7 @@ test("reads that wait for a claim ignore end notices from other links or session
   assert.deepEqual([cached?.answered, uncached, world.reads.waiting], ["unleased", ["unleased"], 0]);
 });
 
-test("a front-end claims no items if a write names a SKU or too many items, or if the claim cannot reach the lease's leader", () => {
+test("a front-end sends no advance acknowledgement (claim) if a write names a SKU or too many items, or if it cannot reach the leader", () => {
   const { world, claim, readPastCache } = worldWithWarmCache();
   claim({ kind: "sku", sku: "A-1" });
   claim(...Array.from({ length: claimLimits.itemsPerClaim + 1 }, (_, i) => itemById(i + 1)));

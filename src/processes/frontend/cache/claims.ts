@@ -1,31 +1,37 @@
 /**
- * Tracks the open claims of a front-end's lease session, and the reads that wait for those claims to end. With a
- * *claim*, a front-end acknowledges in advance the cache invalidations for items that it is about to write
- * (protocol/lease.ts). So while a claim is open, the leader may have committed entries whose invalidations have not
- * arrived.
+ * With a *claim*, a front-end tells the leader that it is about to write some items, and acknowledges their cache
+ * invalidations in advance (protocol/lease.ts). While the claim is open, the leader may have committed changes whose
+ * invalidations have not arrived, so reads of those items must wait. This module tracks the open claims and the waiting
+ * reads.
  *
- * The waiting reads need no timer. The leader ends all claims that it has received before it renews the lease, so
- * within one lease duration either a claim ends or its session does.
+ * The waiting reads need no timer. The leader ends all claims that it has received before it renews the front-end's
+ * lease. So within one lease duration, either the claim ends or the lease is lost.
  */
 import { type ClaimableItem, type ClaimKey, isClaimed } from "../../../market/items/claimed-items.ts";
 
 export interface ClaimWaiter {
-  /** Called when the claim that this read waits for has ended, along with all earlier claims. */
+  /**
+   * Lets the waiting read continue. It is called when the claim that blocks the read, and all earlier claims, have
+   * ended.
+   */
   resume(nowMs: number): void;
-  /** Called if the lease session ends before the claim does. */
+  /** Called if the front-end loses its cache lease while this read is still waiting. */
   leaseLost(): void;
 }
 
 export class Claims {
   /**
-   * Maps each claimed item's id or name to the number of the newest open claim on it. Entries are in ascending order of
-   * claim number.
+   * For each item that this front-end is about to write, keyed by id or name: the number of the newest open claim on
+   * it. The map's entries are in ascending order of claim number.
    */
   readonly #newestClaimByKey = new Map<ClaimKey, number>();
   /** Pending reads, keyed by the claim that blocks them. */
   readonly #waitersByClaim = new Map<number, ClaimWaiter[]>();
   #waiterCount = 0;
-  /** The number of the most recent claim. It is never reset, so that a later lease session never reuses a number. */
+  /**
+   * The number of the most recent claim. It is not reset when the front-end gets a new cache lease, so that no number
+   * is ever reused.
+   */
   #lastClaimNumber = 0;
   #lastEndedClaim = 0;
 
@@ -47,7 +53,10 @@ export class Claims {
     return claim > this.#lastEndedClaim;
   }
 
-  /** Records that a claim on these item ids or names was sent to the leader. The claim gets the number `this.next`. */
+  /**
+   * Records that a claim was sent to the leader: this front-end is about to write the items with these ids or names.
+   * The claim gets the number `this.next`.
+   */
   add(keys: readonly ClaimKey[]): void {
     this.#lastClaimNumber++;
     for (const key of keys) {
@@ -60,7 +69,10 @@ export class Claims {
     return items.some((item) => isClaimed(this.#newestClaimByKey, item));
   }
 
-  /** Makes a read wait until the claim ends. The caller must have checked `isOpen`. */
+  /**
+   * Makes a read wait until the claim with this number ends. The caller must have checked with `isOpen` that it has not
+   * ended yet.
+   */
   wait(claim: number, waiter: ClaimWaiter): void {
     this.#waiterCount++;
     const waiters = this.#waitersByClaim.get(claim);
@@ -68,7 +80,10 @@ export class Claims {
     else waiters.push(waiter);
   }
 
-  /** Ends the claims up to this number, and returns the reads that waited for them. */
+  /**
+   * Ends all claims numbered up to `through`, and returns the reads that waited for them. (A claim blocks reads of
+   * items that this front-end is writing.)
+   */
   end(through: number): readonly ClaimWaiter[] {
     const resumed: ClaimWaiter[] = [];
     while (this.#lastEndedClaim < Math.min(through, this.#lastClaimNumber)) {

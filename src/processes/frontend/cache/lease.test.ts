@@ -38,13 +38,13 @@ function createHeldLease(): Lease {
 const sessionEndedChanges = (notifyLeader: boolean) => [{ kind: "ended", session: 3, link, notifyLeader }];
 
 describe("a lease", () => {
-  test("is not requested while there is no leader, and not held before it is granted", () => {
+  test("a lease is not requested while there is no leader, and is not valid before it is granted", () => {
     assert.equal(new Lease().request(0), undefined);
     const lease = createRequestedLease();
     assert.deepEqual([lease.holds(0), lease.session], [false, undefined]);
   });
 
-  test("expires relative to when its request was sent, not to when the grant arrived", () => {
+  test("a lease's duration counts from when it was requested, not from when the grant arrived", () => {
     const lease = createRequestedLease(2);
     const sentMs = cacheLimits.newSessionEveryMs;
     lease.granted(sentMs + 90, link, createGrant(2, 3, 200));
@@ -54,7 +54,7 @@ describe("a lease", () => {
     assert.equal(late.session, undefined);
   });
 
-  test("is renewed at regular intervals, and a renewal can extend it but never shorten it", () => {
+  test("a lease is renewed at regular intervals, and a renewal can extend it but never shorten it", () => {
     const lease = createHeldLease();
     assert.equal(lease.request(renewEveryMs - 1), undefined);
     assert.deepEqual(lease.request(renewEveryMs), { link, request: { request: 2, session: 3 } });
@@ -65,7 +65,7 @@ describe("a lease", () => {
     assert.equal(lease.holds(renewEveryMs + leaseMs - 1), true);
   });
 
-  test("reports its expiry exactly once, and is not revived by a renewal that arrives too late", () => {
+  test("a lease reports its expiry exactly once, and is not revived by a renewal that arrives too late", () => {
     const lease = createHeldLease();
     lease.request(200);
     assert.deepEqual(lease.expire(leaseMs - 1), []);
@@ -75,7 +75,7 @@ describe("a lease", () => {
     assert.deepEqual(lease.request(leaseMs)?.request, { request: 3, session: 0 });
   });
 
-  test("ignores grants for superseded, forgotten or unsent requests, and grants from another link or an older term", () => {
+  test("a lease ignores grants that answer an outdated or unknown request, come over another connection, or have an older term", () => {
     const lease = createHeldLease();
     for (const atMs of [50, 100]) lease.request(atMs);
     lease.granted(110, link, createGrant(3, 3, 10));
@@ -88,7 +88,7 @@ describe("a lease", () => {
     assert.deepEqual(forgetful.granted(0, link, createGrant(1, 3, 1e6)), []);
   });
 
-  test("ends its session when a grant arrives for a different session or Raft term", () => {
+  test("a lease session ends when a grant arrives for a different session or Raft term", () => {
     for (const [grant, began] of [
       [createGrant(2, 4), [{ kind: "began", session: 4, start: 5 }]],
       [createGrant(2, 3, leaseMs, 2), []],
@@ -99,7 +99,7 @@ describe("a lease", () => {
     }
   });
 
-  test("ends when the leader or term changes, but survives a repeated notice from the same leader", () => {
+  test("a lease ends when the leader or term changes, but not when the same leader announces itself again", () => {
     for (const leader of [{ link: 8, term: 1 }, { link, term: 2 }, undefined]) {
       const lease = createHeldLease();
       assert.deepEqual(lease.leaderChanged({ link, term: 1 }), []);
@@ -110,7 +110,7 @@ describe("a lease", () => {
     }
   });
 
-  test("is not requested again for one lease duration after the leader recalls it, and never again after stop()", () => {
+  test("after the leader recalls a lease, no new lease is requested for one lease duration; after stop(), none is requested at all", () => {
     const lease = createHeldLease();
     lease.request(50);
     assert.deepEqual(lease.recalled(60, link, 3), sessionEndedChanges(false));
@@ -143,7 +143,7 @@ test("for any event sequence, a lease never outlasts its grants, and each sessio
       let last = 0;
       let leader: { readonly link: number; readonly term: number } | undefined;
       let held: number | undefined;
-      /** When the grants of the current session expire. */
+      /** The expected expiry time of the current lease session. */
       let validMs = 0;
       const note = (changes: ReturnType<Lease["expire"]>, untilMs = 0): void => {
         for (const change of changes) {

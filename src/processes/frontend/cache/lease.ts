@@ -76,7 +76,10 @@ export class Lease {
     return this.#heldLease?.session;
   }
 
-  /** Returns the current lease session if it was granted on this link, and otherwise undefined. Call `expire` first. */
+  /**
+   * Returns the number of the current lease session if the lease was granted over this connection, and otherwise
+   * undefined. Call `expire` first, so that an expired lease is not returned.
+   */
   sessionOnLink(link: number): number | undefined {
     return this.#heldLease?.link === link ? this.#heldLease.session : undefined;
   }
@@ -88,13 +91,13 @@ export class Lease {
     this.#leader = leader;
     this.#nextRequestMs = distantPastMs;
     const held = this.#heldLease;
-    // Keep a lease that already belongs to this leader and term: a grant may report a new term before the leadership
-    // notice does.
+    // Keep the lease if it was granted by this leader in this term. That happens when the grant for a new term arrives
+    // before the announcement of that term.
     if (held === undefined || (held.link === leader?.link && held.term >= leader.term)) return noChanges;
     return this.#endSession(true);
   }
 
-  /** Ends the session if it has expired. To be called with a fresh clock reading before any other step. */
+  /** Ends the lease session if it has expired. Call this with the current time before using the other methods. */
   expire(nowMs: number): readonly LeaseChange[] {
     return this.#heldLease === undefined || nowMs < this.#expiresAtMs ? noChanges : this.#endSession(true);
   }
@@ -133,8 +136,8 @@ export class Lease {
       return lapsed;
     }
     const ended = held === undefined ? lapsed : this.#endSession(false);
-    // Do not start a session from an expired grant, or from a renewal of a session that this front-end has given up or
-    // that cannot exist in the grant's term.
+    // Start no new lease session if the grant has already expired, or if it only renews an old session. That session
+    // was either given up by this front-end, or belongs to another Raft term.
     if (grant.session === sent.session || nowMs >= untilMs) return ended;
     this.#heldLease = { session: grant.session, term: grant.term, link };
     this.#expiresAtMs = untilMs;
@@ -143,8 +146,8 @@ export class Lease {
   }
 
   /**
-   * Handles the leader's demand to give up a lease session. The caller always confirms it to the leader. No new lease
-   * is requested for one lease duration.
+   * Handles the leader's request to give up a lease session. The caller must always send the leader a confirmation.
+   * Afterwards, no new lease is requested for one lease duration.
    */
   recalled(nowMs: number, link: number, session: number): readonly LeaseChange[] {
     if (link !== this.#leader?.link) return noChanges;

@@ -16,7 +16,7 @@ const positionHeader = ({ headers }: Answer): string | null => headers.get("baza
 const serverTimingNames = ({ headers }: Answer): string =>
   (headers.get("server-timing") ?? "").replace(/;dur=[\d.]+/g, "");
 
-describe("a front-end with a lease", () => {
+describe("reads under a lease", () => {
   const world = shareWorld({ replicas: 2, catalogs: 2, cache: 8 });
   let leader: FakeReplica;
   let other: FakeReplica;
@@ -44,7 +44,10 @@ describe("a front-end with a lease", () => {
     return assert.fail(`${path} is never kept`);
   }
 
-  /** Sends the invalidation of a change, and leaves the change uncommitted until the test commits it. */
+  /**
+   * Runs `change`, and waits until the front-end has acknowledged its cache invalidation. The change stays uncommitted
+   * until the test commits it.
+   */
   async function announced(change: () => void): Promise<void> {
     const { acknowledgements } = leader.leases;
     leader.leases.commits = false;
@@ -52,7 +55,7 @@ describe("a front-end with a lease", () => {
     await until("its invalidation is carried out", () => leader.leases.acknowledgements > acknowledgements);
   }
 
-  test("finds a renamed item by its id and its new name, but not by its old name", async () => {
+  test("a front-end with a lease finds a renamed item by its id and its new name, but not by its old name", async () => {
     await warmed("/stocks/MenhirCo");
     const rename = async (from: string, name: string): Promise<void> => {
       const headers = { "content-type": "application/json" };
@@ -70,7 +73,7 @@ describe("a front-end with a lease", () => {
     assert.equal((await world.get("/stocks/StoneCo")).status, 404);
   });
 
-  test("serves repeated reads of an item from its cache, whether by id, by name in any case, or under /api", async () => {
+  test("a front-end serves repeated reads of an item from its cache, whether by id, by name in any case, or under /api", async () => {
     const first = await warmed("/stocks/FishCo");
     const asked = questions() + catalogQuestions();
     const spellings = ["FishCo", "1", "%46ishCo", "fishCO"].map((name) => `/stocks/${name}`);
@@ -84,7 +87,7 @@ describe("a front-end with a lease", () => {
     assert.equal(questions() + catalogQuestions(), asked);
   });
 
-  test("marks the first read of an item as a cache miss answered by a catalog, and the second as a hit", async () => {
+  test("a front-end marks the first read of an item as a cache miss answered by a catalog, and the second as a hit", async () => {
     const asked = questions();
     const miss = await world.get("/stocks/BoarCo");
     assert.deepEqual([cacheHeader(miss), serverTimingNames(miss)], ["miss", "frontend, catalog"]);
@@ -92,7 +95,7 @@ describe("a front-end with a lease", () => {
     assert.equal(questions(), asked);
   });
 
-  test("caches only the first page of all items and of each topic", async () => {
+  test("a front-end caches only the first page of the item list, and the first page of each topic", async () => {
     const item = { name: "Topical", priceMinor: 1, quantity: 1, topic: "a topic" };
     assert.equal((await world.post("/stocks", item)).status, 200);
     await warmed("/stocks");
@@ -113,7 +116,7 @@ describe("a front-end with a lease", () => {
     assert.equal((await world.get(`/stocks?q=${"x".repeat(129)}`)).status, 400);
   });
 
-  test("shows the new stock in the first read after an order, using the row that the leader pushed instead of asking a catalog", async () => {
+  test("a front-end shows the new stock in the first read after an order, using the row that the leader pushed instead of asking a catalog", async () => {
     await warmed("/stocks");
     const { body } = await warmed("/stocks/FishCo");
     const asked = catalogQuestions();
@@ -129,7 +132,7 @@ describe("a front-end with a lease", () => {
     assert.deepEqual([cacheHeader(list), list.body.list[0]?.quantity], ["miss", body.data.quantity - 2]);
   });
 
-  test("delays reads of an item until its pending change commits, while other items are still served from the cache", async () => {
+  test("a front-end delays reads of an item until the item's pending change commits, and still serves other items from the cache", async () => {
     await warmed("/stocks/BoarCo");
     const { body } = await warmed("/stocks/FishCo");
     let placing: Promise<Answer> | undefined;
@@ -148,7 +151,7 @@ describe("a front-end with a lease", () => {
     assert.deepEqual([cacheHeader(read), read.body.data.quantity], ["miss", body.data.quantity - 1]);
   });
 
-  test("fetches a changed item from a catalog if the leader does not push the new row", async () => {
+  test("a front-end fetches a changed item from a catalog if the leader does not push the new row", async () => {
     leader.leases.pushesRows = false;
     const { body } = await warmed("/stocks/FishCo");
     assert.equal((await world.post("/orders", fishOrder)).status, 200);
@@ -156,7 +159,7 @@ describe("a front-end with a lease", () => {
     assert.deepEqual([cacheHeader(read), read.body.data.quantity], ["miss", body.data.quantity - 1]);
   });
 
-  test("does not cache the 404 for a missing item, and finds the item as soon as it is added", async () => {
+  test("a front-end does not cache the 404 for a missing item, and finds the item as soon as it is added", async () => {
     const name = "Söhne & Fuchs 🦊";
     const path = `/stocks/${encodeURIComponent(name)}`;
     for (let i = 0; i < 2; i++) {
@@ -169,7 +172,7 @@ describe("a front-end with a lease", () => {
     assert.deepEqual((await warmed(path)).body, miss.body);
   });
 
-  test("falls back to another catalog if one refuses, is silent or disconnects, and to a replica if all catalogs fail", async () => {
+  test("a front-end falls back to another catalog if one refuses, is silent or disconnects, and to a replica if all catalogs fail", async () => {
     const [first, second] = world.catalogs;
     assert.ok(first !== undefined && second !== undefined);
     const read = async (): Promise<void> => {
@@ -191,7 +194,7 @@ describe("a front-end with a lease", () => {
     await read();
   });
 
-  test("answers 404 for a missing order, usually without a leadership check, even if one replica lags", async () => {
+  test("a front-end answers 404 for a missing order, usually without a leadership check, even if one replica lags", async () => {
     // Count the reads that need no barrier (leadership check). Some may need one, because a read falls back to the
     // leader if a replica is slow.
     let without = 0;
@@ -214,7 +217,7 @@ describe("a front-end with a lease", () => {
       assert.equal((await world.get(`/orders?consistency=stale&atLeast=${position}`)).status, 200);
   });
 
-  test("retries a read without the lease if it waits for an uncommitted entry that a leader change discarded", async () => {
+  test("a front-end retries a read without the lease if it waits for an uncommitted entry that a leader change discarded", async () => {
     await warmed("/stocks/BoarCo");
     other.leases.remainingMs = leaseMs;
     await announced(() => leader.leases.append([undefined], () => assert.fail("it is lost")));
@@ -234,8 +237,9 @@ describe("a front-end with a lease", () => {
     await warmed("/stocks/FishCo");
   });
 
-  test("sends a read with a future atLeast position to the leader, so that no catalog waits for that position", async () => {
-    // Choose a position several ahead, because the front-end's own session acknowledgements also advance the position.
+  test("a front-end sends a read to the leader, not to a catalog, if its atLeast position has not been reached yet", async () => {
+    // Choose a position five ahead, because the front-end's own housekeeping commands also advance the position, and
+    // might reach a nearer one too early.
     const next = Number(positionHeader(await world.post("/orders", fishOrder))) + 5;
     const asked = leader.questions;
     let isRead = false;
@@ -251,7 +255,7 @@ describe("a front-end with a lease", () => {
       assert.ok(freshness.kind !== "at-least" || freshness.position < next);
   });
 
-  test("empties its cache when the lease expires, and then has the leader confirm each read", async () => {
+  test("a front-end empties its cache when its lease expires, and then has the leader confirm each read", async () => {
     await warmed("/stocks/FishCo");
     const counts = () => present(world.frontend.status().cache, "its counts");
     const { lapses } = counts();
@@ -265,7 +269,7 @@ describe("a front-end with a lease", () => {
     await warmed("/stocks/FishCo");
   });
 
-  test("gives up its lease when the leader recalls it, and requests a new one later", async () => {
+  test("a front-end gives up its lease when the leader recalls it, and requests a new one later", async () => {
     const { sessionsEnded: ended } = leader.leases;
     leader.leases.recall();
     await until("the lease is given up", () => leader.leases.sessionsEnded > ended);
@@ -273,7 +277,7 @@ describe("a front-end with a lease", () => {
     await warmed("/stocks/FishCo");
   });
 
-  test("starts a new lease session after a leader change or a reconnection", async () => {
+  test("a front-end starts a new lease session after a leader change or a reconnection", async () => {
     const begun = (replica: FakeReplica, change: () => void): Promise<void> => {
       const before = replica.leases.sessionsBegun;
       change();
@@ -293,7 +297,7 @@ describe("a front-end with a lease", () => {
     await warmed("/stocks/FishCo");
   });
 
-  test("reports cache hits, misses, bypasses and the lease in its metrics", async () => {
+  test("a front-end reports cache hits, misses, bypasses and the lease in its metrics", async () => {
     await warmed("/stocks/FishCo");
     const page = await (await fetch(`${world.url}/metrics`)).text();
     for (const kind of ["hit", "miss", "bypass"])
@@ -304,7 +308,7 @@ describe("a front-end with a lease", () => {
   });
 });
 
-test("a front-end requests a lease at start if it has a cache, otherwise at the first read, and releases it when it stops", async (t) => {
+test("a front-end requests a lease at startup, or at the first read if it has no cache, and releases the lease when it stops", async (t) => {
   for (const cache of [8, 0]) {
     const world = await worldFor(t, {
       cache,

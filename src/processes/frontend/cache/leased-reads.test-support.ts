@@ -1,7 +1,9 @@
 /**
- * A simulated leader and catalogs for the property tests of `LeasedReads`, in memory and in virtual time. Frames wait
- * in one queue per direction until a step delivers them. The leader follows the lease protocol: it invalidates an entry
- * as soon as it is appended, and commits it when every holder has acknowledged it or its lease has expired.
+ * A simulated leader and catalogs for the property tests of `LeasedReads`, in memory and in virtual time. Messages wait
+ * in one queue per direction until a test step delivers them.
+ *
+ * The leader follows the lease protocol. It sends a cache invalidation as soon as it appends a log entry. It commits
+ * the entry when every lease holder has acknowledged the invalidation or lost its lease.
  */
 import assert from "node:assert/strict";
 import type { CacheableRead, ItemReadResult } from "../../../api/http/reads/item-read.ts";
@@ -36,8 +38,8 @@ export class LeaseWorld {
   readonly reads: LeasedReads<string, Read>;
   readonly answeredReads: Read[] = [];
   /**
-   * The item claims that the front-end has sent. The simulated leader ignores them: each test decides which entries
-   * they cover, and when they end.
+   * The claims that the front-end has sent. A claim acknowledges an item's cache invalidation in advance. The simulated
+   * leader ignores them, so each test decides itself to which log entries they apply, and when they end.
    */
   readonly claims: Claim[] = [];
   acceptsClaims = true;
@@ -188,8 +190,8 @@ export class LeaseWorld {
   }
 
   /**
-   * Answers one pending cache fill from a catalog that lags by `behind` committed entries. Does nothing if that catalog
-   * is below the fill's minimum position.
+   * Answers one of the front-end's pending requests for an uncached value, as a catalog would that lags by `behind`
+   * committed entries. Does nothing if that catalog has not reached the position that the request requires.
    */
   answerFill(pick: number, behind: number, fails: boolean): void {
     const asking = this.#pendingFills[pick % Math.max(1, this.#pendingFills.length)];

@@ -1,6 +1,6 @@
 /**
- * Reads under a lease, with a leader that follows the protocol. Each frame is delivered when the test says
- * so.
+ * Tests a front-end's cached reads under a lease, against a simulated leader. Each test controls when frames are
+ * delivered.
  */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
@@ -34,7 +34,7 @@ function worldWithWarmCache(): LeaseWorld {
 const readOutcomes = (...reads: readonly (Read | undefined)[]) => reads.map((read) => read?.answered);
 
 describe("a read under a lease", () => {
-  test("of an item that is being changed waits until the leader pushes the new row, without asking a catalog", () => {
+  test("a read of an item that is being changed waits for the leader to push the new row, and does not ask a catalog", () => {
     const world = worldWithWarmCache();
     world.append(itemsScope(1), [1]);
     world.deliver(true);
@@ -46,7 +46,7 @@ describe("a read under a lease", () => {
     assert.deepEqual(readOutcomes(...waiting, world.read(readById(1))), ["shown", "shown", "shown"]);
   });
 
-  test("of an invalidated item that the entry did not change is fetched from a catalog, once for all readers", () => {
+  test("if an item was invalidated but the log entry did not change it, one catalog request refetches it for all waiting reads", () => {
     const world = worldWithWarmCache();
     world.append(itemsScope(1), []);
     world.deliver(true);
@@ -59,7 +59,7 @@ describe("a read under a lease", () => {
     assert.deepEqual(readOutcomes(...waiting), ["shown", "shown"]);
   });
 
-  test("asks a catalog if the leader does not push the changed row within the push timeout", () => {
+  test("a read asks a catalog if the leader does not push the changed item in time", () => {
     const world = worldWithWarmCache();
     world.append(itemsScope(1), [1]);
     world.deliver(true);
@@ -72,7 +72,7 @@ describe("a read under a lease", () => {
     assert.equal(world.pendingFillCount, 1);
   });
 
-  test("that is still waiting when the lease expires is repeated without a lease", () => {
+  test("a read that is still waiting when the lease expires is retried without a lease", () => {
     const world = worldWithWarmCache();
     world.append(itemsScope(1), [1]);
     world.deliver(true);
@@ -83,7 +83,7 @@ describe("a read under a lease", () => {
     assert.equal(world.reads.cache.entries, 0);
   });
 
-  test("that bypasses the cache is repeated without a lease only if the lease ends before its answer arrives", () => {
+  test("a read that bypasses the cache is retried without a lease only if the lease ends before the answer arrives", () => {
     for (const isLost of [true, false]) {
       const world = worldWithWarmCache();
       const unknown = world.read({ kind: "name", name: "nothing" });
@@ -103,14 +103,14 @@ describe("a read under a lease", () => {
     }
   });
 
-  test("fails if the catalog request for its item fails", () => {
+  test("a read fails if the catalog request for its item fails", () => {
     const world = worldWithWarmCache();
     const read = world.read(readById(2));
     world.answerFill(0, 0, true);
     assert.equal(read?.answered, "failed");
   });
 
-  test("that began before an invalidation is answered with the older value, which is not cached", () => {
+  test("a read that began before an invalidation gets the older value, and that value is not cached", () => {
     const world = worldWithWarmCache();
     world.append(itemsScope(2), [2]);
     world.deliver(true);

@@ -1,24 +1,26 @@
 /**
- * Reads under a lease: combines the lease, the cache and the waiting readers. It has no socket, timer or
- * clock, so that a simulator can run it as it is: frames come in as calls, and the host carries out what is
- * to be done.
+ * Serves reads from a front-end's cache while the front-end holds a lease from the leader. This module has no socket,
+ * timer or clock, so that the simulator can run it unchanged. Messages arrive as method calls, and `LeasedReadsHost`
+ * does all I/O.
  *
- * Why its answers are linearizable: let a read begin, and let a clock reading *after* that find the lease live. Then
- * the leader has committed nothing that this holder has not acknowledged. And an acknowledgement is sent only after the
- * cache has dropped what the entry changes: **invalidate, then acknowledge**. In the opposite order there would be a
- * moment in which the entry may be committed, and its order confirmed to a client, while this cache still answers with
- * the old value. (Both happen in one turn of the event loop, so that no read can come in between. The order matters all
- * the same: if an error occurs in between, nothing must have been acknowledged.) So whatever is in the cache at that
- * clock reading is at least as new as any value that a client has seen. For everything else, any state at or above the
- * minimum position is new enough, however long the answer takes and whatever becomes of the lease meanwhile.
+ * Why the reads are linearizable:
+ * 1. A read checks the lease after the read has begun.
+ * 2. While the lease is valid, the leader commits a log entry only after this front-end has acknowledged it.
+ * 3. The front-end drops the entry's items from its cache first, and acknowledges the entry afterwards. Otherwise an
+ *    order could be confirmed to a client while this cache still served the old stock. (No read can run between the two
+ *    steps, but an error could occur between them.)
  *
- * The exception is an entry that this holder's claims cover (claims.ts): it may be committed before its invalidation
- * arrives. So a read waits until the claims that were open when it began have ended, unless its answer consists of
- * unclaimed items. It ignores later claims, because the entries that need them were committed after it began.
+ * So when the lease is checked, every cached value is at least as new as any value that a client has seen. A cache miss
+ * is answered from a minimum log position or later. That answer is new enough however long it takes, even if the lease
+ * ends meanwhile.
  *
- * When a session ends, the cache is cleared, and all waiting readers are returned to the host, which repeats their
- * reads without a lease, even if a request is in flight. What the old leader had appended and not committed may be
- * lost, and a read that waits for its position may wait for ever.
+ * There is one exception to step 2. Before it sends a write, a front-end may *claim* the write's items, which
+ * acknowledges their invalidation in advance (claims.ts). The entry may then be committed before the cache drops those
+ * items. So a read of claimed items waits for the claims that were open when the read began. It ignores later claims,
+ * because their entries are committed after the read began.
+ *
+ * When the lease ends, the cache is cleared, and all waiting reads are repeated without a lease, even those with a
+ * request in flight. They could otherwise wait for ever, for an entry that the old leader appended but never committed.
  */
 
 import type { CacheableRead, ItemReadResult } from "../../../api/http/reads/item-read.ts";
@@ -50,21 +52,25 @@ import {
 import { type SharedRequest, WaitingReads } from "./waiting-reads.ts";
 
 /**
- * A request to a catalog or replica for the value of a cache miss. The answer must come from `minPosition` or later.
+ * A request to a catalog or replica for a value that is not in the cache. The answer must reflect at least the log
+ * position `minPosition`.
  */
 export interface CacheFill extends SharedRequest {
-  /** The cache's session when the request was sent. */
+  /** The number of the lease session during which the request was sent. */
   readonly session: number;
 }
 
-/** Who sent a value: an order replica (the leader by a push, or any on request), or a catalog. */
+/** Which kind of process supplied a value to the cache: an order replica or a catalog. */
 export type ValueSource = "order" | "catalog";
 
 export interface LeasedReadsHost<Reader> {
   sendRequest(link: number, request: LeaseRequest): void;
   sendAcknowledgement(link: number, acknowledgement: Acknowledgement): void;
   sendEnd(link: number, session: number): void;
-  /** Sends a claim to the leader. Returns false, and sends nothing, if the link's queue is full. */
+  /**
+   * Sends the leader a claim, which acknowledges in advance the cache invalidation for items that this front-end is
+   * about to write. Returns false, and sends nothing, if the link's queue is full.
+   */
   sendClaim(link: number, claim: Claim): boolean;
   /**
    * Sends the request for a cache miss to a catalog or replica. The host must then call `completeFill` exactly once.
@@ -76,7 +82,7 @@ export interface LeasedReadsHost<Reader> {
   fail(reader: Reader): void;
   /** Called if the lease ended while the reader waited. The read must be repeated without a lease. */
   leaseLost(reader: Reader): void;
-  /** A session has ended, and the cache was cleared. */
+  /** Called when a lease session has ended and the cache was cleared. */
   sessionEnded(session: number): void;
 }
 
@@ -95,15 +101,15 @@ interface PendingRead<Reader> {
   readonly cacheable: CacheableRead;
   readonly deadlineMs: number;
   /**
-   * The number of the newest item claim (claims.ts) that was open when the read began. The read may have to wait for it
-   * to end. 0 if none was open, or the read has already waited.
+   * If the front-end had writes pending when this read began, the number of the newest write's claim (claims.ts). The
+   * read may have to wait until that claim ends. It is 0 if no write was pending, or the read has already waited.
    */
   readonly claim: number;
 }
 
 /**
- * Returns the key under which reads wait for an item that the cache has never seen. It starts with NUL, so it cannot
- * collide with a topic's key.
+ * Returns the map key for reads that wait for an item that the cache has never seen. The key starts with a NUL
+ * character, so that it cannot collide with the cache key of a topic's list.
  */
 function unknownItemKey(cacheable: CacheableRead): CacheKey {
   return `\0${cacheable.kind === "id" ? cacheable.id : cacheable.kind === "name" ? cacheable.name : ""}`;
@@ -112,8 +118,8 @@ function unknownItemKey(cacheable: CacheableRead): CacheKey {
 export class LeasedReads<Reply, Reader> implements HeldLease {
   readonly #host: LeasedReadsHost<Reader>;
   /**
-   * The last time at which a read needed the lease. `#isLeaseUnused` is set if that was more than `cacheLimits.unusedMs`
-   * before the last tick.
+   * When a read last needed the lease. Once that is more than `cacheLimits.unusedMs` ago, `tick` sets `#isLeaseUnused`
+   * and gives up the lease.
    */
   #lastUsedMs = Number.POSITIVE_INFINITY;
   #isLeaseUnused = false;
@@ -125,7 +131,10 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
   readonly cache: ReplyCache<Reply>;
   readonly #waitingReads = new WaitingReads<PendingRead<Reader>>();
   readonly #claims = new Claims();
-  /** The lease-lost callbacks of the reads in flight that rely on the lease but bypass the cache. */
+  /**
+   * One callback for each read in flight that relies on the lease but bypasses the cache. They are called if the lease
+   * is lost.
+   */
   readonly #bypassingReads = new Set<() => void>();
 
   constructor({ entries, urlsOf }: LeasedReadsOptions, host: LeasedReadsHost<Reader>) {
@@ -139,16 +148,19 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
     return this.#waitingReads.size + this.#claims.waiting;
   }
 
-  /** Whether the lease is valid at `nowMs`. If so, any read that began before `nowMs` may rely on the lease. */
+  /** Whether the lease is valid at `nowMs`. If so, a read that began before `nowMs` may be answered from the cache. */
   holds(nowMs: number): boolean {
     return this.#lease.holds(nowMs);
   }
 
-  /** Returns `holds(nowMs)`, and records that a reader used the lease. The lease is renewed only while there are readers. */
+  /**
+   * Returns whether the lease is valid, and records that a read needed it. The lease is renewed only while reads keep
+   * needing it.
+   */
   use(nowMs: number): boolean {
     this.#lastUsedMs = nowMs;
-    // Request a lease now, ahead of the barrier (leadership check) that this read will send, so that the grant arrives
-    // in time for this read.
+    // If the lease was given up as unused, request it again now. The request then precedes this read's leadership check
+    // at the leader, so the grant arrives in time for this read.
     if (this.#isLeaseUnused) this.tick(nowMs);
     return this.holds(nowMs);
   }
@@ -157,7 +169,9 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
     return !this.#isLeaseUnused;
   }
 
-  /** Whether this cached reply contains an item that this front-end has claimed for a pending write (claims.ts). */
+  /**
+   * Whether this cached reply contains an item that this front-end is currently writing (has claimed; see claims.ts).
+   */
   isClaimed(slot: CacheSlot<Reply>): boolean {
     const { newest } = this.#claims;
     if (newest === 0 || slot.unclaimedAt === newest) return false;
@@ -171,9 +185,9 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
   }
 
   /**
-   * Reads through the cache. The caller must have checked `holds(nowMs)`. Returns the cache slot if it has a value and
-   * none of its items is claimed for a pending write. Otherwise the reader waits, and exactly one of the host's `show`,
-   * `fail` and `leaseLost` will be called for it.
+   * Reads through the cache. The caller must have checked that the lease is valid (`holds`). On a hit, returns the
+   * cache slot, unless this front-end is writing one of its items. Otherwise the read waits, and ends with exactly one
+   * call of the host's `show`, `fail` or `leaseLost`.
    */
   read(
     cacheable: CacheableRead,
@@ -188,7 +202,8 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
       return slot;
     }
     const read = { reader, cacheable, deadlineMs, claim: this.#claims.newest };
-    // Fetch an uncached item at once, even while claims are open: only its row can tell whether a claim includes it.
+    // Fetch an uncached item at once, even while this front-end has writes pending. Only the fetched row can tell
+    // whether one of those writes concerns the item.
     if (read.claim === 0 || (slot === undefined && cacheable.kind !== "page"))
       this.#awaitValue(nowMs, read, key);
     else this.#readAfterClaims(nowMs, read);
@@ -264,8 +279,8 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
       const key = cacheable.kind === "page" ? pageKey(cacheable) : content.rows[0]?.id;
       if (key !== undefined) this.cache.fill(session, key, content);
     }
-    // If the lease session has ended, its readers were already handed back through `leaseLost`, so nobody waits for
-    // this answer.
+    // If the lease session has ended since the request was sent, nobody waits for this answer. The reads that did were
+    // already told, through `leaseLost`, to start again.
     if (session !== this.cache.session) return;
     if (content !== undefined) this.#answerWaitingReads(nowMs, fill.key, content, source);
     const { failed, request } = this.#waitingReads.settle(fill, nowMs, content !== undefined);
@@ -287,8 +302,8 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
   }
 
   /**
-   * Whether a fetched item can be served without waiting for open claims: no open claim includes the item, and it has
-   * not been invalidated since it was read.
+   * Whether a fetched item can be served without waiting for this front-end's pending writes. That is so if no pending
+   * write has claimed the item, and the item has not been invalidated since it was read.
    */
   #isUnaffectedByClaims({ position, rows }: ItemReadResult): boolean {
     const [row] = rows;
@@ -322,24 +337,25 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
   }
 
   /**
-   * Claims items that this front-end is about to write: acknowledges their invalidations in advance. Returns whether
-   * the claim was sent, which requires a valid lease on this link. The caller sends the writes next.
+   * Acknowledges in advance the cache invalidations for items that this front-end is about to write, so that the leader
+   * can commit the writes without waiting for it. Returns whether this claim was sent, which requires a valid lease on
+   * this link. The caller sends the writes next.
    */
   claim(nowMs: number, link: number, items: readonly ItemReference[]): boolean {
     const session = this.#lease.sessionOnLink(link);
     if (session === undefined || !this.holds(nowMs)) return false;
     const keys = claimKeys(items);
     if (keys.length === 0 || keys.length > claimLimits.itemsPerClaim) return false;
-    // Record the claim only if it was sent, because the leader would never end a claim that it did not receive.
-    // Recording it after sending is safe: no bytes leave before this method returns.
+    // Record the claim only if it was sent. Otherwise the leader would never end it, and reads would wait for it for
+    // ever. Recording it after sending is safe, because no bytes leave before this method returns.
     if (!this.#host.sendClaim(link, { session, number: this.#claims.next, keys })) return false;
     this.#claims.add(keys);
     return true;
   }
 
   /**
-   * Applies an invalidation that this front-end has acknowledged in advance with a claim, so no acknowledgement is
-   * sent.
+   * Applies a cache invalidation without acknowledging it, because this front-end has already acknowledged it in
+   * advance (see `claim`).
    */
   covered(nowMs: number, link: number, entry: Invalidation): void {
     this.#applyLeaseChanges(this.#lease.expire(nowMs));
@@ -352,7 +368,10 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
     for (const waiter of this.#claims.end(through)) waiter.resume(nowMs);
   }
 
-  /** Handles the rows that the leader pushes after it has applied an entry. */
+  /**
+   * Caches the changed items that the leader pushes after it has applied a log entry, and answers the reads that were
+   * waiting for those items.
+   */
   changed(nowMs: number, link: number, at: Position, pushed: readonly ItemRow[]): void {
     this.#applyLeaseChanges(this.#lease.expire(nowMs));
     if (this.#lease.sessionOnLink(link) === undefined) return;
@@ -367,8 +386,8 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
   }
 
   /**
-   * Expires or renews the lease, and fetches the values whose push from the leader is overdue. Call this every few
-   * milliseconds.
+   * Expires or renews the lease. Also fetches changed items that the leader should have pushed by now. Call this every
+   * few milliseconds.
    */
   tick(nowMs: number): void {
     this.#applyLeaseChanges(this.#lease.expire(nowMs));

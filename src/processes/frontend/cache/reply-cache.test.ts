@@ -40,7 +40,7 @@ function fill(cache: ReplyCache<string>, key: CacheKey, what: ItemReadResult): b
 }
 
 describe("the cache", () => {
-  test("resolves a previously seen item by id, or by name in any case, even after its cached value was dropped", () => {
+  test("the cache remembers an item's id and case-insensitive name after the item's cached reply is invalidated", () => {
     const cache = createCache();
     assert.equal(cache.keyOf({ kind: "name", name: "ITEM1" }), undefined);
     assert.equal(cache.keyOf({ kind: "id", id: 1 }), undefined);
@@ -51,7 +51,7 @@ describe("the cache", () => {
     assert.equal(cache.keyOf({ kind: "id", id: 1 }), 1);
   });
 
-  test("requires reads of a newly added item to come from a position at or after its creation", () => {
+  test("the cache requires a read of a newly added item to be at least as new as the item's creation", () => {
     const cache = createCache();
     cache.invalidate(position(12), listsScope());
     fill(cache, 5, readResult(14, itemRow(5, 12)));
@@ -72,7 +72,7 @@ describe("the cache", () => {
     assert.equal(cache.byUrl("/2"), undefined);
   });
 
-  test("drops an invalidated item and every page that contains it, and keeps the other items and pages", () => {
+  test("the cache drops an invalidated item and every page that contains it, and keeps the other items and pages", () => {
     const cache = createCache();
     for (const id of [1, 2]) fill(cache, id, readResult(10, itemRow(id, 3)));
     fill(cache, "", readResult(10, itemRow(1, 3), itemRow(2, 3)));
@@ -90,7 +90,7 @@ describe("the cache", () => {
     assert.equal(cache.acknowledged, 12);
   });
 
-  test("rejects an item that was read before the lease session began, or before the item's last invalidation", () => {
+  test("the cache does not store an item that was read before the lease began, or before the item's last invalidation", () => {
     const cache = createCache();
     assert.equal(fill(cache, 1, readResult(9, itemRow(1, 3))), false);
     assert.equal(fill(cache, 1, readResult(10, itemRow(1, 3))), true);
@@ -101,7 +101,7 @@ describe("the cache", () => {
     assert.equal(fill(cache, 1, readResult(12, itemRow(1, 12))), true);
   });
 
-  test("rejects a page that was read before the last invalidation of one of its items, or of all lists", () => {
+  test("the cache does not store a page of items that was read before one of its items, or all lists, were invalidated", () => {
     const cache = createCache();
     cache.invalidate(position(12), itemsScope(2));
     assert.equal(fill(cache, "", readResult(11, itemRow(1, 3), itemRow(2, 3))), false);
@@ -114,7 +114,7 @@ describe("the cache", () => {
     assert.equal(cache.minPositionOf(1), 10);
   });
 
-  test("drops everything after an invalidation of all items, and then rejects values read before it", () => {
+  test("after an invalidation of all items, the cache is empty and does not store values that were read before it", () => {
     const cache = createCache();
     fill(cache, 1, readResult(10, itemRow(1, 3)));
     fill(cache, "", readResult(10, itemRow(1, 3)));
@@ -125,7 +125,7 @@ describe("the cache", () => {
     assert.equal(fill(cache, 1, readResult(15, itemRow(1, 3))), true);
   });
 
-  test("never stores a missing item, an empty page, or a value that was requested in an earlier lease session", () => {
+  test("the cache never stores a not-found result, an empty page, or a reply that was requested under an earlier lease", () => {
     const cache = createCache();
     const { session } = cache;
     for (const key of [1, "ds"]) assert.equal(fill(cache, key, readResult(20)), false);
@@ -134,7 +134,7 @@ describe("the cache", () => {
     assert.equal(cache.fill(session, 1, readResult(20, itemRow(1, 3))), false);
   });
 
-  test("stores a row that the leader pushes only if the item was cached before and has no later invalidation", () => {
+  test("the cache stores a row pushed by the leader only if it had the item before, and no later invalidation has arrived", () => {
     const cache = createCache();
     fill(cache, 1, readResult(10, itemRow(1, 3)));
     cache.invalidate(position(12), itemsScope(1, 2));
@@ -156,7 +156,7 @@ describe("the cache", () => {
     assert.equal(cache.find(1)?.content?.position, 20);
   });
 
-  test("evicts the least recently used slot when full, and counts an eviction only if the slot held a reply", () => {
+  test("a full cache evicts its least recently used entry, and the eviction metric ignores entries that were already invalidated", () => {
     const cache = createCache(2);
     fill(cache, 1, readResult(10, itemRow(1, 3)));
     fill(cache, 2, readResult(10, itemRow(2, 3)));
@@ -174,7 +174,7 @@ describe("the cache", () => {
     assert.equal(cache.evictions, 2);
   });
 
-  test("evicts enough slots to stay within its byte limit, even when a pushed row has grown", () => {
+  test("the cache evicts other entries to stay within its byte limit when the leader pushes a larger row for an item", () => {
     const cache = createCache(100, 10, 10_000);
     for (let id = 1; id <= 20; id++) fill(cache, id, readResult(10, itemRow(id, 3)));
     const before = cache.entries;
@@ -186,7 +186,7 @@ describe("the cache", () => {
     assert.equal(cache.bytes, 0);
   });
 
-  test("evicts an item under all its URLs on request, and caches it again at the next read", () => {
+  test("forget() evicts an item under all its URLs, and the next read caches the item again", () => {
     const cache = createCache();
     assert.equal(cache.forget({ kind: "id", id: 1 }), false);
     fill(cache, 1, readResult(10, itemRow(1, 3)));
@@ -258,7 +258,8 @@ test("for any event sequence, the cache holds no invalidated value and stays wit
             break;
           }
           case "fill": {
-            // The reply comes from an earlier state, requested in this session or in an earlier one.
+            // Simulate a delayed reply: it shows an older state, and may have been requested in the previous lease
+            // session.
             const session = sessions[Math.max(0, sessions.length - 1 - (one.early === 0 ? 1 : 0))] as number;
             cache.fill(session, one.key, stateAt(one.key, Math.max(0, at - one.back)));
             break;

@@ -1,22 +1,21 @@
 /**
- * The replies that a front-end caches under a lease: items, and first pages of item lists. This class decides what may
- * be kept and what must be dropped. It knows nothing of leases, sockets or clocks (leased-reads.ts combines them).
+ * A front-end's cache of replies: items, and first pages of item lists. This class only decides what may be kept and
+ * what must be dropped. leased-reads.ts connects it to the lease, the network and the clock.
  *
- * While the lease is valid, every change is invalidated here before any client can see it. So a value that was read at
- * or after an item's last invalidation is current until the next one. The cache therefore keeps the minimum position
- * from which a value must have been read:
- * - for each item: its last invalidation;
- * - for all items: the session's start, or the last entry that might have changed any item;
+ * While the front-end holds its lease, the leader invalidates every change here before any client can see it. So a
+ * value is current if it was read at or after the log position of its last invalidation. The cache keeps these minimum
+ * positions:
+ * - for each item: its last invalidation, or the position at which it was first seen to exist;
+ * - for all items: the start of the lease session, or the last entry that might have changed any item;
  * - for lists: the last entry that might have added an item to a list.
  *
- * A page must satisfy the minimum for lists and that of every item on it. An item that draws on the stock of other
- * items, such as a bundle, must also satisfy their minimums. A missing item or an empty page is never cached, because
- * an item that does not exist yet has no invalidations. Once an item is seen, its minimum is not below the position at
- * which it was seen to exist.
+ * A page must satisfy the minimum for lists and that of every item on it. A bundle must also satisfy the minimums of
+ * its components. A missing item or an empty page is never cached, because an item that does not exist yet gets no
+ * invalidations.
  *
- * A *slot* holds one item or page that somebody asked for. Beyond the capacity, the least recently used slots are
- * dropped. An invalidation empties the slot but keeps it, so that the values that the leader pushes refill exactly the
- * items that are being read. Pages are not pushed. An invalidation visits only the slots that it empties.
+ * A *slot* holds one item or page. Beyond the capacity, the least recently used slots are dropped. An invalidation
+ * visits only the affected slots, and empties them but keeps them. The leader later sends the changed items (never
+ * pages), and only items that have a slot are stored again.
  */
 
 import type { CacheablePage, CacheableRead, ItemReadResult } from "../../../api/http/reads/item-read.ts";
@@ -33,18 +32,21 @@ import { contentBytes, slotBytes } from "./reply-size.ts";
 export type CacheKey = number | string;
 
 /**
- * Prefix for the cache key of a page that lists one product's variants. No topic begins with this character, so the
- * keys cannot collide.
+ * Prefix for the cache key of a page that lists one product's variants. Other pages are keyed by their topic (a
+ * category of items). No topic begins with this character, so the keys cannot collide.
  */
 export const productPagePrefix = "\x01";
 
 /**
- * Prefix for the cache key and URLs of a page that omits hidden items. No topic or URL begins with this character, so
- * they cannot collide.
+ * Prefix for the cache key and URLs of a page that omits hidden items. No URL and no topic (a category of items, which
+ * is the key of other pages) begins with this character, so they cannot collide.
  */
 export const publicPagePrefix = "\x02";
 
-/** The cache key of a page. The page of all items has the empty key, which is not a valid topic. */
+/**
+ * Returns the cache key of a page of items. A page filtered by topic has that topic as its key. The unfiltered page has
+ * the empty key, which is not a valid topic.
+ */
 export const pageKey = ({ topic = "", product, isPublic }: CacheablePage): string =>
   (isPublic ? publicPagePrefix : "") + (product === undefined ? topic : productPagePrefix + product);
 
@@ -53,8 +55,8 @@ export interface CacheSlot<Reply> extends LruNode<CacheSlot<Reply>> {
   /** The item's name at the time when `urls` was computed. Used to detect that the item was renamed. */
   name: string;
   /**
-   * Whether the cached item draws on the stock of other items, as a bundle does. Rows pushed by the leader do not
-   * refill such a slot.
+   * Whether the cached item uses the stock of other items, as a bundle does. Such an item is not refilled from the
+   * changed rows that the leader sends, and must be fetched again.
    */
   usesOtherItems: boolean;
   /** The cached rows; undefined after an invalidation. Only the cache writes this field. */
@@ -62,8 +64,9 @@ export interface CacheSlot<Reply> extends LruNode<CacheSlot<Reply>> {
   /** The rendered HTTP reply for `content`. The code that sends the reply stores it here; the cache only clears it. */
   reply: Reply | undefined;
   /**
-   * The newest claim number at the time when `content` was last found to contain no claimed item, or 0 if it was never
-   * checked. Saves repeating that check. The cache only resets this field.
+   * A front-end does not serve cached items that it has claimed, that is, announced that it is about to write. This
+   * field saves repeating that check: it is the number of the newest claim when `content` last passed the check, or 0
+   * if `content` was never checked. leased-reads.ts sets it, and the cache resets it.
    */
   unclaimedAt: number;
   /** The URLs under which `byUrl` finds this slot. */
@@ -122,15 +125,15 @@ export class ReplyCache<Reply> {
   readonly #lru = new LruList<CacheSlot<Reply>>();
   readonly #filledItems = new Set<CacheSlot<Reply>>();
   readonly #filledPages = new Set<CacheSlot<Reply>>();
-  /** The filled slots that depend on an item: pages that contain it, and items that use its stock. */
+  /** For each item, the cached replies that depend on it: pages that list it, and bundles that use its stock. */
   readonly #dependentSlotsByItem = new Map<ItemId, Set<CacheSlot<Reply>>>();
   /**
-   * Maps case-folded names to the ids of the items that had them when last seen. The map survives lease sessions, and
-   * is bounded by the number of items that a market may have. An item may have been renamed since, so a caller that
-   * looks up by name must check the name of the result.
+   * Maps case-folded item names to ids. An entry may be outdated, because items can be renamed, so callers must check
+   * the name of the item that they find. The map is kept when the lease ends. Its size is bounded by the market's limit
+   * on items.
    */
   readonly #idsByName = new Map<string, ItemId>();
-  /** Folded item names, keyed by item id. */
+  /** Case-folded item names, keyed by item id. */
   readonly #namesById = new Map<number, string>();
   /** For each item, the position of its last invalidation in this lease session. */
   readonly #invalidatedAtByItem = new Map<number, Position>();
@@ -167,16 +170,16 @@ export class ReplyCache<Reply> {
   }
 
   /**
-   * A counter that changes with every `beginSession` and `clear`. Pass it back to `fill`, so that a value requested in an
-   * earlier lease session is not cached.
+   * A counter that changes with every `beginSession` and `clear`. Read it before requesting a value and pass it to
+   * `fill`, so that a value requested under an earlier lease is not cached.
    */
   get session(): number {
     return this.#session;
   }
 
   /**
-   * The position of the last invalidation that the cache has applied, or the start of the lease session if there was
-   * none.
+   * The log position of the last invalidation that the cache has applied. Before the first invalidation, it is the
+   * position at which the cache's lease session began.
    */
   get acknowledged(): Position {
     return this.#acknowledgedPosition;
@@ -194,7 +197,7 @@ export class ReplyCache<Reply> {
     this.#lastPushedPosition = positionZero;
   }
 
-  /** Empties the cache at the end of a session. */
+  /** Empties the cache when the front-end's lease ends. */
   clear(): void {
     this.#session++;
     this.#slots.clear();
@@ -207,7 +210,10 @@ export class ReplyCache<Reply> {
     this.#bytes = 0;
   }
 
-  /** Drops the replies that an entry may affect. The caller acknowledges the invalidation only after this has returned. */
+  /**
+   * Drops the cached replies that a log entry may affect. The caller must acknowledge the invalidation to the leader
+   * only after this has returned.
+   */
   invalidate(at: Position, scope: InvalidationScope): void {
     if (at > this.#acknowledgedPosition) this.#acknowledgedPosition = at;
     if (scope.kind === "all") {
@@ -235,13 +241,14 @@ export class ReplyCache<Reply> {
   }
 
   /**
-   * Returns an empty array in which to collect values for the trace observer, or undefined if no observer is active.
+   * Returns an empty array in which to collect cached values to report to `observer`. Returns undefined if no observer
+   * is active, so that nothing is collected.
    */
   #listForObserver(): CachedValue[] | undefined {
     return this.observer?.isActive ? [] : undefined;
   }
 
-  /** The slot for this exact URL, whether it is filled or not. */
+  /** Returns the cache slot for this exact URL, even if an invalidation has emptied it. */
   byUrl(url: string): CacheSlot<Reply> | undefined {
     return this.#slotsByUrl.get(url);
   }
@@ -270,8 +277,8 @@ export class ReplyCache<Reply> {
   }
 
   /**
-   * Returns the minimum position for a read that begins now under a valid lease. For pages and unknown items, it is the
-   * position of the latest invalidation of any item.
+   * Returns the log position that a read must reflect to be linearizable, provided that the lease is valid. For a known
+   * item, that is its last invalidation. For pages and unknown items, it is the latest invalidation of any item.
    */
   minPositionOf(key: CacheKey | undefined): Position {
     return typeof key === "number" ? this.#minItemPosition(key) : this.#acknowledgedPosition;
@@ -283,8 +290,8 @@ export class ReplyCache<Reply> {
   }
 
   /**
-   * Whether the leader is still expected to push this item's new row: the item was invalidated by an entry whose rows
-   * have not arrived yet.
+   * Whether the leader is about to send this item's new row. That is so if the item was invalidated, and the rows of
+   * that log entry have not arrived yet.
    */
   expectsPush(key: CacheKey): boolean {
     if (typeof key !== "number" || this.#slots.get(key)?.usesOtherItems) return false;
@@ -317,7 +324,8 @@ export class ReplyCache<Reply> {
     const isKnown = this.#namesById.has(id);
     this.#recordName(id, name);
     if (isKnown) return;
-    // The entry that created the item did not invalidate it, because the item had no id when the entry was appended.
+    // A new item gets no invalidation when it is created, because it has no id yet. Treat its last change as an
+    // invalidation, so that older reads are not cached.
     if (changed > this.#minItemPosition(id)) this.#invalidatedAtByItem.set(id, changed);
   }
 
@@ -344,7 +352,10 @@ export class ReplyCache<Reply> {
     return (!isList || at >= this.#minListPosition) && items.every((id) => at >= this.#minItemPosition(id));
   }
 
-  /** Refills existing slots with the rows that a committed entry changed, which the leader has pushed. */
+  /**
+   * Refills the cache with changed item rows that the leader has pushed after a commit. Only items that already have a
+   * slot are stored.
+   */
   applyPushedRows(at: Position, rows: readonly ItemRow[]): void {
     if (at > this.#lastPushedPosition) this.#lastPushedPosition = at;
     const refilled = this.#listForObserver();

@@ -14,11 +14,11 @@ const heapBytesPer = {
   row: 340,
   /** Bytes per character of an item's texts: up to two in the row (UTF-16), and three in the reply (UTF-8). */
   character: 5,
-  /** Bytes for one entry in the index of an item's dependents. */
+  /** Bytes for each item that a cached reply depends on, which needs an entry in the invalidation index. */
   dependency: 240,
 } as const;
 
-/** Estimates the memory of a slot with these URLs, without its content. */
+/** Estimates the bytes that a cache slot and its URLs take, excluding the cached rows and reply. */
 export function slotBytes(urls: readonly string[]): number {
   let bytes = heapBytesPer.slot;
   for (const url of urls) bytes += heapBytesPer.url + url.length;

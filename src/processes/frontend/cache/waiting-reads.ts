@@ -1,11 +1,11 @@
 /**
- * Reads that missed the cache and wait for a value. Readers of the same item or page share one request. While an item
- * is being changed, its readers wait first for the leader to push the new value. This class has no clock and no socket;
- * times are arguments.
+ * Tracks reads that missed the cache and wait for a value. Readers of the same item or page share one request. While an
+ * item is being changed, its readers first wait for the leader to push the new value. This class does no I/O, and gets
+ * the time as an argument.
  *
- * Each reader has a minimum position, fixed when it arrives: its answer must not be older. A value read at some
- * position satisfies every reader whose minimum is not above that position, whoever delivered the value. For the
- * remaining readers, the value is requested again.
+ * Each reader needs a value that is at least as new as a certain log position, which is fixed when the reader arrives.
+ * Any value that arrives, by push or as a reply, is given to all readers for which it is new enough. For the remaining
+ * readers, the value is requested again.
  */
 
 import type { CacheableRead } from "../../../api/http/reads/item-read.ts";
@@ -25,7 +25,7 @@ export interface SharedRequest {
 interface Waiter<Reader> {
   readonly reader: Reader;
   minPosition: Position;
-  /** The position of the last invalidation, of any item, when the reader arrived. */
+  /** The log position of the latest cache invalidation, of any item, at the time when the reader arrived. */
   readonly acknowledged: Position;
   readonly deadlineMs: number;
 }
@@ -34,14 +34,17 @@ interface SharedRead<Reader> {
   readonly key: CacheKey;
   readonly cacheable: CacheableRead;
   waiters: Waiter<Reader>[];
-  /** The number of the request in flight. It is 0 while the readers wait for the leader's push, until `pushDeadlineMs`. */
+  /**
+   * The number of the pending request for the value. It is 0 if no request was sent, because the readers wait (until
+   * `pushDeadlineMs`) for the leader to push the new value.
+   */
   requestNumber: number;
   readonly pushDeadlineMs: number;
 }
 
 export class WaitingReads<Reader> {
   readonly #sharedReads = new Map<CacheKey, SharedRead<Reader>>();
-  /** The shared reads that wait for the leader to push a value. */
+  /** The pending reads for which no request was sent, because the leader is expected to push their value. */
   readonly #awaitingPush = new Set<SharedRead<Reader>>();
   #size = 0;
   #lastRequest = 0;
@@ -85,8 +88,9 @@ export class WaitingReads<Reader> {
   }
 
   /**
-   * Removes and returns the readers for which a value read at position `at` is new enough. If the value depends on
-   * other items, it must also include every invalidation, of any item, from before the reader arrived.
+   * Removes and returns the waiting readers of `key` that may be answered with a value read at log position `at`. With
+   * `dependsOnOthers`, the value also depends on other items, so it must be at least as new as every cache invalidation
+   * that arrived before the reader.
    */
   release(key: CacheKey, at: Position, dependsOnOthers = false): readonly Reader[] {
     const shared = this.#sharedReads.get(key);
@@ -98,9 +102,11 @@ export class WaitingReads<Reader> {
   }
 
   /**
-   * Finishes a request that has failed, or whose value was passed to `release`. Returns the readers that fail, and a
-   * new request for those that keep waiting. If the request failed before its deadline, all readers fail, because an
-   * immediate retry would fail too. Otherwise only readers past their own deadline fail.
+   * Ends a request for a value, after it has failed or after its value was passed to `release`. Returns the readers
+   * that must now get an error, and a new request for those that keep waiting.
+   *
+   * If the request failed before its deadline, all readers get an error, because an immediate retry would fail too.
+   * Otherwise only readers past their own deadline do.
    */
   settle(
     { key, number, deadlineMs: requestDeadlineMs }: SharedRequest,
@@ -115,14 +121,14 @@ export class WaitingReads<Reader> {
   }
 
   /**
-   * Call this when the leader has pushed every change up to position `at`, after calling `release` for the pushed rows.
-   * Returns requests for the readers that expected one of those pushes and did not get it.
+   * Returns requests for the values that readers expected the leader to push, but that it did not push. Call this when
+   * the leader has pushed all changes up to log position `at`, and `release` has been called for the pushed values.
    */
   requestsForMissedPushes(at: Position): readonly SharedRequest[] {
     return this.#createRequestsWhere(({ waiters }) => waiters.every(({ minPosition }) => minPosition <= at));
   }
 
-  /** Returns requests for the values that the leader did not push in time. */
+  /** Returns requests that fetch the values which the leader was expected to push, but has not pushed in time. */
   requestsForOverduePushes(nowMs: number): readonly SharedRequest[] {
     return this.#createRequestsWhere(({ pushDeadlineMs }) => pushDeadlineMs <= nowMs);
   }

@@ -12,8 +12,13 @@ import { openTestListener } from "../testing/listener.test-support.ts";
 const rawGet = (url: string): string => `GET ${url} HTTP/1.1\r\nHost: a\r\n\r\n`;
 
 /**
- * Starts a listener whose handler obeys words in the URL: `protect`, `release`, `never` (no reply) and `node` (no
- * direct answer). Its fake clock advances by one millisecond per request.
+ * Starts a listener whose behaviour depends on words in the request's URL:
+ * - `protect` protects the connection from eviction;
+ * - `release` lets the connection be closed after the reply;
+ * - `never` sends no reply;
+ * - `node` answers through Node's HTTP server instead of the fast path.
+ *
+ * Its fake clock advances by one millisecond per request.
  */
 async function startListener(t: TestContext, connections: number) {
   const clock = { ms: 0 };
@@ -51,7 +56,7 @@ async function startListener(t: TestContext, connections: number) {
   return { ...listener, clock, log, open, ask, used };
 }
 
-test("at the connection limit, new connections evict silent clients and incomplete requests, but no protected or busy connection", async (t) => {
+test("at the connection limit, a new connection evicts a silent client or an incomplete request, but never a protected or busy connection", async (t) => {
   const { connections, clock, log, open, ask, used } = await startListener(t, 8);
   const protectedSockets = [await used("/protect"), await used("/node/protect")];
   const busy = ["/never", "/node/never"].map((url) => open().end(rawGet(url)).resume());
@@ -70,7 +75,7 @@ test("at the connection limit, new connections evict silent clients and incomple
   );
 });
 
-test("a connection protected from eviction is still evicted after a second idle, but only after all ordinary ones", async (t) => {
+test("at the connection limit, a protected connection that is idle for a second can be evicted, but only after all ordinary ones", async (t) => {
   const { clock, open, ask, used } = await startListener(t, 3);
   const [first, second, ordinary] = [await used("/protect"), await used("/protect"), await used("/")];
   await ask(first, "/");
@@ -80,7 +85,7 @@ test("a connection protected from eviction is still evicted after a second idle,
 });
 
 for (const path of ["/direct", "/node"]) {
-  test(`when connections are scarce, the handler of ${path} can close its connection after the reply, unless it is protected`, async (t) => {
+  test(`near the connection limit, the handler of ${path} can have an unprotected connection closed after the reply`, async (t) => {
     const { open, ask, used } = await startListener(t, 3);
     const buyer = open();
     assert.match(await ask(buyer, `${path}/release`), /Connection: keep-alive/);

@@ -17,20 +17,23 @@ export function servedConnectionsMax(openFilesMax: number | undefined): number {
   return connectionLimitFor(openFilesMax, reserved, httpLimits.connections);
 }
 
-/** A served connection's entry in the LRU lists of idle connections. */
+/**
+ * The record of one accepted connection. While the connection is idle, the record is in an LRU list, from which
+ * connections are picked for eviction.
+ */
 export interface ConnectionSlot extends LruNode<ConnectionSlot> {
   /** The accepted TCP socket, not its TLS wrapper. Undefined once the connection has closed or was evicted. */
   socket: Socket | undefined;
-  /** Whether the connection is protected from early eviction. See `Peer.protectFromEviction`. */
+  /** Whether this connection is one of the last to be closed when the front-end nears its connection limit. */
   isProtected: boolean;
-  /** The idle list that contains this slot. Undefined while a request is in progress. */
+  /** The LRU list of idle connections that this connection is in. Undefined while a request is in progress. */
   idleIn: IdleSlots | undefined;
   idleSinceMs: number;
 }
 
 /**
- * The maximum number of client IP addresses to remember as having had a protected connection. The oldest is forgotten
- * first.
+ * The maximum size of `#knownAddresses`, the set of client IP addresses that have had a connection protected from
+ * eviction. The oldest address is forgotten first.
  */
 const knownAddressesMax = 10_000;
 
@@ -48,7 +51,10 @@ export class ClientConnections {
   backlogSinceMs: number | undefined;
   readonly #now: () => number;
   readonly #warn: (message: string) => void;
-  /** Idle connections that are not protected, including those that have not completed a handshake or a request head. */
+  /**
+   * The idle connections that are not protected from eviction. This includes new connections that have not completed a
+   * TLS handshake or their first request's headers.
+   */
   readonly #idleOrdinary: IdleSlots = { list: new LruList(), count: 0 };
   readonly #idleProtected: IdleSlots = { list: new LruList(), count: 0 };
   readonly #knownAddresses = new Set<string | undefined>();
@@ -119,7 +125,7 @@ export class ClientConnections {
     return slot;
   }
 
-  /** Protects the connection from early eviction. See `Peer.protectFromEviction`. */
+  /** Makes this connection one of the last to be closed when the front-end nears its connection limit. */
   protectFromEviction(slot: ConnectionSlot): void {
     if (slot.isProtected) return;
     slot.isProtected = true;
@@ -160,9 +166,11 @@ export class ClientConnections {
   }
 
   /**
-   * Closes one idle connection to make room, and returns whether it could. Recently opened or used connections are
-   * spared, because a request may be in transit. But if many unprotected connections are idle, the oldest is closed
-   * anyway: otherwise a flood of silent clients could lock everybody out.
+   * Closes one idle connection to make room for a new one, and returns whether it found one to close. Recently opened
+   * or used connections are spared, because a request may be in transit.
+   *
+   * There is one exception, so that a flood of silent clients cannot lock everybody out. If many ordinary connections
+   * (those without `protectFromEviction`) are idle, the oldest of them is closed even if it is recent.
    */
   #evictIdleConnection(): boolean {
     const [ordinary, protectedSlot] = [this.#idleOrdinary.list.oldest, this.#idleProtected.list.oldest];

@@ -44,7 +44,7 @@ describe("a front-end that allows CORS requests from two origins", () => {
     },
   });
 
-  test("lets only pages of those origins read its replies", async () => {
+  test("only pages of the allowed origins can read the front-end's replies", async () => {
     await world.post("/orders", fishOrder);
     for (const [method, path, status] of sampleRequests) {
       for (const origin of [
@@ -68,7 +68,7 @@ describe("a front-end that allows CORS requests from two origins", () => {
     }
   });
 
-  test("exposes the idempotency headers of an order's reply to those origins, also for a replayed reply", async () => {
+  test("pages of an allowed origin can read the idempotency headers of an order's reply, even of a replayed one", async () => {
     for (const replayed of [null, "true"]) {
       const { headers } = await world.post("/orders", fishOrder, {
         origin: shopOrigin,
@@ -81,7 +81,7 @@ describe("a front-end that allows CORS requests from two origins", () => {
     }
   });
 
-  test("accepts a preflight for every method and path of the API, without executing the request", async () => {
+  test("the front-end accepts a preflight for every method and path of the API, without executing the request", async () => {
     const { length } = world.market.orders;
     const { paths } = (await (await fetch(`${world.url}/openapi.json`)).json()) as { paths: object };
     let allowed = 0;
@@ -100,7 +100,7 @@ describe("a front-end that allows CORS requests from two origins", () => {
     assert.equal(world.market.orders.length, length);
   });
 
-  test("refuses a preflight from any other origin with 403, and mentions --allow-origin", async () => {
+  test("a preflight from an origin that is not allowed gets a 403 that mentions --allow-origin", async () => {
     const reply = await preflight(`${world.url}/orders`, "https://other.example", "POST");
     assert.deepEqual([reply.status, reply.headers.get("access-control-allow-origin")], [403, null]);
     assert.match(await reply.text(), /https:\/\/other\.example.*--allow-origin/);

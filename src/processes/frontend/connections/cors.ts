@@ -10,7 +10,7 @@ import type { HttpContext } from "../../../api/http/request/http-context.ts";
 import { headerValue, respondData, respondProblem } from "../../../api/http/request/http-context.ts";
 import { describeValue, problem } from "../../../api/http/request/problem.ts";
 
-/** The methods of the API and of all dialects. */
+/** The HTTP methods that Bazaar's API and the emulated APIs of the course systems use. */
 const allowedMethods = "DELETE, GET, HEAD, PATCH, POST";
 
 /** The request headers are listed by name, because the wildcard `*` would not include Authorization. */
@@ -45,7 +45,10 @@ export interface Preflight {
 export interface Cors {
   /** Returns the CORS headers for the reply to this request, as name-value pairs. */
   headers(request: HttpContext["request"]): readonly (readonly [string, string])[];
-  /** The preflight, if the request is one. The caller must answer it. */
+  /**
+   * Returns the details of a CORS preflight request, or `undefined` for any other request. The caller must answer a
+   * preflight.
+   */
   preflight(
     request: HttpContext["request"] & { readonly method?: string | undefined },
   ): Preflight | undefined;

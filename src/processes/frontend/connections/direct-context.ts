@@ -52,7 +52,7 @@ export class DirectHttpContext implements BufferedHttpContext {
     this.startedMs = now();
   }
 
-  /** Always true: replies on the fast path are short, so they need no admission control. */
+  /** Whether there is enough memory to send a reply. Always true here, because replies on the fast path are short. */
   admits(): boolean {
     return true;
   }

@@ -261,7 +261,7 @@ longTest(
     const requests = 3_000;
     socket.end(rawPost("/other", "x".repeat(10_000)).repeat(requests));
     await new Promise((resolve) => setTimeout(resolve, 500));
-    // Node stops once the waiting replies reach 64 KiB, after about 500 requests.
+    // Node stops reading requests once the unsent replies reach 64 KiB, which is after about 500 requests.
     assert.ok(served.log.length < requests / 2, `${served.log.length} requests were executed`);
     assert.ok(socket.writableLength > 0, "the server has read all requests into its memory");
     await once(socket.resume(), "end");
@@ -337,7 +337,7 @@ test("a connection beyond the connection limit gets 503, and a new one is accept
 });
 
 for (const first of ["/first", "/direct/first"]) {
-  test(`after a request for ${first}, a fast-path request with Connection: close is the last one that the connection executes`, async (t) => {
+  test(`no request is executed after a fast-path request with Connection: close (first request: ${first})`, async (t) => {
     const served = await startServer(t);
     const { socket, text } = await connectClient(served, first);
     socket.write(rawPost("/direct/later", "", "Connection: close\r\n"));

@@ -81,8 +81,8 @@ export class HttpConnection implements Peer {
   /** The responses of Node's HTTP server that are not completely written yet, in request order. */
   readonly #pendingResponses: ServerResponse[] = [];
   /**
-   * How many bytes of the current request have not arrived yet. Negative once this class no longer knows where requests
-   * begin, which disables the fast path.
+   * How many bytes of the current request have not arrived yet. A negative value means that this class has lost track
+   * of where requests begin, and disables the fast path.
    */
   #missingBytes = 0;
   /** When the incomplete request head began to arrive. For the first request, this is when the connection opened. */
@@ -131,13 +131,16 @@ export class HttpConnection implements Peer {
     (this.#stream ?? this.#socket).destroy();
   }
 
-  /** Whether no request is in progress, and the operating system has taken all replies. */
+  /** Whether no request is in progress, and all replies have been handed to the operating system. */
   get isIdle(): boolean {
     const isAnswered = this.#directRequest === undefined && this.#pendingResponses.length === 0;
     return isAnswered && this.#isOpenBetweenRequests && this.#socket.writableLength === 0;
   }
 
-  /** Whether a request is in progress. Unlike `!isIdle`, false for a connection that was never used. */
+  /**
+   * Whether a request is in progress. This differs from `!isIdle` in one case: it is false for a connection that has
+   * never sent a byte.
+   */
   get hasRequest(): boolean {
     return !this.isIdle && this.#socket.bytesRead > 0;
   }
@@ -211,8 +214,8 @@ export class HttpConnection implements Peer {
   #handleData(chunk: Buffer): void {
     if (this.#discardsInput) return;
     if (this.#directRequest !== undefined) {
-      // Hold this request back. Node's server does not know of the pending fast-path reply, and would answer out of
-      // order.
+      // Leave this new request unread until the pending fast-path reply is sent. Node's server does not know of that
+      // reply, and would answer out of order.
       this.#socket.pause().unshift(chunk);
       return;
     }
@@ -281,7 +284,7 @@ export class HttpConnection implements Peer {
   #attachToServer(): Duplex {
     const stream = createSocketStream(this.#socket, this, () => this.#endConnection());
     this.#stream = stream;
-    // Node's server adds its listener later, so this one runs before the parser.
+    // Add this listener before attaching the stream, so that it sees each chunk before Node's HTTP parser does.
     stream.on("data", (chunk: Buffer) => this.#beforeParsing(chunk));
     this.#host.attach(stream);
     return stream;
@@ -301,9 +304,9 @@ export class HttpConnection implements Peer {
   };
 
   /**
-   * Finishes a connection that was rejected or half-closed, once all its complete requests are answered: sends the
-   * error reply, or tells Node's server that the client has closed its sending side. If told earlier, Node would close
-   * the connection at once and drop the remaining replies.
+   * Finishes a connection once all its complete requests are answered. If a request could not be parsed, sends the
+   * error reply. If the client has closed its sending side, tells Node's server so. Telling it earlier would make Node
+   * close the connection at once, and drop the remaining replies.
    */
   #finishIfAnswered(): void {
     const state = this.#state;

@@ -89,8 +89,8 @@ export async function openHttpListener(options: ListenerOptions): Promise<HttpLi
   const http = createHttpServer({
     maxHeaderSize: httpLimits.headerBytes,
     keepAliveTimeout: keepAliveMs,
-    // Node would refuse a request without a Host header with a bare 400, so the front-end does that itself, with an
-    // explanation. The event listeners below replace Node's bare error replies in the same way.
+    // Turn off Node's own check, which answers a missing Host header with a bare 400. The front-end makes that check
+    // itself, and explains the error. The event listeners below replace Node's other bare error replies too.
     requireHostHeader: false,
   });
   http.setTimeout(httpLimits.connectionTimeoutMs);
@@ -128,8 +128,8 @@ export async function openHttpListener(options: ListenerOptions): Promise<HttpLi
   const startTls = (tls: TlsHandshakes, socket: Socket, slot: ConnectionSlot): void => {
     const begin = tls.prepare(socket, (secured) => startHttp(secured, slot));
     if (connections.isKnownAddress(socket)) return begin();
-    // While its handshake is queued, the client is waiting for the front-end, so its connection must not be evicted as
-    // idle.
+    // Mark the connection as busy while its TLS handshake is queued. The client is waiting for the front-end, so the
+    // connection must not be evicted as idle.
     connections.markBusy(slot);
     return polls.addHandshake(() => {
       connections.markIdle(slot);

@@ -11,15 +11,18 @@ import type { ClientConnections } from "./client-connections.ts";
 import type { RequestHead } from "./request-head.ts";
 
 /**
- * Bounds on the length of a time slice for waiting-room polls. Within them, a slice lasts half as long as the other
- * work since the previous slice, so polls cannot starve.
+ * The minimum and maximum length of a time slice in which waiting-room polls are answered. Between these bounds, a
+ * slice lasts half as long as the time spent on other requests since the previous slice, so that polls cannot starve.
  */
 const sliceMs = { min: 1, minWhileAccepting: 0.25, max: 10 } as const;
-/** New connections postpone a time slice for at most this many turns of the event loop. */
+/**
+ * While new connections keep arriving, queued polls wait so that those can be accepted first, but for at most this many
+ * turns of the event loop.
+ */
 const postponedTurnsMax = 32;
 /**
- * Once this fraction of the connection limit is queued here, the queue stops giving way to new connections, which then
- * wait in the kernel's accept queue.
+ * Accepting new connections normally takes priority over queued polls. That ends once the number of queued requests
+ * reaches this fraction of the connection limit. New connections then wait in the kernel's accept queue.
  */
 const queuedShareMax = 1 / 4;
 
@@ -83,13 +86,16 @@ export class PollQueue {
 
   add(answer: Task): void {
     this.#polls.add(answer);
-    // If most connections are busy, answer a poll now. A connection with a queued poll cannot be evicted, and live
-    // streams may occupy most of the others.
+    // If most connections are busy, answer the oldest poll now, so that its connection can be evicted for a new client.
+    // A connection with a queued poll cannot be evicted, and live stock streams may occupy most of the others.
     if (this.#connections.areMostBusy) this.#polls.runOldest();
     this.#scheduleSlice();
   }
 
-  /** Queues a TLS handshake. Each time slice starts only one, because a handshake costs about as much as all polls in a slice. */
+  /**
+   * Queues a TLS handshake. The queue is processed in short time slices, and starts only one handshake per slice,
+   * because a handshake takes about as long as a whole slice of buyers' polls.
+   */
   addHandshake(begin: Task): void {
     this.#handshakes.add(begin);
     if (this.#handshakes.size > this.#queuedMax || this.#connections.areMostBusy)

@@ -124,7 +124,10 @@ async function replyAfterHalfClose(bytes: string): Promise<string> {
 const statusCodes = (answer: string): string =>
   Array.from(answer.matchAll(/HTTP\/1.1 (\d{3}) /g), ([, status]) => status).join(" ");
 
-/** Requests that end their connection, most of them because Node's parser rejects them. */
+/**
+ * Requests after which the server closes the connection, mostly because Node's parser rejects them. `fate` is the
+ * expected status and reason.
+ */
 const connectionEndingRequests: readonly (readonly [what: string, request: string, fate: string])[] = [
   ["what is not HTTP", "nonsense\r\n\r\n", "400 malformed"],
   ["a large head", `GET / HTTP/1.1\r\nHost: a\r\nX: ${"x".repeat(20_000)}\r\n\r\n`, "431 headers-too-large"],
@@ -179,7 +182,7 @@ for (const [what, head, status] of [
   ["expects too much", "POST /orders HTTP/1.1\r\nHost: a\r\nConnection: close\r\nExpect: more", "417"],
   ["is of HTTP/1.0", "POST /nowhere HTTP/1.0", "404"],
 ]) {
-  test(`refusing a request that ${what} before its body has arrived does not reset the connection`, async () => {
+  test(`if a request ${what} and is refused before its body arrives, the connection is not reset`, async () => {
     const piece = "x".repeat(100_000);
     const socket = connect({ port: world.port, host: "127.0.0.1", allowHalfOpen: true });
     let answer = "";

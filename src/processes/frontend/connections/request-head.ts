@@ -39,8 +39,8 @@ const headBytesMax = 2_048;
 
 const requestLinePattern = /^([A-Z]+) ([\x21-\x7e]+) HTTP\/1\.1$/;
 /**
- * Matches a block of header lines. A value may start only after all leading whitespace; otherwise backtracking over
- * many spaces would take quadratic time.
+ * Matches a block of header lines. The lookahead forces all leading whitespace to be consumed before the value. Without
+ * it, backtracking over many spaces would take quadratic time.
  */
 const fieldLinesPattern = /^(?:[!#$%&'*+.^_`|~0-9A-Za-z-]+:[ \t]*(?![ \t])[\x20-\x7e]*(?:\r\n|$))+$/;
 const contentLengthPattern = /^[0-9]{1,9}$/;
@@ -137,8 +137,8 @@ function parseHeadText(text: string): RequestHead | undefined {
   const sent = text.slice(lineEnd + 2);
   const fields = recentFields.get(sent) ?? parseHeaderFields(sent);
   if (fields === undefined) return undefined;
-  // Copy the fields one by one, which is faster than spread syntax. This code runs for every request with an
-  // idempotency key, since those are never cached.
+  // Copy the fields one by one, which is faster than spread syntax. Speed matters here, because a request with an
+  // idempotency key always misses the cache of parsed heads.
   const { rawHeaders, bodyBytes, requestId, isLikelyToRecur, closesConnection, isPlain } = fields;
   const headBytes = text.length + 4;
   const head = {

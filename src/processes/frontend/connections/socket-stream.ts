@@ -4,15 +4,15 @@ import { Duplex } from "node:stream";
 import type { Peer } from "../../../api/http/request/caller.ts";
 
 /**
- * Creates the stream. Writes, backpressure, `setTimeout` and `destroy` are forwarded to the socket, and the stream
- * closes when the socket does. The caller pushes the bytes that the server should read. It must close the socket in the
- * `ended` callback, which runs after the last write.
+ * Creates a stream that stands in for `socket`. Writes, backpressure, `setTimeout` and `destroy` are forwarded to the
+ * socket, and the stream closes when the socket does. The caller pushes the bytes that the HTTP server should read. The
+ * caller must also close the socket in `ended`, which is called after the last write.
  */
 export function createSocketStream(socket: Socket, peer: Required<Peer>, ended: () => void): Duplex {
   const stream = new Duplex({
     decodeStrings: false,
-    // Even after both sides of this stream have ended, the socket may still have to write a fast-path reply, which
-    // bypasses the stream.
+    // Keep the socket open after both sides of this stream have ended. It may still have to send a reply that the
+    // front-end writes directly to the socket, bypassing the stream.
     autoDestroy: false,
     read: () => socket.resume(),
     writev: (chunks, written) => {

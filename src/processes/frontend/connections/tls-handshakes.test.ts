@@ -32,7 +32,7 @@ async function startTlsListener(t: TestContext, limits?: Parameters<typeof openT
   const listener = await openTestListener(
     t,
     {
-      // The clock stands still, so no connection counts as idle for long.
+      // Freeze the clock, so that no connection ever counts as having been idle for long.
       now: () => 0,
       tls: { plainPort: 0, certificate: () => current.certificate },
       answer: (request, response) => response.end(`node ${request.socket.remoteAddress}`),
@@ -132,11 +132,11 @@ test("at the connection limit, unfinished handshakes and idle connections are ev
   }
 });
 
-/** Only Linux has further loopback addresses without configuration. */
+/** Some tests need several loopback addresses, such as 127.0.0.2. Only Linux provides those by default. */
 const linuxOnly = { skip: skip || (process.platform !== "linux" && "needs Linux") };
 
 test(
-  "a TLS handshake from an address that has had a protected connection overtakes the queued handshakes of other clients",
+  "a TLS handshake goes ahead of queued ones if an earlier connection from its address was marked as high priority",
   linuxOnly,
   async (t) => {
     const { port, secured } = await startTlsListener(t);

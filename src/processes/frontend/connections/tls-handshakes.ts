@@ -1,4 +1,7 @@
-/** Turns accepted sockets into TLS connections. Node's TLS server does not listen: it is given each socket. */
+/**
+ * Turns accepted sockets into TLS connections. It uses a Node TLS server that does not listen on a port, and hands each
+ * socket to it.
+ */
 import type { Socket } from "node:net";
 import { createServer, type Server } from "node:tls";
 import { httpLimits } from "../../../api/http/request/limits.ts";

@@ -67,7 +67,7 @@ test("orders and stock movements are exported oldest first, and `since` leaves o
     assert.equal(await fetchExport(`${path}?format=jsonl&${later}`), "", path);
 });
 
-test("a return is exported as a dated stock movement, even if its units are written off", async (t) => {
+test("a return appears in the exported stock movements, even if its units are not restocked", async (t) => {
   const { url, get, post } = await worldFor(t);
   const stock = async (): Promise<number> => (await get("/stocks/FishCo")).body.data.quantity;
   const before = await stock();

@@ -114,7 +114,8 @@ async function sendWithLength(
   const file = await spool(texts).finally(() => socket.setTimeout(httpLimits.connectionTimeoutMs));
   if ("status" in file) return respondProblem(http, file);
   const content = whileConnected<Uint8Array>(http, file.content);
-  // If the file cannot be read, the client gets fewer bytes than `Content-Length` announced.
+  // If the temporary file cannot be read, close the connection. The client notices, because it gets fewer bytes than
+  // `Content-Length` announced.
   return await sendParts(http, [...headers, "content-length", String(file.bytes)], content).catch(() => {
     http.response.destroy();
   });

@@ -64,7 +64,7 @@ test("if an export's temporary file cannot be written, the error names the cause
   assert.match(reply, /^HTTP\/1\.1 503 .*\(ENOENT\).*TMPDIR.*proxy_http_version 1\.1/s);
 });
 
-test("an export's temporary file is unlinked at once, and closed after it is read, grows too large, or its source fails", {
+test("an export's temporary file is unlinked at once, and is closed whether the export succeeds, is too large, or fails", {
   skip,
 }, async () => {
   const fitting = await spool(Readable.from(["ä", "bc"]), 4);

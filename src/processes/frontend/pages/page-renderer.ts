@@ -1,6 +1,6 @@
 /**
- * Renders lists of orders and of changes in a worker thread. If the main thread rendered them, a few concurrent long
- * lists would delay each order by tens of milliseconds.
+ * Renders lists of orders and of changes in a worker thread. On the main thread, a few long lists at once would delay
+ * the placing of each order by tens of milliseconds.
  */
 import type { Worker } from "node:worker_threads";
 import { type ListPage, type RenderedPage, renderPage } from "../../../api/http/pages/render-page.ts";
@@ -18,8 +18,8 @@ const threadModule = moduleUrl("./page-renderer-thread.ts", import.meta.url);
 const threadLimits = { maxYoungGenerationSizeMb: 16, maxOldGenerationSizeMb: 128 } as const;
 
 /**
- * The first short pages are rendered on the main thread, because starting the worker takes seconds on a busy machine.
- * This is the budget for all those pages together, in bytes of rows. Rendering that much takes about ten milliseconds.
+ * How many bytes of rows, in total, are rendered on the main thread before the worker thread is needed. Starting the
+ * worker takes seconds on a busy machine, while rendering this much takes about ten milliseconds.
  */
 const inlineBytesMax = 32 * 1024;
 
@@ -44,7 +44,7 @@ export class PageRenderer implements ListRenderer {
     }
     this.#thread ??= this.#startThread();
     const thread = this.#thread;
-    // The rows are part of a larger network buffer, so only a copy can be transferred.
+    // Copy the rows before transferring them to the thread, because they share their buffer with other network data.
     const rows = new Uint8Array(page.rows);
     return new Promise((resolve) => {
       this.#pendingRenders.push(resolve);

@@ -30,7 +30,10 @@ export interface PreparedReply {
    * the same audience.
    */
   readonly renderer: Renderer;
-  /** The header names and values. The `Server-Timing` value is written at index `timingValueIndex`. */
+  /**
+   * The reply's header names and values, alternating in one flat list. The `Server-Timing` value is filled in at index
+   * `timingValueIndex`.
+   */
   readonly headers: string[];
   /** The headers as text, split into the parts before and after the `Server-Timing` value. */
   readonly beforeTiming: string;
@@ -71,7 +74,10 @@ function pageQuery(key: string): string {
   return key === "" ? "" : `?topic=${encodeURIComponent(key)}`;
 }
 
-/** Returns a function that lists the URLs of a cached item or page, in the spellings that most clients use. */
+/**
+ * Returns a function that lists the request URLs under which a cached item or list of items is served from the fast
+ * path. It lists only the URL spellings that most clients use.
+ */
 export function cachedUrls(resource: string): CachedUrlsFunction {
   return (key: CacheKey, { rows }: ItemReadResult) => {
     const prefix = typeof key === "string" && key.startsWith(publicPagePrefix) ? publicPagePrefix : "";
@@ -159,8 +165,8 @@ export function createReplyFinder({ leased, renderer, metrics, gate, now }: Cach
     if (full === undefined && visible === undefined) return undefined;
     const startedMs = now();
     if (!leased.use(startedMs)) return undefined;
-    // The access check counts against the caller's rate limit. So a rate-limited caller is admitted here only on a
-    // cache hit, and is not counted twice on a miss.
+    // A successful access check counts against the caller's rate limit. On a cache miss the normal route checks again,
+    // which would count the request twice. So on a miss, use a stricter rule that rate-limited callers do not pass.
     const caller = gate.pass(request, peer, isUsable(visible) || gate.isOpen ? allowVisitors : allowStaff);
     if (caller === undefined) return undefined;
     const audience = callerAudience(caller);

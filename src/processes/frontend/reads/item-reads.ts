@@ -2,16 +2,16 @@
  * Serves reads of items and lists of items. They are linearizable unless the request says `consistency=stale`. There
  * are two paths:
  *
- * - With a valid lease (leased-reads.ts), the reply comes from the cache, or a catalog is asked for a state at least as
- *   new as the last invalidation. No leader is involved.
- * - Without a lease, the front-end first asks the leader for its position, once for all waiting reads. Then a catalog
- *   is asked for a state at least as new as that position.
+ * - With a valid lease (leased-reads.ts), the reply comes from the cache. On a miss, a catalog is asked for a state at
+ *   least as new as the last invalidation. No leader is involved.
+ * - Without a lease, the front-end first asks the leader for its log position, once for all waiting reads. Then a
+ *   catalog is asked for a state at least as new as that position.
  *
  * If no catalog works, any order replica answers.
  *
- * The lease is checked at the time `http.startedMs`. That clock reading was taken when Node had parsed the request's
- * head, and so after the client began its read. The path is chosen in the same turn of the event loop, so the cache
- * reflects every invalidation received by that time.
+ * The lease must be valid at `http.startedMs`, when Node finished parsing the request's headers. That suffices for
+ * linearizability, because the client's read had begun by then. The path is chosen in the same turn of the event loop,
+ * so the cache reflects every invalidation received by that time.
  */
 
 import { ConcurrencyLimiter } from "../../../api/http/reads/concurrency-limiter.ts";
@@ -50,7 +50,7 @@ import type { RequestTracer } from "../trace/request-tracer.ts";
 import type { PreparedReply } from "./cached-replies.ts";
 import { cachedUrls } from "./cached-replies.ts";
 
-/** The services that routes use, plus the ability to send lease frames. */
+/** The services that routes use for reads, plus the ability to send lease messages to replicas. */
 type ItemServices = ReadServices & { readonly replicas: Pick<Replicas, "send"> };
 
 interface CacheOptions extends Pick<LeasedReadsOptions, "entries"> {
@@ -77,7 +77,7 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
     this.leased.cache.observer = tracer;
   }
 
-  /** Lets queued list queries start when their pause is over. Call this every few milliseconds. */
+  /** Starts queued list queries that the concurrency limiter now allows. Call this every few milliseconds. */
   tick(nowMs: number): void {
     this.#listLimiter.tick(nowMs);
   }
@@ -93,8 +93,8 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
   }
 
   /**
-   * Runs a read without queueing it. For a list with a minimum position, the caller has already waited until some
-   * process reached that position.
+   * Runs a read without queueing it. If it is a list with a minimum log position (`atLeast`), the caller must already
+   * have waited for that position to be reached.
    */
   #readNow(read: ItemRead): void {
     const { http, cacheable } = read;
@@ -134,9 +134,9 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
   }
 
   /**
-   * Reads without a lease: asks the leader for its confirmed position (a barrier), which includes every write
-   * acknowledged so far, and then reads at that position. If `cacheable` is given and a lease has begun by then, the
-   * read goes through the cache instead.
+   * Serves a read without a lease. It first asks the leader for a barrier: a log position that includes every write
+   * acknowledged so far. Then it reads at that position. If the front-end has obtained a lease meanwhile, a `cacheable`
+   * read uses the cache instead.
    */
   #readBehindBarrier(read: ItemRead, cacheable: CacheableRead | undefined): void {
     const { now, barriers } = this.#services;
@@ -173,8 +173,8 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
   }
 
   /**
-   * Returns the callback that handles the answer to this read's query. Call this just before sending, because it starts
-   * the timing.
+   * Returns the callback that answers the client when the result of this read's query arrives. Call this just before
+   * sending the query, because it starts measuring the query's duration.
    */
   #createAnswerHandler(read: ItemRead, earlierTimes: TierTimes): QueryCallback {
     const { stale, atLeast } = read.consistency;
@@ -188,8 +188,9 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
         ? { ...earlierTimes, catalogMs: tookMs }
         : { ...earlierTimes, orderMs: (earlierTimes.orderMs ?? 0) + tookMs };
       if (!stale && atLeast !== undefined && content.position < atLeast) {
-        // The answer is older than the client's `atLeast` position, so ask the leader, which reaches any position
-        // first. A catalog that waited for a position that the client made up would be mistaken for a stopped process.
+        // The answer is older than the client's `atLeast` position, so ask the leader, which has the newest state. Do
+        // not let a catalog wait for that position: if the client made it up, the catalog would never answer, and would
+        // be taken for stopped.
         return this.#queryAndAnswer(read, freshnessAt(atLeast), "leader", tierTimes);
       }
       read.http.metrics.cache.bypasses++;
@@ -214,13 +215,13 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
       );
     const timing = serverTiming(this.#services.now(), http.startedMs, tierTimes);
     const hides = content.rows.some(isHidden) && isPublicCaller(http.caller);
-    // Report a hidden item as a cache miss, exactly like an item that does not exist.
+    // Report a hidden item as a cache miss, so that the header does not reveal that the item exists.
     const headers = ["x-cache", hides && cache === "hit" ? "miss" : cache, "server-timing", timing];
     if (consistency.stale) headers.push(...ageHeader(this.#services));
     show(hides ? { ...content, rows: content.rows.filter((row) => !isHidden(row)) } : content, headers);
   }
 
-  // The following methods implement the host interface of `LeasedReads`.
+  // The following methods are the callbacks that `LeasedReads` needs from its owner.
 
   request(fill: CacheFill): void {
     const { cacheable, key, minPosition, deadlineMs } = fill;

@@ -8,7 +8,7 @@ import { ReadBarriers } from "./read-barriers.ts";
 /** Wraps `ReadBarriers` with a fake leader that answers only when the test tells it to. */
 class World {
   nowMs = 0;
-  /** The deadlines of the barriers that were sent. */
+  /** The deadline of each request for the leader's position that was sent. */
   readonly sentDeadlines: number[] = [];
   /** The name of each reader that was answered, with the position that it got, or `undefined` if it failed. */
   readonly answered: (readonly [name: string, at: number | undefined])[] = [];
@@ -40,7 +40,7 @@ class World {
 }
 
 describe("a read barrier (a request for the leader's confirmed position)", () => {
-  test("is shared by all reads that began before it was sent, but not by later reads", () => {
+  test("one request for the leader's position serves all reads that began before it was sent, but no later reads", () => {
     const world = new World();
     world.read("a", 20);
     world.read("b", 10);
@@ -56,7 +56,7 @@ describe("a read barrier (a request for the leader's confirmed position)", () =>
     assert.deepEqual(Object.fromEntries(world.answered), { a: 7, b: 7, c: 8 });
   });
 
-  test("that times out fails only the reads past their deadline; the other reads wait for the next barrier", () => {
+  test("if a request for the leader's position times out, only the reads past their deadline fail, and the others wait for the next request", () => {
     const world = new World();
     world.read("a", 10);
     world.read("b", 20);
@@ -72,7 +72,7 @@ describe("a read barrier (a request for the leader's confirmed position)", () =>
     assert.deepEqual(Object.fromEntries(world.answered), { a: undefined, b: undefined, c: 9 });
   });
 
-  test("that fails before its deadline fails all its reads at once", () => {
+  test("if a request for the leader's position fails before its deadline, all reads that wait for it fail at once", () => {
     const world = new World();
     for (const [i, name] of ["a", "b"].entries()) world.read(name, 10 + i);
     world.barriers.send();
@@ -80,7 +80,7 @@ describe("a read barrier (a request for the leader's confirmed position)", () =>
     assert.deepEqual(Object.fromEntries(world.answered), { a: undefined, b: undefined });
   });
 
-  test("fails new reads at once when too many are already waiting", () => {
+  test("new reads fail at once when too many are already waiting for the leader's position", () => {
     const world = new World();
     for (let i = 0; i < cacheLimits.barrierReaders; i++) world.read("early", 10);
     world.barriers.send();

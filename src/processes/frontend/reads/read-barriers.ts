@@ -11,7 +11,8 @@ import type { Replicas } from "../backends/replicas.ts";
 
 interface BarrierWaiter {
   /**
-   * Receives the leader's position, or `undefined` if no leader answered by the deadline or too many reads are waiting.
+   * Called with the leader's position, or with `undefined` if no leader answered by the deadline or too many reads are
+   * waiting.
    */
   readonly then: (at: Position | undefined) => void;
   readonly deadlineMs: number;
@@ -21,7 +22,7 @@ export class ReadBarriers implements LeaderBarriers {
   readonly #replicas: Pick<Replicas, "ask" | "requestFlush">;
   readonly #now: () => number;
   #waitingReads: BarrierWaiter[] = [];
-  /** The readers that the barrier in flight was sent for. */
+  /** The reads that wait for the answer to the current request for the leader's position. */
   #readsInFlight: readonly BarrierWaiter[] = [];
 
   constructor(replicas: Pick<Replicas, "ask" | "requestFlush">, now: () => number) {
@@ -40,8 +41,8 @@ export class ReadBarriers implements LeaderBarriers {
   }
 
   /**
-   * Sends one barrier request to the leader for all waiting reads, unless one is already in flight. Call this as late
-   * as possible, so that more reads share the request.
+   * Asks the leader for its position once for all waiting reads, unless such a request is already in flight. Call this
+   * as late as possible, so that more reads share the request.
    */
   send(): void {
     if (this.#readsInFlight.length > 0 || this.#waitingReads.length === 0) return;
@@ -56,7 +57,8 @@ export class ReadBarriers implements LeaderBarriers {
       this.#readsInFlight = [];
       const nowMs = this.#now();
       const at = found.kind === "rows" ? found.position : undefined;
-      // If the barrier failed at its deadline, readers with time left wait for the next one. If it failed earlier, all fail.
+      // If the request for the leader's position timed out, reads that have time left wait for the next request. If it
+      // failed for another reason, all its reads fail.
       const expired = at === undefined && nowMs >= deadlineMs;
       const retrying = readers.filter((reader) => expired && reader.deadlineMs > nowMs);
       if (retrying.length > 0) this.#waitingReads = [...retrying, ...this.#waitingReads];

@@ -133,7 +133,7 @@ test("holds and cross-origin requests get the same replies on the fast path as t
   }
 });
 
-test("when a published system's API (a dialect) is enabled, only its own paths are translated and kept off the fast path", async (t) => {
+test("with a course system's API dialect enabled, only that dialect's paths are translated; other paths keep using the fast path", async (t) => {
   const world = await worldFor(t, { dialect: "asterix" });
   const one = '{"name":"FishCo","quantity":1,"type":"buy"}';
   for (const path of ["/orders", "/orders/", "/api/orders"]) {

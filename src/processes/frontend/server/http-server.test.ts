@@ -155,14 +155,14 @@ describe("a front-end", () => {
     assert.equal((await world.post("/orders", order, withIdempotencyKey("new-key"))).status, 200);
   });
 
-  test("replays an order under the idempotency key that the front-end generated, until that key expires", async () => {
+  test("an order sent without an idempotency key gets a generated one, which replays the reply until it expires", async () => {
     const placeTwice = async () => {
       const first = await world.post("/orders", fishOrder);
       const key = first.headers.get("idempotency-key") ?? "";
       return { first, key, again: await world.post("/orders", fishOrder, withIdempotencyKey(key)) };
     };
     let twice = await placeTwice();
-    // A generated key expires when the front-end acknowledges its reply to the market, about a second later. On a busy
+    // An idempotency key that the front-end generated expires about a second after its reply was delivered. On a busy
     // machine that can happen between the two requests, so try again.
     while (twice.again.body.error?.reason === "idempotency-key-expired") twice = await placeTwice();
     assert.equal(twice.again.headers.get("idempotent-replayed"), "true");
@@ -300,7 +300,7 @@ describe("a front-end", () => {
     assert.equal((await fetch(`${world.url}/stocks/FishCo`, { method: "HEAD" })).status, 200);
   });
 
-  test("delays a read with atLeast until the market has reached that position", async () => {
+  test("a read with the parameter atLeast waits until the market has reached that log position", async () => {
     const { position } = world.market;
     assert.equal((await world.get(`/stocks/FishCo?atLeast=${position}`)).status, 200);
     const later = world.get(`/stocks/FishCo?atLeast=${position + 1}`);
@@ -328,7 +328,7 @@ describe("a front-end that is configured with an API token", () => {
     assert.equal((await world.post("/stocks", item, { authorization: "bearer sesame" })).status, 200);
   });
 
-  test("shows an order's customer only to clients with the token or the order's secret", async () => {
+  test("shows an order's customer only to clients with the API token or the order's secret", async () => {
     const body = { ...fishOrder, customer: "Ada", reference: "r-1" };
     const { data: placed } = (await world.post("/orders", body, withIdempotencyKey("k"))).body;
     const { data: again } = (await world.post("/orders", body, withIdempotencyKey("k"))).body;
@@ -352,7 +352,7 @@ describe("a front-end that is configured with an API token", () => {
     assert.match(batch.body.list[0]?.data?.secret ?? "", /^[0-9a-f]{32}$/);
   });
 
-  test("lets everybody buy and read items, but with --guard-sells requires the token to sell", async () => {
+  test("lets everybody buy and read items, but with --guard-sells requires the API token for sell orders", async () => {
     const sell = { ...fishOrder, type: "sell" };
     const lines = { lines: [{ id: 1, quantity: 1 }], type: "sell" };
     assert.equal((await world.post("/orders", fishOrder)).status, 200);

@@ -1,7 +1,7 @@
 /**
  * The front-end's HTTP server. Every request that does not take the fast path goes through the same steps: request id,
- * CORS, check of the Host header, dialect translation, reply cache, and finally its route. http-listener.ts handles the
- * connections.
+ * CORS, check of the Host header, translation from an emulated course system's API, reply cache, and finally its route.
+ * http-listener.ts handles the connections.
  */
 
 import type { IncomingMessage, ServerResponse } from "node:http";

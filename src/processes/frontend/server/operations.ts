@@ -36,7 +36,7 @@ export interface Operations {
   readonly resource: string;
   /** Whether the process is stopping. */
   isStopping(): boolean;
-  /** Whether this front-end's host is draining. */
+  /** Whether this front-end's host is draining, so that requests should go to other hosts. */
   isDraining(): boolean;
   /** Returns the OpenAPI document, as JSON text. */
   description(): Promise<string>;
@@ -220,7 +220,10 @@ export function answerUnknownPath(
   path: string,
   showsProcesses: boolean,
 ): void {
-  const notFound = problem("not-found", `There is nothing at ${describeValue(path)}. See /openapi.json.`);
+  const notFound = problem(
+    "not-found",
+    `There is nothing at ${describeValue(path)}. See /openapi.json, or open / in a browser for the manual.`,
+  );
   const isRead = http.request.method === "GET" || http.request.method === "HEAD";
   if (!isRead || !isBrowser(http)) return respondProblem(http, notFound);
   return void htmlPages()

@@ -1,7 +1,9 @@
 /**
- * Finds the route of a request. Every route is served under `/`, `/api` and `/api/-`. A market chooses the resource
- * name for its items, and that name may collide with another route, such as `keys`. The item routes then take
- * precedence, except under `/api/-`, where they are always available as `items`.
+ * Finds the route of a request. Every route is served under `/`, `/api` and `/api/-`.
+ *
+ * Each market chooses the path segment for its items, which may collide with a built-in route such as `/keys`. The item
+ * routes then win under `/` and `/api`, and the built-in route wins under `/api/-`. The item routes are always
+ * available at `/api/-/items`.
  */
 
 import type { BufferedHttpContext, NodeHttpContext } from "../../../api/http/request/http-context.ts";
@@ -20,7 +22,7 @@ export interface ServedRoute extends Pick<Route, "method" | "path" | "allow" | "
   handle(http: NodeHttpContext | BufferedHttpContext, segment: string, query: string): void;
 }
 
-/** Binds a route to this front-end. `part` is the state that the route's feature keeps in this front-end. */
+/** Connects a route to this front-end's services. `part` is the in-memory state of the feature that owns the route. */
 export function bindRoute(
   route: Route<never>,
   resource: string,
@@ -53,8 +55,8 @@ function segmentFromEnd(path: string, place: number): string {
 }
 
 /**
- * If a route's first path segment equals the market's resource name for items, the route is served only under `/api/-`.
- * This applies to routes added in this rules version or later.
+ * A built-in route such as `/keys` may collide with a market's own path for items. If the route was added in this rules
+ * version or later, the item routes win, and it is served only under `/api/-`.
  */
 const minRulesForYieldingToItems = 6;
 
@@ -89,8 +91,8 @@ export class Router {
     const others = routes.filter(({ isItemRoute }) => !isItemRoute);
     const isTaken = ({ path }: ServedRoute): boolean =>
       others.some((other) => firstSegment(other.path) === firstSegment(path));
-    // If a market calls its items `keys`, `DELETE /keys/5` must not revoke an API key. Older routes keep their released
-    // paths for compatibility.
+    // A market may name its item resource `keys`. `DELETE /keys/5` then refers to an item, and must not revoke an API
+    // key. So the item routes take precedence, except over older routes, which keep their paths for compatibility.
     const yieldsToItems = ({ path, since = 1 }: ServedRoute): boolean =>
       since >= minRulesForYieldingToItems &&
       itemRoutes.some((route) => firstSegment(route.path) === firstSegment(path));

@@ -84,8 +84,8 @@ export class FakeLeases {
         break;
       }
       case serviceFrames.claim.kind: {
-        // This fake leader ignores advance acknowledgements (claims) and always sends ordinary invalidations, so it
-        // ends each claim at once.
+        // A claim is a front-end's advance acknowledgement of a cache invalidation. This fake leader always sends
+        // ordinary invalidations instead, so it ends each claim at once.
         const { session, number } = serviceFrames.claim.read(body);
         connection.send(serviceFrames.claimsEnd, { session, through: number });
         return;

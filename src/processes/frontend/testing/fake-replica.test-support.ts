@@ -86,8 +86,8 @@ export class FakeMarket {
   }
 
   /**
-   * Upgrades the market to the latest rules version. Front-ends learn of this only from a replica's next leadership
-   * notice.
+   * Upgrades the market to the latest rules version. Front-ends learn of this only with a replica's next message about
+   * who the leader is.
    */
   adoptLatestRules(): void {
     this.#apply([{ kind: "adopt-rules", version: latestRules }]);
@@ -303,7 +303,9 @@ export class FakeReplica {
   readonly #connections = new Set<Connection>();
   #listener: Listener | undefined;
   #notice = { term: 0, leader: undefined as number | undefined, leading: false };
-  /** The protocol version that this replica reports in its leadership notices from now on. */
+  /**
+   * The protocol version that this replica reports to front-ends from now on, in its messages about who the leader is.
+   */
   protocol: number = latestProtocol;
   /** If true, the replica accepts submissions and queries but never answers. */
   silent = false;
@@ -321,7 +323,7 @@ export class FakeReplica {
   refusal: FailureCode | undefined;
   /** Selects the commands whose replies are corrupted. */
   corruptsReplyTo: (command: Command) => boolean = () => false;
-  /** The lease protocol of this replica. It grants leases only while the replica is the leader. */
+  /** The fake's implementation of the cache lease protocol. It grants leases only while this replica is the leader. */
   readonly leases = new FakeLeases();
   /** The number of submissions received, regardless of their outcome. */
   submissions = 0;
@@ -331,7 +333,7 @@ export class FakeReplica {
   /** If true, queries for lists of orders stay unanswered until the test calls `releaseLists`. */
   holdsLists = false;
   readonly #heldListAnswers: (() => void)[] = [];
-  /** The number of read requests that asked for the latest state, which only a leader can confirm (a barrier). */
+  /** The number of read requests that asked for the latest state, which only a leader can confirm. */
   barrierCount = 0;
 
   constructor(market: FakeMarket, cluster: string) {

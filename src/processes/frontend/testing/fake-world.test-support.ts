@@ -54,7 +54,10 @@ export interface WorldOptions {
   readonly rules?: number;
   readonly replicas?: number;
   readonly catalogs?: number;
-  /** The capacity of the front-end's cache. Leases are granted only if `prepare` enables them. */
+  /**
+   * The capacity of the front-end's cache. The fake replicas grant cache leases only if the `prepare` callback enables
+   * them.
+   */
   readonly cache?: number;
   readonly token?: string;
   readonly guardsSells?: boolean;
@@ -66,7 +69,7 @@ export interface WorldOptions {
   /** Further fields of the front-end's configuration, such as settings. */
   readonly config?: object;
   readonly restorations?: readonly Restoration[];
-  /** Called with each replica before the front-end starts. */
+  /** Lets a test configure each fake replica before the front-end starts. */
   readonly prepare?: (replica: FakeReplica) => void;
   /**
    * Called while the front-end is starting, before it has a session with the market. Lets a test send requests during
@@ -183,8 +186,8 @@ export async function startWorld(options: WorldOptions = {}): Promise<World> {
 }
 
 /**
- * Resolves when the front-end has told the market to forget the reply for this idempotency key, which the front-end
- * generated. From then on the key is expired.
+ * Waits until `key`, an idempotency key that the front-end generated, has expired. That happens when the front-end
+ * tells the market to forget the key's stored reply.
  */
 export async function untilKeyExpired({ market }: World, key: string): Promise<void> {
   const [, session, first, count = 1] = key

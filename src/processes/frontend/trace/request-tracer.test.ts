@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { ProcessEvent } from "../../../protocol/process.ts";
 import { RequestTracer, traceLimits } from "./request-tracer.ts";
 
-test("requests are traced only while somebody watches, and under load only a sample is traced and the rest are counted", () => {
+test("requests are traced only while tracing is on, and under load only a sample of them is traced", () => {
   const { burst, perSecond } = traceLimits;
   const events: ProcessEvent[] = [];
   const process = { tracesRequests: false, emit: (event: ProcessEvent) => events.push(event) };

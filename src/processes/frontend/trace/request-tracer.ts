@@ -48,8 +48,8 @@ function createSampler(now: () => number): () => boolean {
 }
 
 /**
- * Summarises a cached item or page for a trace. A page's topic is taken from one of its rows, so that traces show the
- * market's text and never text from a client.
+ * Summarises a cached item, or a cached page of an item list, for a trace. The page's topic is copied from one of its
+ * items and not from the request, so that a trace never shows text sent by a client.
  */
 function summarizeCachedValue({ key, content: { rows } }: CachedValue): ReadSummary {
   const [row] = rows;
@@ -80,7 +80,8 @@ export class RequestTracer implements CacheObserver {
   #skippedCount = 0;
   #lastSkipReportMs = 0;
   /**
-   * The position of the last cache invalidation that was traced. Only the refill at that same position is traced too.
+   * The log position of the last traced cache invalidation. A refill of the cache is traced only if it has the same
+   * position.
    */
   #invalidatedAt: Position | undefined;
 
@@ -113,7 +114,8 @@ export class RequestTracer implements CacheObserver {
 
   end(trace: TracedRequest, logged: LoggedRequest, record: RequestRecord, url: string): void {
     const { method, route = "(no route)", status, reason, cache } = record;
-    // A cache hit on the fast path runs no route handler, so nothing has called `itemsRead` for it yet.
+    // Some cache hits are answered directly, without running a route handler. Nothing has then called `itemsRead` for
+    // the request, so do it here.
     const slot = cache === "hit" && logged.route === undefined ? this.#host.cachedAt(url) : undefined;
     if (slot?.content !== undefined) this.itemsRead(trace, "hit", slot.key, slot.content);
     trace.step({
@@ -146,8 +148,8 @@ export class RequestTracer implements CacheObserver {
   }
 
   invalidated(position: Position, values: readonly CachedValue[]): void {
-    // Even without a traced write of its own, this front-end reports a sample of invalidations: the entry may contain a
-    // request that another front-end traces.
+    // Report a sample of invalidations even if this front-end has no traced write pending. The log entry that caused
+    // them may contain a request that another front-end is tracing.
     if (!this.#host.hasTracedCommands() && !this.#samplesCacheChange()) return;
     this.#invalidatedAt = position;
     this.#host.process.emit({

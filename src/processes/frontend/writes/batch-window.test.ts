@@ -53,7 +53,7 @@ async function submitParts(
   return submittedMs;
 }
 
-test("parts of batches are admitted in arrival order until the limit on work in flight is reached, and again as parts are answered", async () => {
+test("batch parts are admitted in arrival order, as far as the limit on processing cost in flight allows", async () => {
   const { window } = createWindow();
   const batch = window.begin(3 * windowWork, 0);
   const entered: string[] = [];
@@ -77,7 +77,7 @@ test("parts of batches are admitted in arrival order until the limit on work in 
   assert.deepEqual(entered, ["a", "b", "c", "d"]);
 });
 
-test("the batch window reports full when unanswered batches exceed its work limit, and idle when all have ended", () => {
+test("the batch scheduler is full when unanswered batches exceed its cost limit, and idle when all batches have ended", () => {
   const { window } = createWindow();
   const first = window.begin(batchLimits.admittedWork - 1, 0);
   assert.deepEqual([window.full, window.idle], [false, false]);
@@ -137,7 +137,7 @@ test("a throttled batch meets its deadline, even if other large batches are queu
   }
 });
 
-test("queued batches do not shorten the throttling pauses of the running batch, unless a client has given up waiting", async () => {
+test("queued batches shorten the running batch's throttling pauses only after a client has given up waiting", async () => {
   const waiting = { bytes: 4_000_000, startedMs: 0 };
   const endMs = async (others: Bodies, hurries: boolean) => {
     const world = createWindow(others);
@@ -149,7 +149,7 @@ test("queued batches do not shorten the throttling pauses of the running batch, 
   assert.ok((await endMs([waiting, waiting], true)) < orderTimes.deadlineMs / 3);
 });
 
-test("a batch's deadline is extended by its time in the queue, unless the market left a request unanswered during that time", () => {
+test("a batch's deadline is extended by its time in the queue, unless the market stopped answering meanwhile", () => {
   const { clock, window } = createWindow();
   clock.nowMs = 5_000;
   window.markUnanswered();
@@ -165,7 +165,7 @@ test("waiting behind other large requests postpones a batch's deadline by at mos
   );
 });
 
-test("single-part batches are not throttled while single writes stay fast", async () => {
+test("small batches are not throttled as long as individual writes stay fast", async () => {
   const world = createWindow();
   const submitOne = () => submitParts(world, world.window.begin(partWork, world.clock.nowMs), 10);
   assert.deepEqual([await submitOne(), await submitOne()], [[0], [10]]);
@@ -173,7 +173,7 @@ test("single-part batches are not throttled while single writes stay fast", asyn
   assert.deepEqual([await submitOne(), await submitOne()], [[20], [30 + 10 * pacingLimits.pauseFactor]]);
 });
 
-test("the work estimated from the size of an unparsed batch is at least its actual work, and less than 30 % above it", () => {
+test("a batch's cost, estimated from its size in bytes, is at least its real cost and less than 30 % above it", () => {
   const { ordersPerBatch } = requestLimits;
   const line = { id: 1, quantity: 1 };
   const bodies = [

@@ -1,9 +1,9 @@
 /**
- * Flow control for batches of orders: limits how much of their work is submitted to the leader and not yet answered.
- * The leader executes submissions in order, and a single order must not wait behind somebody else's ten thousand
- * orders. So batches are submitted in parts, and take turns. Each part is paced as one step of background work
- * (lib/pacing.ts). All amounts are in units of *work*, the estimated cost of applying a command
- * (market/values/work.ts).
+ * Flow control for batches of orders. The leader executes commands in order, and a single order must not wait behind
+ * somebody else's ten thousand orders. So each batch is submitted in small parts, batches take turns, and only a
+ * limited amount is in flight at once. The parts are throttled like other background work (lib/pacing.ts).
+ *
+ * All amounts are in units of *work*, the estimated cost of applying a command (market/values/work.ts).
  */
 import { setImmediate, setTimeout } from "node:timers/promises";
 import { batchLimits } from "../../../api/http/request/limits.ts";
@@ -14,7 +14,7 @@ import { orderWork } from "../../../market/values/work.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 
 export interface BatchWindowHost {
-  /** Monotonic milliseconds. */
+  /** Returns the time of a monotonic clock, in milliseconds. */
   now(): number;
   readonly changeMonitor: ChangeMonitor;
   /** Returns the large request bodies that are queued to be parsed after the batches in progress, in queue order. */
@@ -22,8 +22,8 @@ export interface BatchWindowHost {
 }
 
 /**
- * Returns the deadline of a batch whose request arrived at `startedMs`, and whose body left the queue at `turnMs`. Time
- * in the queue extends the deadline, up to a limit.
+ * Returns the deadline for a batch of orders. Its request arrived at `startedMs`, and waited in the queue of large
+ * request bodies until `turnMs`. That wait extends the deadline, up to a limit.
  */
 function batchDeadlineMs(startedMs: number, turnMs: number): number {
   return Math.min(turnMs, startedMs + batchLimits.queuedMsMax) + orderTimes.deadlineMs;
@@ -89,9 +89,9 @@ export class BatchWindow implements BatchScheduler {
   }
 
   /**
-   * Speeds up throttled batches for the next `hurryMs`: their pauses are planned as if queueing did not extend any
-   * deadline. Call this when this process stops, and when a client abandons its batch, since the client may send it
-   * again.
+   * Shortens the pauses of throttled batches for the next `hurryMs`, by not extending their deadlines for the time that
+   * they were queued. Call this when this process stops, and when a client abandons its batch, since the client may
+   * send it again.
    */
   hurry(): void {
     this.#hurriesUntilMs = this.#host.now() + batchLimits.hurryMs;
@@ -121,7 +121,10 @@ export class BatchWindow implements BatchScheduler {
     this.tick(nowMs);
   }
 
-  /** Admits the waiting batch parts that the pacer allows to start now. Call this every few milliseconds. */
+  /**
+   * Lets waiting slices of batches be submitted, as far as the throttle (`#pacer`) allows now. Call this every few
+   * milliseconds.
+   */
   tick(nowMs: number): void {
     while (this.#pacer.mayStart(nowMs)) {
       const next = this.#waitingParts.shift();
@@ -132,8 +135,9 @@ export class BatchWindow implements BatchScheduler {
   }
 
   /**
-   * Lists the remaining batch work and its deadlines, for the pacer. Batches in progress take turns and finish at about
-   * the same time, so they are listed as one entry.
+   * Lists the unfinished batches of orders, each with its estimated cost and deadline, so that the throttle can plan
+   * its pauses. Batches in progress take turns and finish at about the same time, so they are combined into one
+   * element.
    */
   #listUnfinishedWork(nowMs: number): readonly UnfinishedWork[] {
     const begun = [...this.#batches].filter(({ unfinishedWork }) => unfinishedWork > 0);

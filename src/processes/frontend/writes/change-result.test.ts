@@ -25,7 +25,7 @@ const boarOrder = { name: "BoarCo", quantity: 1 };
 const idempotencyKeyHeader = ({ headers }: Answer): string =>
   present(headers.get("idempotency-key"), "the reply's key");
 
-describe("an order", () => {
+describe("replies to orders after a failure", () => {
   const world = shareWorld();
 
   /** Runs `act` while the replica corrupts its replies to orders for BoarCo. */
@@ -48,11 +48,12 @@ describe("an order", () => {
     world.market.submit([encodeCommand({ kind: "acknowledge", session, below: 1_000_000, open: [] })]);
   }
 
-  test("whose reply is corrupted fails with 504, and a retry with its idempotency key gets the real reply, even much later", async () => {
+  test("an order whose reply is corrupted fails with 504, and a retry with its idempotency key gets the real reply, even much later", async () => {
     const orders = [boarOrder, { name: "nix", quantity: 1 }];
     const unknown = await spoiled(() => world.post("/orders", boarOrder));
-    // A generated idempotency key expires at the front-end's next acknowledgement to the market. Wait for one now, so
-    // that the keys below stay valid for a full second.
+    // An idempotency key that the front-end generated expires when the front-end next tells the market to discard old
+    // replies, which it does every second. Wait until that has just happened, so that the keys below stay valid for a
+    // full second.
     await untilKeyExpired(world, idempotencyKeyHeader(await world.post("/orders", boarOrder)));
     const answered = await world.post("/orders", boarOrder);
     const batch = await world.post("/orders/batch", { orders });
@@ -72,7 +73,7 @@ describe("an order", () => {
     assert.ok(!world.events.some(({ kind }) => kind === "peer-lost"));
   });
 
-  test("in a batch with one unknown outcome is replayed unchanged when the batch is retried with its idempotency key", async () => {
+  test("retrying a batch in which one order's outcome was unknown resolves that order, and replays the others unchanged", async () => {
     const orders = [fishOrder, boarOrder, { ...fishOrder, quantity: 2 }];
     const first = await spoiled(() => world.post("/orders/batch", { orders }));
     const reasons = ({ body }: Answer) => body.list.map(({ error }) => error?.reason);
@@ -87,7 +88,7 @@ describe("an order", () => {
     for (const i of [0, 2]) assert.deepEqual(again.body.list[i], first.body.list[i]);
   });
 
-  test("fails with 503 and no effect if the market has forgotten the front-end's session and the order was sent only once", async () => {
+  test("an order fails with 503 and no effect if the market has forgotten the front-end's session and the order was sent only once", async () => {
     forgetSession();
     const before = [world.market.orders.length, openSessions().length] as const;
     const refused = await world.post("/orders", fishOrder);
@@ -97,7 +98,7 @@ describe("an order", () => {
     assert.equal((await world.post("/orders", fishOrder)).status, 200);
   });
 
-  test("fails with 504 if the market has forgotten the front-end's session and an earlier attempt may have been executed", async () => {
+  test("an order fails with 504 if the market has forgotten the front-end's session and an earlier attempt may have been executed", async () => {
     const replica = present(world.replicas[0], "the leader");
     const before = world.market.orders.length;
     replica.dropsReplies = true;
@@ -112,21 +113,22 @@ describe("an order", () => {
     assert.equal(world.market.orders.length, before + 1);
   });
 
-  test("look-up fails with 503 after one read deadline if the replica is silent", async () => {
+  test("an order look-up fails with 503 after a single read timeout if the replica does not answer", async () => {
     const replica = present(world.replicas[0], "the leader");
     replica.silent = true;
     const startMs = performance.now();
     const { status } = await world.get("/orders/0");
     const tookMs = performance.now() - startMs;
     replica.silent = false;
-    // Disconnecting makes the front-end resend its unanswered requests, so that it can stop.
+    // Disconnect, so that the front-end resends its unanswered requests and gets answers. Otherwise they would hold up
+    // its shutdown.
     replica.disconnect();
     assert.equal(status, 503);
     assert.ok(tookMs < orderTimes.readDeadlineMs * 1.5, `${tookMs} ms`);
   });
 });
 
-test("a generated idempotency key stays valid after a 504, but is released after a 503 that did not reveal it to the client", () => {
+test("a generated idempotency key stays valid after a 504, but is discarded after a 503, whose reply does not include the key", () => {
   const session = new Session(sessionId(1), 0);
   const unavailable = { kind: "problem", problem: notSubmitted.withoutKey, replayed: false } as const;
   const firstSequence = session.allocate(3);

@@ -10,8 +10,8 @@ const fishOrder = { name: "FishCo", quantity: 1 };
 test("replies stored for idempotency keys under rules version 1 are still replayed after the market adopts the latest rules", async (t) => {
   const world = await worldFor(t, { rules: 1 });
   const { market, replicas } = world;
-  // Rules version 1 does not normalise item names. So a retry of these requests must be matched by the original,
-  // unnormalised name.
+  // Rules version 1 stores these item names as they are, while later versions normalise them. A retry under the later
+  // rules must still be recognised as the same request.
   const items = ["Two  spaces ", "Un\u200bseen"].map((name) => ({ name, priceMinor: 1, quantity: 1 }));
   for (const [i, item] of items.entries()) {
     const ids = chosenKeyIds({ text: `item-${i}`, quoted: false }, "single", {
@@ -49,7 +49,8 @@ test("replies stored for idempotency keys under rules version 1 are still replay
   for (const [i, item] of items.entries()) {
     const again = await world.post("/stocks", item, withIdempotencyKey(`item-${i}`));
     assert.deepEqual([again.status, again.body.data?.name], [200, item.name]);
-    // Without its idempotency key, the same request counts as new, so the name is normalised or refused.
+    // Without its idempotency key, the same request is new, and the latest rules apply: the first name is normalised,
+    // and the second is refused.
     assert.deepEqual(
       statusAndReason(await world.post("/stocks", item)),
       i === 0 ? [200, undefined] : [400, "malformed"],

@@ -1,8 +1,11 @@
 /**
- * Keeps a front-end's session with the market open. Opens the session, and acknowledges the replies that reached their
- * clients, so that the market may forget them. Opens a new session when the market has forgotten the old one, or when
- * it must keep too many replies of the old one for possible retries. A replaced session is never acknowledged again,
- * because its clients may still retry.
+ * Keeps a front-end's session with the market open. The market stores its replies to a session's commands, so that they
+ * can be retried safely. This module acknowledges the replies that have reached their clients, so that the market may
+ * forget them.
+ *
+ * It opens a new session if the market has forgotten the old one, or if too many of the old session's replies must be
+ * kept for possible retries. A replaced session's replies are never acknowledged afterwards, because their clients may
+ * still retry.
  */
 
 import { tryReadReply } from "../../../api/http/reads/decoding.ts";
@@ -12,7 +15,7 @@ import type { SessionId } from "../../../lib/units.ts";
 import type { Replicas } from "../backends/replicas.ts";
 import { Session } from "./session.ts";
 
-/** The part of `Replicas` that this class needs. */
+/** What `SessionKeeper` needs of the connections to the replicas: who the leader is, and a way to submit commands. */
 type Submitter = Pick<Replicas, "leader" | "submit">;
 
 export class SessionKeeper implements SessionSource {
@@ -22,7 +25,7 @@ export class SessionKeeper implements SessionSource {
   #opening = false;
   #acknowledging = false;
 
-  /** The callback `opened` is called with the id of every new session. */
+  /** `opened` is called with the session's id whenever the front-end opens a new session with the market. */
   constructor(replicas: Submitter, opened: (session: SessionId) => void) {
     this.#replicas = replicas;
     this.#onOpened = opened;
@@ -37,7 +40,8 @@ export class SessionKeeper implements SessionSource {
   }
 
   /**
-   * Opens a session if there is no usable one. Otherwise acknowledges delivered replies to the market, if that is due.
+   * Called periodically. Opens a session with the market if the front-end has no usable one. Otherwise, when it is due,
+   * tells the market which stored replies were delivered and can be forgotten.
    */
   tick(nowMs: number): void {
     if (this.#session === undefined || this.#session.isExhausted) this.#openSession(nowMs);
@@ -45,8 +49,8 @@ export class SessionKeeper implements SessionSource {
   }
 
   /**
-   * Acknowledges the remaining delivered replies to the market before the process exits. Call it repeatedly: it returns
-   * true when nothing is left to acknowledge.
+   * Before the front-end exits, tells the market which of its stored replies were delivered to clients and can be
+   * forgotten. Call it repeatedly: it returns true once all of them are acknowledged.
    */
   finish(nowMs: number): boolean {
     if (this.#session?.hasUnacknowledged === true) this.#acknowledge(nowMs, this.#session, true);

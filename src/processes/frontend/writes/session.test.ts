@@ -27,7 +27,7 @@ const acknowledgeCommand = (below: number, ...open: readonly number[]) => {
 };
 
 describe("a front-end's session", () => {
-  test("acknowledges delivered replies after a delay, at once if there are many, and periodically even if there are none", () => {
+  test("a session acknowledges replies after a delay, at once if there are many, and periodically when idle", () => {
     const session = sessionWith(acknowledgeEvery + 2);
     assert.equal(session.acknowledge(acknowledgeMs), undefined);
     session.markDelivered(1);
@@ -39,7 +39,7 @@ describe("a front-end's session", () => {
     assert.ok(session.acknowledge(acknowledgeMs + 1 + refreshMs));
   });
 
-  test("asks the market to keep a reply if its outcome was reported as unknown, or if its client retried before the acknowledgement", () => {
+  test("a session asks the market to keep a reply if its client may still retry the request", () => {
     const session = sessionWith(3);
     session.keepAnswer(1);
     for (const sequence of [2, 3]) session.markDelivered(sequence);
@@ -52,7 +52,7 @@ describe("a front-end's session", () => {
     }
   });
 
-  test("is exhausted, and stops acknowledging, once the market must keep too many of its replies for retries", () => {
+  test("a session is exhausted, and sends no more acknowledgements, once too many of its replies must be kept for retries", () => {
     for (const wereAnswered of [false, true]) {
       const session = sessionWith(sessionLimits.open);
       const sequences = integerRange(1, sessionLimits.open);
@@ -70,7 +70,7 @@ describe("a front-end's session", () => {
     }
   });
 
-  test("repeats a lost acknowledgement after the usual short delay, even if it contained nothing new", () => {
+  test("a session soon resends a lost acknowledgement, even if that acknowledgement covered no new replies", () => {
     const session = sessionWith(1);
     session.markDelivered(1);
     const laterMs = 2 * acknowledgeMs + refreshMs;
@@ -82,7 +82,7 @@ describe("a front-end's session", () => {
     assert.deepEqual(session.acknowledge(laterMs + acknowledgeMs), acknowledgeCommand(2));
   });
 
-  test("under random events, acknowledges sequence numbers only up to the first unanswered one, and lists those whose replies must be kept", () => {
+  test("a session never acknowledges past the first unanswered command, and lists the replies that the market must keep", () => {
     const ends = fc.array(fc.tuple(fc.integer({ min: 1, max: 31 }), fc.boolean()), { maxLength: 60 });
     fc.assert(
       fc.property(ends, (course) => {
@@ -106,7 +106,7 @@ describe("a front-end's session", () => {
   });
 });
 
-/** A session keeper with an outbox whose leader answers when the test says so. */
+/** A test fixture: a `SessionKeeper` whose commands go to a fake leader, which answers only when the test says so. */
 class World {
   readonly #outbox = new Outbox<SubmissionCallback>(0);
   /** The `kind` of each command that the session keeper has submitted. */
@@ -158,7 +158,7 @@ class World {
 }
 
 describe("the session keeper", () => {
-  test("replaces an exhausted session, and sends only open-session commands until the new one is open", () => {
+  test("the session keeper replaces an exhausted session, and sends nothing else until the new session is open", () => {
     const world = new World();
     world.openSession(0);
     const first = world.session.allocate(sessionLimits.open);
@@ -178,7 +178,7 @@ describe("the session keeper", () => {
     assert.deepEqual(world.sent, ["acknowledge"]);
   });
 
-  test("resends an acknowledgement that timed out, even if there are no new requests", () => {
+  test("the session keeper resends an acknowledgement that timed out, even if there are no new requests", () => {
     const world = new World();
     world.openSession(0);
     world.session.markDelivered(world.session.allocate());
@@ -191,7 +191,7 @@ describe("the session keeper", () => {
     assert.deepEqual(world.sent, ["acknowledge", "acknowledge"]);
   });
 
-  test("ignores a corrupted reply to open-session, and tries again", () => {
+  test("the session keeper ignores a corrupted reply to open-session, and tries again", () => {
     const world = new World();
     world.keeper.tick(0);
     world.reply(0, new Uint8Array([255]));

@@ -1,10 +1,10 @@
 /**
- * A front-end's session with the market. It gives each request a sequence number, and tracks which requests are
- * finished, so that the market may forget their stored replies.
+ * A front-end's session with the market. It gives each write request a sequence number. The market stores each reply
+ * under that number, until the session reports that the reply was delivered.
  *
- * A sequence number is *finished* when its reply was delivered. It stays *open* if its client was told "outcome
- * unknown" or has retried with the idempotency key. Such a client may miss the next reply too, and the front-end cannot
- * know whether a reply arrived.
+ * Some replies must be kept for the rest of the session, and their sequence numbers are called *open*. That applies if
+ * the client was told "outcome unknown", or has retried with the idempotency key. Such a client may miss the next reply
+ * too, and retry again.
  */
 
 import { sessionLimits } from "../../../api/http/request/limits.ts";
@@ -15,14 +15,17 @@ import type { SessionId } from "../../../lib/units.ts";
 export class Session implements OpenSession {
   readonly id: SessionId;
   #nextSequence = 1;
-  /** Every sequence number below this one has ended: its reply was delivered, or must be kept for retries (`#openSequences`). */
+  /**
+   * All requests with a lower sequence number have finished. Their replies were either delivered, or are kept for
+   * retries (`#openSequences`).
+   */
   #endedBelow = 1;
-  /** The sequence numbers at or above `#endedBelow` that ended out of order. */
+  /** The sequence numbers of requests that have finished while an earlier request is still pending. */
   readonly #endedOutOfOrder = new Set<number>();
   readonly #openSequences = new Set<number>();
   /**
-   * The `below` value of the last acknowledgement. Under this sequence number, the market keeps only the replies that
-   * the acknowledgement listed as open.
+   * The limit that the last `acknowledge` command sent. The market has forgotten the replies with lower sequence
+   * numbers, except those that the command listed to be kept.
    */
   #acknowledgedBelow = 1;
   #endedSinceAcknowledgement = 0;
@@ -40,8 +43,7 @@ export class Session implements OpenSession {
   }
 
   /**
-   * Whether the market must keep so many of this session's replies for retries that a new session must replace this
-   * one.
+   * Whether this session must be replaced by a new one, because the market keeps too many of its replies for retries.
    */
   get isExhausted(): boolean {
     return this.#openSequences.size >= sessionLimits.open;
@@ -75,16 +77,17 @@ export class Session implements OpenSession {
   }
 
   /**
-   * Whether some requests have ended since the last acknowledgement to the market. Always false for an exhausted
-   * session, which sends no more acknowledgements.
+   * Whether requests have finished since the last `acknowledge` command, which lets the market forget their replies.
+   * Always false once `isExhausted` is true, because the session then sends no more such commands.
    */
   get hasUnacknowledged(): boolean {
     return this.#endedSinceAcknowledgement > 0 && !this.isExhausted;
   }
 
   /**
-   * Returns the `acknowledge` command to submit now, if one is due. It lets the market forget delivered replies. An
-   * exhausted session returns none, so no command lists more than `sessionLimits.open` sequence numbers.
+   * Returns an `acknowledge` command if one is due. That command lets the market forget the replies that were
+   * delivered. Once `isExhausted` is true, none is returned, because it could list more than `sessionLimits.open`
+   * replies to keep.
    */
   acknowledge(nowMs: number, force = false): CommandOf<"acknowledge"> | undefined {
     if (this.isExhausted) return undefined;

@@ -5,7 +5,10 @@ import type { SupervisedProcess } from "./supervised-process.ts";
 
 type ProcessStatusRow = ClusterStatus["processes"][number];
 
-/** The market's name, the API path segment of its items (such as `stocks`), and the engine that replicates its log. */
+/**
+ * The market's name, the API path segment of its items (such as `stocks`), and how its log is replicated (such as
+ * `embedded` or `etcd`).
+ */
 export interface NamedMarket {
   readonly name: string;
   readonly resource: string;

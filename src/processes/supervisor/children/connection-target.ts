@@ -58,7 +58,7 @@ export class ConnectionTarget {
     this.#child.send({ kind: "ping", ...(hasBacklog && { hasBacklog }) }, undefined, {}, () => undefined);
   }
 
-  /** Call this when the process has sent `pong` or `ready`. */
+  /** Records that the front-end is responsive. Call this when it has sent the message `pong` or `ready`. */
   recordResponse(isFull = false): void {
     this.#isPingPending = false;
     this.#isFull = isFull;

@@ -1,7 +1,7 @@
 /**
- * Runs one role (replica, catalog or front-end) of a standalone market inside the supervisor's process. The role
+ * Runs a replica, catalog or front-end inside the supervisor's own process, for a standalone market. That component
  * exchanges the same messages with the supervisor as a child process would. If it crashes, the whole process exits,
- * because the role's timers, threads and locks could not be cleaned up otherwise.
+ * because its timers, threads and locks could not be cleaned up otherwise.
  */
 import { EventEmitter } from "node:events";
 import type { Socket } from "node:net";
@@ -23,7 +23,7 @@ export class InlineChild extends EventEmitter implements Child {
   readonly #directory: string;
   #role: ChannelEvents | undefined;
 
-  /** `directory` is the data directory. */
+  /** `directory` is the market's data directory, in which crashes are recorded. */
   constructor(start: StartRole, { name, role, log }: ProcessPlan, directory: string) {
     super();
     this.#directory = directory;
@@ -49,14 +49,14 @@ export class InlineChild extends EventEmitter implements Child {
   send(message: ToProcess, socket?: Socket): void {
     const copy = cloneMessage(message);
     setImmediate(() => {
-      // Resume the socket, because a socket that arrives over real IPC is not paused either.
+      // Sockets that arrive over real IPC are already flowing, so resume this paused socket to match.
       if (this.connected) this.#role?.message(copy, socket?.resume());
     });
   }
 
   /**
-   * Reports the role as exited on SIGKILL, but does not really stop it. The supervisor kills a role only while the
-   * market stops, so the whole process exits soon.
+   * On SIGKILL, reports that this child has exited, although its code keeps running inside the supervisor's process.
+   * That is safe: the supervisor kills a child only while the market is stopping, so the whole process exits soon.
    */
   kill(signal?: NodeJS.Signals | number): boolean {
     if (signal === "SIGKILL") this.#end(null, signal);
@@ -65,8 +65,8 @@ export class InlineChild extends EventEmitter implements Child {
 
   #receive(message: FromProcess): void {
     if (message.kind === "crashed") recordCrash(this.#directory, message.crash);
-    // Forget the recorded crash, so that the next start retries the log entry that caused it: that start may run a
-    // fixed version.
+    // After giving up, forget the recorded crash. The next start then retries the log entry that caused the crash,
+    // because it may run a fixed version.
     if (message.kind === "failed") forgetCrash(this.#directory);
     this.emit("message", cloneMessage(message));
   }

@@ -77,7 +77,7 @@ export interface LayoutOptions {
   /** If set, the front-ends use TLS. */
   readonly certificates?: CertificateFiles | undefined;
   readonly engine: Engine;
-  /** The address of an external engine. */
+  /** The address of the etcd or PostgreSQL server that stores the log, if one is used. */
   readonly engineUrl?: string | undefined;
   /** How the market's other hosts reach this host, and this host's number in the market. */
   readonly outside?: InterHostAddress | undefined;
@@ -112,8 +112,8 @@ export interface Layout {
    */
   readonly frontends: readonly ServiceAddress[];
   /**
-   * The addresses at which other hosts reach this host's order replicas, by replica name. `control` is the same for
-   * this supervisor.
+   * `outside` has the addresses at which other hosts reach this host's order replicas, by replica name. `control` is
+   * the address at which they reach this supervisor.
    */
   readonly outside: Map<string, Required<Address>>;
   readonly control: Required<Address> | undefined;
@@ -200,7 +200,7 @@ function planProcess(
 export interface ConfiguredCluster extends OpenedCluster, Tokens {
   /** The token with which subcommands on this machine authenticate. See `FrontendConfig`. */
   readonly localToken?: string;
-  /** The file that holds the commands which create a market with many initial items. */
+  /** For a new market with many initial items: the file that contains the commands to create it. */
   readonly bootstrapFile: string | undefined;
 }
 

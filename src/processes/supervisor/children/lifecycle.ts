@@ -65,7 +65,10 @@ export function afterStartRequest(lifecycle: Lifecycle): Lifecycle {
   return { ...lifecycle, desired: "running", ...noExits };
 }
 
-/** Whether the process has exited three times in a row without becoming stable, and is still being restarted. */
+/**
+ * Whether the process has exited three times in a row, each time during or soon after startup, and is still being
+ * restarted.
+ */
 export function isCrashLooping({ state, desired, readyAtMs, delayMs }: Lifecycle, nowMs: number): boolean {
   if (desired === "down" || state === "failed" || delayMs < 4 * restartTimes.backoffFirstMs) return false;
   return state === "down" || nowMs - (readyAtMs ?? nowMs) < restartTimes.stableAfterMs;

@@ -27,7 +27,7 @@ test("slowing a process's links replaces its earlier delay rule, and a delay of 
   assert.deepEqual(withSlow(first, { name: "order-1", delayMs: 0, loss: 0 }).slows, []);
 });
 
-test("a process is sent only the link cuts that involve it, and only its own delay rule", () => {
+test("each process is told only about the cut links that involve it, and only about its own network delay", () => {
   const cut = withCut(noLinkRules, "order-1", "order-2", true);
   const rules = withSlow(cut, { name: "order-2", delayMs: 10, loss: 0 });
   assert.deepEqual(linkRulesForProcess(rules, "order-1"), cut);

@@ -1,6 +1,6 @@
 /**
- * Tracks requests that are waiting for a response from another process, each with a timeout. A response is matched to
- * its request by a number, the `ticket`.
+ * Tracks requests that are waiting for a response from another process, each with a timeout. Each request gets a number
+ * (its `ticket`), which the response repeats.
  */
 
 const pendingRequestsMax = 1_000;
@@ -11,8 +11,8 @@ export class PendingRequests<T> {
   #shared: Promise<T | undefined> | undefined;
 
   /**
-   * Registers a request, and calls `ask` to send it. Resolves to the response, or to `undefined` after `timeoutMs`.
-   * Resolves to `undefined` at once if `pendingRequestsMax` requests are already pending.
+   * Registers a request, and calls `ask` to send it. Resolves to the response, or to `undefined` after `timeoutMs`. If
+   * `pendingRequestsMax` requests are already pending, it sends nothing and resolves to `undefined` at once.
    */
   open(timeoutMs: number, ask: (ticket: number) => void): Promise<T | undefined> {
     if (this.#pending.size >= pendingRequestsMax) return Promise.resolve(undefined);

@@ -1,4 +1,7 @@
-/** Tests how a process handles SIGTERM, under the current supervisor and under an older one that does not know `told-to-end`. */
+/**
+ * Tests how a child process handles SIGTERM. It reports the signal to a current supervisor, but stops by itself under
+ * an older supervisor that does not understand the report.
+ */
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -29,7 +32,7 @@ test("a process reports SIGTERM to its supervisor, and stops when the supervisor
   assert.deepEqual(await once(child, "exit"), [0, null]);
 });
 
-test("a process stops cleanly by itself on SIGTERM if its supervisor is too old to handle a report of the signal", async (t) => {
+test("a process stops cleanly by itself on SIGTERM if its supervisor is an older version that does not handle the signal for it", async (t) => {
   const child = await startChild(t, {});
   let said = "";
   child.stdout?.on("data", (chunk: Buffer) => {

@@ -31,7 +31,7 @@ import { PendingRequests } from "./pending-requests.ts";
 import { type ScratchRole, startScratchRole } from "./scratch-role.ts";
 import { ipcChannel, type SupervisorChannel } from "./supervisor-channel.ts";
 
-/** Starts the role that a configuration describes; resolves once it is ready. */
+/** Starts the replica, catalog or front-end that `config` describes, and resolves once it is ready. */
 export type StartRole = (config: ProcessConfig, host: ProcessHost) => Promise<RunningProcess>;
 
 /** How long to wait for a response of the supervisor. */
@@ -102,8 +102,8 @@ export class SupervisedHost implements ProcessHost {
     channel.listen({
       message: (message, handle) => this.#receive(message, handle),
       signalled: () => {
-        // An older supervisor does not know the message `told-to-end`, and expects each process to stop by itself on a
-        // signal.
+        // On SIGTERM or SIGHUP, tell the supervisor, and wait for its order to stop. An older supervisor does not
+        // understand `told-to-end`, so in that case stop at once.
         if (this.#supervisorHandlesSignals) this.#send({ kind: "told-to-end" });
         else void this.#stop();
       },
@@ -263,7 +263,7 @@ export class SupervisedHost implements ProcessHost {
         void this.#stop();
         return;
       default:
-        // Ignore messages of a newer supervisor.
+        // Ignore unknown kinds of message, which a newer version of the supervisor may send.
         message satisfies never;
     }
   }
@@ -287,15 +287,16 @@ export class SupervisedHost implements ProcessHost {
   }
 
   /**
-   * Acknowledges a client connection to the supervisor, and only then lets the role read from it. See `taken` in
-   * protocol/process.ts.
+   * Takes over a client connection from the supervisor. It sends `taken` before reading from the connection, because
+   * without that message the supervisor may pass the connection to another front-end.
    */
   #acceptConnection(handle: unknown): void {
     this.#send({ kind: "taken" }, () => {
-      // A connection that was closed during the transfer arrives without its socket.
+      // If a connection was closed while the supervisor was passing it to this process, the message arrives without a
+      // socket.
       if (!(handle instanceof Socket)) return;
-      // Match the default for directly accepted connections: a client may close its sending side and still read the
-      // reply.
+      // Let the client close its sending side and still read the reply, as on connections that this process accepts
+      // itself.
       handle.allowHalfOpen = true;
       if (this.#runningRole?.connection === undefined) handle.destroy();
       else this.#runningRole.connection(handle);

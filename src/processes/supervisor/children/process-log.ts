@@ -14,7 +14,7 @@ const tailBytesMax = 2_048;
 
 /** Writes to the standard output of `bazaar up`. None of its methods blocks. */
 export interface HostOutput {
-  /** Receives the log record of text that a process has printed. */
+  /** Receives a formatted log line with text that a process has written to its stdout or stderr. */
   printed(line: string): void;
   /** Receives access log lines, and the number of lines that the front-end dropped. */
   requests(lines: string, dropped: number): void;
@@ -28,7 +28,10 @@ export class ProcessLog {
   readonly #output: HostOutput | undefined;
   #tail = "";
 
-  /** `process` is the name of the process. */
+  /**
+   * `path` is the log file, and `process` is the name of the process that it belongs to. `output` receives the lines
+   * meant for standard output.
+   */
   constructor(path: string, process: string, output?: HostOutput) {
     this.#output = output;
     this.path = path;

@@ -16,8 +16,8 @@ import { processesNamed } from "./process-selection.ts";
 import { Supervisor } from "./supervisor.ts";
 
 /**
- * The script of a fake replica. order-1 is the leader, and is transferring leadership to order-3. The transfer
- * completes just when order-1 is asked to keep leading.
+ * The script of a fake replica. Initially order-1 leads, and is transferring leadership to order-3. To provoke a race,
+ * the transfer completes at the moment when the supervisor asks order-1 to remain the leader.
  */
 const fakeReplicaScript = `
 const { existsSync, writeFileSync } = require("node:fs");
@@ -42,8 +42,8 @@ process.send({ kind: "ready" });
 `;
 
 /**
- * Starts a supervisor with three fake replicas in mid-transfer. Without `knownRules` they imitate an older version,
- * which exits on the unknown `lead-on` request.
+ * Starts a supervisor with three fake replicas, during a leadership transfer. Without `knownRules`, the replicas
+ * imitate an older release, which exits on a `lead-on` request because it does not know that request.
  */
 async function startDuringLeadershipTransfer(
   t: TestContext,
@@ -115,7 +115,7 @@ test("while there is no leader, `start followers` names the replicas that are do
   );
 });
 
-test("`kill leader` does not wait for an older replica that cannot be asked to keep its leadership", async (t) => {
+test("`kill leader` kills a leader of an older version at once, without asking it to postpone its leadership transfer", async (t) => {
   const supervisor = await startDuringLeadershipTransfer(t);
   const request = { verb: "kill", name: "leader", stayDown: true } as const;
   const reply = await handleControlRequest(controlledMarket(supervisor), request);

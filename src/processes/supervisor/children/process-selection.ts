@@ -23,7 +23,8 @@ async function awaitStableLeader(supervisor: Supervisor): Promise<string | null>
   const untilMs = performance.now() + leaderTimeoutMs;
   for (;;) {
     const { leader, processes } = await supervisor.status();
-    // Do not send `lead-on` to a replica of an older version, which would exit on the unknown message.
+    // A leader without `knownRules` runs an older version. Do not ask it to keep leading, because the unknown `lead-on`
+    // message would make it exit.
     if (processes.some(({ name, knownRules }) => name === leader && knownRules === undefined)) return leader;
     if (leader !== null) {
       const response = await supervisor.process(leader)?.ask("lead-on", { forMs: keepLeadingMs });

@@ -1,6 +1,6 @@
 /**
- * A second role that a process runs temporarily, to serve the scratch market used for warming up. Its events and
- * metrics are discarded.
+ * Runs a temporary second replica, catalog or front-end inside a process. It serves a throwaway ("scratch") market that
+ * is used to warm up the code. Its events and metrics are discarded.
  */
 import { OperatingFailure } from "../../../lib/failure.ts";
 import type { ProcessHost, RunningProcess } from "../../../protocol/process.ts";
@@ -11,7 +11,10 @@ export interface ScratchRole {
   stop(): Promise<void>;
 }
 
-/** Starts a role for the warm-up's scratch market. A fatal error in it stops only this role, and not the process. */
+/**
+ * Starts a replica, catalog or front-end for the throwaway market that warms up the code. A fatal error in it stops
+ * only that service, and not the whole process.
+ */
 export function startScratchRole(start: (host: ProcessHost) => Promise<RunningProcess>): ScratchRole {
   const stopping = new AbortController();
   const outcome = Promise.withResolvers<void>();
@@ -23,7 +26,10 @@ export function startScratchRole(start: (host: ProcessHost) => Promise<RunningPr
       outcome.reject(error);
       stopping.abort();
     },
-    cluster: () => Promise.reject(new OperatingFailure("unavailable", "A scratch market has no status.")),
+    cluster: () =>
+      Promise.reject(
+        new OperatingFailure("unavailable", "The temporary market of the warm-up does not report a status."),
+      ),
     metrics: async () => [],
   });
   stopping.signal.addEventListener("abort", () => {

@@ -50,7 +50,8 @@ export interface ProcessPlan {
  * see proc(5).
  */
 export function isStoppedBySignal(pid: number): boolean {
-  // On systems without /proc this returns false, so the supervisor knows only the pauses that it caused itself.
+  // On systems without /proc, no process appears stopped. The supervisor then knows only about the pauses that it
+  // caused itself.
   const stat = readTextFile(`/proc/${pid}/stat`) ?? "";
   return stat.startsWith("T", stat.lastIndexOf(")") + 2);
 }
@@ -125,7 +126,9 @@ export class SupervisedProcess {
    * front-ends.
    */
   readonly connections = new ConnectionTarget(() => this.#lifecycle.state === "ready");
-  /** Why the changed certificate files cannot be used. See `ClusterStatus`. */
+  /**
+   * Why this process cannot use the TLS certificate files since they last changed. It is reported in `ClusterStatus`.
+   */
   certificateProblem: string | undefined;
   readonly #events: SupervisedEvents;
   readonly #requests = new PendingRequests<FromProcess>();
@@ -194,7 +197,7 @@ export class SupervisedProcess {
     return this.#isLogLost;
   }
 
-  /** Whether this process is a front-end of a host that is draining. */
+  /** Whether this process is a front-end on a host that is being drained of client traffic. */
   get isDraining(): boolean {
     const setting = this.#settings.get("drain");
     return setting?.kind === "drain" && setting.on;
@@ -268,8 +271,8 @@ export class SupervisedProcess {
   }
 
   /**
-   * Stops the role that the process runs for the warm-up, and returns that role's error if it has failed. A paused
-   * process stops the role when it is resumed.
+   * Stops the temporary role (replica, catalog or front-end) that this process runs to warm up its code. Returns that
+   * role's error if it has failed. A paused process stops the role when it is resumed.
    */
   async stopScratch(withinMs: number): Promise<string | undefined> {
     if (this.#lifecycle.state !== "ready") this.#send({ kind: "scratch", ticket: 0 });
@@ -458,7 +461,8 @@ export class SupervisedProcess {
     this.#previousChild = child;
     this.#requests.abandonAll();
     const start = this.#settings.get("start");
-    // Clear `isCommonStart` for the restart: the replica then starts alone, and may be needed for an election at once.
+    // `isCommonStart` tells a replica that all replicas are starting together, and makes it delay its first election.
+    // Clear it, because a restarted replica starts alone and may be needed for an election at once.
     if (start?.kind === "start" && "isCommonStart" in start.config)
       this.#settings.set("start", { ...start, config: { ...start.config, isCommonStart: false } });
     const { lifecycle, restartInMs } = afterExit(this.#lifecycle, performance.now());

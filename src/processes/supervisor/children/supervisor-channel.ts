@@ -1,24 +1,27 @@
-/** The channel between a role and its supervisor: IPC, or function calls in a standalone market (inline-child.ts). */
+/**
+ * The channel between the supervisor and a front-end, catalog or replica. It is IPC, or plain function calls in a
+ * standalone market (inline-child.ts).
+ */
 import type { FromProcess, ToProcess } from "../../../protocol/process.ts";
 
 export interface ChannelEvents {
   /** Receives a message from the supervisor. For a `connection` message, `handle` is the socket. */
   message(message: ToProcess, handle: unknown): void;
-  /** Called when the role's own process receives SIGTERM or SIGHUP. */
+  /** Called when this child process receives SIGTERM or SIGHUP. */
   signalled(): void;
 }
 
 export interface SupervisorChannel {
   /**
-   * Whether this role reports the process's memory and CPU metrics. False if another role in the same process does
-   * that.
+   * Whether this front-end or replica reports the process's memory and CPU metrics. False if it shares its process with
+   * another one that reports them.
    */
   readonly reportsProcess: boolean;
   listen(events: ChannelEvents): void;
   send(message: FromProcess, sent?: () => void): void;
   /** Writes an error message synchronously. */
   print(text: string): void;
-  /** Ends the role. With a non-zero code it exits the whole process, and does not return. */
+  /** Ends this front-end, catalog or replica. With a non-zero code it exits the whole process, and does not return. */
   exit(code: number): void;
 }
 
@@ -42,7 +45,7 @@ export const ipcChannel: SupervisorChannel = {
     // A message for a closing channel can be dropped, because the "disconnect" handler then exits the process.
     if (process.connected) process.send?.(message, undefined, undefined, () => sent?.());
   },
-  // Writes to a pipe are synchronous.
+  // This needs no flush before an exit, because Node writes to a pipe synchronously.
   print: (text) => void process.stderr.write(`${text}\n`),
   exit: (code) => process.exit(code),
 };

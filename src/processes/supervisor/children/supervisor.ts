@@ -67,7 +67,7 @@ export class Supervisor {
   #links = noLinkRules;
   #drainingSinceMs: number | undefined;
   readonly #watchers = new Map<Watcher, WatchLevel>();
-  /** The order replicas of this host, if they have changed since the start. */
+  /** This host's current order replicas. Undefined until the market's list of replicas first changes. */
   #localReplicas: readonly ServiceAddress[] | undefined;
   /** The order replicas of the other hosts. */
   #remoteReplicas: readonly ServiceAddress[] = [];
@@ -76,8 +76,8 @@ export class Supervisor {
   gauges: HostGauges | undefined;
 
   /**
-   * Starts every process. `run` is the random id of this start, which appears in every plan's command line (see
-   * watchdog.ts).
+   * Starts every process. `run` is a random id for this start of the market. It appears on each process's command line,
+   * so that the watchdog can recognise the processes (watchdog.ts).
    */
   constructor(
     market: NamedMarket,
@@ -166,7 +166,10 @@ export class Supervisor {
     for (const process of this.#processes) process.updateReplicas(all);
   }
 
-  /** Updates the replicas of other hosts. `own` lists the replicas that this host had at startup. */
+  /**
+   * Records `orders` as the current order replicas of the other hosts, and tells this host's processes. `own` lists the
+   * replicas that this host had at startup.
+   */
   updateRemoteReplicas(own: readonly ServiceAddress[], orders: readonly ServiceAddress[]): void {
     this.#remoteReplicas = orders;
     this.updateLocalReplicas(this.#localReplicas ?? own);
@@ -226,8 +229,8 @@ export class Supervisor {
   }
 
   /**
-   * Starts or stops draining this host, and tells the front-ends. The replicas give up leadership later, after the next
-   * syncs with the other hosts (hosts/leader-eligibility.ts).
+   * Starts or stops draining this host, and tells the front-ends. The replicas give up leadership later, after this
+   * host has exchanged status records with the other hosts (hosts/leader-eligibility.ts).
    */
   setDraining(on: boolean): void {
     if (on === this.isDraining) return;
@@ -341,7 +344,7 @@ export class Supervisor {
   }
 
   #onProcessChanged(): void {
-    // This also runs during the constructor's `spawn` calls, when the watchdog exists but not all processes are running yet.
+    // Leave out processes without a pid: this also runs while the constructor is still spawning them.
     this.#watchdog?.watch(this.#processes.flatMap(({ pid }) => pid ?? []));
     if (this.#processes.every(({ life }) => life === "ready" || life === "failed" || life === "paused")) {
       this.#started.resolve();

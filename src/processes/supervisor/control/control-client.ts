@@ -37,8 +37,8 @@ async function connectToSupervisor(directory: string): Promise<Socket> {
 }
 
 /**
- * Send one request, and call `receive` with every reply until it returns `"done"`, `stop` is aborted, or the supervisor
- * closes the connection. Rejects with the error of the connection.
+ * Sends one request, and calls `receive` with every reply. It ends when `receive` returns "done", `stop` is aborted, or
+ * the supervisor closes the connection. Rejects if the connection fails.
  */
 async function sendAndReceive(
   socket: Socket,
@@ -51,7 +51,8 @@ async function sendAndReceive(
     if (receive(JSON.parse(line) as ControlReply) === "done") socket.destroy();
   });
   socket.on("data", (chunk: Buffer) => {
-    if (!reader.push(chunk)) socket.destroy(new Error("The supervisor's reply is too long."));
+    if (!reader.push(chunk))
+      socket.destroy(new Error("The supervisor's reply exceeds the size limit of the control socket."));
   });
   socket.on("error", reject);
   socket.on("close", () => resolve());

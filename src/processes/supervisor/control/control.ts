@@ -30,8 +30,8 @@ const requestFields = {
   status: {},
   digests: {},
   /**
-   * `requests` asks for events about individual HTTP requests too. Older clients do not send the field, and older
-   * supervisors ignore it.
+   * The request `watch` streams events. With `requests`, they include events about individual HTTP requests. Older
+   * clients do not send that field, and older supervisors ignore it.
    */
   watch: { requests: isOptionalBoolean },
   kill: { name: isString, stayDown: isBoolean },
@@ -48,12 +48,15 @@ const requestFields = {
   "member-add": {},
   "member-remove": { name: isString },
   repair: { name: isString },
-  /** The supervisor replies at once, without waiting for the host to drain. `status` shows the progress. */
+  /**
+   * The request `drain` starts or ends the draining of this host. The supervisor replies at once, and `status` shows
+   * the progress.
+   */
   drain: { on: isBoolean },
   metrics: {},
   /** Replaces the rules that cut or slow network links. Only supervisors send this request, to each other. */
   links: { rules: isLinkRules },
-  /** The supervisor replies when all processes have stopped. */
+  /** The request `down` stops the market. The supervisor replies when all processes have stopped. */
   down: {},
 } as const;
 

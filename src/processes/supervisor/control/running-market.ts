@@ -11,8 +11,8 @@ import { askStatus, NotRunning } from "./control-client.ts";
 
 /** Returns the URL of the running market. Throws `NotRunning` if no market is running. */
 export async function runningMarketUrl(data: string): Promise<string> {
-  // Check that the supervisor answers. Its file may be left over from a killed supervisor, or copied from another
-  // market, and orders must not go to that URL.
+  // Check first that the supervisor answers. supervisor.json may be left over from a killed process or copied from
+  // another market, and its URL could then lead to the wrong market.
   await askStatus(data);
   const running = readSupervisorFile(resolve(data));
   if (running === undefined) throw new NotRunning(`No market is running in ${resolve(data)}.`);
@@ -40,9 +40,9 @@ const olderSupervisorAdvice =
   "The supervisor runs an older version, which gives subcommands no token. Set BAZAAR_TOKEN to the market's token, or run `bazaar down` and start it again.";
 
 /**
- * Returns a function that sends requests to the running market with the operator's token. It replaces `RESOURCE` in a
- * path with the market's path segment for items, such as `stocks`. It prints a notice if a reply is slow to begin, and
- * `fetch` times out after five minutes without data.
+ * Returns a function that sends requests to the running market with the operator's token. In a path, `RESOURCE` stands
+ * for the market's name for its items, such as `stocks`. The function prints a notice if a reply is slow, and gives up
+ * after five minutes without data.
  */
 export async function createOperatorClient(data: string): Promise<MarketRequest> {
   const url = await runningMarketUrl(data);
@@ -87,8 +87,8 @@ export async function callAsOperator<Data>(
   const headers = { "idempotency-key": randomUUID(), ...(body && { "content-type": "application/json" }) };
   const init = { method, headers, ...(body && { body: JSON.stringify(body) }) };
   let response = await requestAsOperator(data, path, init);
-  // Retry a 504 here, with the same idempotency key. If the user ran the subcommand again, it would use a new key, and
-  // could create a second secret.
+  // A 504 means that the outcome is unknown, so retry with the same idempotency key. Running the subcommand again would
+  // use a new key, and could repeat the effect, such as creating a second API key.
   for (let repeats = 0; response.status === 504 && repeats < 2; repeats++) {
     await response.body?.cancel();
     response = await requestAsOperator(data, path, init);

@@ -105,8 +105,8 @@ export class CertificateFiles {
   }
 
   /**
-   * Starts polling; call it once. New content is used only after two consecutive polls see it, so that a renewal can
-   * write both files first.
+   * Starts polling the certificate and key files; call it once. New content is used only after two consecutive polls
+   * see it, so that a renewal has time to write both files.
    */
   watch({ use, warn }: CertificateListener, everyMs = pollEveryMs): void {
     let seen: Certificate | Problem = this.#first;
@@ -116,8 +116,9 @@ export class CertificateFiles {
     let used = this.#first;
     let warned: string | undefined;
     /**
-     * Switches to the certificate last read from the files, or returns why not. One that has expired or is not valid
-     * yet does not replace a valid one, but is checked again at each poll.
+     * Switches to the certificate that was last read from the files, or returns the reason why it cannot. A valid
+     * certificate is never replaced by one that has expired or is not valid yet. Such a certificate is checked again at
+     * each poll.
      */
     const adopt = (): string | undefined => {
       if ("problem" in found) return found.problem;

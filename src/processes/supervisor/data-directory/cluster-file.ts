@@ -63,12 +63,12 @@ export interface ClusterFile {
   readonly replicas?: readonly ReplicaRecord[];
   /** The id for the next replica that is added: the lowest one that was never used. */
   readonly nextReplica?: number;
-  /** This host's identity among the market's hosts. Present only if the log is on an external engine. */
+  /** This host's identity among the market's hosts. Present only if the log is kept in etcd or PostgreSQL. */
   readonly host?: HostIdentity;
   /** One entry for each time that the market was restored from a backup, the oldest first. */
   readonly restorations?: readonly Restoration[];
   /**
-   * The market's definition. For a market with many items, this is only its head, without most of the items
+   * The market's definition. For a market with many items, most of the items are left out
    * (market/definition/definition-head.ts).
    */
   readonly market: MarketDefinition;
@@ -200,8 +200,8 @@ function wasCreatedWithMarket(file: ClusterFile, market: MarketDefinition): bool
   if (file.definitionHash !== undefined && market.itemCount === undefined) {
     return formatHash(definitionHash(market)) === file.definitionHash;
   }
-  // A large market that was restored from a backup has no `definitionHash`, so only the heads of the definitions can be
-  // compared.
+  // A large market that was restored from a backup has no `definitionHash`. Compare only the part of the definition
+  // that cluster.json holds: the settings and the first items.
   const known = itemCount === undefined ? market : definitionHead(market, items.length);
   return marketHash(known) === file.marketHash;
 }
@@ -212,8 +212,7 @@ function marketDifferences(ours: MarketDefinition, theirs: MarketDefinition): re
   }
   const keys = new Set([...Object.keys(ours), ...Object.keys(theirs)]) as Set<keyof MarketDefinition>;
   const differs = [...keys].filter((key) => marketHash([ours[key]]) !== marketHash([theirs[key]]));
-  // Only the definitions' heads (with their first items) are compared here. If those are equal, a later item must
-  // differ.
+  // The definitions compared here have only their first items. If nothing differs in them, a later item must differ.
   const changed = new Set(differs.map((key) => (key === "itemCount" ? "items" : key)));
   if (changed.size === 0) changed.add("items");
   return Array.from(

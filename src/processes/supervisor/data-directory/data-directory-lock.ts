@@ -14,8 +14,8 @@ import { readSupervisorFile, removeSocketDirectory } from "./supervisor-file.ts"
 /** How long to wait for the lock of a supervisor that was just killed and has not exited yet. */
 const supervisorLockTimeoutMs = 500;
 /**
- * How long to wait for the replicas of a killed supervisor to release their locks. The watchdog kills them in that
- * time.
+ * How long to wait for the replicas of a killed supervisor to release their locks. The supervisor's watchdog, a
+ * separate process, kills them within this time.
  */
 const replicaLockTimeoutMs = 3_000;
 const lockPollMs = 20;

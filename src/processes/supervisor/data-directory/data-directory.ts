@@ -44,7 +44,10 @@ import {
 import { firstProcessIdOfHost } from "./host-record.ts";
 
 export const orderName = (id: number): string => `order-${id}`;
-/** The folder in the data directory that holds the scratch market during a warm-up. */
+/**
+ * The folder for the temporary market in which `up --warm-up` places orders, so that V8 optimises the code before
+ * buyers arrive.
+ */
 export const warmUpFolder = "warm-up";
 
 /**
@@ -64,14 +67,14 @@ export interface OpenedCluster {
   readonly secret: string;
 }
 
-/** The cluster that the flags of `up` request. If a field is unset, any value in an existing cluster is accepted. */
+/** The cluster settings that the flags of `up` request. An unset field matches any existing cluster. */
 export interface RequestedCluster {
   readonly isStandalone?: boolean;
   readonly orders?: number;
   readonly market?: MarketDefinition;
   /**
-   * The default is `embedded`, even if the existing cluster uses `course`: that unsafe protocol must be requested
-   * explicitly at each start.
+   * The implementation of the replicated log. The default is `embedded` (the built-in Raft), even if the existing
+   * cluster uses `course`. That teaching protocol is unsafe, so it must be requested at each start.
    */
   readonly engine?: Engine;
 }
@@ -120,8 +123,8 @@ function makePrivate(directory: string): void {
     chmodSync(directory, 0o700);
   } catch (error) {
     if (systemErrorCode(error) !== "EPERM") throw error;
-    // The directory belongs to another user, as a mounted volume's root does, so its mode cannot be changed. Make its
-    // contents private instead, through the umask, which child processes inherit.
+    // The directory belongs to another user, as is usual for a mounted volume, so its mode cannot be changed. Instead,
+    // set the umask so that new files in it are private. Child processes inherit the umask.
     accessSync(directory, constants.W_OK);
     process.umask(0o077);
     for (const entry of readdirSync(directory).filter(isReplicaDirectoryName))
@@ -248,9 +251,11 @@ export function readCluster(directory: string, requested: RequestedCluster): Ope
 }
 
 /**
- * For a market with many initial items, returns the path of the bootstrap file, whose commands create the market.
- * Returns `undefined` for a small market. If an older version of Bazaar created the cluster, the file is written now:
- * that version tried to create the market with a single log entry, which may have failed.
+ * Returns the path of the bootstrap file, which holds the commands that load a large market's initial items. Returns
+ * `undefined` for a small market, which needs no such file.
+ *
+ * If an older version created the cluster, the file is written now. That version tried to load all items in one log
+ * entry, which may have failed.
  */
 export function bootstrapFileOf(
   directory: string,
@@ -301,8 +306,9 @@ interface NewCluster {
 }
 
 /**
- * Creates a cluster in a locked directory that has none, in the three steps described at the top of this file. `build`
- * must durably create the replicas' directories, and return the remaining fields of cluster.json.
+ * Creates a new cluster in a locked data directory, in three durable steps: the marker file, the secret and the
+ * replicas' directories, and cluster.json. `build` must durably create the replicas' directories, and return the
+ * remaining fields of cluster.json.
  */
 async function buildCluster(
   directory: string,
@@ -364,13 +370,16 @@ export async function joinCluster(
   const marker = { name: creatingMarker, text };
   return await buildCluster(directory, marker, { ...joining, cluster: shared.cluster }, async (replicas) => {
     for (const { directory: own, cluster, replica } of replicas) await format(own, { cluster, replica });
-    // Keep the shared `orders` too: it is the number of replicas that the market was created with, not this host's
-    // number.
+    // Return the market's settings unchanged. Their `orders` is the number of replicas that the market was created
+    // with, and must not become this host's number of replicas.
     return shared;
   });
 }
 
-/** Creates a new cluster. For a log on an external engine, `external` identifies this host and initialises the log. */
+/**
+ * Creates a new cluster. Pass `external` if the log is kept in etcd or PostgreSQL: it identifies this host and
+ * initialises that log.
+ */
 export async function createCluster(
   directory: string,
   market: MarketDefinition,
@@ -387,8 +396,8 @@ export async function createCluster(
     async (replicas) => {
       await external?.beginLog(present(replicas[0], "a replica").cluster);
       await Promise.all(replicas.map(({ directory: own, ...identity }) => format(own, identity)));
-      // The course's published protocol reads its items from cluster.json, so for that engine the file holds the
-      // complete definition.
+      // Normally, cluster.json holds only the first items of a large market. The teaching protocol (`--log course`)
+      // reads all its items from that file, so it gets the complete definition.
       const head = engine === "course" ? market : definitionHead(market);
       const stored = { engine, market: head, marketHash: marketHash(head) };
       if (head === market) return { format: dataFormat, ...stored };

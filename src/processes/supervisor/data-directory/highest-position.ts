@@ -1,7 +1,7 @@
 /**
- * Stores the highest position that the market is known to have reached, so that a loss of log entries can be detected.
- * The file is outside the replicas' directories, so it survives their loss and the loss of the log. A leader whose log
- * ends before this position takes no orders (processes/replica/replica.ts).
+ * Stores in a file the highest log position that the market is known to have reached, so that a loss of log entries can
+ * be detected. A leader whose log ends before this position takes no orders (processes/replica/replica.ts). The file is
+ * outside the replicas' directories, so it survives their loss.
  *
  * The file is written in the background, and lags by about a second. No order waits for it.
  */
@@ -11,7 +11,10 @@ import { join } from "node:path";
 import { systemErrorCode } from "../../../lib/failure.ts";
 import { readTextFile } from "../../../lib/files/text-file.ts";
 
-/** The highest position assumed by a host that has just joined. It knows only that the market was bootstrapped. */
+/**
+ * The highest log position that a newly joined host can assume the market has reached. It knows only that the market
+ * was created.
+ */
 export const newHostPosition = 1;
 
 const positionFilePath = (directory: string): string => join(directory, "highest-position");
@@ -59,7 +62,8 @@ export class HighestPosition {
         this.#written = value;
       }
     } catch (error) {
-      // Ignore a full or failing disk, which the replicas report. The write is retried with the next position.
+      // Ignore a full or failing disk, because the replicas report that. The write is retried when the position next
+      // rises.
       if (systemErrorCode(error) === undefined) throw error;
     } finally {
       this.#writing = undefined;

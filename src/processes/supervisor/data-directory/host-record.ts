@@ -13,13 +13,15 @@ export interface HostRecord {
    * the host runs.
    */
   readonly beat: number;
-  /** The cluster id of the host's market. Hosts that run an older version omit this field and all fields below. */
+  /**
+   * The cluster id of the host's market. Hosts that run an older Bazaar release omit this field and all fields below.
+   */
   readonly cluster?: string;
   /** The highest position that this host knows the market to have reached. See highest-position.ts. */
   readonly highestPosition?: number;
   /** Whether one of the host's replicas has detected that committed entries are missing from the log. */
   readonly isLogLost?: boolean;
-  /** The ids of the replicas, of any host, to which this host's front-ends are connected. */
+  /** The ids of the replicas, on this or any other host, to which this host's front-ends are connected. */
   readonly reaches?: readonly number[];
   /** The ids of this host's replicas that are able to become leader. The list is empty while the host is draining. */
   readonly candidates?: readonly number[];

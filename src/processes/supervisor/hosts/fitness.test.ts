@@ -18,7 +18,7 @@ test("a host's clock counts as wrong only if a majority of running hosts agrees 
     assert.equal(isClockOutlier(offsets), expected, `${offsets}`);
 });
 
-test("a replica counts as poorly connected only if more hosts can reach another replica that could be leader", () => {
+test("a replica counts as poorly connected only if another candidate for leader is reachable from more hosts", () => {
   const poor = (...hosts: { reaches?: number[]; candidates?: number[] }[]) =>
     [1, 11].filter((id) => hasBetterConnectedCandidate(id, hosts));
   assert.deepEqual(poor({ reaches: [1, 11], candidates: [1] }, { reaches: [11], candidates: [11] }), [1]);

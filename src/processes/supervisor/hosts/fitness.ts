@@ -33,7 +33,10 @@ export function hasBetterConnectedCandidate(replica: number, hosts: Hosts): bool
   );
 }
 
-/** Whether a replica outside `own` could lead, and is reachable from at least as many hosts as any replica in `own`. */
+/**
+ * Whether another host has a replica that could take over as leader from this host's replicas, `own`. It must be
+ * reachable from at least as many hosts as each of them.
+ */
 export function hasSuccessor(own: readonly number[], hosts: Hosts): boolean {
   const needed = Math.max(0, ...own.map((id) => countHostsReaching(id, hosts)));
   return hosts.some(({ candidates = [] }) =>

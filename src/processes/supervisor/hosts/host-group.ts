@@ -153,7 +153,10 @@ export class HostGroup implements RemoteHosts {
     await this.#server.close();
   }
 
-  /** Handles `member remove HOST`. Returns `undefined` if the name is neither a host nor a replica of an unresponsive host. */
+  /**
+   * Handles `member remove NAME` if NAME is a host, or a replica on an unresponsive host (which is refused). For any
+   * other name, returns `undefined`.
+   */
   async #removeHost(name: string): Promise<ControlReply | undefined> {
     const { others } = this.#registry;
     const host = others.find(({ record }) => record.name === name);
@@ -175,7 +178,7 @@ export class HostGroup implements RemoteHosts {
       return done(`the host ${name} and its replicas were removed; it joins again if it is started`);
     } catch (error) {
       return refused(
-        `The engine did not remove ${name}: ${(error as Error).message}. Try again when the engine is available.`,
+        `The host ${name} could not be removed from the list of hosts in etcd or PostgreSQL: ${(error as Error).message}. Try again when that database is available.`,
       );
     }
   }
@@ -206,8 +209,8 @@ export class HostGroup implements RemoteHosts {
 
   #onSynced(self: Omit<HostRecord, "beat">, hosts: readonly KnownHost[]): void {
     const { supervisor, name } = this.#options;
-    // Take the highest position only from up-to-date host records. A stale record is stored in the same engine as the
-    // log, and may be as outdated as the log.
+    // Each host's highest log position is used to detect a log that has lost entries. Ignore stale host records: they
+    // are stored in the same etcd or PostgreSQL as the log, and so may have lost the same writes.
     for (const { record, isCurrent } of hosts)
       if (isCurrent) supervisor.recordReachedPosition(record.highestPosition ?? 0);
     const before = this.#eligibility.obstacle;

@@ -1,6 +1,6 @@
 /**
- * Combines the metrics of the other hosts' processes with this supervisor's own metrics about the hosts and the
- * external engine.
+ * Builds the metrics of a market on several hosts: those of the other hosts' processes, and this supervisor's own
+ * metrics about the hosts and about etcd or PostgreSQL.
  */
 import type { ProcessMetrics, Sample } from "../../../protocol/metrics.ts";
 import type { KnownHost } from "./host-registry.ts";

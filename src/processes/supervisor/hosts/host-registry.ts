@@ -1,7 +1,7 @@
 /**
- * Publishes this host's record once a second, and reads the other hosts' records. A host counts as running while its
- * record keeps changing. Wall clocks are not compared for that, because they may be wrong. If a record stops changing,
- * its host is asked directly, because the fault may lie with the engine that stores the records.
+ * Publishes this host's record in etcd or PostgreSQL once a second, and reads the other hosts' records. A host counts
+ * as running while its record keeps changing; wall clocks are not compared, because they may be wrong. If a record
+ * stops changing, its host is asked directly, because the fault may lie with etcd or PostgreSQL.
  */
 import type { Engine } from "../../../replication/external/port/engine.ts";
 import { type HostRecord, hostKey, hostsPrefix } from "../data-directory/host-record.ts";
@@ -11,8 +11,8 @@ const heartbeatIntervalMs = 1_000;
 export const recordStaleAfterMs = 3_000;
 const silentAfterMs = 5_000;
 /**
- * After a host has been silent for this long, the market no longer waits for its replicas before trimming the log or
- * adopting a new rules version.
+ * After a host has been silent for this long, it counts as abandoned. Trimming the log and upgrading the rules version
+ * then no longer wait for its replicas.
  */
 const abandonedAfterMs = 24 * 60 * 60_000;
 
@@ -37,14 +37,14 @@ interface HostObservation {
 
 export interface HostRegistryOptions {
   /**
-   * The connection to the engine. The registry closes it on `close`, and ignores its errors, so the caller must report
-   * them.
+   * The connection to etcd or PostgreSQL. The registry closes it on `close`. It ignores the connection's errors, so the
+   * caller must report them.
    */
   readonly engine: Engine;
   readonly self: () => Promise<Omit<HostRecord, "beat">>;
   /** Resolves to whether the host answers a direct request. */
   readonly answers: (record: HostRecord) => Promise<boolean>;
-  /** Called after each sync, whether the engine answered or not. */
+  /** Called with the hosts' records after each attempt to sync them, even if etcd or PostgreSQL did not answer. */
   readonly synced: (self: Omit<HostRecord, "beat">, others: readonly KnownHost[]) => void;
 }
 
@@ -75,13 +75,13 @@ export class HostRegistry {
     });
   }
 
-  /** Starts the periodic sync, and resolves after the first round. */
+  /** Starts to publish this host's record and read the others' periodically. Resolves after the first round. */
   async start(): Promise<void> {
     await this.#sync();
     if (!this.#closed) this.#timer = setTimeout(() => void this.start(), heartbeatIntervalMs);
   }
 
-  /** Removes the record of a host that is gone. Rejects if the engine's request fails. */
+  /** Removes the record of a host that is gone. Rejects if the request to etcd or PostgreSQL fails. */
   async remove(name: string): Promise<void> {
     await this.#options.engine.removeRecord(hostKey(name));
     this.#observationsByHost.delete(name);
@@ -96,7 +96,7 @@ export class HostRegistry {
   async #sync(): Promise<void> {
     const { engine, synced } = this.#options;
     const self = await this.#options.self();
-    // Go on to read the records even if this write fails: an engine that is out of space refuses writes, but still
+    // Read the records even if this write fails. When etcd or PostgreSQL is out of space, it refuses writes but still
     // answers reads.
     await engine
       .putRecord(hostKey(self.name), JSON.stringify({ ...self, beat: Date.now() }))
@@ -136,7 +136,7 @@ export class HostRegistry {
         isAsked: false,
       });
     } else if (observed.record.beat !== record.beat) {
-      // Estimate the host's clock offset by assuming that it wrote the record halfway between the previous read and
+      // Estimate the other host's clock offset. Assume that it wrote its record halfway between the previous read and
       // now.
       const sinceMs = now - this.#readAt;
       const clockOffsetMs = sinceMs < recordStaleAfterMs ? record.beat + sinceMs / 2 - Date.now() : undefined;

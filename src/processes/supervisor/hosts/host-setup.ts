@@ -1,4 +1,4 @@
-/** Prepares this host for a market whose log is on an external engine, from the flags of `up`. */
+/** Prepares this host, from the flags of `bazaar up`, for a market whose log is in etcd or PostgreSQL. */
 import { hostname } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { CommandFailure, usageFailure } from "../../../lib/command-line/command-failure.ts";
@@ -35,11 +35,14 @@ export interface HostFlags {
   readonly url: string;
   /** Whether the host joins a market that other hosts run. */
   readonly joins: boolean;
-  /** If the engine has no market to join, the host with this name creates it, and every other host waits. */
+  /** Names the host that creates the market if etcd or PostgreSQL has none yet. Every other host waits for it. */
   readonly creator?: MarketCreator | undefined;
   /** The host's name. The default is the machine's hostname. */
   readonly name: string | undefined;
-  /** The address at which other hosts reach this one. The default is the local address of a connection to the engine. */
+  /**
+   * The address at which other hosts reach this one. The default is the local address of a connection to etcd or
+   * PostgreSQL.
+   */
   readonly address: string | undefined;
   /** The secret of the market that is joined or created. It comes from the environment. */
   readonly secret: string | undefined;
@@ -50,7 +53,7 @@ export interface FirstStart {
   /** The cluster file of the market to join. Absent if this host creates the market. */
   readonly shared?: ClusterFile;
   readonly secret?: string;
-  /** The hash of the token with which other hosts protect the market. */
+  /** The hash of the access token that the market's other hosts require. */
   readonly tokenHash?: string | undefined;
 }
 
@@ -67,7 +70,7 @@ export class HostSetup {
 
   /**
    * Decides whether this host creates the market or joins it. Call it only if the data directory has no market yet. Its
-   * only side effect is to add this host to the engine's list of hosts.
+   * only side effect is to add this host to the list of hosts in etcd or PostgreSQL.
    */
   async prepareFirstStart(): Promise<FirstStart> {
     const { url, joins, secret } = this.#flags;
@@ -107,14 +110,17 @@ export class HostSetup {
     return claimLog(this.#flags.url, file, secret);
   }
 
-  /** Stores the token's hash on the engine, so that hosts that join later require the same token. */
+  /**
+   * Stores the hash of the market's access token in etcd or PostgreSQL, so that hosts that join later require the same
+   * token.
+   */
   async shareToken(tokenHash: string | undefined): Promise<void> {
     const { url } = this.#flags;
     try {
       if (tokenHash !== (await readSharedTokenHash(url))) await shareToken(url, tokenHash);
     } catch (error) {
-      // An engine that is out of space must not keep this host from starting. `status` shows the refused write, and the
-      // next start tries again.
+      // This host must start even if etcd or PostgreSQL is out of space and refuses the write. `bazaar status` shows
+      // the refusal, and the next start tries again.
       if (!(error instanceof CommandFailure)) throw error;
     }
   }
@@ -130,13 +136,16 @@ export class HostSetup {
       if (await hasMarket(url)) return false;
       if (!(await isRestored(url))) return true;
       throw usageFailure(
-        "A market was restored to this engine, and has not been started yet. Bazaar does not replace it with an empty market.",
+        "A market was restored to this etcd or PostgreSQL, and has not been started yet. Bazaar does not replace it with an empty market.",
         "Start the host on which it was restored first. If that host has lost its data, restore again.",
       );
     }
     for (let waits = 0; !(await isBootstrapped(url)); waits++) {
       if (waits === 0) creator.onWait();
-      if (creator.isStopping()) throw usageFailure(`Stopped before ${creator.name} had created the market.`);
+      if (creator.isStopping())
+        throw usageFailure(
+          `This host was stopped while it waited for the host ${creator.name} to create the market.`,
+        );
       await sleep(pollIntervalMs);
     }
     return false;

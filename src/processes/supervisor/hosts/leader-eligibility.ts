@@ -1,6 +1,6 @@
 /**
- * Decides after each sync with the other hosts whether this host's replicas are fit to lead. fitness.ts has the
- * criteria.
+ * Decides whether this host's replicas are fit to lead, after each exchange of status records with the other hosts (a
+ * "sync"). fitness.ts has the criteria.
  */
 import type { LeaderFitness } from "../../../protocol/process.ts";
 import { newHostPosition } from "../data-directory/highest-position.ts";
@@ -9,40 +9,46 @@ import { hasBetterConnectedCandidate, hasSuccessor, isClockOutlier } from "./fit
 import { type KnownHost, recordStaleAfterMs } from "./host-registry.ts";
 
 /**
- * A replica counts as poorly connected only after this many consecutive syncs have found it so, because a new process
- * needs a moment to connect.
+ * A replica counts as poorly connected only after this many consecutive status exchanges between the hosts have shown
+ * that, because a new process needs a moment to connect.
  */
 const poorlyConnectedRoundsMin = 3;
 
 /**
- * The sync round in which a draining host gives up leadership, counting consecutive rounds in which another host could
- * take over. Waiting one round lets hosts that begin to drain together learn of each other.
+ * A draining host gives up leadership after this many consecutive status exchanges (syncs) have shown that another host
+ * could take over. It is 2 so that hosts that begin to drain together first learn of each other.
  *
- * During this round the host's replicas are rated `unfit`, because a leader rated `last-resort` does not resign if it
- * has recently done so. Afterwards they are rated `last-resort`, so that they can lead again if no other host takes
- * over.
+ * In that sync, the host's replicas are rated `unfit`, which forces their leader to resign. The milder rating
+ * `last-resort` would not, if the leader has resigned recently. Afterwards they are rated `last-resort`, so that they
+ * can lead again if no other host takes over.
  */
 const handOverRound = 2;
 
 const leadershipObstacles = {
   wrongClock:
     "this host's clock differs from those of most hosts: its replicas do not lead until the clock is corrected",
-  // Trust the other host's report. This host may have appended to the truncated log while that host was away, so its
-  // own check of the log's position may pass.
+  // This applies even if this host's own check found no missing entries. This host may have appended new entries to the
+  // truncated log while the other host was away, which hides the loss from that check.
   lostLog: "another host has found that the log lacks entries: no replica leads; see `bazaar status`",
   newHost:
     "a new host cannot tell whether the log is complete, so it leads only after it has heard from another host. " +
     "Start another host; if all are gone for good, remove each with `bazaar member remove HOST`",
 } as const;
 
-/** Whether the host knows the market's highest position, unlike a host that has just joined. */
+/** Whether the host has learned how far the market's log has advanced. A host that has just joined has not. */
 const isEstablishedHost = ({ record }: KnownHost): boolean => record.highestPosition !== newHostPosition;
 
 export class LeaderEligibility {
   readonly #startedAt = performance.now();
-  /** For each replica, the number of consecutive syncs in which more hosts could reach another replica. */
+  /**
+   * For each replica: in how many consecutive calls of `evaluate` some other replica was reachable from more hosts than
+   * it was.
+   */
   readonly #poorlyConnectedRounds = new Map<number, number>();
-  /** The number of syncs in a row in which this host was draining and had a successor. */
+  /**
+   * For how many consecutive calls of `evaluate` this host has been draining while a replica on another host could take
+   * over as leader.
+   */
   #drainRounds = 0;
   #hasSuccessor = false;
   #hasFinishedDiscovery = false;
@@ -50,7 +56,10 @@ export class LeaderEligibility {
   #hasMetEstablishedHost = false;
   #obstacle: string | undefined;
 
-  /** Explains to the operator why no replica of this host should lead. Undefined if they may lead now or soon. */
+  /**
+   * The reason why no replica of this host should lead, as a message for the operator. Undefined if its replicas may
+   * lead now or soon.
+   */
   get obstacle(): string | undefined {
     return this.#obstacle;
   }
@@ -67,12 +76,12 @@ export class LeaderEligibility {
 
   /**
    * Rates how fit each of this host's replicas is to lead, and returns the ratings by replica id. Call it after each
-   * sync.
+   * exchange of status records with the other hosts.
    */
   evaluate(self: Omit<HostRecord, "beat">, others: readonly KnownHost[]): ReadonlyMap<number, LeaderFitness> {
     const current = others.filter(({ isCurrent }) => isCurrent);
-    // After starting, a host first waits for the other hosts' records: they may show that its clock is wrong, or that
-    // the log is missing entries.
+    // A host that has just started waits for the other hosts' status records before its replicas may lead. Those
+    // records may show that this host's clock is wrong, or that the log is missing entries.
     this.#hasFinishedDiscovery ||=
       current.length === others.length || performance.now() - this.#startedAt > recordStaleAfterMs;
     this.#hasWrongClock = isClockOutlier(current.flatMap(({ clockOffsetMs }) => clockOffsetMs ?? []));

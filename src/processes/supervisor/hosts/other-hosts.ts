@@ -15,7 +15,7 @@ import { askOverSocket, watchSupervisor } from "../control/control-client.ts";
 import type { HostRecord } from "../data-directory/host-record.ts";
 import type { KnownHost } from "./host-registry.ts";
 
-/** A host that does not answer within this time is shown as silent. */
+/** A host that does not answer within this time is shown as not responding in the status. */
 const responseTimeoutMs = 1_000;
 
 export class OtherHosts {
@@ -39,7 +39,7 @@ export class OtherHosts {
   setWatching(level: WatchLevel): void {
     if (level === this.#watchLevel) return;
     this.#watchLevel = level;
-    // Reconnect, because the watch level of an open connection cannot be changed.
+    // Reconnect to every host, because an open event stream cannot change its level of detail.
     for (const stop of this.#stopWatchingByHost.values()) stop();
     this.#stopWatchingByHost.clear();
     this.#followEvents();
@@ -127,7 +127,7 @@ export class OtherHosts {
       const ended = (): void => {
         if (this.#stopWatchingByHost.get(name) === stop) this.#stopWatchingByHost.delete(name);
       };
-      // If the watch ends early, the next update of the host list restarts it.
+      // If the host's event stream ends early, the next update of the host list reopens it.
       watchSupervisor(socket, receive, { level: this.#watchLevel }).then(ended, ended);
     }
   }

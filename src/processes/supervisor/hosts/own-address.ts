@@ -45,7 +45,7 @@ export async function detectOwnAddress(url: string): Promise<string> {
     await sleep(connectTimeoutMs);
   }
   throw usageFailure(
-    "No machine of the engine that keeps the log can be reached.",
-    "Start the engine first, or give this host's address with --host-address.",
+    "None of the etcd or PostgreSQL servers that keep the log can be reached.",
+    "Start those servers first, or give this host's address with --host-address.",
   );
 }

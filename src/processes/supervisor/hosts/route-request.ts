@@ -49,8 +49,8 @@ export async function routeRequest(
     case "repair":
     case "member-remove": {
       const rows = selectStatusRows(await supervisor.statusOfAllHosts(), request.name);
-      // If the name matches no process, or only local ones, use the local handler. It also waits for a leader, and
-      // explains an invalid name.
+      // Handle the request locally if the name matches only local processes, or none. In the second case, the local
+      // handler waits for a leader or explains why the name is invalid.
       if (typeof rows === "string" || rows.every(({ host }) => host === undefined))
         return await handleControlRequest(market, request);
       return combineReplies(

@@ -27,17 +27,23 @@ const restoreAdvice =
 interface MarketRecord {
   /** The content of cluster.json, without the host-specific fields. */
   readonly file: string;
-  /** Lets a joining host check that it has the right secret. */
+  /** The hash of the cluster's secret, with which a joining host checks that it has the right one. */
   readonly secretHash: string;
 }
 
 const hashSecret = (secret: string): string => createHash("sha256").update(`bazaar ${secret}`).digest("hex");
 
-/** How often an engine operation is tried. Each attempt asks a different engine node, because some may be down. */
+/**
+ * How many times an operation on etcd or PostgreSQL is tried. Each attempt asks a different server, because some may be
+ * down.
+ */
 const engineAttemptsMax = 6;
 const retryMs = 250;
 
-/** Runs `act` with a connection to the engine, and retries on failure. Engine errors become `CommandFailure`. */
+/**
+ * Runs `act` with a connection to etcd or PostgreSQL, and retries on failure. If all attempts fail, throws
+ * `CommandFailure`.
+ */
 export async function withEngine<T>(url: string, act: (engine: Engine) => Promise<T>): Promise<T> {
   let engine: Engine | undefined;
   try {
@@ -54,7 +60,7 @@ export async function withEngine<T>(url: string, act: (engine: Engine) => Promis
     if (error instanceof CommandFailure) throw error;
     throw usageFailure(
       `The log at this address cannot be used: ${(error as Error).message}.`,
-      "Check the address, and that a majority of the engine's machines are running.",
+      "Check the address, and that a majority of the etcd or PostgreSQL servers are running.",
     );
   } finally {
     await engine?.close();
@@ -71,7 +77,7 @@ async function readMarketRecord(
   if (parsed.kind === "valid") return { file: parsed.file, secretHash };
   const [first] = parsed.problems;
   throw usageFailure(
-    `The market on this engine cannot be read: ${first?.path} ${first?.problem}.`,
+    `The market's description in etcd or PostgreSQL cannot be read: ${first?.path} ${first?.problem}.`,
     "Run the version of Bazaar that its other hosts run.",
   );
 }
@@ -81,16 +87,16 @@ export function hasMarket(url: string): Promise<boolean> {
 }
 
 /**
- * Whether the log in the engine was restored from a backup. `hasMarket` cannot tell, because the market's record is
- * written only at the first start after the restore.
+ * Whether the log in etcd or PostgreSQL was restored from a backup. `hasMarket` misses such a log, because the record
+ * that it looks for is written only when the restored market first starts.
  */
 export function isRestored(url: string): Promise<boolean> {
   return withEngine(url, async (engine) => ((await engine.read())?.base.index ?? 0) > 0);
 }
 
 /**
- * Whether some host has announced that the market's first log entries are committed. Other hosts must not join before
- * that: one of them could be elected first, and would mistake the empty log for a lost one.
+ * Whether some host has announced that the market's first log entries are committed. Other hosts must wait for this
+ * before they join. Otherwise one of them could be elected leader, find the log empty, and conclude that it was lost.
  */
 export function isBootstrapped(url: string): Promise<boolean> {
   return withEngine(url, async (engine) => {
@@ -98,7 +104,8 @@ export function isBootstrapped(url: string): Promise<boolean> {
       (await engine.records(hostsPrefix)).values(),
       (text): HostRecord => JSON.parse(text),
     );
-    // Hosts that run an older version publish no position. Assume that their market is bootstrapped.
+    // Hosts that run an older version do not announce their log position. Assume that their market has committed its
+    // first entries.
     return hosts.some(
       ({ highestPosition }) => highestPosition === undefined || highestPosition > newHostPosition,
     );
@@ -109,11 +116,11 @@ export function isBootstrapped(url: string): Promise<boolean> {
 export function requireUnusedLog(url: string): Promise<void> {
   return withEngine(url, async (engine) => {
     const found = await readMarketRecord(engine);
-    // Host records without a market record mean that the engine has lost its data, and running hosts have since
-    // published their records again.
+    // If hosts are registered but no market is, etcd or PostgreSQL has lost its data, and hosts that were still running
+    // have registered again.
     if (found === undefined && (await engine.records(hostsPrefix)).size > 0)
       throw usageFailure(
-        "Hosts of a market use this address, but the engine has lost that market.",
+        "The etcd or PostgreSQL at this address has lost a market's data: hosts are registered there, but their market is gone.",
         restoreAdvice,
       );
     if (found === undefined) return;
@@ -124,9 +131,9 @@ export function requireUnusedLog(url: string): Promise<void> {
   });
 }
 
-/** Initialises the log of a new market in the external engine. */
+/** Initialises the log of a new market in etcd or PostgreSQL. */
 export async function beginLog(url: string, cluster: string): Promise<void> {
-  // Check again, because another host may have created a market since this host began to start.
+  // Startup has already checked that the log is unused, but another host may have created a market since then.
   await requireUnusedLog(url);
   await withEngine(url, (engine) => bootstrapLog(engine, cluster));
 }
@@ -147,9 +154,9 @@ export function readSharedTokenHash(url: string): Promise<string | undefined> {
 }
 
 /**
- * Records in the engine that the log belongs to this market. Throws `CommandFailure` if it belongs to another market.
- * If the engine has no log at all, this does nothing: the replicas then refuse to use the engine, and print recovery
- * advice.
+ * Records in etcd or PostgreSQL that the log there belongs to this market. Throws `CommandFailure` if it belongs to
+ * another market. Does nothing if there is no log at all, because the replicas then refuse to use that server, and
+ * print recovery advice.
  */
 export function claimLog(url: string, file: ClusterFile, secret: string): Promise<void> {
   return withEngine(url, async (engine) => {
@@ -157,28 +164,28 @@ export function claimLog(url: string, file: ClusterFile, secret: string): Promis
     if (log === undefined) return;
     const { replicas: _, nextReplica: __, host: ___, ...common } = file;
     const record: MarketRecord = { file: JSON.stringify(common), secretHash: hashSecret(secret) };
-    // Add the market's record if it is missing, as it is at the first start after a restore.
+    // Add the record that describes the market if it is missing, as it is at the first start after a restore.
     if (!isOtherMarketsLog(log, file.cluster))
       await engine.addRecord(marketRecordKey, JSON.stringify(record));
     const found = await readMarketRecord(engine);
     if (found?.file.cluster === file.cluster) return;
     throw usageFailure(
       `The log at this address belongs to another market${found === undefined ? "" : `, "${found.file.market.name}"`}.`,
-      "Check the address and --data. If the engine has lost this market, restore it: see docs/several-machines.md.",
+      "Check the address and --data. If etcd or PostgreSQL has lost this market, restore it: see docs/several-machines.md.",
     );
   });
 }
 
 /**
- * Reads the cluster file of the market that a new host is joining. Throws `CommandFailure` if the engine has no market,
- * or if `secret` is wrong.
+ * Reads the cluster file of the market that a new host is joining. Throws `CommandFailure` if etcd or PostgreSQL has no
+ * market at `url`, or if `secret` is wrong.
  */
 export function readMarketToJoin(url: string, secret: string): Promise<ClusterFile> {
   return withEngine(url, async (engine) => {
     const found = await readMarketRecord(engine);
     if (found === undefined)
       throw usageFailure(
-        "There is no market on this engine yet.",
+        "There is no market at this etcd or PostgreSQL address yet.",
         "Create it on the first host with `bazaar up --log URL`, then join it on the others.",
         restoreAdvice,
       );
@@ -217,7 +224,7 @@ export function allocateHostNumber(url: string, name: string): Promise<number> {
       if ((await engine.records(key)).get(key) === name) return number;
     }
     throw usageFailure(
-      `This market has had ${hostsMax} hosts already.`,
+      `No new host can join, because this market has already used its maximum of ${hostsMax} host names.`,
       "Reuse the name of a retired host with --host-name NAME.",
     );
   });

@@ -184,8 +184,8 @@ export async function cutLinks(
   apply: (rules: LinkRules) => Promise<void>,
 ): Promise<ControlReply> {
   const allPairs = firstGroup.flatMap((a) => secondGroup.map((b) => ({ a, b, from: a.name, to: b.name })));
-  // If two processes are both in both groups, they appear as (a, b) and (b, a). A two-way cut needs only one of those
-  // pairs.
+  // If two processes are each in both groups, their pair appears twice, as (a, b) and (b, a). For a two-way cut, keep
+  // only the first.
   const pairs = allPairs.filter(({ from, to }, i) => {
     const back = allPairs.findIndex((pair) => pair.from === to && pair.to === from);
     return oneWay || back < 0 || back >= i;

@@ -145,7 +145,9 @@ export class ReplicaChanges {
     }
     const { host } = this.#file;
     if (host !== undefined && nextReplicaOf(this.#file) >= firstProcessIdOfHost(host.number + 1))
-      return refused("This host has used all of its replica numbers. Use another host.");
+      return refused(
+        "No replica can be added on this host, because it has used up its range of replica ids. Add the replica on another host.",
+      );
     return await this.#runWithReplyTimeout(async () => {
       const id = await this.#createReplica();
       await this.#join(id);
@@ -158,7 +160,7 @@ export class ReplicaChanges {
     const record = replicasOf(this.#file).find(({ id }) => orderName(id) === name);
     if (record === undefined) {
       const names = replicasOf(this.#file).map(({ id }) => orderName(id));
-      return refused(`${name} is not an order replica; there are ${names.join(", ")}.`);
+      return refused(`${name} is not an order replica; the order replicas are ${names.join(", ")}.`);
     }
     if (!this.#host.usesEmbeddedLog && replicasOf(this.#file).length === 1)
       return refused(`${name} is the only order replica of this host. Add another one first.`);

@@ -99,8 +99,8 @@ test("the etcd driver works with a server that requires a password", { skip }, a
         return seen > after;
       });
     await writeUntilSeen(0);
-    // Write enough to make etcd take a snapshot. Otherwise it would replay the login from its log at the restart, and
-    // know the token again.
+    // Write enough to make etcd take a snapshot, so that it forgets the driver's token at the restart. Without a
+    // snapshot, etcd would replay the login from its log.
     for (let i = 0; i <= 10; i++) await writing.putRecord("filler", "");
     await cluster.kill(member);
     cluster.startMember(member);

@@ -15,7 +15,7 @@ type Reply = readonly [status: number, body: object | string];
 
 const successReply: Reply = [200, { header: { revision: "7" }, token: "t" }];
 
-/** Starts a fake gateway. Returns its host and port, and the paths that were requested so far. */
+/** Starts a fake of etcd's HTTP gateway. Returns its host and port, and the paths that were requested so far. */
 async function startFakeGateway(t: TestContext, reply: (path: string, request: string) => Reply) {
   const paths: string[] = [];
   const server = createServer((request, response) => {
@@ -96,7 +96,7 @@ test("if the etcd user may not compact, old log chunks are still deleted, and th
   assert.equal(count("compaction"), 2);
 });
 
-test("the driver reads up to 16 small log chunks per request, and falls back to 2 if etcd refuses the response as too large", async (t) => {
+test("the etcd client reads up to 16 log chunks per request, and only 2 if etcd refuses the response as too large", async (t) => {
   const value = Buffer.from(encodeChunk(firstChunk)).toString("base64");
   const message = "grpc: received message larger than max (5243180 vs. 4194304)";
   const limits: number[] = [];

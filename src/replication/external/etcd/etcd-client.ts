@@ -21,7 +21,7 @@ const attemptsMax = 3;
 export class EtcdClient {
   readonly #gateway: EtcdGateway;
   readonly #user: EtcdOptions["user"];
-  /** Resolves to the token, or to `undefined` if etcd needs none. */
+  /** Resolves to the auth token, or to `undefined` if etcd needs none. */
   #tokenPromise: Promise<string | undefined> | undefined;
   #loginAgainAt = Number.POSITIVE_INFINITY;
 
@@ -31,8 +31,8 @@ export class EtcdClient {
   }
 
   /**
-   * Sends a request. Throws `EtcdError` on failure, although a write may still have taken effect. With a watcher, the
-   * promise settles when the watch ends.
+   * Sends a request. Throws `EtcdError` on failure, although a write may still have taken effect. If `watcher` is
+   * given, the request is a watch, and the promise settles when that watch ends.
    */
   async call(path: string, body: unknown, watcher?: Watcher): Promise<EtcdAnswer> {
     for (let left = this.#user === undefined ? 1 : attemptsMax; ; left--) {

@@ -126,7 +126,8 @@ export class EtcdEngine implements Engine {
     try {
       await this.#client.call("/v3/kv/compaction", { revision });
     } catch (cause) {
-      // Nothing was written since the last compaction, or another client has compacted already.
+      // "Already compacted" is not a failure: either nothing was written since the last compaction, or another client
+      // has compacted.
       if (isEtcdError(cause, "compacted")) return;
       if (!isEtcdError(cause, "not-permitted")) throw cause;
       const message = `etcd refuses to compact: ${cause.words}; ${compactionAdvice}`;

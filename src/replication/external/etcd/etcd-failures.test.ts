@@ -8,7 +8,7 @@ import { firstChunk, firstRecord, openTestEngine, until } from "../port/driver.t
 import { EtcdClient } from "./etcd-client.ts";
 import { skipWithoutEtcd as skip, startEtcd } from "./etcd-cluster.test-support.ts";
 
-test("the driver compacts etcd's history, unless the address says that it is compacted externally", {
+test("the driver compacts etcd's history, unless its URL has `compaction=external`", {
   skip,
 }, async (t) => {
   const cluster = await startEtcd(t, 1);
@@ -69,7 +69,7 @@ test("a watch moves to another etcd server when its server stops answering", { s
   await writeUntilSeen(written + 1);
 });
 
-test("the etcd driver connects with TLS, and verifies the certificate, if the address has a tls or ca parameter", {
+test("the etcd driver connects with TLS, and verifies the certificate, if its URL has a `tls` or `ca` parameter", {
   skip: skip || skipWithoutOpenssl,
 }, async (t) => {
   const { cert, key } = makeCertificate(t);

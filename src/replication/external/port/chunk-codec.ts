@@ -43,7 +43,7 @@ export function encodeRecord(record: LogRecord): string {
   return JSON.stringify({ format: recordFormatVersion, ...record });
 }
 
-/** Decodes a stored record. Throws `DecodeError` if it is malformed. */
+/** Decodes the log's stored control record. Throws `DecodeError` if it is malformed. */
 export function decodeRecord(text: string): LogRecord {
   let fields: Record<string, unknown>;
   try {

@@ -19,7 +19,10 @@ export const firstRecord: LogRecord = {
   baseBytes: 0,
 };
 
-/** A chunk whose only entry contains all 256 byte values. */
+/**
+ * A sample chunk of the log. Its only entry contains all 256 byte values, to test that drivers store binary data
+ * unchanged.
+ */
 export const firstChunk: Chunk = {
   first: logIndex(1),
   term: term(1),

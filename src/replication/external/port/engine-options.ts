@@ -41,7 +41,7 @@ export const postgresOptions: OptionRules = {
   connect_timeout: (value) => (/^[1-9]\d{0,2}$/.test(value) ? undefined : "write 1 to 999 seconds"),
   application_name: "text",
   options: "text",
-  // These values are accepted because they describe what Bazaar does anyway.
+  // These libpq options are accepted only with the values that match what Bazaar does anyway.
   target_session_attrs: ["any", "read-write", "primary"],
   sslnegotiation: ["postgres"],
   gssencmode: ["disable", "prefer"],

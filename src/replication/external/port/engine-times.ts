@@ -4,28 +4,35 @@
  */
 export const engineTimes = {
   /**
-   * The leader rewrites the log record at least this often, to show the other replicas that it is alive, and to extend
-   * leases.
+   * The leader rewrites the log's control record at least this often. This shows the other replicas that it is alive,
+   * and extends leases.
    */
   heartbeatMs: 150,
   /**
-   * How long the leader waits for new entries before it makes a write only to publish its commit index (`released`).
+   * The leader normally publishes its commit index (`released`) together with the next entries. If none arrive within
+   * this time, it makes a separate write for that.
    */
   publishMs: 3,
-  /** If the leader has written no new log record for this long, another replica takes over. */
+  /** If the leader has not updated the log's control record for this long, another replica takes over. */
   silenceMs: 1_000,
   /**
    * Each replica adds a random delay of up to this length to `silenceMs`, so that they rarely try to take over at the
    * same time.
    */
   silenceSpreadMs: 400,
-  /** A replica polls the log record after this long without an update, because `watch` may miss updates. */
+  /** A replica rereads the log's control record after this long without an update, because `watch` may miss updates. */
   pollMs: 250,
-  /** Without a confirmed write for this long, the leader refuses further appends and stops being the leader. */
+  /**
+   * If etcd or PostgreSQL has confirmed none of its writes for this long, the leader refuses further appends and steps
+   * down.
+   */
   unconfirmedMs: 2_000,
   /** etcd or PostgreSQL is reported as unreachable after this long without an answer. */
   lostMs: 3_000,
-  /** The longest lease, counted from when the leader *sent* a write that then succeeded. */
+  /**
+   * The longest lease that the leader may grant. It counts from the moment the leader *sent* its last successful write
+   * to etcd or PostgreSQL.
+   */
   leaseMs: 500,
   /** The pause before a failed request to etcd or PostgreSQL is retried. */
   retryMs: 50,
@@ -42,7 +49,10 @@ export const engineLimits = {
   /** The maximum size of the payloads in one write. etcd accepts requests of at most 1.5 MiB. */
   chunkBytes: 1024 * 1024,
   chunkEntries: 1_000,
-  /** The maximum size of the entries that are appended and not yet delivered. Beyond this the leader refuses new ones. */
+  /**
+   * The maximum total size of the entries that the leader has appended but not yet delivered as committed. Beyond this,
+   * the leader refuses new entries.
+   */
   pendingBytes: 64 * 1024 * 1024,
   /** How many bytes of entries a replica reads in one request. */
   readBytes: 1024 * 1024,

@@ -31,7 +31,7 @@ interface SchemeRules {
 
 const rulesByScheme: Readonly<Record<EngineScheme, SchemeRules>> = {
   etcd: { port: 2379, options: etcdOptions, nameLength: 64 },
-  // PostgreSQL truncates longer identifiers, so two markets could end up with the same schema.
+  // A market's name becomes a schema name. PostgreSQL truncates identifiers to 63 bytes, so longer names could collide.
   postgres: { port: 5432, options: postgresOptions, nameLength: 63 },
 };
 const defaultName = "bazaar";
@@ -43,7 +43,7 @@ export function isEngineUrl(text: string): boolean {
   return text.includes("://");
 }
 
-/** Parses an engine's URL. Returns the address, or a message that says why the URL is invalid. */
+/** Parses the URL of etcd or PostgreSQL. Returns the address, or a message that says why the URL is invalid. */
 export function parseEngineUrl(text: string): EngineAddress | string {
   const [, given = "", login, hosts = "", path = "", query = ""] =
     /^([^:]*):\/\/(?:([^@/]*)@)?([^/?]*)(?:\/([^?]*))?(?:\?(.*))?$/.exec(text) ?? [];
@@ -74,7 +74,7 @@ export function parseEngineUrl(text: string): EngineAddress | string {
       `has the name "${name}"; a name has 1 to ${nameLength} letters, digits, dots, dashes or underscores`,
     );
   const user = login === undefined ? undefined : parseUserAndPassword(login);
-  // Some of PostgreSQL's ways to authenticate need no password.
+  // Only etcd requires a password with a user. PostgreSQL has ways to authenticate without one.
   if (user !== undefined && !login?.includes(":") && !isPostgres)
     return "has a user without a password: write user:password@host";
   // As in PostgreSQL's own programs, the default is the database with the user's name.

@@ -21,8 +21,8 @@ export interface LogRecord {
   /** The current leader, or `undefined` if it has resigned. */
   readonly leader: ReplicaId | undefined;
   /**
-   * Identifies the leader's process run, so that a restarted replica does not mistake a record from before its restart
-   * for its own.
+   * Identifies the current run of the leader's process. A restarted replica compares it, so that it does not conclude
+   * from an older record that it still leads.
    */
   readonly incarnation: number;
   /** The index of the newest entry. */
@@ -40,17 +40,17 @@ export interface LogRecord {
   readonly base: EntryId;
   /** The total size of all payloads ever appended, including those that were trimmed since. */
   readonly bytes: number;
-  /** The value that `bytes` had when the entry at `base` was the newest. */
+  /** The total size of the payloads that were trimmed, so `bytes - baseBytes` is the log's current size. */
   readonly baseBytes: number;
 }
 
 /** A batch of consecutive log entries that were added by one write. */
 export interface Chunk {
-  /** The index of its first entry. */
+  /** The log index of the chunk's first entry. */
   readonly first: LogIndex;
   readonly term: Term;
   readonly payloads: readonly Uint8Array[];
-  /** The record's `bytes` counter before this chunk was added. */
+  /** The total size of all payloads that were ever appended to the log before this chunk. */
   readonly bytesBefore: number;
 }
 
@@ -69,9 +69,9 @@ export interface Engine {
    */
   read(): Promise<LogRecord | undefined>;
   /**
-   * Compare-and-swap: replaces the log record and adds the chunk, but only if the stored record's `sequence` is
-   * `record.sequence - 1`. Resolves to whether it did. If the promise rejects, the write may still take effect later,
-   * until another write has used that sequence.
+   * Compare-and-swap: replaces the log's control record and adds the chunk, but only if the stored record's `sequence`
+   * is `record.sequence - 1`. Resolves to whether it did. If the promise rejects, the write may still take effect
+   * later, unless another write has used that sequence number first.
    */
   write(record: LogRecord, chunk: Chunk | undefined): Promise<boolean>;
   /**
@@ -80,17 +80,17 @@ export interface Engine {
    */
   chunks(after: LogIndex, maxBytes: number): Promise<readonly Chunk[]>;
   /**
-   * Removes the chunks whose entries are all at or before `through`, and lets the engine reuse the space of everything
-   * that was removed or replaced. Called regularly.
+   * Removes the chunks whose entries are all at or before the index `through`. It also lets etcd or PostgreSQL reuse
+   * the space of everything that was removed or replaced. Called regularly.
    */
   removeChunks(through: LogIndex): Promise<void>;
   /**
-   * Calls `listener` with the new log record soon after most writes. Records may be skipped or arrive out of order, so
-   * the caller must also poll. After a failure, the watch calls `onError` and resumes by itself. Returns a function
-   * that ends the watch.
+   * Watches the log's control record, and calls `listener` with its new value soon after most writes. Values may be
+   * skipped or arrive out of order, so the caller must also poll. After a failure, the watch calls `onError` and
+   * resumes by itself. Returns a function that ends the watch.
    */
   watch(listener: (record: LogRecord) => void, onError?: (error: unknown) => void): () => void;
-  /** Stores a key-value pair beside the log. The last write wins. */
+  /** Stores a key-value pair in etcd or PostgreSQL, outside the log. The last write wins. */
   putRecord(key: string, value: string): Promise<void>;
   /** Stores a key-value pair unless the key exists. Resolves to whether it was stored. */
   addRecord(key: string, value: string): Promise<boolean>;

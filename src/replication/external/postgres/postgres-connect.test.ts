@@ -56,7 +56,7 @@ test("connections to PostgreSQL honour the address's login and TLS options", {
     );
   const [byAddress, byName] = ["scram:secret@127.0.0.1", "scram:secret@localhost"];
 
-  // The server has no TLS yet.
+  // At this point the server has no TLS, so options that require it must fail.
   for (const query of ["tls=true", "tls=require", "sslmode=require"])
     await check(byAddress, query, /does not support SSL connections; set ssl = on/);
   await check(byAddress, "sslmode=prefer&channel_binding=prefer", "plain");

@@ -94,7 +94,8 @@ function requireChannelBinding({ connection }: Client, endpoint: PostgresEndpoin
   connection.on("authenticationSASL", ({ mechanisms }: { readonly mechanisms: readonly string[] }) => {
     if (!mechanisms.includes("SCRAM-SHA-256-PLUS")) refuse();
   });
-  // `pg` verifies the server's SCRAM proof if one arrives, but does not require one.
+  // Refuse a login that completes without the server's SCRAM proof. `pg` verifies the proof if one arrives, but does
+  // not require one.
   connection.once("readyForQuery", refuse);
   connection.on("authenticationSASLFinal", () => connection.off("readyForQuery", refuse));
 }

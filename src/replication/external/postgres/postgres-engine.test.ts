@@ -66,7 +66,7 @@ if (hasPostgres) {
     }
   });
 
-  test("a PostgreSQL server without a confirming synchronous standby is refused, unless the URL says replication=external", async () => {
+  test("a PostgreSQL server is refused if no synchronous standby confirms its commits, unless the URL says replication=external", async () => {
     const single = await PostgresCluster.start("single");
     try {
       const server = single.server("single");
@@ -105,8 +105,8 @@ if (hasPostgres) {
       const waiting = "SELECT FROM pg_stat_activity WHERE wait_event = 'SyncRep'";
       while ((await single.query(server, waiting)).length > 0) await sleep(10);
 
-      // Cancel the commit's wait for a standby, as an operator might. PostgreSQL then reports success with a warning,
-      // which the driver must treat as a failure.
+      // Cancel the commit while it waits for a standby, as an operator might. PostgreSQL then reports success with a
+      // warning, which `PostgresEngine` must treat as a failure.
       const patient = new PostgresEngine(single.optionsFor(undefined, { timeoutMs: 60_000 }), "shop");
       const write = assert.rejects(patient.write({ ...record, sequence: 3 }, undefined), /does not confirm/);
       const cancel = "SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE wait_event = 'SyncRep'";

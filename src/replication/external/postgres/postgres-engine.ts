@@ -22,14 +22,14 @@ import {
 import { createTables, type PostgresTables, tableNamesInSchema } from "./postgres-tables.ts";
 
 /**
- * How often `watch` polls for a new log record. LISTEN/NOTIFY would avoid polling, but LISTEN fails behind connection
- * poolers, and NOTIFY serializes commits.
+ * How often `watch` polls for a change of the log's control record. LISTEN/NOTIFY would avoid polling, but LISTEN fails
+ * behind connection poolers, and NOTIFY serializes commits.
  */
 const watchPollMs = 25;
 
 /**
- * SQL that makes a read wait for a standby, which only transactions with a write do. It emits a WAL message, the
- * cheapest write: it changes no row and takes no lock.
+ * SQL that makes a reading statement wait for a standby's confirmation. PostgreSQL waits only in transactions that
+ * write, so this emits a WAL message. That is the cheapest write: it changes no row and takes no lock.
  */
 const standbyConfirmationSql = `${synchronousCommitSql}, pg_catalog.pg_logical_emit_message(true, 'bazaar', '')`;
 
@@ -39,7 +39,7 @@ export class PostgresEngine implements Engine {
   readonly #tables: PostgresTables;
   readonly #replicatedExternally: boolean;
   #hasTables = false;
-  /** The `sequence` of the newest log record that this replica has read or written. */
+  /** The sequence number of the newest control record (`LogRecord`) that this replica has read or written. */
   #newestSeenSequence = 0;
   #closed = false;
 
@@ -63,7 +63,8 @@ export class PostgresEngine implements Engine {
 
   async write(record: LogRecord, chunk: Chunk | undefined): Promise<boolean> {
     const { state, chunks } = this.#tables;
-    // A concurrent write of the same sequence waits for this row, and then finds the sequence changed.
+    // The UPDATE is a compare-and-swap. A concurrent write with the same sequence number waits for the row lock, and
+    // then matches no row.
     const [answer] = await this.#runConfirmed<{ readonly done: boolean }>(
       `WITH replaced AS (
         UPDATE ${state} SET sequence = $1::bigint, record = $2 WHERE sequence = $1::bigint - 1 RETURNING sequence
@@ -84,8 +85,8 @@ export class PostgresEngine implements Engine {
   }
 
   /**
-   * Reads log chunks, and waits for a standby's confirmation, because a deposed primary can have different entries at
-   * these indexes.
+   * Reads the chunks of log entries after the index `after`. The read waits for a standby's confirmation, which proves
+   * that the server is still the primary. A deposed primary could return entries that were since replaced.
    */
   async chunks(after: LogIndex, maxBytes: number): Promise<readonly Chunk[]> {
     const found = await this.#runConfirmed<{ readonly data: Buffer | null }>(
@@ -138,8 +139,8 @@ export class PostgresEngine implements Engine {
   }
 
   /**
-   * Inserts the pair unless the key exists. Waits for a standby even if the key existed, because a deposed primary may
-   * have the only copy.
+   * Inserts the key and value unless the key exists, and returns whether it did. It waits for a standby's confirmation
+   * even if the key existed, because the existing row may be stored only on a deposed primary.
    */
   async addRecord(key: string, value: string): Promise<boolean> {
     const [answer] = await this.#runConfirmed<{ readonly done: boolean }>(
@@ -173,8 +174,8 @@ export class PostgresEngine implements Engine {
   }
 
   /**
-   * Whether the log record has changed since this replica last saw it. The answer is only a hint, so a plain SELECT
-   * suffices, which does not involve the standbys.
+   * Whether the log's control record has changed since this replica last saw it. The answer is only a hint, so this
+   * read does not wait for a standby's confirmation.
    */
   async #hasNewRecord(): Promise<boolean> {
     const text = `SELECT sequence > $1 AS news FROM ${this.#tables.state}`;
@@ -185,9 +186,11 @@ export class PostgresEngine implements Engine {
   }
 
   /**
-   * Runs a statement whose commit a standby must confirm. The statement must return at least one row, with
-   * `synchronous_standby_names` in the column `standbys`. That setting is checked again after the commit, because
-   * clearing it silently ends every wait for a standby.
+   * Runs a statement whose commit must be confirmed by a synchronous standby. The statement must return at least one
+   * row, with the setting `synchronous_standby_names` in the column `standbys`.
+   *
+   * The setting is read again after the commit. If it was cleared meanwhile, PostgreSQL has silently stopped waiting
+   * for a standby.
    */
   #runConfirmed<Row>(text: string, values: readonly unknown[] = []): Promise<readonly Row[]> {
     return this.#withSession(async (session) => {

@@ -1,9 +1,9 @@
 /**
  * One connection to a PostgreSQL server that accepts writes. It runs one statement at a time.
  *
- * A commit waits for the synchronous standbys after the transaction has committed on the primary. `statement_timeout`
- * does not limit this wait, so the client does. A wait can only be cancelled, not undone: PostgreSQL then reports
- * success with a warning, and a failover may lose the transaction.
+ * PostgreSQL commits a transaction on the primary first, and then waits for the synchronous standbys.
+ * `statement_timeout` does not limit that wait, so this client enforces its own timeout. Cancelling the wait does not
+ * undo the commit: PostgreSQL then reports success with a warning, although a failover may lose the transaction.
  */
 import { connect } from "node:net";
 import type { Client } from "pg";
@@ -17,9 +17,11 @@ export interface PostgresOptions extends ConnectOptions {
 }
 
 /**
- * Include this in the FROM clause of every statement that must be durable. It makes the commit wait for the standbys,
- * and lets the warning about a cancelled wait reach the client. The settings are local to the transaction, so they work
- * behind a connection pooler, and override those of the server, database, role and URL.
+ * Include this in the FROM clause of every statement that must be durable. It makes the commit wait for the standbys.
+ * It also enables warnings, because PostgreSQL reports a cancelled wait for a standby only as a warning.
+ *
+ * These settings last only for the transaction, so they work behind a connection pooler. They override those of the
+ * server, database, role and URL.
  */
 export const synchronousCommitSql = `pg_catalog.set_config('synchronous_commit', 'on', true) AS synchronous,
   pg_catalog.set_config('client_min_messages', 'warning', true) AS warned`;
@@ -140,7 +142,10 @@ export class PostgresSession {
     }
   }
 
-  /** Throws `PostgresError` if the column `standbys` of the row `found` names no standby. */
+  /**
+   * Throws `PostgresError` if the server has no synchronous standby. `found` is a result row that includes the column
+   * from `standbyNamesSql`.
+   */
   requireStandbys(found: unknown): void {
     if (!(found as { readonly standbys?: string } | undefined)?.standbys)
       throw new PostgresError(this.endpoint, noStandbyProblem);

@@ -87,7 +87,7 @@ test("the PostgreSQL driver works even if its database role has unusual default 
   await setStandbys("nobody");
 
   await t.test(
-    "a request fails if its wait for the standby is cancelled, even if the PostgreSQL role suppresses warnings",
+    "any request fails if its wait for the PostgreSQL standby is cancelled, even if the database role suppresses warnings",
     async (t) => {
       const engine = openTestEngine(t, url);
       for (const ask of [

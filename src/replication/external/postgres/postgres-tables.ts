@@ -3,10 +3,14 @@ import { type PostgresSession, synchronousCommitSql } from "./postgres-session.t
 
 export interface PostgresTables {
   /**
-   * The table with a single row that holds the log record and its sequence number, which is 0 before the first write.
+   * The one-row table for the log's control record (the leader and the log's extent) and its sequence number. The
+   * number is 0 before the first write.
    */
   readonly state: string;
-  /** The table of chunks, keyed by each chunk's last log index, so that one lookup finds the chunk of any entry. */
+  /**
+   * The table of chunks (runs of consecutive log entries). It is keyed by each chunk's last log index, so that one
+   * lookup finds the chunk that contains a given entry.
+   */
   readonly chunks: string;
   /** The table of key-value pairs that are stored beside the log. */
   readonly texts: string;

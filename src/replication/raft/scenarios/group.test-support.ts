@@ -49,7 +49,10 @@ class SimulatedReplica {
 export interface RestartDamage {
   /** How many entries are lost from the end of the log, as in a torn write. */
   readonly lost: number;
-  /** `wiped`: the log, the term and the vote are lost. `stateless`: the state machine's state is lost. */
+  /**
+   * `wiped` is true if the replica loses its log, term and vote. `stateless`, below, is true if it loses its state
+   * machine's data.
+   */
   readonly wiped: boolean;
   readonly stateless: boolean;
 }

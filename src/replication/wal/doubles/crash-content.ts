@@ -6,7 +6,7 @@ import type { Random } from "../../../lib/random.ts";
 
 /** A sector is written completely or not at all. */
 const sectorBytes = 512;
-/** After a sync, the buffer of old sector contents is kept for reuse up to this size. A larger one is freed. */
+/** The largest buffer of old sector contents that is kept for reuse after a sync. A larger buffer is freed. */
 const undoBufferBytesMax = 16 * 1024;
 /** A special offset in `#unsyncedSectors`, which means that the sector's old content is all zeros. */
 const allZerosOffset = -1;
@@ -38,7 +38,7 @@ export class CrashContent {
     return this.#bytes.subarray(0, this.#length);
   }
 
-  /** Returns the number of bytes read. */
+  /** Reads the file's bytes from the offset `position` into `into`. Returns the number of bytes read. */
   read(into: Uint8Array, position: number): number {
     const found = this.#bytes.subarray(position, Math.min(this.#length, position + into.length));
     into.set(found);

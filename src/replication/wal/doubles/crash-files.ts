@@ -45,7 +45,7 @@ export class CrashFiles implements WalFiles {
   reportsFreeBytes = true;
   /** While true, the simulated process is down: calls have no effect and never settle. */
   off = false;
-  /** After a failed sync, treat the unwritten data as clean, as Linux does. */
+  /** If true, a failed sync marks the unwritten data as clean, as Linux does, so that no later sync writes it. */
   failedSyncForgets = false;
 
   /**
@@ -54,7 +54,7 @@ export class CrashFiles implements WalFiles {
    */
   fault: (operation: Operation) => Error | undefined = () => undefined;
 
-  /** By default, calls are answered in the next turn of the event loop. */
+  /** `answering` decides when each file operation runs. By default, it runs in the next turn of the event loop. */
   constructor(random: Random, answering: CallScheduler = (_operation, run) => void setImmediate(run)) {
     this.#random = random;
     this.#scheduleCall = answering;

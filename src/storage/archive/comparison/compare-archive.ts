@@ -1,7 +1,7 @@
 /**
- * Finds sales that are in the archive but missing from this host's data, except those whose loss an operator has
- * accepted. `up` runs this before every start, and the archive's maintenance repeats it while the market runs.
- * Recording the findings is left to the caller.
+ * Finds orders that are in the archive but missing from this host's data, unless an operator has agreed to lose them.
+ * `up` runs this before every start, and the archive's maintenance repeats it while the market runs. The caller records
+ * the findings.
  */
 import { restoredAtMs } from "../../backup/restored-state.ts";
 import { lastArchivedIndex, listArchiveInventory } from "../maintenance/inventory.ts";
@@ -29,7 +29,7 @@ export interface ComparisonContext {
   readonly storage: ObjectStorage;
   readonly location: string;
   readonly notes: MarketObjects;
-  /** The values of the flag `--ignore-archived`: the archived markets whose sales the operator accepts losing. */
+  /** The values of the flag `--ignore-archived`: the archived markets whose orders the operator has agreed to lose. */
   readonly ignored: readonly string[];
   /** The market's name. */
   readonly name: string;
@@ -38,7 +38,10 @@ export interface ComparisonContext {
 }
 
 export interface ComparisonFinding extends ComparedLocation {
-  /** What was examined: the archive's list of folders, the market's own folder, or another market's folder. */
+  /**
+   * What was compared with the local data: the archive as a whole (its list of folders), the market's own folder, or
+   * another market's folder.
+   */
   readonly of: "archive" | "own" | "other";
   readonly verdict: FolderVerdict;
   /**
@@ -46,11 +49,14 @@ export interface ComparisonFinding extends ComparedLocation {
    */
   readonly end?: number;
   /**
-   * The log index up to which the operator has accepted losing the folder's sales. Absent once that acceptance has been
-   * recorded in this host's notes.
+   * The operator has agreed to lose the orders in this archive folder up to this log index. Absent if the host has
+   * already recorded that agreement.
    */
   readonly accepted?: number;
-  /** Whether the local data has diverged from the market's own archive folder. Absent if that was not examined. */
+  /**
+   * Whether the history in the local data has diverged from the history in the market's own archive folder. Absent if
+   * that was not examined.
+   */
   readonly isForked?: boolean;
 }
 
@@ -84,14 +90,15 @@ async function examineOwnFolder(
   data: LocalData,
 ): Promise<Outcome> {
   if (data.replicas.length === 0) return { verdict: clearVerdict };
-  // The archive is read before the log, because other hosts may append to both meanwhile.
+  // Read the archive before the log. Other hosts may append to both meanwhile, so in the opposite order the archive
+  // could wrongly appear to be ahead.
   const listed = await listArchiveEnd(folder.objects, data.recentIndex).catch(uncheckedOutcome);
   if ("verdict" in listed) return listed;
   const end = lastArchivedIndex(listed);
   const found = end === 0 ? "contained" : await compareReplicaLogs(listed, data);
   if (found === "contained") return { verdict: clearVerdict, isForked: false };
-  // `--ignore-archived` must name exactly the archive's last index. Otherwise a flag that was left in a service file
-  // could hide a later loss of data.
+  // The value of `--ignore-archived` must include the archive's exact last log index. Otherwise a flag that was
+  // forgotten in a start script could hide a later loss of data.
   if (ignored.includes(`${folder.id}@${end}`) || (await readForkNote(notes, location)) === end)
     return { verdict: clearVerdict, isForked: true, end };
   if (found === "unknown" && (await readFolderNote(notes, folder)).clearThrough === end)
@@ -99,7 +106,7 @@ async function examineOwnFolder(
   return { ...(await compareOwnFolder(folder, listed, data, found === "forked")), end };
 }
 
-/** Examines the folders of other markets. The first finding in the result concerns the archive as a whole. */
+/** Examines the archive folders of other markets. The result's first element is about the archive as a whole. */
 async function examineOtherFolders(
   comparison: ComparisonContext,
   own: MarketFolder | undefined,
@@ -128,8 +135,8 @@ async function examineOtherFolders(
 }
 
 /**
- * Checks another market's archive folder for sales that the local data lacks. `noted` is the log index up to which the
- * operator has already accepted losing them.
+ * Checks another market's archive folder for orders that the local data lacks. The operator has already agreed to lose
+ * the orders up to the log index `noted`.
  */
 async function examineOtherFolder(
   comparison: ComparisonContext,
@@ -141,8 +148,8 @@ async function examineOtherFolder(
   const exempt = lastIgnoredIndex(ignored, id);
   const known = Math.max(noted, (await readFolderNote(notes, folder)).clearThrough);
   if (exempt === Number.POSITIVE_INFINITY) {
-    // Record the folder's last log index, so that its sales up to that index stay ignored after the operator removes
-    // `--ignore-archived`.
+    // Record the folder's last log index, so that the orders up to that index stay ignored when the operator next
+    // starts without `--ignore-archived`.
     const end = await listArchiveEnd(objects, known).then(lastArchivedIndex, () => 0);
     return { verdict: clearVerdict, ...(end > noted && { accepted: end }) };
   }
@@ -164,8 +171,9 @@ async function examineOtherFolder(
 }
 
 /**
- * Returns the log index up to which the operator accepted losing this folder's sales, in a version before 0.5. Those
- * versions recorded only the time at which the operator restored or created the local market.
+ * Returns the log index up to which the operator agreed to lose this folder's orders, if that happened under a version
+ * before 0.5. Those versions did not record the index, so it is derived from the time at which the operator restored or
+ * created the local market.
  */
 async function legacyAcceptedLossIndex(
   { notes, data }: ComparisonContext,

@@ -40,8 +40,8 @@ export interface StoppedMarket {
 export interface LocalData {
   readonly origin: Pick<MarketOrigin, "market" | "cluster" | "secret" | "restorations">;
   /**
-   * The order replicas whose files are on this host. The list is empty while the market runs, because the log shippers
-   * then compare the log with the market's own archive folder.
+   * The order replicas whose files are on this host. The list is empty while the market runs, because the running
+   * replicas compare their logs with the archive themselves.
    */
   readonly replicas: readonly StoredReplica[];
   /** A log index near the end of the local log. The search for the archive's last segment starts there. */
@@ -80,8 +80,8 @@ export async function compareReplicaLogs(
   for (const { readLog, database } of replicas) {
     const found = await compareLogWithArchive(end, readLog);
     if (found === "contained") return found;
-    // A log that ends before the archive is no proof of divergence: the replica's database may have the entries that a
-    // damaged log has lost.
+    // A log that ends earlier than the archive does not prove that they have diverged. The log may be damaged, while
+    // the replica's database still has the entries that it lost.
     if (found === "unknown" || (found === "ahead" && (database?.index ?? 0) >= lastArchivedIndex(end)))
       isForked = false;
   }
@@ -89,8 +89,8 @@ export async function compareReplicaLogs(
 }
 
 /**
- * Compares the local data with the market's own folder, when no replica's log contains the folder's last entry.
- * `isForked` says that the two are known to have diverged.
+ * Compares the local data with this market's folder in the archive. Use it when no replica's log contains the last
+ * archived entry. `isForked` is true if the local and the archived history are already known to have diverged.
  */
 export async function compareOwnFolder(
   folder: MarketFolder,
@@ -166,8 +166,9 @@ const lastRestoredAtMs = ({ restorations }: Pick<MarketOrigin, "restorations">):
   Math.max(0, ...restorations.map(restoredAtMs));
 
 /**
- * Compares an archive folder that has no full copy, so that its market cannot be identified. Only sales after the last
- * local restore count, because the local data may have been restored from that market.
+ * Compares the local data with an archive folder whose market is unknown, because the folder has no full copy of the
+ * state. The local data may have been restored from that market, so only the folder's sales after the last local
+ * restore count as missing.
  */
 async function compareUnidentifiedFolder(
   archive: ArchivedMarket,
@@ -182,8 +183,8 @@ async function compareUnidentifiedFolder(
 }
 
 /**
- * Replays another market's archived log to find sales that the local data lacks. `shared` is the position at which a
- * restore separated the two markets.
+ * Replays another market's archived log to find sales that the local data lacks. The two markets have the same history
+ * up to the position `shared`, where a restore separated them.
  */
 async function compareByReplay(
   folder: MarketFolder,
@@ -195,8 +196,9 @@ async function compareByReplay(
   const [archive, stopped] = [await openArchivedMarket(folder), await data.ifStopped()];
   const history = stopped?.history?.isComplete ? stopped.history : undefined;
   const known: KnownSales = {
-    // If the replicas' files cannot be read, assume that the local data has every change up to position `shared`. A
-    // change that a restore copied into another market is counted only in the folder of the market that made it.
+    // Without a complete local history, assume that the local data has every change up to position `shared`. Also
+    // assume that it has the originals of the changes that restores copied. Those changes are counted when their own
+    // market's folder is compared.
     has: history?.has ?? ((position) => position <= shared),
     hasOriginal: history?.has ?? (() => true),
     carried: maxPerKey(restorations.map(({ carriedThrough = {} }) => carriedThrough)),

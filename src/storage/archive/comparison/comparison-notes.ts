@@ -1,8 +1,14 @@
-/** The results of earlier comparisons with the archive, which a host stores in its local notes (shipping/local-notes.ts). */
+/**
+ * Reads and writes the results of earlier comparisons between a host's data and the archive. The host keeps them in
+ * small files on its own disk (shipping/local-notes.ts).
+ */
 import type { MarketObjects } from "../objects/objects.ts";
 import { readNote, writeNote } from "../shipping/local-notes.ts";
 
-/** The archive's location and the `--ignore-archived` values, as given at the last start that had an archive. */
+/**
+ * Records the archive's location and the `--ignore-archived` values with which the market was last started. A start
+ * without an archive does not change this record.
+ */
 export interface StartNote {
   readonly location: string;
   readonly ignored: readonly string[];
@@ -14,16 +20,18 @@ export const readStartNote = (notes: MarketObjects): Promise<StartNote | undefin
 export const writeStartNote = (notes: MarketObjects, note: StartNote): Promise<void> =>
   writeNote(notes, "start.json", note);
 
-/** A place that was compared with the local data: one market's archive folder, or the whole archive. */
+/** A part of the archive that was compared with the local data directory: one market's folder, or the whole archive. */
 export interface ComparedLocation {
   readonly id: string;
   readonly location: string;
 }
 
 export interface FolderNote {
-  /** The log index up to which the local data is known to have all of the folder's sales. */
+  /**
+   * Up to this log index, the local data directory is known to contain every order that this archive folder contains.
+   */
   readonly clearThrough: number;
-  /** Whether the operator was warned that the folder could not be compared. */
+  /** Whether the comparison with this archive folder was impossible, and the operator has been warned of that. */
   readonly isUnchecked: boolean;
 }
 
@@ -42,8 +50,8 @@ export const writeFolderNote = (
 ): Promise<void> => writeNote(notes, `compared/${id}.json`, { ...note, location });
 
 /**
- * Returns the time (Unix milliseconds) at which version 0.4 created the local market, although the archive already held
- * the market with this `id`. Returns 0 if that did not happen.
+ * Version 0.4 could create a new local market although the archive already held another market. If it did so for the
+ * archived market `id`, returns when that happened, in Unix milliseconds. Otherwise returns 0.
  */
 export async function legacyOverrideTimeMs(notes: MarketObjects, id: string): Promise<number> {
   const note = await readNote<{ atMs: number; checked: readonly string[] }>(notes, "creation.json");

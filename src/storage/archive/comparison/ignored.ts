@@ -4,8 +4,8 @@
  */
 
 /**
- * The log index up to which `--ignore-archived` excludes the market with this cluster id from the check for missing
- * sales.
+ * Returns the log index up to which the operator has told `up --ignore-archived` to ignore an archived market's sales.
+ * `id` is that market's cluster id. Returns 0 if `ignored` does not name it.
  */
 export function lastIgnoredIndex(ignored: readonly string[], id: string): number {
   if (ignored.includes(id)) return Number.POSITIVE_INFINITY;

@@ -41,8 +41,8 @@ export async function readLocalHistory(
 }
 
 /**
- * Reads one replica's history. Returns `undefined` if its log does not continue its database, because the positions of
- * the log's commands are then unknown.
+ * Reads one replica's history from its database and its log. Returns `undefined` if there is a gap between the two,
+ * because the positions of the log's commands are then unknown.
  */
 async function readReplicaHistory({ readLog, database }: StoredReplica) {
   const { index: storedIndex = 0, position: storedPosition = 0 } = database ?? {};

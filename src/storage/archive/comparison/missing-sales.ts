@@ -29,7 +29,10 @@ export const hasSales = ({ orders, holds, others }: MissingSales): boolean => or
 
 export interface KnownSales {
   readonly has: HasChange;
-  /** Whether the local data has the original of a change that a restore carried over into the archived market. */
+  /**
+   * A restore may have copied a change from another market into the archived one. This tells whether the local data has
+   * the original of such a copy.
+   */
   readonly hasOriginal: HasChange;
   /**
    * The changes to orders that earlier restores have already copied into the local data, or undone at the operator's
@@ -70,8 +73,9 @@ export async function classifyCommandsAfter(
 }
 
 /**
- * Counts the archived sales that the local data lacks. A small archive is replayed in memory, and a larger one in the
- * directory that `scratch` returns. Throws `ArchiveFailure` if nothing can be replayed.
+ * Counts the archived sales that the local data lacks, by replaying the archived log. A small archive is replayed in
+ * memory, and a larger one in the temporary directory that `scratch` returns. Throws `ArchiveFailure` if nothing can be
+ * replayed.
  */
 export async function findMissingSales(
   archive: ArchivedMarket,
@@ -83,7 +87,7 @@ export async function findMissingSales(
   if (small !== undefined) return await countMissingChanges(archive, small, known);
   if (scratch === undefined)
     throw new ArchiveFailure(
-      "the archive folder is damaged or too large to replay in memory, so it can be compared only when the market starts after all its hosts were stopped",
+      "the archive folder is damaged or too large to check while the market runs. To compare it with the data, stop all hosts and start the market again",
     );
   const directory = scratch();
   const copy = await findIntactCopy(archive, Number.POSITIVE_INFINITY, () => {});

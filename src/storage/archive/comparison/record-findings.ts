@@ -1,6 +1,7 @@
 /**
- * Records the findings of an archive comparison, for a market that is running or starting. They are stored as notes on
- * this host, and as warnings that stay until the operator acknowledges them.
+ * An archive comparison looks for sales that are in the archive but missing from this host's data. This file records
+ * what it finds: in small JSON files on this host (the "notes"), and as warnings that stay until the operator
+ * acknowledges them.
  */
 import { isoTime } from "../../../lib/iso-time.ts";
 import { quoteForShell } from "../../../lib/quote-for-shell.ts";
@@ -75,7 +76,10 @@ export function warningForFinding({
   };
 }
 
-/** Records one finding in the host's notes. Rejects with `ArchiveFailure` if a note cannot be written. */
+/**
+ * Records one finding of an archive comparison in this host's notes (JSON files in the data directory). Rejects with
+ * `ArchiveFailure` if a file cannot be written.
+ */
 export async function recordFinding(
   { notes, location }: Pick<ComparisonContext, "notes" | "location">,
   finding: ComparisonFinding,
@@ -87,8 +91,8 @@ export async function recordFinding(
   const before = await readFolderNote(notes, finding);
   const warning = warningForFinding(finding);
   const isUnchecked = verdict.kind === "unchecked";
-  // Do not repeat a "not checked" warning, which the operator may have acknowledged. But always warn if the market
-  // starts without having been compared with its own folder, because the local data may have been replaced.
+  // Warn only once that a folder could not be checked, because the operator may have acknowledged that warning. The
+  // exception is the market's own folder at startup: warn every time, because the local data may have been replaced.
   const isRepeated = isUnchecked && before.isUnchecked && !(isStart && of !== "other");
   const topic = isUnchecked ? "unchecked" : verdict.kind === "clear" ? "successor" : "missing-sales";
   if (warning !== undefined && !isRepeated) await raiseWarning(notes, `${topic}-${id}`, warning);
@@ -102,9 +106,11 @@ export async function recordFinding(
 }
 
 /**
- * Repeats the archive comparison while the market runs, once a log shipper has found that the log continues the
- * market's own archive folder. Also copies the losses that the operator has accepted into that folder, where other
- * hosts and restores can read them.
+ * Checks again, while the market runs, whether the archive has sales that this host lacks. Call it only after a log
+ * shipper has confirmed that the log continues the history in the market's own archive folder.
+ *
+ * It also copies the operator's acceptances of lost data into that folder, so that other hosts and restores can read
+ * them.
  */
 export async function compareWhileRunning(
   storage: ObjectStorage,

@@ -1,6 +1,6 @@
 /**
- * Finds out whether an archive can be restored. All segments are listed again only if the set of full copies or of
- * damaged objects has changed.
+ * Finds out whether an archive can be restored. To save requests, the listing of old log segments is cached until the
+ * set of full copies or of damaged objects changes.
  */
 import { hash } from "node:crypto";
 import type { ArchiveSurvey } from "../../../protocol/archive.ts";
@@ -11,15 +11,18 @@ import type { MaintenanceFindings } from "./findings.ts";
 import { type ArchiveInventory, surveyInventory } from "./inventory.ts";
 import { verifyCopies } from "./verification.ts";
 
-/** The result of examining an archive. In its inventory, consecutive segments are merged, and damaged objects are left out. */
+/**
+ * The result of examining an archive: a list of its undamaged contents (with consecutive log segments merged), its
+ * damaged copies, and a survey of what can be restored.
+ */
 export interface ArchiveExamination extends ArchiveInventory {
   readonly damagedCopies: readonly FullCopy[];
   readonly survey: ArchiveSurvey;
 }
 
 /**
- * Examines the archive, and updates `findings`. `through` is the index of a log entry that the archive must include to
- * count as restorable.
+ * Checks the archive for damage and gaps, and updates `findings`. The archive counts as restorable only if it reaches
+ * the log index `through`.
  */
 export async function examineArchive(
   objects: MarketObjects,
@@ -29,7 +32,8 @@ export async function examineArchive(
 ): Promise<ArchiveExamination> {
   const { damaged } = findings;
   const { copies: all, unfinished } = await verifyCopies(objects, findings, nowMs);
-  // Forget damaged objects that were deleted, or that no full copy needs.
+  // Stop tracking a damaged object if it was deleted, or if it is a log segment that precedes the oldest full copy of
+  // the market's state.
   for (const [key, index] of Object.entries(damaged)) {
     const isKept = key.endsWith("/")
       ? all.some(({ folder }) => folder === key)
@@ -42,8 +46,8 @@ export async function examineArchive(
   const byKeys = surveyInventory(inventory, Math.max(through, damagedIndex));
   findings.survey = {
     ...byKeys,
-    // A damaged segment matters even if another segment has the same entries, because a restore may choose the damaged
-    // one.
+    // A damaged log segment after the newest full copy makes the archive unrestorable. That holds even if another
+    // segment has the same entries, because a restore may choose the damaged one.
     isRestorable: byKeys.isRestorable && damagedIndex <= (copies.findLast(hasAllParts)?.index ?? 0),
     surveyedAtMs: nowMs,
     ...(newestDamage !== undefined && { damaged: newestDamage }),
@@ -56,8 +60,8 @@ export async function examineArchive(
 }
 
 /**
- * Lists the undamaged segments, reusing the cached listing for older ones. Segments after the newest full copy are
- * always listed afresh, because restoring the newest state needs them.
+ * Lists the archive's undamaged log segments. Those after the newest full copy of the state are always listed afresh,
+ * because a restore of the newest state needs them. For older ones, a cached listing is reused.
  */
 async function listIntactSegments(
   objects: MarketObjects,

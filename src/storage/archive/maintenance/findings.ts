@@ -14,7 +14,10 @@ const findingsKey = "findings-1.json.gz";
 
 /** The state that one maintenance run passes to the next. Times are Unix milliseconds. */
 export interface MaintenanceFindings {
-  /** The ids of the replicas that have examined the archive, the most recent last. See `MaintenanceRun`. */
+  /**
+   * The ids of the replicas that have examined the archive, the most recent last. A replica trusts the stored findings
+   * only if it is listed here. See `MaintenanceRun`.
+   */
   surveyors: readonly string[];
   survey?: ArchiveSurvey;
   /** The keys of damaged segments and the folders of damaged copies, each with the index of its last entry. */
@@ -24,20 +27,23 @@ export interface MaintenanceFindings {
   /** Segments that end after this index have not been verified yet. */
   verifiedThrough: number;
   /**
-   * The progress of the pass that verifies older segments again. Segments that end before the log index `below` are
-   * still to be verified; 0 means that the pass is complete.
+   * The progress of re-verifying the archive's older log segments. Segments that end before the log index `below` have
+   * yet to be re-verified, so `below` is 0 when all are done.
    */
   sweep: { readonly below: number; readonly begunMs: number; readonly continuedMs: number };
   /** The full copy that last passed verification. */
   verifiedCopy?: { readonly folder: string; readonly atMs: number };
   /**
-   * The cached result of the last full listing: the merged segments, and a hash of the copies and the known damage at
-   * that time.
+   * A cached list of the archive's log segments. `validFor` is a hash of the archive's full copies and known damage
+   * when the list was made. If either changes, the segments are listed again.
    */
   listed?: { readonly segments: readonly Segment[]; readonly validFor: string };
 }
 
-/** Returns empty findings that keep only the examining replicas, the known damage and the time of read failures. */
+/**
+ * Returns findings that make the next maintenance run verify the archive from the start. Only `surveyors`, `damaged`
+ * and `unreadableSinceMs` are kept from the given findings.
+ */
 export const freshFindings = ({
   surveyors = [],
   damaged = {},

@@ -14,7 +14,10 @@ const markerNoteKey = "marker.json";
 interface MarkerNote {
   readonly folder: string;
   readonly marker: string;
-  /** The marker of the folder that vanished. If that folder reappears, no second warning is raised. */
+  /**
+   * The name of the marker object that was in the archive folder before that folder vanished. If the marker reappears,
+   * no second warning is raised.
+   */
   readonly vanished?: string;
 }
 
@@ -33,8 +36,8 @@ export async function checkFolderMarker(
     const isAcknowledged = known.vanished !== undefined && (await readStandingWarnings(notes)).size === 0;
     const markers = await listKeys(objects, markersFolder);
     if (markers.includes(known.marker)) {
-      // The operator has acknowledged the warning, so forget the vanished folder's marker. That folder may be hidden
-      // under the mount point, and its reappearance after an unmount must raise a new warning.
+      // Once the operator has acknowledged the warning, forget the marker of the folder that vanished. That folder may
+      // only be hidden under a mounted volume. If an unmount reveals it again, a new warning must be raised.
       if (isAcknowledged) await writeNote(notes, markerNoteKey, { folder, marker: known.marker });
       return;
     }

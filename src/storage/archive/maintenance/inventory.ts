@@ -24,8 +24,8 @@ export interface RestorableSpan {
 export async function listArchiveInventory(objects: MarketObjects): Promise<ArchiveInventory> {
   const before = await listCopies(objects);
   const segments = await listSegments(objects);
-  // List the full copies again, and drop any that was pruned meanwhile. Its segments were deleted too, which would look
-  // like a gap in the log.
+  // List the full copies again, and leave out any that was pruned while the segments were being listed. Pruning also
+  // deletes the segments after such a copy, so keeping it would show a false gap in the log.
   const after = await listCopies(objects);
   const copies = before.copies.filter(({ folder }) => after.copies.some((copy) => copy.folder === folder));
   return { ...after, ...(copies.length > 0 && { copies }), segments };
@@ -52,8 +52,8 @@ export function restorableSpans({ copies, segments }: ArchiveInventory): readonl
 }
 
 /**
- * Formats each restorable period as a line for the output of `restore`. Entries after the log index `logEnd` may still
- * be archived, so their absence is not reported as a gap.
+ * Formats each restorable period as a line for the output of `restore`. Entries after the log index `logEnd` may just
+ * not have been archived yet, so they are not reported as a gap.
  */
 export function describeSpans(spans: readonly RestorableSpan[], logEnd: number): readonly string[] {
   return spans.map(({ fromMs, toMs }, i) => {
@@ -65,14 +65,15 @@ export function describeSpans(spans: readonly RestorableSpan[], logEnd: number):
 }
 
 /**
- * Summarises whether the archive can be restored. To count as restorable, it must include the log entry at index
- * `through`: the object keys alone do not reveal that a log shipper had to skip entries.
+ * Summarises whether the archive can be restored. It counts as restorable only if a restore would reach log index
+ * `through`. The caller must supply that index, because the archive's listing does not show whether the newest entries
+ * were skipped.
  */
 export function surveyInventory(inventory: ArchiveInventory, through: number): ArchiveSurvey {
   const spans = restorableSpans(inventory);
   const newest = inventory.copies.findLast(hasAllParts);
-  // The newest full copy may be ahead of the archived log for a moment. That counts as a gap only if later segments
-  // exist.
+  // Gaps count only up to the log index `end`. Beyond it, the newest full copy may be briefly ahead of the archived
+  // segments, which is not a real gap.
   const end = Math.max(through, inventory.segments.at(-1)?.last ?? 0);
   const gaps = spans.flatMap((span, i) => {
     const next = spans[i + 1];

@@ -73,7 +73,7 @@ test("maintenance takes a full copy every day, and deletes what the retention pe
   );
 });
 
-test("a gap in the archived log triggers a full copy, and is still reported afterwards", async (t) => {
+test("a gap in the archived log triggers a new full copy of the market, and the gap is still reported afterwards", async (t) => {
   t.mock.timers.enable({ apis: ["Date"], now: 1_000 });
   const archive = new TestArchive();
   await archive.maintain();
@@ -90,7 +90,7 @@ test("a gap in the archived log triggers a full copy, and is still reported afte
   });
 });
 
-test("maintenance deletes nothing when the clock jumps a year ahead, and a refused delete or write does not block its other work", async (t) => {
+test("archive maintenance deletes nothing when the clock jumps a year ahead, and carries on if the storage refuses a delete or a write", async (t) => {
   t.mock.timers.enable({ apis: ["Date"], now: 1e12 });
   const archive = new TestArchive();
   for (const days of [0, 1, 1]) {

@@ -22,14 +22,17 @@ import { checkFolderMarker } from "./folder-marker.ts";
 import { readWithRetries } from "./read-with-retries.ts";
 import { verifySegments } from "./verification.ts";
 
-/** The maximum number of replica ids in the findings' list of `surveyors`. It exceeds the size of any market. */
+/**
+ * The maximum length of `surveyors`, the stored list of replicas that have examined the archive. No market has this
+ * many replicas.
+ */
 const rememberedSurveyorsMax = 32;
 /** An unfinished copy is deleted when nothing was written to it for this long. */
 const abandonedCopyAgeMs = 60 * 60_000;
 
 /**
- * The key of the object that holds the market's metadata, which is not in the log and may have changed since the newest
- * full copy.
+ * The name of the archive object that holds the market's current metadata. It is stored separately because the log does
+ * not contain it, and it may have changed since the newest full copy.
  */
 export const currentMetadataKey = "market.json";
 export type CurrentMetadata = Pick<MarketOrigin, "market" | "tokenHash">;
@@ -38,7 +41,10 @@ export interface MaintenanceOptions extends MaintenanceRun {
   readonly objects: MarketObjects;
   /** The path or URL of `objects`. */
   readonly folder: string;
-  /** This host's notes about the archive, kept on its local disk (see storage/archive/shipping/local-notes.ts). */
+  /**
+   * Small files on this host's local disk, in which it keeps what it knows about the archive (see
+   * storage/archive/shipping/local-notes.ts).
+   */
   readonly notes: MarketObjects;
   readonly keepDays: number;
   readonly origin: MarketOrigin;
@@ -68,14 +74,14 @@ export async function maintainArchive(maintenance: MaintenanceOptions): Promise<
     if (await pruneArchive(objects, examined, keepDays, now()))
       examined = await examineArchive(objects, findings, through, now());
   } finally {
-    // Take a full copy that is due, even if pruning has failed.
+    // If a full copy of the market is due, archive it even when pruning has failed.
     await writeMetadataAndDueCopy(maintenance, findings, examined.survey);
   }
 }
 
 /**
- * Verifies a part of the archive. If verification fails, its progress is not stored, because it may have skipped
- * objects.
+ * Verifies the next part of the archive, and examines what the archive contains. If that fails, the verification's
+ * progress is not saved, because some objects may have been skipped.
  */
 async function verifyAndExamine(
   { objects, through, now }: MaintenanceOptions,
@@ -96,9 +102,9 @@ async function verifyAndExamine(
 }
 
 /**
- * Returns another replica's recent examination of the archive, or `undefined` if this replica must examine it. Of the
- * replicas that share an archive, only the one that examined it last keeps doing so. The others reuse its result,
- * unless that is outdated or shows a problem.
+ * Returns the result of another replica's recent examination of the archive, or `undefined` if this replica must
+ * examine the archive itself. To avoid duplicate work, only the replica that examined the archive last keeps examining
+ * it. The others reuse its result, unless the result is outdated or shows a problem.
  */
 function reusableSurvey(
   { surveyors, survey }: MaintenanceFindings,
@@ -140,8 +146,8 @@ async function writeMetadataAndDueCopy(
   }
   report((await examineArchive(objects, findings, through, now())).survey);
   if (isRequested) await endCopyRequest(notes);
-  // The storage provider may refuse a second write of the findings so soon. That is harmless: the next maintenance run
-  // only has to read more.
+  // Ignore a failure: the storage provider may refuse a second write to the same object so soon. Losing these results
+  // only means that the next maintenance run has more to read.
   await writeFindings(objects, findings).catch(() => {});
 }
 
@@ -156,10 +162,11 @@ async function pruneArchive(
   nowMs: number,
 ): Promise<boolean> {
   for (const copy of unfinished) if (nowMs - copy.atMs > abandonedCopyAgeMs) await deleteCopy(objects, copy);
-  // A copy must be too old by both this host's clock and the leader's, because either clock may be wrong.
+  // A full copy is deleted only if it is too old by both this host's clock and the leader's, because either clock may
+  // be wrong.
   const oldestMs = Math.min(nowMs, segments.at(-1)?.atMs ?? 0) - keepDays * dayMs;
-  // On a single machine, those two clocks are the same, and may both be wrong. So always keep as many full copies as
-  // the retention period normally produces.
+  // If the leader runs on this host, both timestamps come from one clock, which may be wrong. As a safeguard, always
+  // keep as many full copies as the retention period normally produces.
   const kept = Math.ceil((keepDays * dayMs) / fullCopyEveryMs(keepDays));
   const base = copies
     .filter(hasAllParts)
@@ -171,12 +178,13 @@ async function pruneArchive(
     ...copies.slice(0, copies.indexOf(base)),
   ];
   if (older.length > 0 && (await findCopyDamage(objects, base)) !== undefined) {
-    // Delete this damaged copy: an older copy and the log cover its period.
+    // Delete this damaged full copy. An older copy and the archived log can still restore the period that it covers.
     await deleteCopy(objects, base);
     return true;
   }
   for (const copy of older) await deleteCopy(objects, copy);
-  // Never delete the newest segment, because the log shippers use it to find where to continue.
+  // Never delete the newest log segment, because the processes that upload the log to the archive use it to find where
+  // to continue.
   const end = keyBeforeSegment(Math.min(base.index + 1, segments.at(-1)?.last ?? 0));
   for await (const key of objects.list(segmentsFolder)) {
     if (key >= end) break;

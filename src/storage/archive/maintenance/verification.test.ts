@@ -45,7 +45,7 @@ for (const [folder, place] of [
 ] as const)
   for (const harm of ["truncated", "deleted"])
     for (const occasion of ["at a start", "within 15 minutes"])
-      test(`a ${harm} object in ${folder} is reported ${occasion}, and repaired by one full copy`, async (t) => {
+      test(`a ${harm} archive object in ${folder} is reported ${occasion}, and a new full copy makes the archive restorable again`, async (t) => {
         const { objects, market, copies, refuseWrites, assertWhole } = await startArchivingMarket(t);
         const key = (await listKeys(objects, folder)).at(place) ?? "";
         if (harm === "deleted") await objects.delete(key);
@@ -124,7 +124,7 @@ for (const [folder, reason, minutes] of [
   ["copies/", "unavailable", 5],
   ["", "forbidden", 60],
 ] as const)
-  test(`archive objects in /${folder} are not reported as damaged after two outages of ${minutes} minutes in which reads fail as ${reason}`, async (t) => {
+  test(`two storage outages (${reason}, ${minutes} minutes each) do not mark the archive objects in /${folder} as damaged`, async (t) => {
     const { objects, market, copies, assertWhole } = await startArchivingMarket(t);
     const get = objects.get.bind(objects);
     for (let outage = 0; outage < 2; outage++) {
@@ -142,7 +142,7 @@ for (const [folder, reason, minutes] of [
     assert.deepEqual([market.status.gaps, await copies()], [[], 1]);
   });
 
-test("a storage that lists but refuses all reads is not reported as damaged", async (t) => {
+test("a storage that lists its objects but refuses to read them is not reported as damaged", async (t) => {
   const { objects, market, copies, assertWhole } = await startArchivingMarket(t);
   const refusal = t.mock.method(objects, "get", () => Promise.reject(new ArchiveFailure("503"))).mock;
   await market.skipAhead();
@@ -153,7 +153,7 @@ test("a storage that lists but refuses all reads is not reported as damaged", as
   assert.equal(await copies(), 1);
 });
 
-test("a full copy that was damaged and is readable again is no longer reported as damaged after a restart", async (t) => {
+test("an archived full copy that becomes readable again is no longer reported as damaged after a restart", async (t) => {
   const { objects, market } = await startArchivingMarket(t);
   const key = (await listKeys(objects, "copies/")).at(-1) ?? "";
   const bytes = await objects.get(key);
@@ -177,14 +177,14 @@ test("unmounting the archive's volume raises a warning, even if an older archive
   assert.deepEqual(counts, [0, 1, 0, 1]);
 });
 
-test("when the operator requests a full copy, the replicas together take exactly one", async (t) => {
+test("when the operator requests a full copy for the archive, exactly one replica writes it", async (t) => {
   const { market, copies } = await startArchivingMarket(t);
   await requestCopy(market.notes);
   await market.run(10);
   assert.deepEqual([await isCopyRequested(market.notes), await copies()], [false, 2]);
 });
 
-test("a full copy of an idle market leaves no gap, because the log up to it is archived at once", async (t) => {
+test("after a full copy of an idle market, the archived log catches up with the copy at once", async (t) => {
   const { objects, market, copies } = await startArchivingMarket(t);
   const shown = async (): Promise<string> => {
     const inventory = await listArchiveInventory(objects);
@@ -200,7 +200,7 @@ test("a full copy of an idle market leaves no gap, because the log up to it is a
   assert.match(await shown(), /^archive .*$/);
 });
 
-test("a vanished archive folder raises a warning until the operator acknowledges it, and the folder's return raises none", async (t) => {
+test("a vanished archive folder raises a warning until the operator acknowledges it, and no new one when it reappears", async (t) => {
   const { objects, market, assertWhole } = await startArchivingMarket(t);
   const warnings = () => market.archivers.map(({ status }) => status.warnings?.length);
   let hidden = new Map<string, Uint8Array>();
@@ -247,7 +247,7 @@ test("the archive's lag is remembered across a restart, and is zero after a clea
   assert.ok(market.status.lagMs <= 1_000);
 });
 
-test("a market warns if it stops before its first full copy", async (t) => {
+test("a market warns at shutdown if its archive has no full copy yet", async (t) => {
   const objects = new MemoryObjects();
   const market = new SimulatedMarket(t, () => objects);
   const stop = async (): Promise<string> => {
@@ -278,7 +278,7 @@ test("maintenance of a healthy archive makes few list requests, and rewrites mar
   assert.equal(writes("market.json"), 1);
 });
 
-test("followers archive entries within five seconds if the leader cannot write, or uses another archive", async (t) => {
+test("followers archive entries within five seconds if the leader cannot write to their archive or uses a different one", async (t) => {
   const [shared, separate] = [new MemoryObjects(), new MemoryObjects()];
   const ofLeader: MemoryObjects = Object.create(shared);
   const market = new SimulatedMarket(t, (replica) => [ofLeader, shared][replica] ?? separate);

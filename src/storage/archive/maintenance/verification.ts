@@ -55,7 +55,8 @@ export async function verifySegments(
   const read = async (segment: Segment): Promise<boolean> => {
     const bytes = await getIfPresent(objects, segment.key);
     left.bytes -= bytes?.length ?? 0;
-    // A missing segment is not counted as damage here: the next listing shows whether it was pruned or leaves a gap.
+    // A missing segment is not counted as damage here. The next listing of the archive shows whether it was pruned on
+    // purpose, or leaves a gap.
     return bytes === undefined || (await isSegmentIntact(segment, bytes));
   };
   const verify = async (segment: Segment): Promise<void> => {
@@ -115,8 +116,9 @@ async function newestSegments(
 }
 
 /**
- * Verifies full copies, newest first, until one is intact. An intact copy is verified again as often as the budget
- * allows. A damaged copy is retried after a restart, because the cause may have been fixed.
+ * Verifies the archive's full copies of the market's state, newest first, until one is intact. An intact copy is
+ * verified again as often as the read budget allows. A damaged copy is checked again after a restart, because the cause
+ * may have been fixed.
  */
 export async function verifyCopies(
   objects: MarketObjects,

@@ -10,9 +10,9 @@ import type { CredentialSource } from "./credentials.ts";
 export type Environment = Readonly<Record<string, string | undefined>>;
 
 /**
- * Chooses the source of credentials, without contacting or loading it. Returns `undefined` if the environment variables
- * name no source, or give only one of an access key's id and secret. Amazon's providers read `process.env`, not
- * `environment`.
+ * Chooses the source of AWS credentials from the environment variables, without fetching the credentials yet. Returns
+ * `undefined` if the variables name no source, or give only one of an access key's id and secret. Note that Amazon's
+ * credential providers read `process.env`, and not the `environment` argument.
  */
 export function chooseCredentialSource(
   environment: Environment,
@@ -50,8 +50,9 @@ export function chooseCredentialSource(
 }
 
 /**
- * A credential source for an access key given in environment variables. A value that came from a file is read again
- * whenever the credentials are renewed. While that file is missing or empty, its last value is used.
+ * A credential source for an AWS access key given in environment variables. If a variable's value came from a file,
+ * that file is read again whenever the credentials are renewed. While the file is missing or empty, the previous value
+ * is used.
  */
 function accessKeySource(environment: Environment): CredentialSource {
   const values = { ...environment };

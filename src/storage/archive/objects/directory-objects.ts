@@ -84,8 +84,8 @@ export class DirectoryObjects implements ObjectStorage {
   }
 
   /**
-   * The listing includes the `.part` files that interrupted writes have left, so that pruning deletes them along with
-   * the objects around them.
+   * Lists the object keys in `folder` that sort after `after`. This includes the `.part` files left by interrupted
+   * writes, so that pruning deletes those too.
    */
   async *list(folder: string, after = ""): AsyncGenerator<string> {
     for (const name of await this.#listNames(folder)) {

@@ -69,7 +69,8 @@ async function readPart(
   const bytes = await getIfPresent(objects, partKey(folder, part));
   if (bytes !== undefined) return bytes;
   const { copies } = await listCopies(objects);
-  // Pruning deletes a copy's `done-` marker before its parts, so a pruned copy is no longer listed as complete.
+  // Find out whether the part is missing because the whole copy was pruned. Pruning deletes a copy's `done-` marker
+  // first, so a pruned copy is not in `copies`.
   const isPruned = copies.every((copy) => copy.folder !== folder) && index <= (copies.at(-1)?.index ?? -1);
   throw isPruned ? new ObjectPruned(folder) : new BackupDamaged("A part of the full copy is missing.");
 }

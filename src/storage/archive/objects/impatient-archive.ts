@@ -6,8 +6,8 @@ import { ArchiveFailure, type ObjectStorage } from "./objects.ts";
 /** An S3 server or a mounted volume that does not answer for this long counts as unreachable. */
 const responseTimeoutMs = 10_000;
 /**
- * Retry for a few seconds, so that a brief failure of S3 does not make the market start without being compared with its
- * archive.
+ * Retry for a few seconds, so that a brief S3 outage does not make the market start without checking its data against
+ * the archive.
  */
 const startupRetries = { forMs: 4_000, attempts: 1 } as const;
 
@@ -26,8 +26,8 @@ export function openArchiveWithTimeout(location: string): ObjectStorage {
       isSilent = true;
       throw new ArchiveFailure(`no answer within ${responseTimeoutMs / 1_000} s`);
     });
-    // Each request to a mount that hangs blocks one of Node's four threads for file I/O, so requests to a directory run
-    // one at a time.
+    // Run requests to a local directory one at a time. If its mount hangs, each request would block one of Node's four
+    // threads for file I/O.
     if (!isUrl(location)) previous = answered.catch(() => {});
     return answered;
   };

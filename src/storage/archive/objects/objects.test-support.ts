@@ -59,7 +59,7 @@ export async function testObjectStorage(t: TestContext, objects: ObjectStorage, 
   });
 }
 
-/** An object storage in memory, for tests of the code that uses one. */
+/** An in-memory implementation of `ObjectStorage`, for tests. */
 export class MemoryObjects implements Omit<ObjectStorage, "folders"> {
   readonly stored = new Map<string, Uint8Array>();
 

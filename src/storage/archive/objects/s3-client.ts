@@ -24,7 +24,10 @@ export interface RetryPolicy {
   readonly onDelay?: (problem: string) => void;
 }
 
-/** The retry policy for a running market, which reports the failure and tries again by itself. */
+/**
+ * The retry policy of a running market. It gives up quickly, because the market reports the failure and tries again
+ * later.
+ */
 export const quickRetries: RetryPolicy = { forMs: 500, attempts: 1 };
 /**
  * The retry policy that replaces `quickRetries` when the server throttles a request, which is normal. Cloudflare R2
@@ -57,8 +60,8 @@ export const unescapeXml = (text: string): string =>
   text.replace(/&(\w+);/g, (all, name) => xmlEntities[name] ?? all);
 
 function classifyFailure({ status, url }: Response, code: string): FailureReason {
-  // A 404 means that the object is missing, except for a list request (the only kind with a query string). There, the
-  // 404 concerns the bucket or comes from a proxy.
+  // A 404 normally means that the object is missing. But for a list request, recognised by its query string, it means
+  // that the bucket is missing or that a proxy answered.
   if (status === 404 && code !== "NoSuchBucket" && !url.includes("?")) return "missing";
   return status === 401 || status === 403 || credentialErrorCodes.test(code) ? "forbidden" : "unavailable";
 }
@@ -117,7 +120,7 @@ export class S3Client {
         this.#signer = { keys, client: new AwsClient({ ...keys, region, service: "s3" }) };
       const signed = await this.#signer.client.sign(url + path, request);
       const signal = AbortSignal.timeout(attemptTimeout.ms + Math.ceil(bytes / attemptTimeout.bytesPerMs));
-      // Do not follow redirects: a signature is valid for one host only.
+      // Do not follow redirects: a request's signature is valid for one host only.
       const response = await fetch(signed, { signal, redirect: "manual" });
       this.#hasAnswered = true;
       const body = Buffer.from(await response.arrayBuffer());
@@ -128,8 +131,8 @@ export class S3Client {
         error instanceof ArchiveFailure
           ? error
           : new ArchiveFailure(`${url} does not answer: ${message || code}`, error);
-      // If the server has never answered, the address, certificate or profile is probably wrong. Report that without
-      // retrying for long.
+      // If the server has never answered, its address, its certificate or the AWS profile is probably wrong. Report
+      // that without retrying for long.
       const isTransient = this.#hasAnswered || interruptionCodes.test(`${code} ${name}`);
       return { failure, retries: isTransient ? this.#retries : quickRetries };
     }

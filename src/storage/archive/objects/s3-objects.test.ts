@@ -97,7 +97,7 @@ test("after S3 answers a read with 403, the object counts as missing only if a s
   }
 });
 
-test("an object is read successfully if it is created between a 403 for the missing object and the listing that follows", async (t) => {
+test("reading an S3 object succeeds if the object is created just after the first attempt got a 403 for it", async (t) => {
   const { s3, objects } = await startMockArchive(t);
   s3.hidesMissingKeys = true;
   s3.fault = ({ method }) => void (method === "LIST" && s3.stored.set("x/a", sampleBytes));

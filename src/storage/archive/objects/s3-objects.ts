@@ -25,9 +25,9 @@ export class S3Objects implements ObjectStorage {
   }
 
   /**
-   * Downloads an object. After a 403, it lists the key to tell a missing object from a forbidden one. That is needed
-   * because S3 answers 403 for a missing key unless the caller may list the bucket, and Ceph does so even if the caller
-   * may list the key's prefix.
+   * Downloads an object. After a 403, it lists the key to find out whether the object is missing or forbidden. S3
+   * answers 403 for a missing key if the caller may not list the bucket. Ceph does so even if the caller may list the
+   * key's prefix.
    */
   async get(key: string): Promise<Uint8Array> {
     const path = this.#bucket.prefix + key;
@@ -37,7 +37,7 @@ export class S3Objects implements ObjectStorage {
       return await download();
     } catch (error) {
       if (!(error instanceof ArchiveFailure && error.reason === "forbidden")) throw error;
-      // If the object is listed, another replica may have written it since the first request.
+      // If the listing shows the object, download it again: another replica may have written it just after the 403.
       for await (const listed of this.list(key)) if (listed === key) return await download();
       throw new ArchiveFailure(`${this.#bucket.url} has no object ${path}`, error, "missing");
     }
@@ -45,7 +45,7 @@ export class S3Objects implements ObjectStorage {
 
   async delete(key: string): Promise<void> {
     await this.#client.request(this.#bucket.prefix + key, { method: "DELETE" }).catch((error: unknown) => {
-      // Google Cloud Storage answers 404 where S3 answers 204.
+      // For a missing object, Google Cloud Storage answers a delete with 404, where S3 answers 204.
       if (!(error instanceof ArchiveFailure && error.isMissing)) throw error;
     });
   }

@@ -1,6 +1,6 @@
 /**
- * Records which changes from related markets earlier restores have already handled, so that no later restore applies
- * them again.
+ * Tracks which changes of related markets were already handled when this market was restored from backups, so that no
+ * later restore applies them again.
  */
 import type { HistoryBranches, Restoration } from "../../../protocol/restoration.ts";
 
@@ -10,8 +10,9 @@ export function maxPerKey(all: readonly Readonly<Record<string, number>>[]): Rec
 }
 
 /**
- * The ranges of positions whose changes a market already accounts for: its own history up to `position`, and the
- * changes of other markets that its restores have carried over or undone.
+ * Returns the ranges of log positions whose changes this market has already dealt with. These are its own history up to
+ * `position`, and any changes of other markets that were carried over or undone when this market was restored from a
+ * backup.
  */
 export function handledBranches(restorations: readonly Restoration[], position: number): HistoryBranches {
   const starts = [0, ...restorations.map(({ resumedAfter }) => resumedAfter)];

@@ -49,9 +49,11 @@ export async function findKeyedRequests(
 }
 
 /**
- * Finds the requests that placed the orders at these positions. If an order belongs to a batch that began after
- * position `shared`, the result has the batch's idempotency key. The order's own key is derived from the batch's, and
- * is valid only while the market stores the reply to the batch's first order (market/core/idempotency-keys.ts).
+ * Finds the idempotency keys of the requests that placed the orders at these positions.
+ *
+ * For an order in a batch that began after position `shared`, it returns the batch's key instead of the order's own
+ * derived key. A derived key works only while the market stores the reply to the batch's first order
+ * (market/core/idempotency-keys.ts).
  */
 export async function findOrderRequests(
   store: Store,
@@ -59,8 +61,9 @@ export async function findOrderRequests(
   shared: Position,
 ): Promise<ReadonlyMap<Position, KeyedRequest>> {
   const requests = new Map(await findKeyedRequests(store, positions));
-  // The size of a batch is not stored, so the loop below derives the idempotency key for every possible index in the
-  // batch. It looks keys up by their first word, because formatting each as a string would be too slow.
+  // Each order of a batch has its own key, derived from the batch's idempotency key and the order's index. The batch's
+  // size is not stored, so the loop below tries every possible index. It finds keys by their first 32 bits, because
+  // formatting each key as a string would be too slow.
   const byFirstWord = Map.groupBy(requests, ([, { key }]) => key[0]);
   const last = [...requests.keys()].at(-1);
   if (last === undefined) return requests;

@@ -22,8 +22,8 @@ const commandsArbitrary = (maxLength: number) =>
   fc.array(fc.oneof(someCommand, orderChangeArbitrary), { maxLength, size: "max" });
 
 /**
- * Creates a market with three orders that require shipping, and then applies the `drawn` commands. Each request gets
- * its own idempotency key.
+ * Creates a market with three orders that require shipping, and then applies the randomly generated commands in
+ * `drawn`. Each command gets its own idempotency key.
  */
 async function marketAfter(drawn: readonly Command[]): Promise<ReplayedMarket> {
   const id = idempotencyKeyId(0);
@@ -43,20 +43,23 @@ async function marketAfter(drawn: readonly Command[]): Promise<ReplayedMarket> {
   return replayed;
 }
 
-/** The states and events of the first three orders, without positions and without edits of metadata. */
+/**
+ * Returns the first three orders with their histories, for comparing two markets. It omits log positions and metadata
+ * edits, which a restore does not reproduce.
+ */
 async function orderHistories({ store }: ReplayedMarket): Promise<unknown> {
   const states = await store.ordersNumbered([0, 1, 2].map(orderNumber));
   const shown = states.map((state) => ({ ...state, events: state?.events?.filter(isCarried) ?? [] }));
   return JSON.parse(JSON.stringify(shown, (key, value) => (key === "position" ? undefined : value)));
 }
 
-test("after a point-in-time restore with carry-over, the remaining orders have the same shipments, refunds and returns as in the newest state", async () => {
+test("after a point-in-time restore reapplies later changes, the restored orders have the same shipments, refunds and returns as before the restore", async () => {
   const seen = new Set<string>();
   const property = fc.asyncProperty(commandsArbitrary(10), commandsArbitrary(40), async (before, after) => {
     const [moment, newest] = [await marketAfter(before), await marketAfter([...before, ...after])];
     const changes = await findLaterChanges(moment, newest, moment.market.position);
-    // Skip cases that add a location during an unfinished import. The market forbids that, and a real restore ends the
-    // import first.
+    // Skip generated cases in which the restore would add a stock location while an import is unfinished. The market
+    // forbids that, and a real restore avoids it by ending the import first.
     fc.pre(!isImporting(moment.market) || changes.every(({ location }) => location === undefined));
     const { uncarried } = summarizeCarryOver(await carryOverChanges(moment, changes, new Set()));
     assert.deepEqual(

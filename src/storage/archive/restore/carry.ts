@@ -21,16 +21,16 @@ export type CarryOutcomes = Map<LaterChange, CarryOutcome>;
 
 export interface CarryOverSummary {
   /**
-   * The number of changes in each group that were carried over completely. Changes that the operator chose to undo are
-   * not counted.
+   * For each kind of change made after the restore point, how many were repeated in full in the restored market.
+   * Changes that the operator chose to undo are not counted.
    */
   readonly counts: ReadonlyMap<ChangeGroup, number>;
   readonly uncarried: readonly UncarriedChange[];
 }
 
 /**
- * Applies changes from after the restore point to the restored market. `undo` names the groups of changes and the order
- * numbers to leave out.
+ * Repeats, in the restored market, changes that were made after the restore point. `undo` lists what the operator wants
+ * left out: groups of changes (such as `fulfillments`), and order numbers.
  */
 export async function carryOverChanges(
   restored: ReplayedMarket,
@@ -59,8 +59,8 @@ export function summarizeCarryOver(outcomes: CarryOutcomes): CarryOverSummary {
 }
 
 /**
- * Sorts the changes into the sequence in which to apply them, and removes duplicates: changes with the same original
- * position. The original is kept rather than a copy made by a restore, which may be partial.
+ * Sorts the changes into the sequence in which to apply them, and removes duplicates. A duplicate is a copy of a change
+ * that an earlier restore made. The original is kept, because the copy may be partial.
  */
 function sortForCarryOver(changes: readonly LaterChange[]): readonly LaterChange[] {
   const distinct = changes
@@ -71,17 +71,17 @@ function sortForCarryOver(changes: readonly LaterChange[]): readonly LaterChange
       change.kind === "order-fulfilled" ? [[change.order, origin]] : [],
     ),
   );
-  // Apply an order's cancellation after any shipments that other markets recorded for that order. Otherwise the
-  // cancellation would put shipped units back on sale.
+  // An order may have been cancelled in one copy of the market and shipped in another. Apply the cancellation last,
+  // because otherwise it would put shipped units back on sale.
   const waits = ({ change, origin }: LaterChange): boolean =>
     change.kind === "order-cancelled" && origin < (lastShipped.get(change.order.number) ?? 0);
   return [...distinct.filter((each) => !waits(each)), ...distinct.filter(waits)];
 }
 
 /**
- * Whether this refund, return or parcel may duplicate one that the order already has. That is so if the market that
- * recorded the change did not know of the other one: somebody may have entered one event in both markets. Both are
- * still applied, because each market's change feed has told the shop to act.
+ * Whether this refund, return or parcel may duplicate one that the order already has. That can happen if two copies of
+ * the market each recorded one without knowing of the other, because staff may have entered the same event in both.
+ * Both changes are still applied, because each copy's change feed has already told the shop to act.
  */
 function mayBeDuplicate({ change: { kind }, row, source }: LaterChange, state: OrderState): boolean {
   if (kind !== "order-refunded" && kind !== "units-returned" && kind !== "order-fulfilled") return false;
@@ -90,7 +90,10 @@ function mayBeDuplicate({ change: { kind }, row, source }: LaterChange, state: O
   return ofKind(state).length > ofKind(source).filter(({ position }) => position < row.position).length;
 }
 
-/** Repeats a change in the restored market. The outcome is `conflict` unless the change takes full effect. */
+/**
+ * Repeats, in the restored market, a change that was made after the restore point. The outcome is `conflict` unless the
+ * change takes full effect.
+ */
 export async function applyCarriedChange(
   restored: ReplayedMarket,
   later: LaterChange,
@@ -113,12 +116,13 @@ export async function applyCarriedChange(
   const note = textsUnlessErased(changes.find((each) => each.kind === "acted")?.note, state)?.reference;
   const by = { carriedFrom: later.origin, ...(note !== undefined && { note }) };
   if (command === undefined) return isExact ? "carried" : "conflict";
-  // If two markets have each accepted a request with this idempotency key, both changes are applied, and the key stays
-  // with the first.
+  // Store the reply under the original request's idempotency key only if that key is still unused. If two copies of the
+  // market each accepted a request with this key, both changes are applied, and the first keeps the key.
   const hasFreeKey = request !== undefined && (await store.answers([request.key]))[0] === undefined;
   const id = hasFreeKey ? ({ kind: "client", key: request.key, earlier: [] } as const) : undefined;
-  // If a change is carried over only in part, its reply would not match the original request. So omit the request's
-  // body hash: a retry is then refused for reusing the idempotency key.
+  // If only part of a change is repeated in the restored market, its reply would not match the client's original
+  // request. So store no hash of the request's body: a retry by the client is then refused as a reuse of its
+  // idempotency key.
   const isWhole = isExact && !(change.kind === "units-returned" && change.exchangedFor !== undefined);
   const body = isWhole ? request?.body : undefined;
   const isAccepted = await runAsRestorer(restored, { ...command, ...(id && { id }), by }, { at, body });

@@ -6,8 +6,9 @@ import { ObjectPruned } from "../objects/pruned.ts";
 import type { ArchivedMarket } from "./replay.ts";
 
 /**
- * Returns a one-sentence description of each damaged object, in a map by the segment's object key or the full copy's
- * folder. Objects that are pruned meanwhile are skipped. Throws `ArchiveFailure` if the storage fails.
+ * Returns a one-sentence description of each damaged log segment and full copy in the archive. The map's key is the
+ * segment's object name, or the full copy's folder. Objects that are deleted during the check are skipped. Throws
+ * `ArchiveFailure` if the storage fails.
  */
 export async function findArchiveDamage({
   objects,

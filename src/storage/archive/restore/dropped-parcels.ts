@@ -27,15 +27,16 @@ export interface ShippedUnits {
   readonly id: ItemId;
   readonly quantity: number;
   /**
-   * The location from which the units were shipped. It is followed by other locations that the units may have come
-   * from, through stock transfers that the restore drops.
+   * The locations that the units may have come from. The first is the one from which they were shipped. The others are
+   * locations whose stock was reduced after the restore point, perhaps by a transfer to the first.
    */
   readonly locations: readonly string[];
 }
 
 export interface DroppedParcel {
   /**
-   * The position at which the shipment was originally recorded, before any restore copied it (see later-changes.ts).
+   * The log position at which the shipment was first recorded. An earlier restore may since have copied it to another
+   * position (see later-changes.ts).
    */
   readonly origin: Position;
   readonly order: OrderNumber;
@@ -46,13 +47,15 @@ export interface DroppedParcel {
   readonly request?: KeyedRequest | undefined;
   /** Whether the parcel's fulfillment was cancelled, so that it never left. */
   readonly isCancelled?: boolean;
-  /** The parcel's units that were not returned to stock. */
+  /** The parcel's units, except those that were returned and restocked. */
   readonly parts: readonly ShippedUnits[];
 }
 
 export interface DroppedShipping {
   readonly parcels: readonly DroppedParcel[];
-  /** The ids of the holds whose units went back into stock, from where they may have gone into a shipped parcel. */
+  /**
+   * The ids of the holds whose units went back into stock. Those units may then have been shipped for another order.
+   */
   readonly abandonedHolds: readonly string[];
 }
 
@@ -77,8 +80,8 @@ class HoldOutcomes {
 }
 
 /**
- * Finds the shipped parcels of orders that the restore drops. `moment` is the market at the restore point, and `source`
- * is a later state. Both have the same history up to position `shared`.
+ * Finds the shipped parcels of orders that the restore drops. `moment` is the market's state at the restore point, and
+ * `source` is a later state. `shared` is the last log position that both states have in common.
  */
 export async function findDroppedParcels(
   moment: ReplayedMarket,
@@ -89,8 +92,8 @@ export async function findDroppedParcels(
   const holds = new HoldOutcomes();
   const itemCount = moment.market.items.length;
   const imported = itemsToImport(moment.market);
-  // The highest item id that means the same item in both markets. In the restored market, a higher id either does not
-  // exist or belongs to a different item.
+  // The highest item id that means the same item in `moment` and in `source`. In the restored market, a higher id
+  // either does not exist or belongs to a different item.
   let lastSharedItem = itemCount + imported.length;
   for await (const row of readChangesAfter(source, shared)) {
     for (const change of row.changes) {
@@ -127,8 +130,8 @@ export async function findDroppedParcels(
 }
 
 /**
- * The locations from which units of the item were removed, other than by sale, between the restore point (`moment`) and
- * the later state (`source`).
+ * Returns the locations where the item's stock was reduced other than by orders. Compares the restore point (`moment`)
+ * with the later state (`source`).
  */
 function drainedLocations(moment: ReplayedMarket, source: ReplayedMarket, id: ItemId): readonly string[] {
   const item = moment.market.items[id - 1];
@@ -157,8 +160,9 @@ function unreturnedUnits(
 }
 
 /**
- * Returns the units of a carried-over parcel that could not be recorded on its order, because another market has
- * already shipped or cancelled those units of the order.
+ * A restore repeats later shipments on the orders that it keeps. That fails if the restored order's units are already
+ * shipped or cancelled. Returns the units that left the warehouse with such a shipment, but are not recorded on the
+ * order.
  */
 export async function findExcessParcel(
   restored: ReplayedMarket,

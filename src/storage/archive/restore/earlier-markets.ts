@@ -1,4 +1,7 @@
-/** Finds earlier markets in an archive that have sold units, which a new market with the same name would sell again. */
+/**
+ * Finds earlier markets in an archive that have already sold units. A new market with the same name would start with
+ * full stock, and sell those units again.
+ */
 
 import { ArchiveFailure } from "../objects/objects.ts";
 import { readCurrentMetadata } from "./find-market.ts";
@@ -9,13 +12,13 @@ import {
   summarizeMarket,
 } from "./market-summary.ts";
 
-/** Whether the market may have sold anything. Holds count as sales, because their payments may be in progress. */
+/** Whether the market may have sold anything. Holds count too, because their payments may be in progress. */
 export const mayHaveSold = ({ orders, isExact, hasHolds = false }: MarketSummary): boolean =>
   orders > 0 || hasHolds || !isExact;
 
 /**
- * Summarises the folder's market. Returns `undefined` if the market certainly has another name, or the folder is empty.
- * Throws `ArchiveFailure` if not even the name can be read.
+ * Summarises the market that is archived in `folder`. Returns `undefined` if the folder is empty, or its market is
+ * certainly not called `name`. Throws `ArchiveFailure` if not even the market's name can be read.
  */
 export async function summarizeIfNameMatches(
   folder: MarketFolder,
@@ -34,9 +37,9 @@ export async function summarizeIfNameMatches(
 }
 
 /**
- * Returns the market that has replaced all the others: it came from a restore, and began after all others had ended.
- * Returns `undefined` if the operator must choose, for example between a market and a trial restore that ran at the
- * same time.
+ * Among archived markets with the same name, returns the one that has replaced all others: it was created by a restore
+ * after all others had stopped. Returns `undefined` if that is unclear and the operator must choose, for example if a
+ * trial restore ran beside the real market.
  */
 export function findSuccessorMarket(markets: readonly MarketSummary[]): MarketSummary | undefined {
   const candidates = markets.some(mayHaveSold)

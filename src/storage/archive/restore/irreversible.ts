@@ -1,4 +1,7 @@
-/** Says which changes have effects outside the market. A market that loses such changes may sell, ship or pay twice. */
+/**
+ * Defines which changes have effects outside the market, such as orders and shipments. A market that loses such changes
+ * in a restore may sell, ship or pay twice.
+ */
 
 import { carriedKinds } from "../../../app/carried-changes.ts";
 import { type JournalChange, schema } from "../../../app/schema.ts";
@@ -16,12 +19,15 @@ const irreversibleKinds = new Set<string>([
   ...schema.features.flatMap(({ rewind }) => rewind?.final?.map(({ change }) => change.name) ?? []),
 ]);
 
-/** Whether a change has effects outside the market. A hold does, because its payment may be in progress. */
+/**
+ * Whether a change has effects outside the market, which a restore cannot undo. Making a hold counts, because the buyer
+ * may already be paying.
+ */
 export const isIrreversible = ({ kind }: AnyChange): boolean => irreversibleKinds.has(kind);
 
 /**
- * Whether this row of the change feed was added by a restore. Such a row only repeats a change that a related market
- * made.
+ * Whether this row of the change feed was added by a restore. Such a row is not a new change: it repeats one that an
+ * earlier copy of the market made.
  */
 export const isFromRestore = ({ changes }: ChangeRow<JournalChange>): boolean =>
   changes.some(

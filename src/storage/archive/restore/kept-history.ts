@@ -33,8 +33,8 @@ export interface HistoryReadOptions extends ScratchOptions {
   readonly undo?: ReadonlySet<string>;
   readonly dropped?: DroppedHistorySink;
   /**
-   * Called during a point-in-time restore, while the directory `scratch` still holds the closed database of the
-   * archive's newest state. `moment` is the market at the restore point.
+   * Lets the caller of a point-in-time restore read the archive's newest state. It is called while that state's closed
+   * database is still in the directory `scratch`. `moment` is the market at the restore point.
    */
   onNewest?(moment: ReplayedMarket): void;
 }
@@ -48,11 +48,11 @@ export interface KeptHistory extends DroppedShipping {
   readonly commands: readonly AnyCommand[];
   readonly changes: readonly LaterChange[];
   /**
-   * The original positions of the changes that the operator has chosen to drop. Copies of those changes in other
-   * markets are dropped too.
+   * The changes that the operator has chosen not to carry over to the restored market, by the log position at which
+   * they were first made. If earlier restores copied them to other markets, those copies are dropped too.
    */
   readonly dismissed?: readonly number[];
-  /** The ranges of positions that were read from this history. */
+  /** The ranges of log positions that the restore has examined in this market's history. */
   readonly branches: HistoryBranches;
   /**
    * The client requests found after a damaged part of the archive, whose outcomes are unknown. Present only if the
@@ -81,8 +81,9 @@ async function readKeptHistory(
 }
 
 /**
- * Reads what the restore must keep from a related market: one that descends from the same original. If that market
- * cannot be read, this warns and returns `undefined`, so that the restore can continue.
+ * Reads the later changes and shipments that a restore must keep from a related market. Markets are related if restores
+ * derived them from the same original. If the market cannot be read, this warns and returns `undefined`, so that the
+ * restore can continue.
  */
 export function readRelatedMarketHistory(
   reading: HistoryReadOptions,
@@ -105,12 +106,12 @@ export function readRelatedMarketHistory(
         ? ` Its shipments are applied too, and so are its refunds and cancellations of this market's orders. If it was only a trial, restore again with --undo ${id}.`
         : "";
     reading.warn(
-      `${location} descends from the same market. The restored market skips its order numbers and item ids, and its refused payments${readable} are kept, but its orders and erasures are neither restored nor listed.${carried}`,
+      `${location} is another copy of the same market. The restored market skips that copy's order numbers and item ids, and keeps its refused payments${readable}. The copy's orders and erasures are neither restored nor listed.${carried}`,
     );
     return { ...read, dismissed, commands: await collectIrreversibleCommands(moment, end, shared) };
   }).catch((error: Error) => {
     reading.warn(
-      `${location} is related to this market, but cannot be read (${error.message}). Its order numbers may be used again, and its shipments and refunds are unknown.`,
+      `${location} is another copy of the same market, but cannot be read (${error.message}). Its order numbers may be used again, and its shipments and refunds are unknown.`,
     );
     return undefined;
   });
@@ -128,7 +129,8 @@ export function readHistoryAfterRestorePoint(
         `The archive cannot be read beyond ${isoTime(end.atMs)}: ${end.problem}. Later orders are not listed, and their units are on sale again. Later shipments, refunds and changes to access settings and API keys are lost. Check all of these.`,
       );
     }
-    // Read the history before calling `collectProtectingCommands`, because that modifies `end` by applying erasures to it.
+    // `collectProtectingCommands` erases customers' data from the state `end`, so the history must be read from that
+    // state first.
     const read = await readKeptHistory(source, moment, end);
     const { commands, isComplete } = await collectProtectingCommands(source, moment, end, dropped);
     if (!isComplete)

@@ -1,9 +1,9 @@
 /**
- * Finds the changes that a restore must carry over: those that an archived market made, after the restore point, to
- * orders that the restored market keeps.
+ * Finds the changes that a restore must repeat in the restored market. These are changes, such as shipments, that an
+ * archived market made after the restore point to orders that the restore keeps.
  *
- * A change is identified by its *origin*: the position at which it first happened. Each restore continues at a range of
- * positions that no related market uses. So origins are unique among related markets, and a cause has a lower origin
+ * A change is identified by its *origin*: the log position at which it first happened. Every restored market uses its
+ * own range of positions. So origins are unique among markets restored from one another, and a cause has a lower origin
  * than its effect.
  */
 
@@ -30,9 +30,12 @@ export interface LaterChange {
   readonly origin: Position;
   readonly row: ChangeRow<JournalChange>;
   readonly change: CarriedChange;
-  /** The state of the changed order, at the end of the history in which this change was found. */
+  /** The final state of the changed order, in the archived market where this change was found. */
   readonly source: OrderState;
-  /** The original position of the earlier change that this change refers to, if there is one. */
+  /**
+   * If this change refers to an earlier one, as undoing a shipment does, the log position at which that earlier change
+   * first happened.
+   */
   readonly target: Position | undefined;
   readonly location: Location | undefined;
   readonly request?: KeyedRequest | undefined;
@@ -43,8 +46,8 @@ export interface UncarriedChange {
   readonly order: OrderNumber;
   readonly atMs: number;
   /**
-   * The kind of the change. For a request found after a damaged part of the archive, this is the kind of the command
-   * instead.
+   * The kind of the change. If the request lies beyond a damaged part of the archive, its effect is unknown, so this is
+   * the kind of its command instead.
    */
   readonly kind: string;
   readonly reason:
@@ -81,8 +84,9 @@ export async function orderSurvivesRestore(moment: ReplayedMarket, { order }: Or
 }
 
 /**
- * Finds the changes that `source` made after position `shared` to orders that exist at the restore point (`moment`). Up
- * to `shared`, both have the same history.
+ * Finds the changes that a restore would undo: those that the `source` market made to orders that already existed at
+ * the restore point. `moment` is the market at that point. The search starts after `shared`, the last position that
+ * both markets have in common.
  */
 export async function findLaterChanges(
   moment: ReplayedMarket,
@@ -110,8 +114,8 @@ export async function findLaterChanges(
 }
 
 /**
- * Lists the archived requests after `end`, where damage stopped the replay, that may have changed orders of the
- * restored market. Their outcomes are unknown.
+ * The replay of a damaged archive stops at `end`. This lists the archived requests beyond that point that may have
+ * changed orders of the restored market. Whether they succeeded is unknown.
  */
 export async function findRequestsBeyondDamage(
   moment: ReplayedMarket,

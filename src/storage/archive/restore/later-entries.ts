@@ -8,7 +8,10 @@ import { lastArchivedIndex } from "../maintenance/inventory.ts";
 import { readSegments } from "../maintenance/read-segments.ts";
 import type { ArchivedMarket } from "./replay.ts";
 
-/** Yields each entry that has commands. For each unreadable range, it yields the number of entries in that range. */
+/**
+ * Yields each archived log entry that contains commands. Where a range of entries cannot be read, it yields their count
+ * instead.
+ */
 export async function* readEntriesAfter(
   { objects, inventory }: ArchivedMarket,
   after: number,

@@ -20,8 +20,8 @@ import type { NewestState } from "./newest-state.ts";
 import { type ArchivedMarket, replayArchive } from "./replay.ts";
 
 /**
- * How much of an archive may be read for a replay in memory, which counts the orders placed after the full copy. For
- * scale, an idle market writes 1,440 segments a day.
+ * To count the orders placed after the newest full copy, the summary replays the archive in memory. These limits bound
+ * how much that replay may read. For scale, an idle market writes 1,440 segments (objects) a day.
  */
 const replayLimits = { bytesMax: 2 * 1024 * 1024, objectsMax: 2_000 } as const;
 
@@ -139,8 +139,8 @@ export function describeOrderCount({ orders, isExact, hasHolds }: MarketSummary)
 }
 
 /**
- * Describes whether a market was created new or restored, and from which parent. The parent is the market with the same
- * list of restorations except for the last. If several markets match, none is named.
+ * Says whether a market was created new or was restored, and if restored, from which market in `all`. The parent is
+ * recognised by having the same history of restores, minus the last one. If several markets match, no parent is named.
  */
 function describeMarketOrigin({ name, restorations }: MarketSummary, all: readonly MarketSummary[]): string {
   if (restorations === undefined) return "no usable full copy";

@@ -20,8 +20,8 @@ export interface RelatedMarket extends ArchivedMarket {
   readonly location: string;
   readonly restorations: readonly Restoration[];
   /**
-   * The operator has accepted losing this related market's changes up to this Unix time, and may have re-entered them
-   * by hand.
+   * Changes that this related market made up to this Unix time must not be re-applied. The operator has accepted losing
+   * them, and may have re-entered them by hand.
    */
   readonly dismissedUntilMs: number;
   /** The position up to which this market and the market being restored have the same history. */
@@ -29,9 +29,11 @@ export interface RelatedMarket extends ArchivedMarket {
 }
 
 /**
- * Finds the related markets in the folders beside `location`, the argument of `restore`. Returns none unless `location`
- * is one market's folder. `accepted` has, for each cluster id, the log index up to which the operator has accepted
- * losing its sales (shipping/accepted.ts).
+ * Finds the archived markets that descend from the same original as the market to be restored. They are searched in the
+ * folders beside `location`, the argument of `restore`. Returns none unless `location` is one market's folder.
+ *
+ * `accepted` maps a market's cluster id to the log index up to which the operator has accepted losing that market's
+ * sales (shipping/accepted.ts).
  */
 export async function findRelatedMarkets(
   location: string,
@@ -74,8 +76,8 @@ async function openIfRelated(
   if (other === undefined || shared === undefined) return [];
   const inventory = await listArchiveInventory(folder.objects);
   const ends = [...inventory.copies, ...inventory.segments.map(({ last, atMs }) => ({ index: last, atMs }))];
-  // A restore before version 0.5 did not record how far it had read other markets. Assume that it read everything
-  // archived before the time of that restore.
+  // Each restore records how far it has read the archives of related markets, but versions before 0.5 did not. Assume
+  // that such a restore read everything that was archived before it ran.
   const unrecorded = own.restorations.findLast(({ accepted }) => accepted === undefined);
   const sinceMs = unrecorded === undefined ? 0 : restoredAtMs(unrecorded);
   const wasRead =

@@ -38,7 +38,7 @@ export interface ReplayedMarket {
   readonly store: Store;
   /** The last entry that was applied. */
   last: EntryId;
-  /** The time up to which this state is known to include every change, in Unix milliseconds. */
+  /** The replayed state is known to include every change up to this time, in Unix milliseconds. */
   atMs: number;
 }
 
@@ -54,8 +54,8 @@ export async function findIntactCopy(
   for (const copy of inventory.copies.filter(({ atMs }) => atMs <= untilMs).reverse()) {
     try {
       const backup = await checkBackup(openCopyAsFile(objects, copy));
-      // Check the market's own time too: `atMs` comes from the host that wrote the copy, whose clock may have been
-      // behind the leader's.
+      // Check the time inside the copied state too. `copy.atMs` comes from the clock of the host that wrote the copy,
+      // which may have been behind the leader's.
       if (backup.state.counters.time <= untilMs) return { copy, backup };
     } catch (error) {
       if (!(error instanceof BackupDamaged)) throw error;
@@ -91,8 +91,8 @@ export async function replayArchive(
     if (problem !== undefined) return { ...replayed, problem };
     if (!isSound)
       return { ...replayed, atMs, problem: `the state after ${read.segment.key} does not match its hash` };
-    // Stop at exactly `untilMs`. The next segment may have entries with the same timestamp, but a restore to this time
-    // must not depend on it.
+    // Stop as soon as the replay reaches `untilMs`. The next segment may have more entries with that same timestamp,
+    // but it is not read, so that the restore does not depend on it.
     if (isCut || replayed.atMs === untilMs) return { ...replayed, atMs: untilMs };
   }
   const missing = replayed.last.index + 1;
@@ -102,8 +102,8 @@ export async function replayArchive(
 }
 
 /**
- * Applies a segment's entries up to the time `untilMs`. Later entries are applied only to a copy of the market, so that
- * the segment's state hash can still be verified.
+ * Applies a segment's entries to `replayed`, up to the time `untilMs`. The segment's later entries are applied to a
+ * throwaway copy of the market, so that the state hash at the segment's end can still be verified.
  */
 async function applySegment(
   replayed: ReplayedMarket,
@@ -127,7 +127,8 @@ async function applySegment(
     } catch (error) {
       if (beyond !== undefined) return { isSound: true, isCut: true };
       replayed.atMs = Math.min(replayed.atMs, batch.at - 1);
-      // This is unexpected: an entry is archived only after a replica has applied it.
+      // Applying the entry threw an error. That should not happen, because an entry is archived only after a replica
+      // has applied it.
       const problem = `${new EntryError(id.index, batch.commands, error).message}. The version that wrote the archive can apply it`;
       return { isSound: false, isCut: true, problem };
     }
@@ -145,8 +146,10 @@ async function applySegment(
 }
 
 /**
- * Applies a batch to the replayed market as its next log entry. `body` overrides the hash of the request body that is
- * stored with the reply. Only a restore may pass it, because no replica replays a restore's entries.
+ * Applies a batch of commands to the replayed market as its next log entry.
+ *
+ * `body` replaces the request-body hash that is stored with the reply. Only a restore may pass it: a replica that
+ * applied the entry would compute another hash, but no replica applies a restore's entries.
  */
 export async function appendEntry(
   replayed: ReplayedMarket,

@@ -41,8 +41,8 @@ export interface ArchiveRestoreOptions extends HistoryReadOptions {
   readonly untilMs: number;
   readonly relatives?: readonly RelatedMarket[];
   /**
-   * For each other market, the log index up to which the archived market's operator has accepted losing its sales
-   * (shipping/accepted.ts).
+   * Losses that the archived market's operator has already accepted (shipping/accepted.ts). For each other market, it
+   * gives the log index up to which that market's sales may be lost.
    */
   readonly accepted?: Readonly<Record<string, number>>;
 }
@@ -66,7 +66,10 @@ export async function findStartingCopy({
   );
 }
 
-/** Replays the archive up to the requested time. Throws `CommandFailure` if a gap or damage comes first. */
+/**
+ * Replays the archive up to the requested time. Throws `CommandFailure` if the archive has a gap or is damaged before
+ * that time.
+ */
 export async function replayToRestorePoint(
   { archive, untilMs }: ArchiveRestoreOptions,
   copy: IntactCopy,
@@ -87,13 +90,16 @@ export async function replayToRestorePoint(
 export interface ArchiveRestoreResult extends FilledStoreState {
   readonly atMs: number;
   /**
-   * The kinds of the commands that the restore added to protect the market, such as erasures and skips of used order
-   * numbers.
+   * The kinds of the extra commands that the restore applied so that certain later effects are kept, such as customer
+   * erasures and the use of order numbers.
    */
   readonly kept: readonly string[];
   readonly carried: CarryOverSummary;
   readonly writtenOff: WriteOffResult;
-  /** Whether the source market and all related markets could be read to the ends of their archives. */
+  /**
+   * Whether every archive that the restore consulted could be read to its end: that of the source market, and those of
+   * markets related to it by earlier restores.
+   */
   readonly isComplete: boolean;
 }
 
@@ -119,7 +125,8 @@ export async function fillFromArchive(
   await store.flush();
   await (await store.beginCopy()).install(moment.last.index, moment.last.term, state);
   const restored = { ...moment, market: restoreMarket(state) };
-  // End any open import first: it locks the stock, and its items must get their ids before the restore skips ids.
+  // End any unfinished item import first. It locks the stock, and its new items must get their ids before the next step
+  // skips the ids that the lost history had used.
   if (histories.length > 0) await runAllAsRestorer(restored, endImport(restored.market));
   await applyProtectingCommands(restored, commands);
   const corrections = await applyCorrections(restored, histories, known, restore.undo ?? new Set());
@@ -136,8 +143,9 @@ export async function fillFromArchive(
 }
 
 /**
- * Applies the shipments, refunds and other order changes from the dropped histories, except those at positions that
- * `known` says were already handled. `undo` is passed on to `carryOverChanges`.
+ * Repeats in the restored market the shipments, refunds and other order changes from the histories that the restore
+ * drops. It skips changes at the positions in `known`, which an earlier restore has handled, and those that the
+ * operator listed in `undo`.
  */
 async function applyCorrections(
   restored: ReplayedMarket,
@@ -157,13 +165,14 @@ async function applyCorrections(
     .filter(({ order, isCancelled }) => !isCancelled && !undo.has("fulfillments") && !undo.has(`${order}`));
   const abandonedHolds = histories.flatMap((history) => history.abandonedHolds);
   const beyondDamage = histories.flatMap((history) => history.beyondDamage ?? []);
-  // Pause offers to waiting lists, so that they do not take freed units that are needed for writing off shipped
-  // parcels. The market makes any postponed offers when it starts.
+  // The restore must write off units that were shipped for dropped orders, and frees reserved units for that. Pause
+  // offers meanwhile, so that waiting lists do not take those units. The market makes any postponed offers when it
+  // starts.
   const pausesOffers = later.length + parcels.length > 0 && mayMakeOffers(restored.market);
   if (pausesOffers) await runAsRestorer(restored, { kind: "set-offers", isPaused: true });
   const outcomes = await carryOverChanges(restored, later, undo);
-  // Write off parcels only after the carry-over, because a dropped order may have bought units that a carried-over
-  // cancellation frees.
+  // Write off the shipped units of dropped orders only now, after later cancellations were repeated. A dropped order
+  // may have bought units that such a cancellation frees.
   const writtenOff = await writeOffParcels(restored, { parcels, abandonedHolds }, outcomes);
   if (pausesOffers) await runAsRestorer(restored, { kind: "set-offers", isPaused: false });
   await refuseShippedRequests(restored, parcels);
@@ -175,8 +184,9 @@ async function applyCorrections(
 }
 
 /**
- * Reads the histories that the restore drops: the source market's after the restore point, and those of related
- * markets. The result's `accepted` is explained at `Restoration`.
+ * Reads the changes that the restore drops: the source market's after the restore point, and those of markets related
+ * to it by earlier restores. In the result, `accepted` says up to which log index each market is accounted for (see
+ * `Restoration`).
  */
 async function readDroppedHistories(
   restore: ArchiveRestoreOptions,
@@ -195,8 +205,8 @@ async function readDroppedHistories(
   for (const relative of relatives) {
     const history = await readRelatedMarketHistory(restore, moment, relative);
     read.push(history);
-    // If a related market began after the restore point, the operator has chosen to drop all its sales. Record their
-    // loss as accepted.
+    // A related market was created by an earlier restore. If that happened after the restore point, the operator has
+    // implicitly chosen to drop all its sales, so record their loss as accepted.
     if (isWhole(history) && relative.restorations.some((each) => restoredAtMs(each) > untilMs))
       accepted[relative.id] = lastArchivedIndex(relative.inventory);
   }

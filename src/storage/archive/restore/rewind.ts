@@ -1,7 +1,8 @@
 /**
- * Collects and applies the commands that a restore keeps from the history it drops: those that protect the market or
- * its customers, such as erasures. Each feature declares its own in `Feature.rewind`. They are applied together with
- * the commands that skip used order numbers and item ids (used-numbers.ts).
+ * A restore drops the history after its restore point, but must repeat the commands that protect the market or its
+ * customers, such as erasures. This module collects and applies them. Each feature declares its own in
+ * `Feature.rewind`. They are applied together with the commands that skip used order numbers and item ids
+ * (used-numbers.ts).
  */
 
 import { type Command, readChangeRow, requiredRules, schema } from "../../../app/schema.ts";
@@ -27,7 +28,7 @@ const finalChangeHandlers = new Map(
 
 /** Receives the changes and commands that a restore drops, oldest first. */
 export interface DroppedHistorySink {
-  /** Receives the encoded rows of one page of the change feed (`ChangesPage`). */
+  /** Receives one page of the dropped changes, encoded as in `ChangesPage`. */
   changes(rows: Uint8Array): void;
   /**
    * Receives a client's command that does not appear in the change feed. `isReplayed` is false if the command comes
@@ -40,9 +41,9 @@ const commandsToRepeat = (market: Market, command: AnyCommand): readonly AnyComm
   featureRewinds.flatMap(({ repeat }) => repeat?.(market, command) ?? []);
 
 /**
- * Collects the commands from after the restore point that must be repeated because they protect the market or its
- * customers. In the result, `isComplete` says whether all later entries could be read. Erasures found after a damaged
- * part of the archive are also applied to `newest`.
+ * Collects the commands from after the restore point that the restored market must repeat, because they protect it or
+ * its customers, as erasures do. In the result, `isComplete` says whether all later entries could be read. Erasures
+ * found after a damaged part of the archive are also applied to `newest`, the replay of the newest state.
  */
 export async function collectProtectingCommands(
   archive: ArchivedMarket,
@@ -68,8 +69,8 @@ export async function collectProtectingCommands(
         dropped?.command(command, entry.at, isReplayed);
     }
   }
-  // Add the commands for irreversible changes after the erasures, because the erasures do not apply to the rows that
-  // those commands create.
+  // Now add the commands that repeat irreversible changes, such as refused payments. They must come after the customer
+  // erasures collected above, which must not affect the rows that these commands create.
   for await (const rows of readChangePages(newest.store, { after: market.position, through })) {
     dropped?.changes(rows);
     commands.push(...(await commandsForFinalChanges(moment, decodeChanges(rows))));
@@ -85,8 +86,9 @@ export const itemsHiddenLater = (moment: Market, newest: Market): readonly strin
   });
 
 /**
- * Returns commands that repeat the irreversible changes, such as refused payments, that a related market made after a
- * position. Customer data is removed from them, because another market may have erased those customers.
+ * Returns commands that repeat the irreversible changes, such as refused payments, that the market `relative` made
+ * after the position `after`. The commands omit customers' data, because another market may have erased those
+ * customers.
  */
 export async function collectIrreversibleCommands(
   moment: ReplayedMarket,
@@ -136,7 +138,7 @@ async function adoptRules(restored: ReplayedMarket, version: number): Promise<vo
 interface RestorerOptions {
   /** The command's time. The default is the time of the restore point, so that no scheduled sale begins or ends. */
   readonly at?: number;
-  /** The version of the rules to adopt first. */
+  /** The rules version to which the market is upgraded before the command runs. */
   readonly rules?: number;
   /** The hash of the original request's body, to be stored with the reply (see `appendEntry`). */
   readonly body?: Hash128 | undefined;

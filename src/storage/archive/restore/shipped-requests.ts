@@ -8,8 +8,8 @@ import type { ReplayedMarket } from "./replay.ts";
 import { runAsRestorer } from "./rewind.ts";
 
 /**
- * Records the requests of the shipped, dropped orders as refused. If an idempotency key already has a stored reply,
- * that reply stays.
+ * Handles orders that were shipped, but that the restore drops. It stores a refusal for each order's request, so that a
+ * retry does not place the order again. If the request's idempotency key already has a stored reply, that reply stays.
  */
 export async function refuseShippedRequests(
   restored: ReplayedMarket,

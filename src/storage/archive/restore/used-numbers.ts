@@ -1,6 +1,6 @@
 /**
- * Finds the order numbers and item ids that a restored market must not assign again. Other ids need no such care: they
- * are random, or are positions, which a restore advances anyway (restored-state.ts).
+ * Finds the order numbers and item ids that a restored market must not assign again. Other ids cannot be reused by
+ * accident: they are either random, or log positions, and a restore skips ahead to a new position (restored-state.ts).
  */
 
 import { type Command, schema } from "../../../app/schema.ts";
@@ -12,21 +12,24 @@ import { smallWork, workPerTurn } from "../../../market/values/work.ts";
 import { readEntriesAfter } from "./later-entries.ts";
 import type { ArchivedMarket, ReplayedMarket } from "./replay.ts";
 
-/** The most orders that one log entry can hold, given the leader's limit on the work per entry. */
+/**
+ * The most orders that one log entry can hold. It follows from the leader's limit on an entry's estimated processing
+ * cost.
+ */
 const ordersPerEntryMax = workPerTurn / smallWork;
 /**
- * The cap on the number of orders that all unreadable log entries together are assumed to contain. The index of orders
- * needs order numbers below 2^32.
+ * A restore skips the order numbers that unreadable log entries may have used. This is the most that it skips for all
+ * such entries together, because the index of orders needs order numbers below 2^32.
  */
 const unreadOrdersMax = 100_000_000;
 /**
- * A restore reserves dropped item ids by adding retired placeholder items. It fills at most this fraction of the
- * market's item limit, to leave room for new items.
+ * The fraction of the market's item limit that a restore may fill with placeholder items; the rest stays free for new
+ * items. The placeholders keep the ids of the items that the restore dropped from being reused.
  */
 const itemLimitShareMax = 0.9;
 /**
- * How many item ids one `skip-items` command may skip. All changes of one command must fit on one page of the change
- * feed.
+ * The most item ids that one `skip-items` command may mark as used. The limit ensures that the command's changes fit on
+ * one page of the change feed.
  */
 const itemsPerSkipCommand = 500;
 
@@ -36,8 +39,8 @@ export interface UsedNumbers {
 }
 
 /**
- * Finds the order numbers and item ids that the archived market has assigned. `end` is the last state that could be
- * replayed; every later command is assumed to have succeeded.
+ * Finds the order numbers and item ids that the archived market has assigned. `end` is the newest state that could be
+ * rebuilt from the archive. Commands after it cannot be replayed, so each is assumed to have succeeded.
  */
 export async function findUsedNumbers(archive: ArchivedMarket, end: ReplayedMarket): Promise<UsedNumbers> {
   let nextOrder: number = newOrderNumber(end.market);

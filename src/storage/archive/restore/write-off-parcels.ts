@@ -10,8 +10,9 @@
  * 4. orders whose cancellation or return the operator wanted to undo;
  * 5. any other hold, the newest first.
  *
- * If source 3, 4 or 5 is needed, the operator is warned. A delivery of stock after the restore point may explain such a
- * shortage. It is not repeated, because it may be the very mistake that the restore undoes.
+ * If source 3, 4 or 5 is needed, the operator is warned. The shortage may be due to stock that was added after the
+ * restore point. The restore does not add that stock again, because adding it may be the very mistake that the operator
+ * wants to undo.
  */
 
 import {
@@ -53,13 +54,16 @@ interface PendingWriteOff extends ShippedUnits {
 interface ReleasableUnits {
   readonly id: ItemId;
   readonly location?: string;
-  /** Frees the units. A second call does nothing. */
+  /** Returns the units to the free stock. A second call does nothing. */
   release(): Promise<void>;
 }
 
 /**
- * Removes the units of dropped parcels from the restored stock. The caller must have paused offers to waiting lists. If
- * a change that the operator wanted to undo has to be applied after all, its entry in `outcomes` is updated.
+ * A point-in-time restore drops the orders placed after its time, but some of their parcels have really been shipped.
+ * This removes the units of those parcels from the restored stock. The caller must have paused offers to waiting lists.
+ *
+ * To find enough units, it may have to apply a change that the operator wanted to undo. It then updates that change's
+ * entry in `outcomes`.
  */
 export async function writeOffParcels(
   restored: ReplayedMarket,
@@ -118,8 +122,8 @@ export async function writeOffParcels(
 }
 
 /**
- * Writes off free units at `locations`. While units are still missing, it releases the last of the `reserves` (holds or
- * orders), and tries again.
+ * Writes off the units of `shortage` from the free stock at `locations`. If that is not enough, it frees more units by
+ * releasing the holds or orders in `reserves` one at a time, last first.
  */
 async function coverShortage(
   restored: ReplayedMarket,
@@ -167,8 +171,8 @@ const releasableHeldUnits = (
   holds.flatMap((hold) => partsOf(hold.lines).map((part) => ({ ...part, release: () => end(hold) })));
 
 /**
- * Lists the units that could be freed by applying the changes that the operator chose to undo. The list is used from
- * its end, so the oldest change is placed last.
+ * Lists the units that could be freed by reapplying changes, such as cancellations, that the operator left out of the
+ * restore with `--undo`. The oldest change comes last, because the caller takes from the end of the list.
  */
 function unitsOfUndoneChanges(restored: ReplayedMarket, outcomes: CarryOutcomes): readonly ReleasableUnits[] {
   const redo = async (later: LaterChange): Promise<void> => {

@@ -1,6 +1,7 @@
 /**
- * Records in a market's archive folder that its operator has accepted losing another market's sales, up to a log index.
- * Each record is an empty object whose name carries the data, so hosts never overwrite each other's records.
+ * A restore may drop sales that another market in the same archive has made. This file records that the operator has
+ * accepted that loss, up to a log index of the other market. Each record is an empty object whose name carries the
+ * data, so hosts never overwrite each other's records.
  */
 import { listKeys, type MarketObjects } from "../objects/objects.ts";
 
@@ -8,8 +9,8 @@ export const writeAcceptedLoss = (objects: MarketObjects, cluster: string, index
   objects.put(`accepted/${cluster}-${index}`, new Uint8Array());
 
 /**
- * Reads, for each other market's cluster id, the highest log index up to which the operator has accepted losing its
- * sales.
+ * Reads the operator's accepted losses. For each other market's cluster id, returns the log index up to which the
+ * operator has accepted losing that market's sales.
  */
 export async function readAcceptedLosses(objects: MarketObjects): Promise<Record<string, number>> {
   const accepted: Record<string, number> = {};

@@ -1,6 +1,6 @@
 /**
- * Runs archiving within an order replica. It combines the log shipper, the maintenance schedule and the host's local
- * notes about the archive, and reports their status.
+ * Runs archiving within an order replica, and reports its status. It combines the log shipper, the maintenance
+ * schedule, and the notes about the archive that this host keeps on its own disk.
  */
 import {
   type ArchiveConfig,
@@ -40,8 +40,8 @@ interface LagNote {
 }
 
 /**
- * The replica that owns an `Archiver` must call `shipper.poll`, `maintain` and `syncNotes` several times a second. None
- * of them ever rejects.
+ * Runs one replica's share of archiving. The replica must call `shipper.poll`, `maintain` and `syncNotes` several times
+ * a second. None of them ever rejects.
  */
 export class Archiver {
   readonly shipper: Shipper;
@@ -101,8 +101,8 @@ export class Archiver {
     if (damaged !== undefined && damaged !== this.#reportedDamage)
       warn(`The archive ${this.#location} has a damaged file: ${damaged}.`);
     this.#reportedDamage = damaged;
-    // After a new full copy, archive the log at once: the times just before the copy cannot be restored until the
-    // archived log reaches it.
+    // After a new full copy of the market, archive the log at once. Until the archived log reaches the copy, no restore
+    // to a time shortly before the copy is possible.
     if (fullCopyAtMs !== this.#lastSeenCopyAtMs) this.shipper.skipDelay();
     this.#lastSeenCopyAtMs = fullCopyAtMs;
     // Run maintenance only once the archive is known to match this replica's log. A full copy from a diverged history
@@ -111,8 +111,8 @@ export class Archiver {
   }
 
   /**
-   * Reads the warnings and requests that this host's other processes have left in the local notes, and saves the
-   * archive's lag for the next start.
+   * Reads the notes that this host's other processes have left on disk: warnings about the archive, and requests for a
+   * full copy. Also saves there how far the archive is behind, for the next start.
    */
   async syncNotes(): Promise<void> {
     const { notes, now } = this.#ports;
@@ -162,7 +162,10 @@ export class Archiver {
     this.#savedLag = lag;
   }
 
-  /** Saves the archive's lag in a local note for the next start, unless the lag is at most `usualMs`. */
+  /**
+   * Saves in a local file how far the archive is behind the log, so that the lag is still known after a restart. A lag
+   * of at most `usualMs` is normal, and is not saved.
+   */
   async #saveLag(usualMs: number): Promise<void> {
     await this.#savedLagLoaded;
     const { notes } = this.#ports;

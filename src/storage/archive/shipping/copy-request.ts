@@ -1,6 +1,7 @@
 /**
- * An operator's request for a full copy. `bazaar archive copy` writes it as a local note for the replicas on its host,
- * and maintenance deletes the note when the copy is complete.
+ * Stores an operator's request to write a full copy of the market into the archive. `bazaar archive copy` saves the
+ * request as a marker file, which the replicas on that host see. Archive maintenance deletes the marker when the copy
+ * is complete.
  */
 import { getIfPresent, type MarketObjects } from "../objects/objects.ts";
 

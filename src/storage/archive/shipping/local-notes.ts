@@ -22,7 +22,10 @@ export async function deleteArchiveNotes(data: string): Promise<void> {
   for (const key of await listKeys(notes, "")) await notes.delete(key);
 }
 
-/** Reads a note. Returns `undefined` if it is missing or damaged. */
+/**
+ * Reads one of the small JSON files in which a host keeps notes about its archive. Returns `undefined` if it is missing
+ * or damaged.
+ */
 export async function readNote<Note>(notes: MarketObjects, key: string): Promise<Note | undefined> {
   try {
     return JSON.parse(Buffer.from(await notes.get(key)).toString()) ?? undefined;
@@ -35,7 +38,7 @@ export async function readNote<Note>(notes: MarketObjects, key: string): Promise
 export const writeNote = (notes: MarketObjects, key: string, note: unknown): Promise<void> =>
   notes.put(key, Buffer.from(JSON.stringify(note)));
 
-/** Records the losses that the operator has acknowledged, replacing the previous record. */
+/** Records which gaps and damage in the archive the operator has acknowledged, replacing the previous record. */
 export const acknowledgeLosses = (notes: MarketObjects, losses: ArchiveLosses): Promise<void> =>
   writeNote(notes, lossesNoteKey, losses);
 
@@ -63,7 +66,8 @@ export async function acknowledgeWarnings(notes: MarketObjects): Promise<readonl
 }
 
 /**
- * Reads the archive warnings that the operator has not acknowledged yet, in a map by the key of each warning's note.
+ * Reads the archive warnings that the operator has not acknowledged yet, keyed by the name of the file that stores
+ * each.
  */
 export async function readStandingWarnings(
   notes: MarketObjects,

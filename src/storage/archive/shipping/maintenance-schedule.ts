@@ -6,7 +6,10 @@ import { randomUUID } from "node:crypto";
 import { type ArchiveSurvey, maintenanceEveryMs } from "../../../protocol/archive.ts";
 
 const maintenanceTimings = {
-  /** The shortest and longest pause between runs while the archive cannot be restored. The pause doubles each time. */
+  /**
+   * The shortest and longest pause between maintenance runs while the archive is not in a restorable state. The pause
+   * doubles after each run.
+   */
   retryMs: [2_000, 60_000],
   /** A follower waits this long, so that the leader runs maintenance first. */
   followerMs: 4_000,
@@ -18,8 +21,8 @@ export interface MaintenanceRun {
   /** The index of a log entry that the archive must include to count as restorable. */
   readonly through: number;
   /**
-   * A random id that identifies this replica in the archive's maintenance findings. It changes after a restart or a gap
-   * in the archive, because the replica can then no longer trust earlier findings.
+   * A random id that marks the archive checks made for this replica. It changes after a restart, or after a gap in the
+   * archive, so that the replica does not trust the results of earlier checks.
    */
   readonly surveyor: string;
   report(survey: ArchiveSurvey): void;
@@ -42,8 +45,8 @@ export class MaintenanceSchedule {
   #isCopyRequested = false;
   #recomparePauseMs: number = maintenanceTimings.retryMs[0];
   /**
-   * Whether some folder of the archive could not yet be compared with this host's data. Maintenance is then retried
-   * with exponential backoff.
+   * Whether the check for lost sales could not yet compare some folder of the archive with this host's data.
+   * Maintenance is then retried with exponential backoff.
    */
   hasUncomparedFolder = false;
   /** The archive's state as last reported by a maintenance run. */
@@ -102,7 +105,10 @@ export class MaintenanceSchedule {
       this.survey = { ...this.survey, isRestorable: false, surveyedAtMs: Date.now() };
   }
 
-  /** Records whether an operator is waiting for a full copy. */
+  /**
+   * Records whether an operator has requested a full copy of the market in the archive. A new request makes maintenance
+   * due at once.
+   */
   setCopyRequested(isRequested: boolean): void {
     if (isRequested && !this.#isCopyRequested) this.#nextRunMs = undefined;
     this.#isCopyRequested = isRequested;

@@ -117,7 +117,7 @@ test("followers archive nothing while the leader is archiving", async () => {
   );
 });
 
-test("while the archive fails, the log keeps unarchived entries up to its size limit; entries dropped beyond that are reported as a gap", async () => {
+test("while archiving fails, the log keeps unarchived entries up to a size limit, and reports a gap once it has to drop some", async () => {
   const group = new FakeReplicaGroup();
   const replica = group.startReplica(0);
   await group.run(3, replica);

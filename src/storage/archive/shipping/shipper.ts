@@ -36,7 +36,10 @@ import { ArchiveBacklog } from "./backlog.ts";
  * an idle market, they wait `tickMs` longer.
  */
 const shippingDelays = { leaderMs: 1_000, followerMs: 2_500, tickMs: 60_000 } as const;
-/** How often the leader and a follower list the archive, as long as the leader's writes to it succeed. */
+/**
+ * How often the leader and the followers list the archive's objects, as long as the leader's writes to the archive
+ * succeed.
+ */
 const listingIntervals = { leaderMs: 10_000, followerMs: 60_000 } as const;
 /**
  * The number of newest segments that the leader reports to followers. Also the most segments that a shipper verifies
@@ -51,8 +54,8 @@ const targetSegmentBytes = 2 * 1024 * 1024;
  */
 const startupSearchEntries = 10_000;
 /**
- * The most unarchived entries that the log retains. Bytes alone are not a sufficient limit, because an external log
- * engine's quota counts every entry, however small.
+ * The maximum number of log entries that are kept from compaction because they are not archived yet. A limit in bytes
+ * is not enough, because the quota of etcd or PostgreSQL counts every entry, however small.
  */
 const unarchivedEntriesMax = 500_000;
 
@@ -84,21 +87,23 @@ export class Shipper {
   readonly #commandBacklog = new ArchiveBacklog();
   readonly #tickBacklog = new ArchiveBacklog();
   /**
-   * The log index up to which entries are in the archive, or were skipped. Until the archive is first listed, this is
-   * the applied index at startup.
+   * The log index up to which entries have been archived or skipped. Until the archive has been listed once, it is the
+   * index of the last entry that was applied at startup.
    */
   #cursor: number;
-  /** The archived segment whose last entry has the index `#cursor`. */
+  /** The archived segment that ends at `#cursor`, the last archived log index. */
   #lastSegment: Segment | undefined;
   /**
-   * The newest segment known at the previous listing of the archive, or else the first segment written since then. If
-   * the next listing lacks this segment, the archive was emptied.
+   * A segment that the next listing of the archive must contain, or else the archive was emptied. It is the newest
+   * segment known at the previous listing or, if there was none, the first one written since.
    */
   #lastListedSegment: Segment | undefined;
-  /** Archived segments that come after the cursor, but are separated from it by missing entries. */
+  /**
+   * Archived segments that lie beyond a gap: some log entries between `#cursor` and these segments are not archived.
+   */
   #segmentsAfterGap: readonly Segment[] = [];
   #writtenKeys: readonly string[] = [];
-  /** The Raft term whose leader is known to write to the same storage as this replica. */
+  /** A Raft term whose leader is known to write its archive to the same directory or bucket as this replica. */
   #sharedStorageTerm: number | undefined;
   /** Entries up to this log index are archived at once, without the usual delay. */
   #urgentThrough = 0;
@@ -116,8 +121,8 @@ export class Shipper {
   }
 
   /**
-   * The log index up to which this shipper is finished. If the archive lacks an entry up to here, only a new full copy
-   * can repair that.
+   * The log index up to which entries have been archived or skipped. The shipper never goes back, so a gap before this
+   * index can be covered only by a new full copy of the market.
    */
   get cursor(): number {
     return this.#cursor;
@@ -147,7 +152,7 @@ export class Shipper {
     return this.#hasDiverged || isAhead ? divergedHistoryProblem : this.#failure?.message;
   }
 
-  /** Call this for each entry that the replica has applied. */
+  /** Notes that a log entry now waits to be archived. Call this for each entry that the replica has applied. */
   add(index: LogIndex, hasCommands: boolean): void {
     (hasCommands ? this.#commandBacklog : this.#tickBacklog).add(index, this.#host.now());
   }
@@ -158,8 +163,8 @@ export class Shipper {
   }
 
   /**
-   * Restores the lag from before this replica started: entries up to index `through` have already waited `lagMs` to be
-   * archived.
+   * Records that the log entries up to index `through` had already waited `lagMs` to be archived before this replica
+   * started, so that a restart does not reset the reported lag.
    */
   resumeLag(through: number, lagMs: number): void {
     this.#commandBacklog.prepend(through, this.#host.now() - lagMs);
@@ -173,7 +178,8 @@ export class Shipper {
     const { log, keptBytes } = this.#host;
     if (this.#hasDiverged || log.stats.bytes >= keptBytes || flushed - this.#cursor > unarchivedEntriesMax)
       return flushed;
-    // Keep the entry at the cursor too, so that its fingerprint can be compared with the archive.
+    // Keep the last archived entry (at `#cursor`) too, so that it can be compared with the archive to detect a diverged
+    // history.
     return logIndex(this.#hasFoundArchiveEnd ? Math.max(0, Math.min(flushed, this.#cursor - 1)) : 0);
   }
 
@@ -239,8 +245,8 @@ export class Shipper {
   }
 
   /**
-   * Moves the cursor past the segments that the leader says it has written. Lists the archive too, if that answer
-   * cannot be relied on or leaves overdue entries.
+   * Runs on a follower: asks the leader which segments it has archived, and advances `#cursor` past them. If the
+   * leader's answer cannot be relied on, or entries are still overdue for archiving, it lists the archive itself.
    */
   async #followLeader(): Promise<void> {
     const { log, now, writtenByLeader } = this.#host;
@@ -264,8 +270,8 @@ export class Shipper {
   }
 
   /**
-   * Lists the archive's newest segments, moves the cursor past them, and returns them. `readBack` has the object keys
-   * of segments that are already verified.
+   * Lists the archive's newest segments, advances `#cursor` (the last archived log index) past them, and returns them.
+   * `readBack` has the object keys of segments that need no further verification.
    */
   async #followArchive(readBack: readonly string[] = []): Promise<readonly Segment[]> {
     const { objects, log, now, applied, onGap } = this.#host;
@@ -287,7 +293,8 @@ export class Shipper {
       this.#lastListedSegment = undefined;
       onGap("The archive has lost its newest files. A new full copy will be taken.");
     }
-    // Verify newly listed segments, except at startup, when maintenance verifies the newest segments anyway.
+    // Verify the segments that this listing of the archive has newly found. Skip this at startup, because the archive's
+    // maintenance then verifies the newest segments anyway.
     if (!isStart)
       await this.#verifyUnreadSegments(
         segments.filter(({ key, last }) => last > this.#cursor && !readBack.includes(key)),
@@ -298,8 +305,8 @@ export class Shipper {
   }
 
   /**
-   * Verifies segments that no replica is known to have read back. Their writer may have crashed before it could verify
-   * them.
+   * Reads back and verifies archive segments that no replica is known to have verified. The replica that wrote them may
+   * have crashed before doing so.
    */
   async #verifyUnreadSegments(segments: readonly Segment[]): Promise<void> {
     const { objects, onGap } = this.#host;
@@ -310,8 +317,8 @@ export class Shipper {
   }
 
   /**
-   * Moves the cursor past those segments that continue it without a gap. Then checks for a diverged history, by
-   * comparing the archive's last entry with this replica's entry at that index, if it has one.
+   * Advances `#cursor`, the last archived log index, past the `segments` that follow it without a gap. Then compares
+   * the last archived entry with this replica's own entry at that index, if any, to detect a diverged history.
    */
   async #advanceCursor(segments: readonly Segment[]): Promise<void> {
     const reached = contiguousSegmentsAfter(segments, this.#cursor).at(-1);
@@ -328,8 +335,8 @@ export class Shipper {
   }
 
   /**
-   * Archives the entries after the cursor as one segment. If the log has already compacted them, skips them and reports
-   * a gap.
+   * Archives the next log entries after `#cursor` as one segment. If the log has already compacted them, skips them and
+   * reports a gap.
    */
   async #writeNextSegment(): Promise<void> {
     const { objects, applied, onGap } = this.#host;

@@ -41,7 +41,8 @@ describe("a damaged SQLite store", () => {
   }
 
   /**
-   * Corrupts a table's leaf pages, except the last, which is read at startup. For an index, corrupts all leaf pages.
+   * Corrupts the leaf pages of a table or index. In the table `orders`, the last leaf page is left intact, because the
+   * store reads it at startup.
    */
   function overwrite(table: string): void {
     const database = new Database(scratch.file);

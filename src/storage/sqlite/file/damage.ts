@@ -25,7 +25,7 @@ export class StoreDamage extends OperatingFailure {
   }
 }
 
-/** A database that was quarantined: why, and its new path if that is known. */
+/** A damaged database file that was moved aside: why, and its new path if that is known. */
 export interface QuarantinedFile {
   readonly reason: string;
   readonly file: string | undefined;
@@ -40,7 +40,10 @@ const refillNoteFile = (dir: string): string => `${storeFile(dir)}.refilling`;
 /** The file name suffixes of the database itself, of its write-ahead log, and of SQLite's index of that log. */
 const databaseFileSuffixes = ["", "-wal", "-shm"] as const;
 
-/** Why the store must be quarantined before it is opened, if an earlier process found damage; `undefined` otherwise. */
+/**
+ * If an earlier process found the database damaged, returns the reason. The database must then be moved aside instead
+ * of being opened. Otherwise returns `undefined`.
+ */
 export function damageFoundEarlier(dir: string): string | undefined {
   const marked = readDamageMark(dir);
   if (marked !== undefined) return marked || "an earlier process found the database damaged";
@@ -58,15 +61,19 @@ function readDamageMark(dir: string): string | undefined {
 
 const fileSizeOrZero = (file: string): number => statSync(file, { throwIfNoEntry: false })?.size ?? 0;
 
-/** Writes a durable damage mark beside the database, so that the next start quarantines the database. */
+/**
+ * Writes a durable marker file beside the database to record that it is damaged, so that the next start moves the
+ * database aside.
+ */
 export function markDamaged(dir: string, { message }: StoreDamage): void {
-  // It is harmless if the mark cannot be written: the damage will be found again when the database is next read.
+  // It is harmless if this marker file cannot be written: the damage will be found again when the database is next
+  // read.
   tryDurableChange(dir, () => writeFileSync(markFile(dir), message, { flush: true }));
 }
 
 /**
- * Runs `change`, which writes or removes a mark or note in `dir`, and syncs the directory. Errors, such as a full disk,
- * are ignored, because only diagnostic information is lost.
+ * Runs `change`, which writes or removes one of the small files in `dir` that record damage to the database, and syncs
+ * the directory. Errors, such as a full disk, are ignored, because only diagnostic information is lost.
  */
 function tryDurableChange(dir: string, change: () => void): void {
   try {
@@ -78,7 +85,8 @@ function tryDurableChange(dir: string, change: () => void): void {
 }
 
 /**
- * Describes the database that this process or an earlier one quarantined, if its replacement is still being refilled.
+ * If a damaged database was moved aside and its replacement is still being refilled with data, describes the damaged
+ * file. Otherwise returns `undefined`. An earlier process may have moved the file.
  */
 export function readRefillNote(dir: string): QuarantinedFile | undefined {
   const note = refillNoteFile(dir);
@@ -98,16 +106,16 @@ function parseRefillNote(dir: string): QuarantinedFile | undefined {
 }
 
 /**
- * Removes the refill note, once the replacement of a quarantined database is durably refilled. If that fails, the next
- * start reports the refill once more.
+ * Call this once a damaged database's replacement durably holds all data again. It removes the file which says that the
+ * replacement is still being refilled. If the removal fails, the next start merely reports the refill again.
  */
 export function endRefilling(dir: string): void {
   tryDurableChange(dir, () => rmSync(refillNoteFile(dir), { force: true }));
 }
 
 /**
- * Quarantine the store in `dir`, even if it is not damaged. The next start creates an empty one. Returns `undefined` if
- * there is no store. Throws `OperatingFailure("wrong-data")` if the directory is in use.
+ * Moves the database in `dir` aside, as if it were damaged. The next start creates an empty one. Returns `undefined` if
+ * there is no database. Throws `OperatingFailure("wrong-data")` if the directory is in use.
  */
 export function setStoreAside(dir: string): QuarantinedFile | undefined {
   const lock = lockDirectory(dir);
@@ -119,12 +127,13 @@ export function setStoreAside(dir: string): QuarantinedFile | undefined {
 }
 
 /**
- * Quarantines the store by renaming its files. The caller must hold the directory's lock.
+ * Moves a damaged database aside by renaming its files. The caller must hold the directory's lock.
  *
- * The steps are ordered so that the process may be killed between them. The damage mark and the refill note are written
- * first, because the next process needs them. The database is renamed before its write-ahead log: a log without a
- * database is recognised as incomplete, but a database without its log would look valid. The damage mark is removed
- * last.
+ * The order of the steps makes it safe to kill the process between any two:
+ * 1. Write the damage mark and the refill note, two small files from which the next process learns what happened.
+ * 2. Rename the database, and then its write-ahead log. A log without a database is recognised as incomplete, but a
+ *    database without its log would look valid.
+ * 3. Remove the damage mark.
  */
 export function quarantineFiles(dir: string, damage: StoreDamage): QuarantinedFile | undefined {
   const file = storeFile(dir);
@@ -133,7 +142,8 @@ export function quarantineFiles(dir: string, damage: StoreDamage): QuarantinedFi
   const aside = begun ?? unusedQuarantineName(file);
   const setAside = { reason: damage.message, file: aside };
   if (existing.length > 0) {
-    // Do not rewrite a damage mark that already has this text: on a full disk, the rewrite would lose its content.
+    // Do not rewrite the file that records the damage if it already has this text: on a full disk, the rewrite would
+    // lose its content.
     if (readDamageMark(dir) !== damage.message) markDamaged(dir, damage);
     const note = JSON.stringify({ reason: damage.message, name: basename(aside) });
     tryDurableChange(dir, () => writeFileSync(refillNoteFile(dir), note, { flush: true }));
@@ -148,8 +158,8 @@ export function quarantineFiles(dir: string, damage: StoreDamage): QuarantinedFi
 }
 
 /**
- * If an earlier quarantine for the same reason was interrupted, returns the name to which it was moving the files, so
- * that the remaining files can join them.
+ * Checks whether an earlier process was interrupted while moving the database's files aside for the same damage. If so,
+ * returns the new name that it was giving them, so that the remaining files get the same one.
  */
 function interruptedQuarantineName(
   dir: string,

@@ -68,8 +68,8 @@ export function openForWriting(options: DatabaseOptions): Database.Database {
     else {
       checkIdentity(database, options);
       database.exec(laterTablesSql);
-      // Rebuild the indexes of customer spellings and clock steps while the market has an old rules version. An older
-      // program, which does not maintain them, may have written the file.
+      // Under an old rules version, an older Bazaar release may have written this file. Such releases do not maintain
+      // the index tables `customer_spellings` and `clock_steps`, so rebuild both.
       if ((readState(database)?.rules?.version ?? 1) < minRulesForIndexes) {
         backfillCustomerSpellings(database);
         backfillClockSteps(database);

@@ -12,7 +12,10 @@ export interface DirectoryLock {
   release(): void;
 }
 
-/** Keeps the lock's database from being garbage collected if the caller drops its reference. */
+/**
+ * Each directory lock is an open SQLite database. This set keeps it from being garbage collected, and so unlocked, if
+ * the caller drops its reference.
+ */
 const heldLocks = new Set<Database.Database>();
 
 /**

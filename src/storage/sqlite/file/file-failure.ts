@@ -10,8 +10,8 @@ import type { ThreadReport } from "./thread-messages.ts";
 const freeBytesMin = 1024 * 1024;
 
 /**
- * Converts an SQLite error into a failure of the store. Other errors are returned unchanged. A missing table counts as
- * damage only while the file is being opened, because later the same error code has other causes.
+ * Converts an SQLite error into a failure of the store. Other errors are returned unchanged. While `opening` the file,
+ * `SQLITE_ERROR` means that a table or column is missing, which counts as damage. Later, that code has other causes.
  */
 export function toStoreFailure(file: string, error: unknown, opening: boolean): unknown {
   if (!(error instanceof Database.SqliteError)) return error;
@@ -51,7 +51,7 @@ export function lacksSpace(directory: string): boolean {
   return bavail * bsize < freeBytesMin;
 }
 
-/** Builds the message that a worker thread sends to the store as its last, after it has failed. */
+/** Builds the message with which a failed worker thread reports its failure to the store. */
 export function threadFailureReport(failure: OperatingFailure): ThreadReport {
   const { code, message } = failure;
   return { kind: "failed", code, message, damage: failure instanceof StoreDamage };

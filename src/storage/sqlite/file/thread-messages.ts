@@ -27,6 +27,6 @@ export type ThreadReport =
       readonly kind: "failed";
       readonly code: FailureCode;
       readonly message: string;
-      /** Whether the failure is a `StoreDamage`. */
+      /** Whether the failure means that the database is corrupt (a `StoreDamage` error). */
       readonly damage: boolean;
     };

@@ -16,7 +16,7 @@ const [start, hour, year] = [1_700_000_000_000, 3_600_000, 365 * 86_400_000];
 const clockErrorAtEntry = (entry: number): number =>
   [0, 0, year, 0, -year, 0, -hour, 0][Math.floor(entry / 25)] ?? 0;
 
-test("a search by time finds all orders after the clock was set back, even in a file without the clock_steps table", async () => {
+test("a search by time finds all orders after the clock was set back, even in an old database that does not record clock changes", async () => {
   const store = await scratch.open();
   const entries = sampleRows();
   const times: number[] = [];

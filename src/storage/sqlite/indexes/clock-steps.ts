@@ -59,8 +59,8 @@ interface NumberRange {
 export function periodRangeFinder(
   database: Database.Database,
 ): (filter: OrderFilter) => Iterable<NumberRange> {
-  // For an order number that a restore skipped, use the time of the preceding order. The following order may come after
-  // a backward step of the clock.
+  // Looks up an order's time. For a number that a restore skipped, it uses the preceding order. It must not use the
+  // following one, because the clock may have been set back in between.
   const timeOf = database
     .prepare("SELECT at FROM orders WHERE number <= +? ORDER BY number DESC LIMIT 1")
     .pluck();

@@ -30,7 +30,7 @@ async function assertFoundInAnySpelling(store: Store): Promise<void> {
 }
 
 for (const rules of byDepth([4], [1, 4])) {
-  test(`a customer's orders are found under any spelling of their email address, even in an older file (rules version ${rules})`, async () => {
+  test(`a customer's orders are found under any spelling of their email address, even in an older database file (rules version ${rules})`, async () => {
     const store = await scratch.open();
     const orders = customerSpellings.map((customer, i) => ({
       ...order(idempotencyKeyId(i), "buy", named("Rope", 1)),

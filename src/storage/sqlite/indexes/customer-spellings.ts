@@ -1,7 +1,7 @@
 /**
- * Finds a customer's orders however the customer was spelled. The index of orders has each customer exactly as the
- * client sent it, which usually equals the normalised form (market/values/customer-key.ts). The table
- * `customer_spellings` lists the other orders, under the hash of the normalised form.
+ * Finds a customer's orders under any spelling of the customer's name. The main index of orders stores the name exactly
+ * as the client sent it, which usually equals its normalised form (market/values/customer-key.ts). Orders with any
+ * other spelling are also listed in the table `customer_spellings`, under the hash of the normalised name.
  */
 import type Database from "better-sqlite3";
 import { customerKey } from "../../../market/values/customer-key.ts";
@@ -35,7 +35,8 @@ export function spellingRemover(database: Database.Database): (customer: string,
  */
 export function backfillCustomerSpellings(database: Database.Database): void {
   database.function("hash_if_misspelled", (customer) => keyHashIfVariant(String(customer)));
-  // `INSERT OR IGNORE` also skips the orders whose hash is NULL, because their customer is already in normalised form.
+  // The hash is NULL if the customer's name is already in normalised form. `INSERT OR IGNORE` skips those orders, which
+  // need no row.
   database.exec(
     `${insertSpellingSql} SELECT hash_if_misspelled(customer), number FROM orders WHERE customer IS NOT NULL`,
   );

@@ -1,7 +1,7 @@
 /**
  * An index of orders by their state of fulfilment. The table `order_fulfillment` has one row for each order that
- * requires shipping, with its newest state in this file. The column `changed` is the position of the order's last
- * change. A query as of an earlier position cannot rely on such a row, and must examine the order itself.
+ * requires shipping, with the order's latest state in this database. The column `changed` is the log position of the
+ * order's last change. A query about an earlier position cannot use that row, and must examine the order itself.
  */
 import type Database from "better-sqlite3";
 import type { OrderNumber } from "../../../lib/units.ts";
@@ -38,8 +38,8 @@ export function fulfillmentWriter(database: Database.Database): FulfillmentWrite
     if (row === undefined) return;
     const state = withChanges(orderStateFromColumns(row));
     const steps = [...(state.returns ?? []), ...(state.events ?? [])];
-    // Skip an order whose return or event names a line that it does not have. That can only come from a damaged state
-    // copy, which the hash check rejects later.
+    // Skip an order if one of its returns or events refers to an order line that does not exist. Such data can only
+    // come from a damaged snapshot, which the hash check rejects later.
     if (
       steps.some((step) => "lines" in step && step.lines.some(({ line }) => line >= state.order.lines.length))
     )
@@ -52,7 +52,8 @@ export function fulfillmentWriter(database: Database.Database): FulfillmentWrite
     add({ number, details }) {
       if (details?.shipping === undefined) return;
       put.run(number, "unfulfilled", null);
-      // During a state copy, an order may arrive after its changes.
+      // When the state is copied from another replica, an order may arrive after its changes. Its fulfilment state must
+      // then be recomputed.
       if (hasChanges.get({ number }) !== undefined) touched.add(number);
     },
     touch(number) {
@@ -67,7 +68,10 @@ export function fulfillmentWriter(database: Database.Database): FulfillmentWrite
 
 const changedAfterSql = "SELECT number FROM order_fulfillment WHERE changed > +?";
 
-/** Brings the fulfilment index up to date after the orders and changes beyond these bounds were deleted. */
+/**
+ * Updates the fulfilment index after the database was cut back to an earlier state: orders from `nextOrder` on, and
+ * changes after `position`, have been deleted.
+ */
 export function trimFulfillments(database: Database.Database, { nextOrder, position }: StateBounds): void {
   database.prepare("DELETE FROM order_fulfillment WHERE number >= +?").run(nextOrder);
   const writer = fulfillmentWriter(database);
@@ -77,8 +81,8 @@ export function trimFulfillments(database: Database.Database, { nextOrder, posit
 }
 
 /**
- * Returns a function that lists the orders with numbers above `after` that may have been in one of the fulfilment
- * `states` at position `asOf`. Use it within one transaction.
+ * Returns a function that lists candidate orders: those with numbers above `after` that may have been in one of the
+ * fulfilment `states` at log position `asOf`. Use the list within one transaction.
  */
 export function fulfillmentFinder(
   database: Database.Database,
@@ -89,7 +93,7 @@ export function fulfillmentFinder(
     )
     .pluck();
   const inState = iterateInChunks<FulfillmentState>((...values) => select.all(...values) as OrderNumber[]);
-  // Writing `+number` stops SQLite from using the primary key here, with which it would scan all orders.
+  // The unary plus in `+number` stops SQLite from using the primary key, which would make it scan all orders.
   const changed = database
     .prepare(
       `${changedAfterSql} AND +number > +? AND +number < +? ORDER BY +number DESC LIMIT ${numbersPerChunk}`,

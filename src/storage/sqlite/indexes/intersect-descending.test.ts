@@ -10,7 +10,7 @@ import { type DescendingList, intersectDescending } from "./intersect-descending
 function descendingList(numbers: readonly number[], looked = { count: 0 }): DescendingList {
   const sorted = [...new Set(numbers)].sort((a, b) => b - a);
   return function* (before): Generator<number, void> {
-    // Seek to the start without counting reads, as an index would.
+    // Skipping to the first number does not count towards `looked`, because a real index would seek there directly.
     const start = sorted.findIndex((number) => number < before);
     for (const number of start === -1 ? [] : sorted.slice(start)) {
       looked.count++;

@@ -4,13 +4,13 @@
  */
 
 /**
- * A descending list of numbers: a function that iterates over those below `before`. Starting a new iteration costs as
- * much as reading some dozens of numbers.
+ * A descending list of numbers, represented as a function that iterates over the numbers below `before`. Each call has
+ * a start-up cost, about as high as reading some dozens of numbers.
  */
 export type DescendingList = (before: number) => Iterable<number>;
 
 /**
- * How many numbers a cursor skips one by one. After that, it restarts its list directly at the number that it is
+ * How many numbers a cursor skips one by one before it seeks instead, by reopening its list at the number that it is
  * looking for.
  */
 const skippedMax = 50;
@@ -40,10 +40,12 @@ class ListCursor {
   }
 }
 
-/** One step of an intersection. All numbers above `number` have been examined. */
+/**
+ * One step of intersecting descending lists: the number that was just examined. All higher numbers are already done.
+ */
 export interface IntersectionStep {
   readonly number: number;
-  /** Whether all lists contain the number. */
+  /** Whether `number` is in all of the intersected lists. */
   readonly common: boolean;
 }
 

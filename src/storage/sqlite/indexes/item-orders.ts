@@ -1,7 +1,7 @@
 /**
- * The index from items to orders in older file formats. Each row of `item_orders` has up to 400 ascending order numbers
- * of one item. A transaction adds rows and never changes existing ones. The rows of one item do not overlap, so they
- * can be read from the newest down without sorting.
+ * The table `item_orders`, which older file formats use to find an item's orders. Each row has up to 400 ascending
+ * order numbers of one item. Rows are only added, never changed. The rows of one item do not overlap, so its orders can
+ * be read newest first without sorting.
  */
 
 import type Database from "better-sqlite3";
@@ -10,8 +10,8 @@ import type { OrderRow } from "../../../market/tables/rows.ts";
 import type { RowWriter } from "../tables/bulk-insert.ts";
 
 /**
- * The most order numbers in one row of `item_orders`. At this size, a row takes about one SQLite page, and one to three
- * rows fill a page of API results.
+ * The most order numbers in one row of `item_orders`. A full row then takes about one SQLite page. An API request for a
+ * list of orders reads one to three such rows.
  */
 const ordersPerRowMax = 400;
 

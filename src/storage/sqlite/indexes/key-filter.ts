@@ -16,8 +16,8 @@ import type { Hash128 } from "../../../lib/hash128.ts";
 const filterSizesInWords = { first: 2 ** 18, most: 2 ** 24 } as const;
 
 /**
- * Derives a mask with up to three bits set from the lowest 15 bits of a hash word. No masking is needed, because a
- * shift uses only the lowest five bits of its count.
+ * Returns a bit mask with up to three bits set. Their positions are three 5-bit fields of the hash word. The fields
+ * need not be extracted, because `<<` uses only the lowest five bits of its right operand.
  */
 const bloomMask = (word: number): number => (1 << word) | (1 << (word >>> 5)) | (1 << (word >>> 10));
 

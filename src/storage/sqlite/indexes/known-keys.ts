@@ -1,7 +1,8 @@
 /**
- * Tracks which idempotency keys a store may have. The store adds each key that is appended. The keys that are already
- * in the database are loaded in the background, starting at `load` or at the first lookup. Until they are loaded, every
- * key counts as possibly stored. Expired keys are loaded too, because the store still returns their replies.
+ * An in-memory Bloom filter that tells whether the database may contain an idempotency key. New keys are added as they
+ * are stored. Existing keys are loaded in the background, starting when `load` is called or at the first lookup. Until
+ * they are loaded, every key counts as possibly stored. Expired keys are loaded too, because the store still returns
+ * their replies.
  */
 import { OperatingFailure } from "../../../lib/failure.ts";
 import type { Hash128 } from "../../../lib/hash128.ts";
@@ -61,7 +62,8 @@ export class KnownIdempotencyKeys {
       }
       this.#loadState = "read";
     } catch (error) {
-      // The reader is overloaded or closed. The next lookup resumes the loading.
+      // An `OperatingFailure` means that the database reader is overloaded or closed. Stop loading keys for now; the
+      // next lookup resumes it.
       if (!(error instanceof OperatingFailure)) throw error;
       this.#loadState = "unread";
     }

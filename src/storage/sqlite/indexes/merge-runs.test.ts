@@ -80,7 +80,7 @@ class TestOrderIndex {
 }
 
 describe("merging the sorted runs of the order index", () => {
-  it("while index runs are merged, every order stays findable exactly once, and the number of runs stays small", () => {
+  it("while the order index merges its sorted runs, it finds every order exactly once, and the number of runs stays small", () => {
     const runs = new TestOrderIndex();
     let underWay = 0;
     for (let group = 0; group < 400; group++) {
@@ -96,7 +96,7 @@ describe("merging the sorted runs of the order index", () => {
     assert.ok(runs.countRuns("level >= 4") > 0);
   });
 
-  it("interrupted merges of index runs lose and duplicate no order, and their unfinished runs are deleted", () => {
+  it("when merges of the order index's sorted runs are interrupted, no order is lost or duplicated, and partial results are deleted", () => {
     const runs = new TestOrderIndex();
     for (let group = 0; group < 200; group++) {
       runs.addOrders(10);

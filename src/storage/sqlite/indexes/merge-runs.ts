@@ -1,16 +1,18 @@
 /**
- * Merges the sorted runs of the order index (order-runs.ts), so that their number stays small however many orders there
- * are. Each write transaction adds one run at level 0. When a level has eight runs, they are merged into one run of the
- * next level. So there are rarely more than seven runs per level, and eight levels suffice for sixteen million
- * transactions.
+ * Merges the sorted runs of the order index (order-runs.ts), as in a log-structured merge tree, so that their number
+ * stays small.
+ *
+ * Each write transaction adds one run at level 0. When a level has eight runs, they are merged into one run of the next
+ * level. So there are rarely more than seven runs per level, and eight levels suffice for sixteen million transactions.
+ * A search reads every run. At five million orders there are about twenty runs, or fifty if each order had its own
+ * transaction.
  *
  * Each transaction that adds orders also does a bounded share of the merging. So there is no background work, and no
- * transaction takes much longer than the others. During a merge, orders are still found in the input runs. One
- * transaction then replaces them by the merged run, and their blocks are deleted gradually. The progress of a merge is
- * kept only in memory. After a restart or a failed transaction, the unfinished run is not live, and is deleted like a
- * replaced run.
+ * transaction takes much longer than the others. During a merge, searches still use the input runs. One transaction
+ * then replaces them by the merged run, and their blocks are deleted gradually.
  *
- * A search looks into each run: about twenty at five million orders, or fifty if the orders came one at a time.
+ * The progress of a merge is kept only in memory. After a restart or a failed transaction, the unfinished run is
+ * deleted.
  */
 import type Database from "better-sqlite3";
 import { assert } from "../../../lib/assert.ts";
@@ -29,8 +31,8 @@ export interface MergeLimits {
   /** The number of runs of one level that are merged into a run of the next. */
   readonly fanIn: number;
   /**
-   * How many index entries a transaction merges for each entry that it adds. An entry is merged once per level, so
-   * merging can keep up with this many levels.
+   * How many index entries a transaction merges for each entry that it adds. Every entry is merged once per level of
+   * the LSM tree, so this is also the number of levels that merging can keep up with.
    */
   readonly movedPerEntry: number;
   /** The minimum number of index entries that a transaction merges, so that small transactions make progress too. */
@@ -40,25 +42,31 @@ export interface MergeLimits {
 const mergeLimits: MergeLimits = { fanIn: 8, movedPerEntry: 8, movedMin: 4_000 };
 
 /**
- * The minimum number of obsolete index blocks that a transaction deletes. A large transaction deletes more, so that
- * deletion keeps ahead of merging.
+ * The minimum number of obsolete index blocks that a write transaction deletes. A large transaction deletes more, so
+ * that obsolete blocks are deleted faster than merging produces them.
  */
 const deletedBlocksMin = 40;
 
-/** Reads a run's next block: the first one whose first entry sorts after the given hash and place. */
+/**
+ * Reads the next block of a sorted index run: the first block that begins after the index entry `after`. An entry is
+ * the hash of an indexed value, and the offset (`place`) of its order within the run.
+ */
 type NextBlock = (after: readonly [hash: number, place: number]) => Uint8Array | undefined;
 
 /** Iterates in ascending order over the entries of one run that is being merged. */
 class RunCursor {
   readonly run: IndexRun;
   readonly #nextBlock: NextBlock;
-  /** What to add to an entry's place (its order's offset in the run) to get its place in the merged run. */
+  /**
+   * Index entries store an order's number as an offset from the first order of their run. Adding this value converts an
+   * offset in the input run to an offset in the merged run.
+   */
   readonly #placeOffset: number;
   #block = blockView(new Uint8Array());
   #nextEntryIndex = 0;
   /**
-   * The hash of the current entry, or infinity after the last entry. `place` is the offset of the entry's order in the
-   * merged run.
+   * The current index entry. `hash` is the hash of the indexed value, or infinity after the last entry. `place` is the
+   * order's number, as an offset from the first order of the merged run.
    */
   hash = -1;
   place = -1;
@@ -149,8 +157,8 @@ export function runMerger(
     for (const level of [...byLevel.keys()].sort((a, b) => a - b)) {
       const runs = (byLevel.get(level) ?? []).slice(0, fanIn);
       let merge = merges.get(level);
-      // Abandon the merge if its input runs have changed. That happens when a state copy into this store removes
-      // orders.
+      // Abandon the merge if its input runs have changed. That happens when copying another replica's state into this
+      // store removes orders.
       if (merge !== undefined && !hasSameInputs(merge, runs)) merges.delete(level);
       merge = merges.get(level);
       if (left <= 0 || runs.length < fanIn) continue;

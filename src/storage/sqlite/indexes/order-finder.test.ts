@@ -126,7 +126,7 @@ describe("the order finder", () => {
   );
 
   longTest(
-    "orders received in a state copy are indexed, whether the database was empty or had orders in the first format",
+    "orders copied from another replica are indexed, whether the database was empty or held orders in the oldest format",
     async () => {
       for (const had of [0, 40]) {
         await scratch.end();

@@ -1,9 +1,9 @@
 /**
- * Finds the order numbers of an item, a customer or a reference, newest first. The result may contain other orders
- * too (hash collisions), so the caller must check each order.
+ * Finds the order numbers of an item, a customer or a reference, newest first. The result may contain other orders too
+ * (hash collisions), so the caller must check each order.
  *
- * No statement or transaction stays open between two numbers. So a caller may stop anywhere, and later resume below
- * the last number at the cost of one look-up per run.
+ * No statement or transaction stays open while the caller handles a number. So the caller may stop anywhere, and later
+ * resume below the last number. Resuming costs one look-up in each sorted run of the index (order-runs.ts).
  */
 import type Database from "better-sqlite3";
 import type { OrderNumber } from "../../../lib/units.ts";
@@ -43,7 +43,8 @@ export function orderFinder(database: Database.Database): OrderFinder {
         yield number;
         next = number;
       }
-      // Continue in the legacy index tables, whose orders are all older than those in the runs.
+      // Continue in the index tables of the earlier file format. Their orders are all older than those in the current
+      // index.
       yield* earlier(value, after, next);
     };
   const spelledAs = finder((text) => hashOfText("customer", text), legacyOrderFinder(database, "customer"));
@@ -88,8 +89,9 @@ function legacyOrderFinder(
 }
 
 /**
- * Finds the orders in which the customer is not spelled in normalised form (customer-spellings.ts). The join with
- * `orders` skips leftover rows of orders that an abandoned state copy had added.
+ * Finds the orders of a customer that spell the customer's name in other than its normalised form
+ * (customer-spellings.ts). The join with `orders` skips index rows whose orders no longer exist, which an abandoned
+ * copy of another replica's state can leave behind.
  */
 function variantSpellingFinder(database: Database.Database): FindOrders<string> {
   const select = database
@@ -116,8 +118,9 @@ export function* mergeDescending(a: Iterable<OrderNumber>, b: Iterable<OrderNumb
 }
 
 /**
- * Returns a function that reads one chunk of order numbers for a hash from the index runs. It uses one transaction per
- * chunk, because runs may be merged between chunks.
+ * Returns a function that reads one chunk of the order numbers that are indexed under a hash. The index consists of
+ * sorted runs, as in an LSM tree (order-runs.ts). Each chunk is read in its own transaction, because runs may be merged
+ * between chunks.
  */
 function runsReader(database: Database.Database): ReadChunk<number> {
   const live = liveRunsReader(database);

@@ -14,17 +14,14 @@ import { runWriter } from "./run-writer.ts";
 
 /** Indexes orders, which must be added in ascending order of their numbers. */
 export interface OrderIndexWriter extends RowWriter<OrderRow> {
-  /**
-   * Upgrades the database file to the newest format. Call it inside a transaction, while no added orders are waiting
-   * for `end`.
-   */
+  /** Upgrades the database file to the newest format. Call it inside a transaction, and not between `add` and `end`. */
   upgradeFile(): void;
 }
 
 export function orderIndexWriter(database: Database.Database): OrderIndexWriter {
   let runs = isNewestFormat(database) ? runWriter(database) : undefined;
-  // In older formats only the item index is written here, because SQLite itself maintains the indexes of customers and
-  // references.
+  // This writer is used only for files of older formats. It writes just the item index, because in those files SQLite
+  // itself maintains the indexes of customers and references.
   const items = itemOrdersWriter(database);
   const addSpelling = spellingWriter(database);
   const steps = clockStepWriter(database);

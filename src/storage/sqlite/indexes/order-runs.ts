@@ -1,10 +1,11 @@
 /**
- * The index from items, customers and references to orders. It consists of *entries*, each a hash of the value and
- * an order number, in sorted *runs*. A run has the entries of consecutive orders, in blocks of up to 500. It is
- * written sequentially, never changed, and later merged with others into a larger run (`merge-runs.ts`), as in a
- * log-structured merge tree.
+ * The index that finds orders by item, customer or reference.
  *
- * An SQL index would write each entry to its final position at once. With five million orders, that changes one
+ * Each *entry* of the index is a hash of such a value, and an order number. Entries are stored in sorted *runs*. A run
+ * has the entries of consecutive orders, in blocks of up to 500. As in a log-structured merge tree, a run is written
+ * sequentially, never changed, and later merged with others into a larger run (`merge-runs.ts`).
+ *
+ * An ordinary SQL index would write each entry to its final place at once. With five million orders, that changes one
  * page of the file per order and column, and makes the store several times slower.
  */
 
@@ -17,16 +18,16 @@ export interface IndexRun {
   /** The run's merge level: how many times its entries have been merged. */
   readonly level: number;
   /**
-   * The run covers the orders numbered from `first` up to, but not including, `next`. An entry stores its order's
-   * *place*: the order number minus `first`.
+   * A run is a sorted segment of the index. It covers the orders numbered from `first` up to, but not including,
+   * `next`. Each index entry stores its order's *place*: the order number minus `first`.
    */
   readonly first: number;
   readonly next: number;
 }
 
 /**
- * Returns a function that lists the *live* runs, which are those that searches use, oldest first. Together they cover
- * consecutive orders.
+ * Returns a function that lists the *live* runs of the order index, oldest first. A run is a sorted segment of the
+ * index, and it is live if searches use it. Together the live runs cover a consecutive range of orders.
  */
 export function liveRunsReader(database: Database.Database): () => readonly IndexRun[] {
   const select = database.prepare(
@@ -36,7 +37,8 @@ export function liveRunsReader(database: Database.Database): () => readonly Inde
 }
 
 /**
- * Removes all orders numbered `from` or higher from the index runs. Their entries stay in the file, but are ignored.
+ * Removes all orders numbered `from` or higher from the order index. Their index entries stay in the file, but are
+ * ignored.
  */
 export function trimRuns(database: Database.Database, from: number): void {
   database.prepare("UPDATE order_runs SET live = 0 WHERE first >= ?").run(from);
@@ -44,8 +46,8 @@ export function trimRuns(database: Database.Database, from: number): void {
 }
 
 /**
- * An index entry is a 4-byte hash and a 4-byte offset of the order in its run, both little-endian. A full block of
- * entries fills one SQLite page.
+ * The size of an index entry: a 4-byte hash, and the order's 4-byte offset within its segment of the index, both
+ * little-endian. A full block of entries fills one SQLite page.
  */
 export const entryBytes = 8;
 export const entriesPerBlock = 500;
@@ -59,8 +61,8 @@ export const entryPlaceAt = (block: DataView, index: number): number =>
   block.getUint32(index * entryBytes + 4, true);
 
 /**
- * Finds the index of the last entry in a block that sorts at or before (`hash`, `place`). Returns -1 if all entries
- * sort after it.
+ * Finds the index of the last entry in a block that sorts at or before (`hash`, `place`), where `place` is an order's
+ * offset in its segment of the index. Returns -1 if all entries sort after that pair.
  */
 export function lastEntryUpTo(block: DataView, hash: number, place: number): number {
   const isGreater = (index: number): boolean =>
@@ -68,9 +70,15 @@ export function lastEntryUpTo(block: DataView, hash: number, place: number): num
   return firstIndexWhere(0, block.byteLength / entryBytes, isGreater) - 1;
 }
 
-/** Writes the sorted entries of runs into blocks. */
+/**
+ * Packs index entries into blocks, and writes the blocks to the database. Each block belongs to one run, which is a
+ * sorted segment of the index.
+ */
 export interface BlockWriter {
-  /** Entries must ascend within a run. Call `end` before starting another run. */
+  /**
+   * Adds an index entry to the sorted segment `run`. A run's entries must be added in ascending order. Call `end`
+   * before starting another run.
+   */
   put(run: number, hash: number, place: number): void;
   end(): void;
 }

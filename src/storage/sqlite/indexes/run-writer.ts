@@ -1,4 +1,7 @@
-/** Writes the index entries of new orders. The orders of one transaction become one sorted run. */
+/**
+ * Writes the search index's entries for new orders. The entries from one transaction form one sorted segment of the
+ * index, called a run.
+ */
 
 import type Database from "better-sqlite3";
 import type { OrderRow } from "../../../market/tables/rows.ts";
@@ -7,14 +10,15 @@ import { type MergeLimits, runMerger } from "./merge-runs.ts";
 import { blockWriter, forEachIndexHash } from "./order-runs.ts";
 
 /**
- * The most order numbers that a new run can span. For sorting, an entry's hash and its order's offset are packed into
- * one number that a double represents exactly, and the offset gets the lower 21 bits.
+ * The most order numbers that a new run (a sorted segment of the order index) can span. To sort the run quickly, each
+ * index entry is packed into one double: its hash, and 21 bits for its order's offset in the run.
  */
 const ordersPerNewRunMax = 2 ** 21;
 
 /**
- * Returns a writer that indexes each transaction's orders as one run. Order numbers must ascend. The writer's `end`
- * also does that transaction's share of merging runs. Tests can override the merge `limits`.
+ * Returns a writer that indexes each transaction's orders as one run (a sorted segment of the index). Order numbers
+ * must ascend. The writer's `end` also merges older runs, a little in each transaction. Tests can override the merge
+ * `limits`.
  */
 export function runWriter(database: Database.Database, limits?: MergeLimits): RowWriter<OrderRow> {
   const insert = database.prepare("INSERT INTO order_runs (level, live, first, next) VALUES (0, 1, ?, ?)");

@@ -74,14 +74,17 @@ const taxFromColumns = ([quarter, label, included, collected, refunded]: TaxColu
  */
 export interface StoredRevenue {
   /**
-   * Returns up to which order, return, cancellation and refund the stored sums reach, or `undefined` if there are no
-   * valid sums.
+   * Returns the last order, return, cancellation and refund that the stored sums include, as a `RevenueMark`. Returns
+   * `undefined` if there are no valid sums.
    */
   mark(): RevenueMark | undefined;
   cash(first: number, end: number): Iterable<readonly [quarter: number, cash: CashTotals]>;
   totals(first: number, end: number): Iterable<readonly [quarter: number, totals: RevenueTotals]>;
   taxes(first: number, end: number): Iterable<TaxEntry>;
-  /** The partial sums by item for this range, encoded as in market/revenue/item-sums.ts. */
+  /**
+   * Yields encoded per-item sums (market/revenue/item-sums.ts) that together cover this time range. The caller adds
+   * them up.
+   */
   items(first: number, end: number): Iterable<Uint8Array>;
 }
 
@@ -97,8 +100,8 @@ export function storedRevenueReader(database: Database.Database): StoredRevenue 
     .pluck();
 
   /**
-   * Yields the item sums of the spans from `first` to `end` at this level. It uses the next level's longer spans where
-   * they fit, and this level's only at both ends.
+   * Yields the stored per-item sums for the time spans from `first` to `end` of this level. To read few rows, it covers
+   * the middle of the range with the longer spans of the next level, and uses this level's spans only at the two ends.
    */
   function* items(level: number, first: number, end: number): Iterable<Uint8Array> {
     const own = (from: number, to: number) => pieces.iterate(level, from, to) as Iterable<Uint8Array>;
@@ -127,8 +130,8 @@ export function storedRevenueReader(database: Database.Database): StoredRevenue 
 }
 
 /**
- * Returns a function that adds `sums` to the stored revenue sums, and records that these now reach up to `mark`. Call
- * it in a transaction.
+ * Returns a function that adds `sums` to the stored revenue totals, and stores `mark`, which says how far orders and
+ * refunds have now been summed. Call that function inside a transaction.
  */
 export function revenueAdder(database: Database.Database): (sums: RevenueSums, mark: RevenueMark) => void {
   const setMark = database.prepare(

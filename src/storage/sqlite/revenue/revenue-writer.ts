@@ -1,7 +1,9 @@
 /**
- * Keeps the stored revenue sums nearly up to date. New orders are summed in memory while they are written, and those
- * sums are stored only now and then. After a crash, a run of an older version or a state copy, some rows are missing
- * from the sums; they are read from the database a bounded number at a time.
+ * Keeps the stored revenue sums nearly up to date. New orders are summed in memory as they are written, and those sums
+ * are stored only now and then.
+ *
+ * The stored sums can miss rows after a crash, after an older version has run, or after the database was copied from
+ * another replica. The missing rows are then read from the database in small batches.
  */
 import Database from "better-sqlite3";
 import type { OrderRow } from "../../../market/tables/rows.ts";
@@ -11,11 +13,11 @@ import { addNextOrder, emptySumsFrom, revenueWorkLimits, unsummedReader } from "
 
 /** Maintains the stored revenue sums. After a failed transaction, discard this writer and create a new one. */
 export interface RevenueWriter {
-  /** Adds an order that the current transaction writes. */
+  /** Adds an order to the revenue sums. Call it in the transaction that stores the order. */
   add(order: OrderRow): void;
-  /** Sums a bounded number of the rows that are not summed yet. Call it in a transaction. */
+  /** Adds a limited number of not yet counted rows to the stored revenue sums. Call it in a transaction. */
   step(): void;
-  /** Whether some rows were still not summed after the last call of `step`. */
+  /** Whether the last call of `step` left rows that the revenue sums do not include yet. */
   readonly isBehind: boolean;
 }
 

@@ -206,7 +206,8 @@ test("a revenue report matches a naive sum over all orders, despite clock jumps,
       program.write(group.seal());
       if (random() < 0.5) program.revenue.step();
       if (random() < 0.05) {
-        // Simulate version 0.3, which advances only `sales_mark`.
+        // Simulate a run of Bazaar 0.3, which updates the sales sums but not the cash totals, so that those fall
+        // behind.
         if (random() < 0.5)
           database.exec("UPDATE cash_mark SET next_order = next_order - 1; DELETE FROM cash_totals");
         program = restart();

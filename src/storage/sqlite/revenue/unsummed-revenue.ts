@@ -1,6 +1,6 @@
 /**
- * Sums, in memory, the orders and refunds in the database that the stored revenue sums do not include yet
- * (revenue-tables.ts).
+ * Reads the newest orders and refunds, which the stored revenue sums (revenue-tables.ts) do not include yet, and sums
+ * them in memory.
  */
 import type Database from "better-sqlite3";
 import { assert, present } from "../../../lib/assert.ts";
@@ -31,19 +31,22 @@ import type { RevenueMark } from "./revenue-tables.ts";
  */
 export const revenueWorkLimits = {
   /**
-   * The revenue writer stores its in-memory sums once they represent this much work. Until then, each report has to
-   * read those orders itself.
+   * The revenue sums are saved to the database once about this many order lines have been summed in memory. Until then,
+   * each report has to read those orders itself.
    */
   stored: 8_192,
-  /** The most work that the revenue writer does in one transaction when it catches up. */
+  /** When the stored revenue sums lag behind the orders, one transaction sums at most about this many order lines. */
   step: 16_384,
-  /** A revenue report is refused if the rows that are not summed yet would take more work than this. */
+  /** A revenue report is refused if it would first have to sum more than about this many order lines. */
   report: 32_768,
-  /** The extra work for each refund, whose order must be looked up with all its changes. */
+  /** The extra cost of summing a refund, counted in order lines. Its order must be looked up with all its changes. */
   lookUp: 3,
 } as const;
 
-/** The in-memory revenue sums of the rows that come after the stored sums, up to `mark`. */
+/**
+ * Revenue that is summed in memory, but is not yet part of the sums in the database. `mark` says how far the orders and
+ * refunds have been read.
+ */
 export interface UnsummedRevenue {
   readonly sums: RevenueSums;
   readonly mark: { -readonly [Name in keyof RevenueMark]: number };
@@ -91,8 +94,8 @@ interface RefundedOrder {
 }
 
 /**
- * A row that records a refund. Returns and cancellations have the order's number as a column; a journal row has it
- * inside its event.
+ * A database row that records a refund. Rows of returns and cancellations have the order's number in a column. Other
+ * refunds are journal rows, which have it inside their encoded event.
  */
 type RefundColumns = { readonly position: number; readonly number: number } | JournalColumns;
 
@@ -102,9 +105,9 @@ const orderNumberOf = (row: RefundColumns): number =>
     : present(orderEventsIn([journalFromColumns(row)])[0], "a refund's event").order;
 
 /**
- * Returns a function that adds further orders and refunds to the in-memory sums, doing at most about `workMax` of work.
- * That function returns whether it has caught up with the state, and must be called in a transaction. Rows of an
- * unfinished state copy are left out.
+ * Returns a function that reads the next orders and refunds from the database, and adds them to the in-memory revenue
+ * sums. Call that function in a transaction. It stops after about `workMax` order lines, and returns whether it has
+ * caught up. It ignores the rows of a snapshot that is still being copied.
  */
 export function unsummedReader(
   database: Database.Database,
@@ -136,8 +139,8 @@ export function unsummedReader(
       );
       const current = { order: found.order, ...changesAsOf(withChanges(found), toPosition(position)) };
       const refunds = new Map(refundsForRevenue(current).map((refund) => [refund.position, refund]));
-      // Charge at most half of `workMax` for the order's refunds. Otherwise an order with very many refunds would end
-      // the step at once, and be read again for each of them.
+      // Count the order's refunds towards the work limit, but at most as half of it. Otherwise an order with very many
+      // refunds would use up the limit at once, and be read again for each refund.
       unsummed.work += Math.min(refunds.size - 1, workMax / 2);
       return { state: current, refunds };
     };

@@ -11,8 +11,8 @@ import type { OrderRow } from "../../../market/tables/rows.ts";
 import { customerHash, eventSearchText, orderSearchText } from "./search-tables.ts";
 
 /**
- * Erases customer texts from the search index. Both methods take the row as it is after the erasure, and ignore rows
- * that are not indexed yet.
+ * Erases a customer's texts from the search index. Pass each method the row with the texts already erased. Rows that
+ * are not indexed yet are ignored.
  */
 export interface SearchEraser {
   order(erased: OrderRow): void;

@@ -73,7 +73,7 @@ export function searchFinder(database: Database.Database): SearchFinder {
     )
     .pluck();
   const allOrders = iterateInChunks<undefined>((_, ...range) => selectNumbers.all(...range) as OrderNumber[]);
-  // In long texts GLOB is much faster than `instr`.
+  // This query uses GLOB to find a substring, because in long texts that is much faster than SQLite's `instr`.
   const selectBlocks = database.prepare<{ pattern: string | null; below: number }, SearchBlock>(
     "SELECT first, next, items, " +
       "iif($pattern IS NOT NULL AND CAST(texts AS TEXT) GLOB $pattern, CAST(texts AS TEXT), NULL) AS texts " +
@@ -111,8 +111,8 @@ export function searchFinder(database: Database.Database): SearchFinder {
   return {
     ofUsedItem: (id, after, before) => find([itemScanner(new Set([id]))], after, before),
     ofSearch({ text, items }, after, before) {
-      // While some journal rows are not indexed yet, their events could make any order match. So every order is a
-      // candidate.
+      // If the search index does not cover the newest changes to orders yet, any order might match. Return all orders
+      // as candidates.
       if (journalAfter.get(extent().position) !== undefined) return allOrders(undefined, after, before);
       const scanEvents: BlockScan = (_, first, next) => selectEvents.all(first, next, text) as number[];
       return find(

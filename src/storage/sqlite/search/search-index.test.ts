@@ -36,8 +36,8 @@ const nextRequestId = () => idempotencyKeyId(++keyCount);
 const applyEntry = (...commands: readonly Command[]): number => entries.push(shop.run(commands).rows);
 
 /**
- * Places `count` orders, and returns the number of log entries so far. Every 25th order comes from a hold, has events,
- * and has the customer's name in every text.
+ * Places `count` orders, and returns the number of log entries so far. Every 25th order is a detailed one: it comes
+ * from a hold, is changed afterwards, and has the customer's name in every text field.
  */
 function placeOrders(count: number): number {
   for (let i = 0; i < count / 25; i++) {
@@ -192,7 +192,7 @@ for (const source of ["the log", "a copy"]) {
     await appendEntries(store, 0, entriesThroughAdoption).flush();
     await appendEntries(store, entriesThroughAdoption, entriesThroughAdoption + 1).flush();
     await appendEntries(store, entriesThroughAdoption + 1, entriesThroughSales - 1).flush();
-    // The last tracking text is still in the write buffer.
+    // Append the last entry without a flush, so that the search must find its tracking text in the write buffer.
     await assertMatchesMemoryStore(
       appendEntries(store, entriesThroughSales - 1, entriesThroughSales),
       entriesThroughSales,
@@ -210,7 +210,7 @@ for (const source of ["the log", "a copy"]) {
   });
 }
 
-test("a search for a customer's changes needs only one page to cross each huge range of positions that a restore skipped", async () => {
+test("a search for a customer's changes crosses a huge gap in the positions, as a restore leaves, in a single page", async () => {
   const restored = new Shop();
   const lines = [named("Ticket", 1)];
   const hold = { kind: "hold", shape: "single", lines, ticks: 9, ticksMax: 9, unitsMax: 9 } as const;

@@ -38,8 +38,8 @@ export function orderSearchText({ customer, reference, details, lines }: OrderRo
 }
 
 /**
- * An order's line in the column `order_texts.items`: the ids of the ordered items and of the components of bundles,
- * each preceded by a space.
+ * Formats an order's item ids for the search column `order_texts.items`, which has one line of text per order. The ids
+ * of bundles' components are included, and each id is preceded by a space.
  */
 export function orderItemIdsText({ lines }: OrderRow): string {
   let ids = "";

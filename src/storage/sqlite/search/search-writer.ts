@@ -1,7 +1,9 @@
 /**
- * Keeps the search index nearly up to date. New rows are indexed while they are written, and the last block of orders
- * is kept in memory until it is full. After a restart, a run of an older version or a state copy, some rows are missing
- * from the index; they are read from the database a bounded number at a time.
+ * Keeps the search index nearly up to date. New rows are indexed as they are written. Orders are indexed in blocks, and
+ * the last block is kept in memory until it is full.
+ *
+ * The index can miss rows after a restart, after an older version has run, or after the database was copied from
+ * another replica. The missing rows are then read from the database in small batches.
  */
 import Database from "better-sqlite3";
 import { schema } from "../../../app/schema.ts";
@@ -24,30 +26,34 @@ import {
 /** A block of the search index is written when it reaches either of these limits. */
 const blockLimits = { orders: 256, characters: 64 * 1024 } as const;
 /**
- * How many changes or order lines one catch-up step of the search index reads. That takes some tens of milliseconds.
+ * How many changes or order lines the search index reads in one step while it catches up with the database. One step
+ * takes some tens of milliseconds.
  */
 const workPerStep = 2_000;
 
 /**
- * Maintains the search index. Call its methods in a transaction. Create a new writer after a transaction has failed, or
- * a state copy was installed.
+ * Maintains the search index. Call its methods in a transaction. Create a new writer after a transaction has failed,
+ * and after the database was replaced by a copy from another replica.
  */
 export interface SearchWriter {
   addOrder(order: OrderRow): void;
   /**
-   * Indexes journal rows. Call it after adding the orders of the same transaction, and before carrying out any customer
-   * erasures that these rows record.
+   * Adds rows of the journal (the stored history of changes) to the search index. Call it after adding the orders of
+   * the same transaction, and before carrying out any customer erasures that these rows record.
    */
   addJournal(rows: readonly JournalRow[]): void;
-  /** Indexes a bounded number of the rows that are not indexed yet. */
+  /** Adds a limited number of not yet indexed rows to the search index. */
   step(): void;
-  /** Whether the index needs further steps to catch up. While it does, newly added rows are indexed by those steps too. */
+  /**
+   * Whether the index still lacks rows, so that `step` must be called again. Meanwhile, new rows are not indexed when
+   * they are added, but later by `step`.
+   */
   readonly isBehind: boolean;
 }
 
 export function searchWriter(database: Database.Database): SearchWriter {
-  // Build no search index under older rules versions. A downgrade is still possible then, and the older program would
-  // not erase customers from the index.
+  // Build the search index only from rules version `correctionsSince` on. Under earlier versions the market can still
+  // be downgraded to an older program, which would leave erased customers' data in the index.
   const stateToIndex = database.prepare<[], StateBounds>(
     `SELECT next_order AS nextOrder, position FROM state, rules WHERE version >= ${correctionsSince}`,
   );
@@ -56,7 +62,10 @@ export function searchWriter(database: Database.Database): SearchWriter {
   const indexJournal = journalIndexer(database);
   let isCurrent = false;
 
-  /** Indexes one step's worth of missing rows. Returns whether the index has then caught up with `state`. */
+  /**
+   * Indexes some of the rows that the index lacks, up to `workPerStep`. Returns whether the index has then caught up
+   * with `state`.
+   */
   function catchUp(state: StateBounds): boolean {
     let work = 0;
     const rows: JournalRow[] = [];
@@ -81,7 +90,8 @@ export function searchWriter(database: Database.Database): SearchWriter {
     addJournal(rows) {
       if (isCurrent) indexJournal(rows);
       const [erasure] = erasuresIn(rows);
-      // Write the open block first, because an erasure changes only blocks that are in the file.
+      // An erasure changes only the index blocks that are already in the database. So first write out the block that is
+      // still being filled in memory.
       if (erasure !== undefined) blocks.end();
     },
     step() {
@@ -111,7 +121,8 @@ function searchBlockWriter(
   }
   return {
     add(order) {
-      // A block has only consecutive order numbers, so start a new one where a restore has skipped numbers.
+      // A block of the search index holds only consecutive order numbers. Start a new block at a gap, which a restore
+      // from backup can leave.
       if (order.number !== next) {
         end();
         first = order.number;

@@ -163,8 +163,8 @@ export function answerFromColumns(id: AnswerId, row: AnswerColumns): StoredReply
 }
 
 /**
- * A row of the table of stored replies. If the reply is stored under a batch's idempotency key, `place` is its order's
- * index in that batch.
+ * A row of the table that stores replies by idempotency key. A batch has one key but a reply for each order, so `place`
+ * is the order's index in the batch. It is null for other requests.
  */
 export interface KeyAnswerColumns extends AnswerColumns {
   readonly key: Buffer;

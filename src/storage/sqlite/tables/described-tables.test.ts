@@ -87,7 +87,7 @@ test("a declared table returns values of every type as they were written, and ab
   assert.deepEqual(readAllRows(database, tableWithAllTypes), rows);
 });
 
-test("a nested record whose fields are all absent is still present after being written and read back", (t) => {
+test("a nested record with no fields set is read back as an empty record, and not as absent", (t) => {
   const limits = record("limits", { low: optional(1, varint()) });
   const notes = notesTableWith(record("a note", { id: varint(), limits, earlier: optional(1, limits) }));
   const rows = [
@@ -157,7 +157,7 @@ test("a field added in a later version is stored in a side table, leaving the ex
   ]);
 });
 
-test("a field's row in its side table is deleted when the field becomes absent, or its main row is removed or cleared", (t) => {
+test("a field that is stored in a separate table is deleted there when the field is unset or its main row is deleted", (t) => {
   const database = openWithTable(t, extendedNotesTable);
   const writer = tableWriter(database, extendedNotesTable);
   const authored = (): unknown[] => database.prepare("SELECT note FROM note_authors").pluck().all();

@@ -55,8 +55,8 @@ function deriveColumns(fields: AnyFields, parent: readonly string[]): Column[] {
   return Object.entries(fields).flatMap(([field, codec]) => {
     const [path, isRequired] = [[...parent, field], codec.isOptional !== true];
     const nested = deriveColumns(codec.fields ?? {}, path);
-    // Flatten a nested record into columns only if one of them is required. Otherwise store it as JSON, because
-    // all-null columns could not distinguish an empty record from an absent one.
+    // Give a nested record's fields their own columns only if at least one field is required. Otherwise store the
+    // record as JSON, because all-null columns could mean either an empty record or an absent one.
     if (nested.some((column) => column.isRequired))
       return nested.map((column) => ({ ...column, isRequired: isRequired && column.isRequired }));
     const name = path.join("_").replace(/[A-Z]/g, (capital) => `_${capital.toLowerCase()}`);
@@ -157,7 +157,10 @@ export function tableWriter(database: Database.Database, table: Table): TableWri
     remove: database.prepare(
       `DELETE FROM ${quoteIdentifier(column.table)} WHERE ${quoteIdentifier(column.key)} IN (SELECT value FROM json_each(?))`,
     ),
-    /** The primary keys of the written rows in which this field is absent. */
+    /**
+     * The primary keys of the written rows that lack this field. Their old values must be deleted from the field's side
+     * table.
+     */
     absent: [] as KeyPart[],
   }));
   const removals = key.map((_, last) =>
@@ -212,8 +215,8 @@ export function* readTable<Row>(
   part?: KeyRange,
 ): Iterable<Row> {
   const { columns, later: described, key } = deriveLayout(table);
-  // Join only the side tables that have rows. In most markets nearly all are empty, and joining them would take a third
-  // of the reading time.
+  // Join only the side tables (which hold fields added in later versions) that have rows. In most markets nearly all
+  // are empty, and joining them would take a third of the reading time.
   const later = described.filter(
     (each) =>
       database

@@ -31,7 +31,7 @@ import type { CancellationRow, OrderRow, ReturnRow } from "../../../market/table
 import { orderRow } from "../../../market/tables/rows.ts";
 import type { Counters } from "../../../market/values/counters.ts";
 
-/** The part of the market's state after a log entry that is not in tables. */
+/** The state after a log entry, apart from the rows of tables. */
 export interface StateAfterEntry {
   readonly index: LogIndex;
   readonly term: Term;
@@ -48,8 +48,8 @@ interface SequenceRange {
 }
 
 /**
- * A finished group of log entries: the changes from the previous group's state to `state`. The writer thread writes
- * them in one transaction.
+ * The combined changes of a finished group of log entries, which the writer thread stores in one transaction. `state`
+ * is the state after the group's last entry.
  */
 export interface SealedGroup {
   readonly state: StateAfterEntry;
@@ -61,14 +61,14 @@ export interface SealedGroup {
   readonly answers: Uint8Array;
   readonly tables: readonly TableChanges[];
   /**
-   * The stored replies to delete, which an earlier group has written, as ranges of sequence numbers in front-end
-   * sessions.
+   * Stored replies that an earlier group wrote to the database, and that must now be deleted. They are given as ranges
+   * of request sequence numbers.
    */
   readonly forgotten: readonly Readonly<SequenceRange>[];
 }
 
 export class EntryGroup {
-  /** The state after the last entry; undefined while the group is empty. */
+  /** The log index, term and counters after the group's last entry. Undefined while the group is empty. */
   state: StateAfterEntry | undefined;
   /**
    * The group's size, as an approximate number of rows to write. The lines and details of orders count too, because
@@ -86,7 +86,7 @@ export class EntryGroup {
   /** The offset of each order in the encoded bytes. */
   readonly #orderOffsets: number[] = [];
   readonly #orderBytes = new ByteWriter(4_096);
-  /** The offsets of the stored replies in `#answerBytes`, keyed by the first word of their idempotency keys. */
+  /** The offsets of the stored replies in `#answerBytes`, keyed by the first 32 bits of their idempotency keys. */
   readonly #replyOffsetsByKeyWord = new Map<number, number[] | number>();
   readonly #answerBytes = new ByteWriter(1_024);
   readonly #tableChanges = new ChangeSet();
@@ -100,7 +100,7 @@ export class EntryGroup {
     return firstIndexWhere(0, numbers.length, (place) => (numbers[place] as number) >= number);
   }
 
-  /** Merge the entry at `index` into the group. */
+  /** Merges the row changes of the log entry at `index` into the group. */
   add(index: LogIndex, term: Term, rows: RowChanges): void {
     const { counters, definition = this.state?.definition } = rows;
     this.state = { index, term, counters, definition };

@@ -1,11 +1,11 @@
 /**
- * Upgrades a database to the newest format, in which orders are found through sorted runs (`order-runs.ts`) instead of
- * SQL indexes.
+ * Upgrades a database to the newest format, which finds orders through its own LSM-style index (`order-runs.ts`)
+ * instead of SQL indexes.
  *
- * Indexing millions of orders again, or dropping a large index, would block the writer for a long time. Neither is
- * necessary, because SQLite stores an index and a `WITHOUT ROWID` table with the same key columns as the same B-tree.
- * Only `sqlite_schema` tells them apart. So each old index is redeclared as a table. That table still finds the orders
- * that it has, and gets no new rows.
+ * Reindexing millions of orders, or dropping a large index, would block writes for a long time. So each old SQL index
+ * is kept, but redeclared as a `WITHOUT ROWID` table, which SQLite no longer updates. It is still used to find the
+ * older orders. The redeclaration only edits `sqlite_schema`, because SQLite stores an index and such a table as the
+ * same B-tree.
  */
 import type Database from "better-sqlite3";
 import { assert } from "../../../lib/assert.ts";

@@ -136,7 +136,10 @@ CREATE TABLE IF NOT EXISTS journal_keys (
 ) STRICT, WITHOUT ROWID;
 `;
 
-/** Further indexes of orders (see customer-spellings.ts, clock-steps.ts and fulfillment-index.ts). */
+/**
+ * The tables of three more indexes over orders: by customer spelling, by time and by fulfillment state (see
+ * customer-spellings.ts, clock-steps.ts and fulfillment-index.ts).
+ */
 const orderIndexesSql = `
 CREATE TABLE IF NOT EXISTS order_fulfillment (
   number INTEGER PRIMARY KEY,
@@ -230,8 +233,10 @@ CREATE INDEX IF NOT EXISTS item_sales_by_span ON item_sales (level, span);
 `;
 
 /**
- * The tables that were added after the first file format. They are created in any older file that lacks them. `batches`
- * has an order's index in its batch, for replies stored under a batch's idempotency key.
+ * SQL that creates the tables that were added after the first file format, if the file lacks them.
+ *
+ * All orders of a batch store their replies under one idempotency key, so the table `batches` records each order's
+ * index in its batch.
  */
 export const laterTablesSql = `
 CREATE TABLE IF NOT EXISTS rules (

@@ -57,7 +57,7 @@ export interface StateColumns {
   readonly hash: string;
   readonly hashes: string;
   readonly rules: RulesColumns | undefined;
-  /** The time to which the market's clock was last set, or 0 if it never was. */
+  /** The market's wall-clock time, as a command in the log last set it, or 0 if none has. */
   readonly time: number;
 }
 
@@ -77,8 +77,8 @@ export function readState(database: Database.Database): StateColumns | undefined
 }
 
 /**
- * Reads the running hash of an unfinished state copy: the sum of the hashes of all rows in the append-only tables.
- * Returns `undefined` if no copy is in progress.
+ * While the database is being copied from another replica, returns the sum of the hashes of the rows in its append-only
+ * tables so far. Returns `undefined` if no copy is in progress.
  */
 export function readCopyMark(database: Database.Database): Hash128 | undefined {
   const text = database.prepare("SELECT hash FROM copying").pluck().get() as string | undefined;
@@ -121,8 +121,8 @@ export function countersFromColumns(row: StateColumns): Counters {
 }
 
 /**
- * Reads the state's mutable rows: the tables that features declare, and the stored replies of front-end sessions. The
- * table `leftEmpty` is skipped.
+ * Reads the mutable part of the market's state: the tables that features declare, and the stored replies of front-end
+ * sessions. If `leftEmpty` is given, that table is not read, and is returned without rows.
  */
 export function readStateRows(
   database: Database.Database,
@@ -144,19 +144,22 @@ export function* readSessionAnswers(database: Database.Database): Iterable<Store
 }
 
 /**
- * The part of the append-only tables that belongs to a state: orders below `nextOrder`, other rows up to
- * `position`.
+ * Says which rows of the append-only tables existed at one moment: the orders numbered below `nextOrder`, and all other
+ * rows up to the log position `position`.
  */
 export interface StateBounds {
   readonly nextOrder: number;
   readonly position: number;
 }
 
-/** Bounds that include all rows, even those of an unfinished state copy. */
+/** Bounds that include all rows, even those received so far while the database is being copied from another replica. */
 const unboundedState: StateBounds = { nextOrder: Number.MAX_SAFE_INTEGER, position: Number.MAX_SAFE_INTEGER };
 
 const rowsPerRead = 250;
-/** The journal is read in small ranges, because a single row may contain a change for every item. */
+/**
+ * How many rows of the journal (the stored history of changes) are read at once. The number is small, because a single
+ * row may contain a change for every item.
+ */
 const journalRowsPerRead = 8;
 
 /**
@@ -191,8 +194,8 @@ const rowConverters: { readonly [Table in AppendOnlyTable]: (columns: unknown) =
 };
 
 /**
- * Yields the rows of an append-only table, starting at `cursor`: the first order number to read, or for other tables
- * the position after which to read (row-ranges.ts).
+ * Yields the rows of an append-only table from `cursor` on. For the orders table, `cursor` is the first order number to
+ * read. For the other tables, it is the log position after which to read (row-ranges.ts).
  */
 export function* readRowsFrom<Table extends AppendOnlyTable>(
   database: Database.Database,
@@ -236,7 +239,10 @@ export function orderChangesLoader(database: Database.Database): (state: OrderSt
   };
 }
 
-/** Yields all orders within `extent`, each in the state that it had at `extent.position`. */
+/**
+ * Yields all orders that existed within the bounds `extent`, each in the state that it had at the log position
+ * `extent.position`.
+ */
 export function* allOrderStates(database: Database.Database, extent: StateBounds): Iterable<OrderState> {
   const withChanges = orderChangesLoader(database);
   for (const columns of readInRanges(database, `order_states ${joinOrderDetailsSql}`, "number", [

@@ -76,7 +76,10 @@ function pathInSellArea(path: string): string | undefined {
   return rest === undefined ? undefined : `/${rest}`;
 }
 
-/** Converts the console's permissions to API key scopes. The console has an operator's token instead of an API key. */
+/**
+ * Converts the console's permissions to the equivalent API key scopes. The console has no scopes of its own, because it
+ * uses an operator's token instead of an API key.
+ */
 const consoleScopes = ({ rights }: ViewState): readonly Scope[] =>
   rights.control ? ["read", "checkout", "stock"] : ["read"];
 

@@ -13,7 +13,7 @@ const severityText = {
   notice: "Ends by itself",
 } as const;
 
-/** Whether the displayed cluster status comes from a replay. If it does, the screen offers no fixes. */
+/** `isPast` is true if the screen replays an earlier cluster status. The screen then offers no fixes. */
 interface ClusterSnapshot {
   readonly isPast: boolean;
 }

@@ -1,4 +1,7 @@
-/** Eight lessons: predict what will happen, break something with one button, and see whether you were right. */
+/**
+ * The console's screen for the eight lessons. In each, the user predicts an outcome, injects a fault with one button,
+ * and sees whether the prediction was right.
+ */
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";

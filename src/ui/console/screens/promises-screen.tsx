@@ -28,7 +28,7 @@ const verdictStaleMs = 25_000;
 
 interface VerdictProps {
   readonly promise: PromiseVerdict;
-  /** Unix milliseconds. */
+  /** The current time, in Unix milliseconds. */
   readonly now: number;
   readonly isShopping: boolean;
 }

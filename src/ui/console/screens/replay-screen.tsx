@@ -94,7 +94,7 @@ export function Replay(props: ScreenProps & { readonly recording: Recording }): 
               disabled={place === undefined}
               onClick={(event) => {
                 setCount(place);
-                // Move the focus, so that the arrow keys continue from the clicked time.
+                // Focus the time slider, so that the arrow keys continue from the clicked time.
                 event.currentTarget.closest("section")?.querySelector("input")?.focus();
               }}
             >
