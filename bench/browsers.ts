@@ -46,7 +46,7 @@ const rampUpLimits = { buyers: 200_000, times: 2.5 } as const;
  * Each second, the crowd grows by at most `buyers` buyers or `share` of its size, whichever is greater. Faster growth
  * would cause bursts, because buyers who join together also poll together.
  */
-const growthLimits = { buyers: 600, share: 0.05 } as const;
+const crowdGrowthLimits = { buyers: 600, share: 0.05 } as const;
 const inFlightMax = 2_000;
 /** No buyer joins while this many requests are unanswered. */
 const inFlightMaxForJoining = 32;
@@ -198,7 +198,7 @@ async function rampUpCrowd(): Promise<void> {
     if (crowdCounts.buyers >= rampUpLimits.buyers) return;
     allowed = Math.min(
       inFlightMaxForJoining,
-      allowed + passed * Math.max(growthLimits.buyers, growthLimits.share * crowdCounts.buyers),
+      allowed + passed * Math.max(crowdGrowthLimits.buyers, crowdGrowthLimits.share * crowdCounts.buyers),
     );
     for (; allowed >= 1 && inFlight < inFlightMaxForJoining; allowed--) join(newBuyer());
   }

@@ -90,7 +90,7 @@ export function buildComparisons(
   });
 }
 
-function describeCrowd(samples: readonly RoundSample[]): string {
+function describeWaitingBuyers(samples: readonly RoundSample[]): string {
   const crowds = samples.flatMap(({ crowd, seconds }) => (crowd ? { ...crowd, seconds } : []));
   if (crowds.length === 0) return "";
   const opened = median(crowds.map(({ connections, seconds }) => connections / seconds));
@@ -102,7 +102,7 @@ function formatResultCell({ shows }: HeadlineRow, { samples }: BenchmarkResult):
   const memory =
     shows === "start" ? `${formatSignificant(median(samples.map(totalMemoryMiB)) / 1_024)} GiB, ` : "";
   return appendErrorCount(
-    `${memory}${describeCrowd(samples)}${formatSignificant(median(samples.map(of)))}${unit}`,
+    `${memory}${describeWaitingBuyers(samples)}${formatSignificant(median(samples.map(of)))}${unit}`,
     samples,
   );
 }

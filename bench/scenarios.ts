@@ -6,11 +6,11 @@ import { startEtcd } from "../test/proof/engine-log.ts";
 import { bazaarWithSale, measureCrowd, measurePolls } from "./queue-load.ts";
 import {
   type BenchmarkSystem,
+  baselineWithApiKey,
   bazaarSystem,
   bazaarWithApiKeys,
   bazaarWithExternalLog,
   forkedSystem,
-  peerWithApiKey,
   prefilledBazaar,
 } from "./servers.ts";
 import { hotItemHoldLoad, shopOrderLoad, shopReadLoad } from "./shop-load.ts";
@@ -83,7 +83,7 @@ export const shopSystems = {
   sqlite: forkedSystem("SQLite, 1 copy", "./peers/sqlite.ts", [...shopFlags, "--tuned"]),
   untuned: forkedSystem("SQLite at its defaults", "./peers/sqlite.ts", shopFlags),
   postgres: forkedSystem("PostgreSQL, 2 copies", "./peers/postgres.ts", standbyFlags),
-  closedPostgres: peerWithApiKey("PostgreSQL, 2 copies", "./peers/postgres.ts", standbyFlags),
+  closedPostgres: baselineWithApiKey("PostgreSQL, 2 copies", "./peers/postgres.ts", standbyFlags),
   million: prefilledSystem(1_000_000, 100_000),
   bare: bareServer,
 } as const;
@@ -109,12 +109,12 @@ export const queueSystems = {
   ),
 } as const;
 
-const polledSystems = [
+const pollBenchmarkSystems = [
   queueSystems.open,
   queueSystems.closed,
   ...(queueSystems.basePolled ? [queueSystems.basePolled] : []),
 ];
-const measurePollsOrBarePosts: Workload["measure"] = (server, seconds) =>
+const measurePollsOrBaselineRequests: Workload["measure"] = (server, seconds) =>
   (server.market === undefined ? closedLoop({ requests: oneItemOrders }) : measurePolls)(server, seconds);
 
 const leaderWarmUp: Workload = {
@@ -175,10 +175,10 @@ export const benchmarkGroups: readonly BenchmarkGroup[] = [
   {
     name: "polling",
     title: "Polls of a sale's queue",
-    systems: [bareServer, ...polledSystems],
+    systems: [bareServer, ...pollBenchmarkSystems],
     works: [
-      warmUpWorkload(3, measurePollsOrBarePosts),
-      { name: "kept-polls", title: "64 connections", times: 2, measure: measurePollsOrBarePosts },
+      warmUpWorkload(3, measurePollsOrBaselineRequests),
+      { name: "kept-polls", title: "64 connections", times: 2, measure: measurePollsOrBaselineRequests },
     ],
   },
   {

@@ -32,7 +32,7 @@ const keyedOrderLoad = { connections: 64, perStep: 1_000, warmUp: 30_000 };
 const agent = new Agent({ keepAlive: true });
 /** Each search or erasure is repeated `count` times, or until it has used `processorMs` in total. */
 const repetitionLimits = { count: 30, processorMs: 12_000 };
-const recordOrderLine = { name: "Night Drive LP", quantity: 1 };
+const albumOrderLine = { name: "Night Drive LP", quantity: 1 };
 const ticketOrderLine = { name: "Ticket", quantity: 1 };
 const priceAndStock = { priceMinor: 2_500, quantity: 100_000_000 };
 const definition = {
@@ -40,7 +40,7 @@ const definition = {
   resource: "items",
   currency: "EUR",
   items: [
-    { ...recordOrderLine, ...priceAndStock, requiresShipping: true },
+    { ...albumOrderLine, ...priceAndStock, requiresShipping: true },
     { ...ticketOrderLine, ...priceAndStock },
   ],
 };
@@ -62,7 +62,7 @@ async function requestJson<Data>({ url }: Market, path: string, body?: object): 
 const buyerEmail = (n: number): string => `buyer.${n}@example.com`;
 
 const orderWithAddress = (n: number): object => ({
-  ...recordOrderLine,
+  ...albumOrderLine,
   customer: buyerEmail(n),
   reference: `pi_${(n * 2_654_435_761).toString(36)}`,
   metadata: {

@@ -53,7 +53,7 @@ export function forkedSystem(name: string, program: string, words: readonly stri
 }
 
 /** Defines a baseline system that has an API key, and accepts holds only from buyers whose token that key signed. */
-export function peerWithApiKey(name: string, program: string, words: readonly string[]): BenchmarkSystem {
+export function baselineWithApiKey(name: string, program: string, words: readonly string[]): BenchmarkSystem {
   const secret = `bzk_1_${randomUUID()}`;
   return {
     name,

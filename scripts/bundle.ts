@@ -12,7 +12,7 @@ import { basename, dirname, join } from "node:path";
 import { build, type Plugin } from "esbuild";
 import { root } from "./check.ts";
 
-const orderThreads = ["src/storage/sqlite/reader-worker.ts", "src/storage/sqlite/writer-worker.ts"];
+const replicaThreads = ["src/storage/sqlite/reader-worker.ts", "src/storage/sqlite/writer-worker.ts"];
 const frontendThreads = [
   "src/processes/frontend/pages/page-renderer-thread.ts",
   "src/ui/manual/manual-thread.ts",
@@ -21,11 +21,11 @@ const frontendThreads = [
 
 /** The programs to bundle, each with the entry modules of its threads. */
 const programs: Readonly<Record<string, readonly string[]>> = {
-  "src/cli/main.ts": ["src/cli/startup/market-comparison-thread.ts", ...orderThreads],
-  "src/cli/programs/order.ts": orderThreads,
+  "src/cli/main.ts": ["src/cli/startup/market-comparison-thread.ts", ...replicaThreads],
+  "src/cli/programs/order.ts": replicaThreads,
   "src/cli/programs/catalog.ts": [],
   "src/cli/programs/frontend.ts": frontendThreads,
-  "src/cli/programs/standalone.ts": [...orderThreads, ...frontendThreads],
+  "src/cli/programs/standalone.ts": [...replicaThreads, ...frontendThreads],
 };
 
 /** Files that the programs read at run time. They are copied next to the bundles. */

@@ -63,7 +63,7 @@ const processFolderPattern = /^src\/processes\/(catalog|frontend|replica|supervi
 /**
  * The only file in src/ that may refer to lab/. It loads the lab on demand, and statically imports only types from it.
  */
-const labLoader = "src/cli/programs/load-lab.ts";
+const labLoaderPath = "src/cli/programs/load-lab.ts";
 
 /**
  * Import rules by name. Files that match a rule's first pattern may import only files that match one of its other
@@ -110,7 +110,7 @@ const restrictions: Readonly<Record<string, readonly [files: RegExp, ...allowed:
 };
 
 /** Like `restrictions`, but types may be imported from anywhere. */
-const valueRestrictions: typeof restrictions = {
+const valueImportRestrictions: typeof restrictions = {
   "only a replica's startup chooses its store and its log": [
     /^src\/processes\/replica\/(?!(main|open-log|format-replica)\.ts$)/,
     /^(?!src\/(replication\/embedded|storage\/sqlite)\/)/,
@@ -155,7 +155,7 @@ function* folderCycles(imports: readonly Import[]): Generator<string> {
     if (reachedFrom([to]).has(from)) yield formatViolation("no cycles between folders", example);
 }
 
-function* rankViolations(files: readonly string[], imports: readonly Import[]): Generator<string> {
+function* layerOrderViolations(files: readonly string[], imports: readonly Import[]): Generator<string> {
   for (const [folder, names] of Object.entries(layerOrderByFolder)) {
     const rankOf = (file: string): number => names.findIndex((name) => file.startsWith(`${folder}/${name}/`));
     for (const file of files)
@@ -173,13 +173,13 @@ function* importViolations({ source: from, dependencies }: IModule): Generator<s
     const isType = dependencyTypes.includes("type-only");
     if (couldNotResolve) yield formatViolation("every import is found", { from, to });
     if (circular) yield formatViolation("no cycles between files", { from, to });
-    if (testFilePattern.test(from) || (from === labLoader && isType)) continue;
+    if (testFilePattern.test(from) || (from === labLoaderPath && isType)) continue;
     if (testFilePattern.test(to)) yield formatViolation("only tests import tests", { from, to });
     if (dependencyTypes.includes("npm-dev") && !isType && !browserCodePattern.test(from))
       yield formatViolation("only tests need development dependencies", { from, to });
     if (ownProcess !== undefined && to.startsWith("src/processes/") && !to.startsWith(ownProcess))
       yield formatViolation("processes do not import each other", { from, to });
-    const rules = isType ? restrictions : { ...restrictions, ...valueRestrictions };
+    const rules = isType ? restrictions : { ...restrictions, ...valueImportRestrictions };
     for (const [rule, [files, ...allowed]] of Object.entries(rules))
       if (files.test(from) && !allowed.some((pattern) => pattern.test(to)))
         yield formatViolation(rule, { from, to });
@@ -214,7 +214,7 @@ export async function checkLayers(root: string): Promise<readonly string[]> {
     ...files.filter((file) => !read.has(file)).map((file) => `every file is read: ${file}`),
     ...modules.flatMap((module) => [...importViolations(module)]),
     ...impure.map((each) => formatViolation("pure code needs neither Node nor a package", each)),
-    ...rankViolations(
+    ...layerOrderViolations(
       files.filter((file) => !testFilePattern.test(file)),
       imports,
     ),

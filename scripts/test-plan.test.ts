@@ -11,7 +11,7 @@ test("every test file in `npm test` has at least one test that runs at the quick
   const quick = quickStages.flatMap((stage) => stage.groups);
   const empty = globSync("{src,lab,scripts,bench,test}/**/*.test.ts", { cwd: root }).filter((file) => {
     const text = readFileSync(join(root, file), "utf8");
-    if (!/\b(long|full)Test\(/.test(text) || /^\s*(test\(|it\(|if \(isQuick\))/m.test(text)) return false;
+    if (!/\b(long|full)Test\(/.test(text) || /^\s*(test\(|it\(|if \(isQuickRun\))/m.test(text)) return false;
     return quick.includes(testGroups.find((group) => group.matches(file))?.name ?? "");
   });
   assert.deepEqual(empty, []);

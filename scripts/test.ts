@@ -48,7 +48,7 @@ const { values, positionals } = parseArgs({
 });
 
 /** The time limit of a test file or a program under `--full`. */
-const fullLimitMs = 4 * 60 * 60_000;
+const fullDepthTimeLimitMs = 4 * 60 * 60_000;
 
 /** Test files that take at least this many seconds are listed as slow in the output. */
 const slowFileSeconds = 10;
@@ -76,7 +76,7 @@ interface Job {
 
 const createTestFilesJob = (names: readonly string[], group: string, limitMs: number): Job => {
   const files = names.map((name) => resolve(root, name));
-  return { names, group, run: () => runTestFiles(files, values.full ? fullLimitMs : limitMs) };
+  return { names, group, run: () => runTestFiles(files, values.full ? fullDepthTimeLimitMs : limitMs) };
 };
 
 const secondsSince = (then: number): number => (performance.now() - then) / 1_000;
@@ -169,9 +169,9 @@ function printSummary(rows: readonly GroupResult[], seconds: number): boolean {
 }
 
 const { only, all, full } = values;
-const provePrograms = full ? proveProgramsByGroup(Number(values["torture-minutes"])) : {};
+const longProgramsByGroup = full ? proveProgramsByGroup(Number(values["torture-minutes"])) : {};
 const quickGroupNames = ["check", ...quickStages.flatMap((stage) => stage.groups)];
-const slowGroupNames = [...Object.keys(provePrograms), ...slowStages.flatMap((stage) => stage.groups)];
+const slowGroupNames = [...Object.keys(longProgramsByGroup), ...slowStages.flatMap((stage) => stage.groups)];
 const proveGroupNames = full ? proveStages.flatMap((stage) => stage.groups) : [];
 const allGroupNames = [...quickGroupNames, ...slowGroupNames, ...proveGroupNames];
 const unknownGroups = only?.filter((name) => !allGroupNames.includes(name)) ?? [];
@@ -207,9 +207,9 @@ if (positionals.length > 0) {
     if (isCi) process.exit(1);
   }
   if (selectedGroups.has("check")) groupResults.push(await runStaticChecks());
-  for (const [group, commands] of Object.entries(provePrograms)) {
+  for (const [group, commands] of Object.entries(longProgramsByGroup)) {
     const jobs = commands.map(
-      (name): Job => ({ names: [name], group, run: () => runProgram(name, fullLimitMs) }),
+      (name): Job => ({ names: [name], group, run: () => runProgram(name, fullDepthTimeLimitMs) }),
     );
     if (selectedGroups.has(group)) groupResults.push(...(await runJobs(jobs, 1)));
   }

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { wireLimits } from "../src/lib/net/frame-limits.ts";
 import { requestLimits } from "../src/market/values/request-limits.ts";
-import { orderTimes } from "../src/protocol/request-deadlines.ts";
+import { requestTimeouts } from "../src/protocol/request-deadlines.ts";
 import { leaseTimes } from "../src/replication/raft/lease-times.ts";
 import { logLimits } from "../src/replication/raft/log-limits.ts";
 import { raftTimes } from "../src/replication/raft/raft-times.ts";
@@ -23,9 +23,9 @@ const limitInvariants: Readonly<Record<string, boolean>> = {
   "the largest request body fits into one log entry": bodyBytes < logLimits.entryBytes,
   "the largest order has no more units than the maximum stock": linesPerOrder * quantityMax <= stockMax,
   "without a leader, a request is refused before the read deadline expires":
-    orderTimes.leaderlessMs < orderTimes.readDeadlineMs,
+    requestTimeouts.leaderlessMs < requestTimeouts.readDeadlineMs,
   "the deadline for reads is shorter than the deadline for orders":
-    orderTimes.readDeadlineMs < orderTimes.deadlineMs,
+    requestTimeouts.readDeadlineMs < requestTimeouts.deadlineMs,
 };
 
 for (const [relation, holds] of Object.entries(limitInvariants)) test(relation, () => assert.ok(holds));

@@ -8,7 +8,7 @@
  * unknown outcome only necessary conditions are checked.
  */
 import { checkAnswer } from "./answers.ts";
-import { inferByFeatures } from "./feature-models.ts";
+import { runFeatureModels } from "./feature-models.ts";
 import type { Recording } from "./history.ts";
 import { checkOrderNumbers } from "./numbers.ts";
 import { replayObject } from "./object-replay.ts";
@@ -22,7 +22,7 @@ export function checkByPosition(history: Recording): Verdict {
   const requests = mergeRequests(history);
   for (const { rule, message, operations } of requests.contradictions)
     findings.add(rule, message, operations);
-  const { unrequested, contradictions, objects } = inferByFeatures(history, requests);
+  const { unrequested, contradictions, objects } = runFeatureModels(history, requests);
   for (const { rule, message, operations } of contradictions) findings.add(rule, message, operations);
   for (const operation of history.operations) checkAnswer(operation, history.header.rules ?? {}, findings);
   checkOrderNumbers(history, requests, findings);

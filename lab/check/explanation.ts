@@ -14,10 +14,10 @@ const maxListedPendingOperations = 6;
 
 export function explainContradiction(history: Recording, { violation, deadEnd }: Contradiction): string {
   const picture = drawTimeline(history, violation.operations);
-  return deadEnd === undefined ? picture : `${describeDeadEnd(deadEnd)}\n\n${picture}`;
+  return deadEnd === undefined ? picture : `${describeWhereSearchGotStuck(deadEnd)}\n\n${picture}`;
 }
 
-function describeDeadEnd({ placed, last, state, stuck, open }: DeadEnd): string {
+function describeWhereSearchGotStuck({ placed, last, state, stuck, open }: DeadEnd): string {
   const earlier = placed - last.length;
   const rows = last.map(
     ({ operation, state: after }) => [describeOperation(operation), describeState(after)] as const,

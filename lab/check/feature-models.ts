@@ -6,7 +6,7 @@ import type { MergedRequests } from "./requests.ts";
 
 const models = await loadFeatureParts<FeatureModel>("model.ts");
 
-export function inferByFeatures(history: Recording, requests: MergedRequests): FeatureInferences {
+export function runFeatureModels(history: Recording, requests: MergedRequests): FeatureInferences {
   const all = models.map((model) => model(history, requests));
   return {
     unrequested: all.flatMap((each) => each.unrequested ?? []),

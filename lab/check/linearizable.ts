@@ -33,7 +33,7 @@
  * exceeds its size limit ends as "undecided".
  */
 import { Cursor } from "./cursor.ts";
-import { inferByFeatures } from "./feature-models.ts";
+import { runFeatureModels } from "./feature-models.ts";
 import { alreadyCancelledReason, endTimeOf, type Operation, type Recording } from "./history.ts";
 import { buildSearchTasksByItem } from "./item-tasks.ts";
 import { searchObject } from "./object-search.ts";
@@ -78,7 +78,7 @@ export function checkLinearizable(
   bounds: { readonly configurationsMax?: number } = {},
 ): LinearizableVerdict {
   const requests = mergeRequests(history);
-  const { unrequested, contradictions: ofFeatures, objects } = inferByFeatures(history, requests);
+  const { unrequested, contradictions: ofFeatures, objects } = runFeatureModels(history, requests);
   const contradictions: Contradiction[] = [
     ...requests.contradictions.filter(({ ofPositions }) => !ofPositions),
     ...ofFeatures,

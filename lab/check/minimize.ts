@@ -107,7 +107,7 @@ export function minimizeHistory(
       size = best.operations.length;
       best = withFewerOperations(best, judge);
     }
-    best = restoreCausingWrites(best, ofItems, faulty);
+    best = restoreWritesThatExplainViolation(best, ofItems, faulty);
   }
   return withFewerRows(best, judge);
 }
@@ -208,7 +208,11 @@ function withFewerOperations(recording: Recording, judge: CandidatePredicate): R
  * `whole`, including refused ones, are put back, the latest first, until a read confirms the initial state. The last
  * write that was acknowledged before the wrong answer is always put back.
  */
-function restoreCausingWrites(small: Recording, whole: Recording, faulty: ViolationPredicate): Recording {
+function restoreWritesThatExplainViolation(
+  small: Recording,
+  whole: Recording,
+  faulty: ViolationPredicate,
+): Recording {
   const units = groupOperations(whole.operations);
   const needed = new Set(small.operations);
   const kept = new Set(units.filter(({ lines }) => lines.some((line) => needed.has(line))));

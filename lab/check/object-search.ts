@@ -31,7 +31,7 @@ export type ObjectSearchResult = { readonly operations: number; readonly configu
  * The search's memory limit is given as a number of search states for a single item. A search state here covers several
  * items, so it counts as this many.
  */
-const configurationWeight = 20;
+const searchStateMemoryWeight = 20;
 
 const earliestEndTime = (open: readonly ObjectCall[]): number => Math.min(...open.map(({ end }) => end));
 const linearizedCount = ({ next, open }: SearchConfiguration): number => next - open.length;
@@ -52,7 +52,7 @@ export function searchObject(
     const one = linearizeObservations(object, calls, top);
     const { state, open, next } = one;
     if (earliestEndTime(open) >= unknownFrom) return { kind: "ok", ...counts() };
-    if (tried.size * configurationWeight >= configurationsMax) return { kind: "undecided", ...counts() };
+    if (tried.size * searchStateMemoryWeight >= configurationsMax) return { kind: "undecided", ...counts() };
     const key = `${next} ${open.map((call) => indexes.get(call))} ${object.keyOf(state)}`;
     if (tried.has(key)) continue;
     tried.add(key);

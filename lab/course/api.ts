@@ -14,7 +14,7 @@ import {
   unknownOutcomeAnswer,
 } from "./rendering.ts";
 
-export interface ApiParts {
+export interface ApiDependencies {
   readonly frontEnd: FrontEnd;
   readonly market: MarketDefinition;
   readonly orders: readonly ServiceAddress[];
@@ -25,14 +25,14 @@ export interface ApiParts {
 const notFoundAnswer = errorAnswer(404, "not-found", "There is nothing here.");
 
 export class CourseApi {
-  readonly #parts: ApiParts;
+  readonly #parts: ApiDependencies;
   /**
    * Maps an item's case-folded name, and its id, to its exact name. The catalog and the cache look items up only by the
    * exact name.
    */
   readonly #exactItemNames = new Map<string, string>();
 
-  constructor(parts: ApiParts) {
+  constructor(parts: ApiDependencies) {
     this.#parts = parts;
     for (const [i, { name }] of parts.market.items.entries())
       this.#exactItemNames.set(foldName(name), name).set(String(i + 1), name);

@@ -16,7 +16,7 @@ import {
   badRequestAnswer,
   errorAnswer,
   type HttpReply,
-  type ReplyLabels,
+  type MarketReplySettings,
   type Route,
   toHttpReply,
 } from "./rendering.ts";
@@ -28,7 +28,7 @@ import {
 export function dialectRoute(
   name: DialectName,
   api: CourseApi,
-  { resource, currency }: ReplyLabels,
+  { resource, currency }: MarketReplySettings,
 ): Route<HttpReply> {
   const dialect = dialects[name];
   const claims = indexDialectRoutes(dialect);

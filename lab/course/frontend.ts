@@ -16,7 +16,7 @@ import {
 import {
   type Answer,
   errorAnswer,
-  type ReplyLabels,
+  type MarketReplySettings,
   refusalAnswer,
   renderItem,
   renderOrder,
@@ -26,8 +26,8 @@ import {
 const attemptsMax = 3;
 const pingTimeoutMs = 500;
 
-export interface FrontEndParts {
-  readonly labels: ReplyLabels;
+export interface FrontEndOptions {
+  readonly labels: MarketReplySettings;
   /** The links to the order replicas, keyed by id. */
   readonly orders: ReadonlyMap<number, Link>;
   readonly catalog: Link;
@@ -36,7 +36,7 @@ export interface FrontEndParts {
 }
 
 export class FrontEnd {
-  readonly #parts: FrontEndParts;
+  readonly #options: FrontEndOptions;
   /** The cache, ordered from least to most recently used. */
   readonly #cache = new Map<string, Answer>();
   readonly counts = { entries: 0, hits: 0, misses: 0, evictions: 0, bypasses: 0, lapses: 0 };
@@ -44,8 +44,8 @@ export class FrontEnd {
   /** Set while this front-end is choosing a leader, so that concurrent requests wait for the same choice. */
   #pendingLeaderChoice: Promise<void> | undefined;
 
-  constructor(parts: FrontEndParts) {
-    this.#parts = parts;
+  constructor(parts: FrontEndOptions) {
+    this.#options = parts;
   }
 
   /**
@@ -85,7 +85,7 @@ export class FrontEnd {
 
   async #pingAndAnnounceLeader(): Promise<void> {
     this.leader = undefined;
-    const replicas = [...this.#parts.orders].sort(([a], [b]) => b - a);
+    const replicas = [...this.#options.orders].sort(([a], [b]) => b - a);
     for (const [id, link] of replicas) {
       if ((await tryToAsk(link, { kind: "ping" }, pingTimeoutMs)) === undefined) continue;
       await Promise.all(
@@ -104,11 +104,11 @@ export class FrontEnd {
       this.counts.hits++;
       return { ...kept, cache: "hit" };
     }
-    const reply = await this.#parts.catalog.ask({ kind: "look-up", name });
+    const reply = await this.#options.catalog.ask({ kind: "look-up", name });
     if (reply.kind !== "item")
       return errorAnswer(404, "item-not-found", `There is no item ${JSON.stringify(name)}.`);
-    const answer: Answer = { status: 200, body: { data: renderItem(reply.item, this.#parts.labels) } };
-    if (this.#parts.cache === 0) {
+    const answer: Answer = { status: 200, body: { data: renderItem(reply.item, this.#options.labels) } };
+    if (this.#options.cache === 0) {
       this.counts.bypasses++;
       return { ...answer, cache: "bypass" };
     }
@@ -118,21 +118,21 @@ export class FrontEnd {
   }
 
   async list(topic?: string): Promise<Answer> {
-    const reply = await this.#parts.catalog.ask({ kind: "list" });
+    const reply = await this.#options.catalog.ask({ kind: "list" });
     if (reply.kind !== "items") throw new NoAnswer("the catalog lists nothing");
     const items = reply.items.filter((item) => topic === undefined || item.topic === topic);
-    return { status: 200, body: { data: items.map((item) => renderItem(item, this.#parts.labels)) } };
+    return { status: 200, body: { data: items.map((item) => renderItem(item, this.#options.labels)) } };
   }
 
   async update(name: string, update: ItemUpdate): Promise<Answer> {
-    const reply = await this.#parts.catalog.ask({ kind: "update", name, update });
+    const reply = await this.#options.catalog.ask({ kind: "update", name, update });
     if (reply.kind === "refused")
       return refusalAnswer(reply, update.delta < 0 ? "remove" : "add", {
         name,
         quantity: Math.abs(update.delta),
       });
     if (reply.kind !== "item") throw new NoAnswer("the catalog returned no item");
-    return { status: 200, body: { data: renderItem(reply.item, this.#parts.labels) } };
+    return { status: 200, body: { data: renderItem(reply.item, this.#options.labels) } };
   }
 
   async order(wish: OrderRequest): Promise<Answer> {
@@ -140,21 +140,21 @@ export class FrontEnd {
     if (reply.kind === "refused") return refusalAnswer(reply, wish.side, wish);
     if (reply.kind !== "order") throw new NoAnswer("the leader got no answer from the catalog");
     const { number } = reply.order;
-    const order = renderOrder(reply.order, this.#parts.labels);
+    const order = renderOrder(reply.order, this.#options.labels);
     return { status: 200, body: { data: { order_number: number, transaction_number: number, ...order } } };
   }
 
   async orderByNumber(number: number): Promise<Answer> {
     const reply = await this.#askLeader({ kind: "query", number });
     if (reply.kind !== "order") return errorAnswer(404, "order-not-found", `There is no order ${number}.`);
-    return { status: 200, body: { data: { number, ...renderOrder(reply.order, this.#parts.labels) } } };
+    return { status: 200, body: { data: { number, ...renderOrder(reply.order, this.#options.labels) } } };
   }
 
   async #askLeader(request: Request): Promise<Reply> {
     for (let attempt = 1; ; attempt++) {
       await this.#pendingLeaderChoice;
       const { leader } = this;
-      const link = leader === undefined ? undefined : this.#parts.orders.get(leader);
+      const link = leader === undefined ? undefined : this.#options.orders.get(leader);
       try {
         if (link === undefined) throw new NoAnswer("no order replica answers");
         return await link.ask(request);
@@ -170,7 +170,7 @@ export class FrontEnd {
   #addToCache(name: string, answer: Answer): void {
     this.#cache.set(name, answer);
     const [oldest] = this.#cache.keys();
-    if (this.#cache.size > this.#parts.cache && oldest !== undefined) {
+    if (this.#cache.size > this.#options.cache && oldest !== undefined) {
       this.#cache.delete(oldest);
       this.counts.evictions++;
     }

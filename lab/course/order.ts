@@ -31,7 +31,7 @@ const tradeTimeoutMs = 1_500;
  */
 const replicationTimeoutMs = 1_000;
 
-export interface ReplicaParts {
+export interface ReplicaDependencies {
   readonly id: number;
   readonly files: CourseFiles;
   readonly catalog: Link;
@@ -41,7 +41,7 @@ export interface ReplicaParts {
 }
 
 export class OrderReplica {
-  readonly #parts: ReplicaParts;
+  readonly #parts: ReplicaDependencies;
   /** The orders, keyed by number, in the order of the file. Numbers may be missing. */
   readonly #orders = new Map<number, CourseOrder>();
   readonly #hash = new HashSum();
@@ -56,7 +56,7 @@ export class OrderReplica {
    */
   readonly executing = new Map<OrderRequest, number | undefined>();
 
-  constructor(parts: ReplicaParts) {
+  constructor(parts: ReplicaDependencies) {
     this.#parts = parts;
   }
 

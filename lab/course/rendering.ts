@@ -34,15 +34,15 @@ export function toHttpReply({ status, body, cache }: Answer): Required<HttpReply
 }
 
 /** The parts of a market definition that replies need. */
-export type ReplyLabels = Pick<MarketDefinition, "resource" | "currency">;
+export type MarketReplySettings = Pick<MarketDefinition, "resource" | "currency">;
 
-export function renderItem(item: CourseItem, { currency }: ReplyLabels) {
+export function renderItem(item: CourseItem, { currency }: MarketReplySettings) {
   return { ...item, price: fromMinor(item.priceMinor, currency), currency };
 }
 
 export function renderOrder(
   { id, name, side, quantity, priceMinor, reference }: CourseOrder,
-  { currency }: ReplyLabels,
+  { currency }: MarketReplySettings,
 ) {
   const price = fromMinor(priceMinor, currency);
   const totalMinor = priceMinor * quantity;

@@ -2,19 +2,19 @@
  * Pure functions that draw line and bar charts as SVG text.
  *
  * A chart is as wide as a phone screen, so that its text stays readable there; wider pages put several side by side.
- * Colours come from the page's style sheet, through a CSS class for each `Tone`. A missing value is drawn as a gap in a
+ * Colours come from the page's style sheet, through a CSS class for each `SeriesColour`. A missing value is drawn as a gap in a
  * line, or as a dash instead of a bar. It is never drawn as zero or interpolated.
  */
 import { escapeHtml } from "../../src/lib/escape-html.ts";
 
 /** The colour class of a data series. `reference` is for figures that were published or predicted, not measured. */
-export type Tone = "first" | "second" | "third" | "reference";
+export type SeriesColour = "first" | "second" | "third" | "reference";
 
 type ChartValue = number | undefined;
 
 export interface LineSeries {
   readonly name: string;
-  readonly tone: Tone;
+  readonly tone: SeriesColour;
   /** One y value for each value of `x`. */
   readonly values: readonly ChartValue[];
 }
@@ -44,7 +44,11 @@ export interface BarChart {
   readonly unit: string;
   readonly groups: readonly {
     readonly label: string;
-    readonly bars: readonly { readonly name: string; readonly tone: Tone; readonly value: ChartValue }[];
+    readonly bars: readonly {
+      readonly name: string;
+      readonly tone: SeriesColour;
+      readonly value: ChartValue;
+    }[];
   }[];
 }
 
@@ -92,7 +96,7 @@ const isFiniteValue = (value: ChartValue): value is number => value !== undefine
  * Draws a data point's marker. The marker's shape depends on the series' colour, for colour-blind readers and for
  * print.
  */
-function drawMarker(tone: Tone, x: number, y: number): string {
+function drawMarker(tone: SeriesColour, x: number, y: number): string {
   if (tone === "first")
     return `<circle cx="${formatCoordinate(x)}" cy="${formatCoordinate(y)}" r="4" class="fill ${tone}"/>`;
   const turned =
@@ -205,7 +209,7 @@ function drawBars({ title, unit, groups }: BarChart): string {
 }
 
 /** Draws a legend's key: a short sample of the chart's line or bar. */
-export function drawLegendKey(kind: Chart["kind"], tone: Tone): string {
+export function drawLegendKey(kind: Chart["kind"], tone: SeriesColour): string {
   const drawn =
     kind === "bars"
       ? `<rect y="1" width="28" height="10" class="fill ${tone}"/>`

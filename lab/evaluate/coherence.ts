@@ -26,7 +26,7 @@ import {
 } from "./timed-client.ts";
 
 const buyCounts = { full: 1_000, quick: 20 } as const;
-const buysPerMarketTurn = 20;
+const buysBeforeSwitchingMarket = 20;
 const readKinds = ["search", "lookup"] as const;
 
 export interface CoherenceResult {
@@ -82,7 +82,7 @@ async function buyAndRead(pair: MarketPair, { quick, signal }: EvaluationOptions
     while (buys.uncached.length < count) {
       for (const cache of cacheVariants) {
         const client = clients[cache];
-        for (let i = 0; i < buysPerMarketTurn; i++) {
+        for (let i = 0; i < buysBeforeSwitchingMarket; i++) {
           signal.throwIfAborted();
           const kind = readKinds[i % readKinds.length] ?? "lookup";
           const path = (cache === "cached" ? readPaths : staleReadPaths)[kind];
@@ -195,7 +195,7 @@ export function describeCoherence({
     finding: `For the client, a buy ${result}. Published: ${percent(buyWithInvalidation, buyWithoutInvalidation)} longer. The first search after a buy took ${ms(firstRead.search)}, and a cached one ${ms(hit.search)}. Published: ${ms(publishedPygmyTimes.firstRead.search)} and ${ms(publishedHit.search)}.`,
     reading:
       "In the first plots, compare the two bars of each tier: the difference is what it costs to keep the caches correct. The other plots show what a reader pays who comes right after a buy. Each plot has a scale of its own.",
-    method: `${formatNumber(buys)} buys of one item in each of two markets, one with a cache and one without, in turns of ${buysPerMarketTurn}. Before each buy the item is read, so that it is in the cache and has to be removed. Bazaar confirms a buy only after every cache has dropped the item, so that no later read is stale. Right after that, the leader sends the new stock of the item to the caches, so the next look-up is often answered by the cache again; a search has to ask a catalog. The tiers are measured as in the section above.`,
+    method: `${formatNumber(buys)} buys of one item in each of two markets, one with a cache and one without, in turns of ${buysBeforeSwitchingMarket}. Before each buy the item is read, so that it is in the cache and has to be removed. Bazaar confirms a buy only after every cache has dropped the item, so that no later read is stale. Right after that, the leader sends the new stock of the item to the caches, so the next look-up is often answered by the cache again; a search has to ask a catalog. The tiers are measured as in the section above.`,
     published:
       "The Pygmy system (table 4 and section 4.3 of its report): 1,000 sequential buys with and without the calls that invalidate the cache, and the first read after one, which was always a miss. Bazaar cannot switch invalidations off while it has a cache, so here the cache itself is off, and that market is read without a lease. The times from the cache are those of table 3. Section 4.3 also gives 48.2 ms for a look-up, which seems to mean a buy.",
     figures: [

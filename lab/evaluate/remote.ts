@@ -31,7 +31,7 @@ const deadlineMs = 10_000;
 /** How long to wait for a first cache hit. A front-end bypasses its cache until it has obtained a lease. */
 const cacheHitTimeoutMs = 5_000;
 
-export interface RemoteTrial extends EvaluationOptions {
+export interface RemoteEvaluationOptions extends EvaluationOptions {
   readonly urls: readonly string[];
   readonly token: string | undefined;
   /**
@@ -137,7 +137,7 @@ async function detectCachedMarket(
 
 async function announceAndMeasure(
   targets: readonly (RemoteMarket & MeasuredMarket)[],
-  { announce, signal }: RemoteTrial,
+  { announce, signal }: RemoteEvaluationOptions,
 ): Promise<Omit<RemoteEvaluation, keyof RunMetadata>> {
   const rounds = Math.min(...targets.map((target) => target.rounds));
   const markets = targets.map(({ url, cache, items }) => {
@@ -152,7 +152,7 @@ async function announceAndMeasure(
   return { markets, latency: await measureMarketLatencies(targets, "remote", rounds, signal) };
 }
 
-export async function evaluateRemote(trial: RemoteTrial): Promise<RemoteEvaluation> {
+export async function evaluateRemote(trial: RemoteEvaluationOptions): Promise<RemoteEvaluation> {
   const { urls, token, quick } = trial;
   if (urls.length > 2) throw usageFailure("Give --url once, or twice for markets with and without a cache.");
   const options = { connections: workloadClientCount, deadlineMs, ...(token !== undefined && { token }) };

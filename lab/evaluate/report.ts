@@ -4,7 +4,7 @@
  */
 
 import { escapeHtml } from "../../src/lib/escape-html.ts";
-import { type Chart, drawChart, drawLegendKey, formatNumber, type Tone } from "./charts.ts";
+import { type Chart, drawChart, drawLegendKey, formatNumber, type SeriesColour } from "./charts.ts";
 
 export interface Table {
   readonly caption: string;
@@ -19,7 +19,7 @@ export interface Table {
 /** A group of related charts with a shared legend, and a table of their numbers. */
 export interface Figure {
   readonly title: string;
-  readonly legend: readonly { readonly name: string; readonly tone: Tone }[];
+  readonly legend: readonly { readonly name: string; readonly tone: SeriesColour }[];
   readonly charts: readonly Chart[];
   readonly table: Table;
 }

@@ -9,7 +9,10 @@ import { resolve } from "node:path";
 import { CommandFailure, exitCodes, usageFailure } from "../../src/lib/command-line/command-failure.ts";
 import { askStatus, NotRunning } from "../../src/processes/supervisor/control/control-client.ts";
 import { replicasOf } from "../../src/processes/supervisor/data-directory/cluster-file.ts";
-import { orderName, readClusterFile } from "../../src/processes/supervisor/data-directory/data-directory.ts";
+import {
+  orderReplicaName,
+  readClusterFile,
+} from "../../src/processes/supervisor/data-directory/data-directory.ts";
 import { openReadOnlyView } from "../../src/storage/sqlite/read-only-view.ts";
 import { Market } from "../harness/market.ts";
 import { bazaarScriptPath, environmentWithoutBazaarSettings, waitForExit } from "../harness/processes.ts";
@@ -43,7 +46,7 @@ async function backupFlags(data: string): Promise<readonly string[]> {
     return [];
   } catch (error) {
     if (!(error instanceof NotRunning) || cluster.kind !== "valid") throw error;
-    const names = replicasOf(cluster.file).map(({ id }) => orderName(id));
+    const names = replicasOf(cluster.file).map(({ id }) => orderReplicaName(id));
     const [furthest = ""] = names.sort(
       (a, b) => databasePosition(resolve(data, b)) - databasePosition(resolve(data, a)),
     );

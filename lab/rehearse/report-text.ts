@@ -83,7 +83,9 @@ function summaryTextsByLabel(report: RehearsalReport): Readonly<Record<string, s
   };
 }
 
-function ownLimitLines({ ownLimits: { saturatedSeconds, copyFilesMax } }: RehearsalReport): string[] {
+function loadGeneratorLimitLines({
+  ownLimits: { saturatedSeconds, copyFilesMax },
+}: RehearsalReport): string[] {
   const notes = [
     saturatedSeconds > 1 &&
       `The simulated buyers were the bottleneck for ${saturatedSeconds} s: their process was fully busy.\nThe times above include their delays, and the market got less load than so many browsers send. Try fewer --buyers.`,
@@ -119,7 +121,7 @@ export function formatRehearsal(report: RehearsalReport): string {
     "",
     ...Object.entries(summaryTextsByLabel(report)).map(([name, text]) => name.padEnd(14) + text),
     "",
-    ...ownLimitLines(report),
+    ...loadGeneratorLimitLines(report),
     ...verdictLines(report),
   ];
   return `${lines.join("\n")}\n`;

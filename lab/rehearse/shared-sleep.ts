@@ -5,7 +5,7 @@
 import { setMaxListeners } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 
-const slotMs = 20;
+const timerGranularityMs = 20;
 
 /** Resolves after at least `ms`. Rejects when the rehearsal is stopped. */
 export type Sleep = (ms: number) => Promise<void>;
@@ -15,10 +15,12 @@ export function createSharedSleep(signal: AbortSignal): Sleep {
   setMaxListeners(0, signal);
   return (ms) => {
     const nowMs = performance.now();
-    const slot = Math.ceil((nowMs + Math.max(0, ms)) / slotMs);
+    const slot = Math.ceil((nowMs + Math.max(0, ms)) / timerGranularityMs);
     let alarm = slots.get(slot);
     if (alarm === undefined) {
-      alarm = sleep(slot * slotMs - nowMs, undefined, { signal }).finally(() => slots.delete(slot));
+      alarm = sleep(slot * timerGranularityMs - nowMs, undefined, { signal }).finally(() =>
+        slots.delete(slot),
+      );
       slots.set(slot, alarm);
     }
     return alarm;

@@ -5,7 +5,7 @@
 import { readFileSync } from "node:fs";
 import { hasMailOrderShop } from "../features/fulfillments/simulation.ts";
 import { sellsScarceGoods } from "../features/waiting-room/simulation.ts";
-import { hasOvertakenOrders } from "./market/overtaken-orders.ts";
+import { hasStaleCacheScenario } from "./market/overtaken-orders.ts";
 import { applyMutant, type Mutant, mutantEdits } from "./mutant.ts";
 import { mutantNamed } from "./mutants.ts";
 import { runTasks } from "./runner.ts";
@@ -41,7 +41,10 @@ function* tasksForMutant({ from, seeds, seconds }: HuntOptions, mutant: string |
   const log = needsEngine ? ({ log: "engine" } as const) : {};
   for (let seed = from; seed < from + seeds; seed++) {
     if (needsShipping && !hasMailOrderShop(seed)) continue;
-    if ((!needsScarceGoods || sellsScarceGoods(seed)) && (!needsOvertakenOrders || hasOvertakenOrders(seed)))
+    if (
+      (!needsScarceGoods || sellsScarceGoods(seed)) &&
+      (!needsOvertakenOrders || hasStaleCacheScenario(seed))
+    )
       yield { seed, ms: seconds * 1_000, faults: true, traced: false, ...log };
   }
 }

@@ -82,7 +82,7 @@ export const marketMutants: MutantTable = {
   "session-forgets-too-early": {
     rule: "only answers that were delivered are forgotten",
     file: "processes/frontend/writes/session.ts",
-    from: "const below = this.#endedBelow;",
+    from: "const below = this.#allFinishedBelow;",
     to: "const below = this.#nextSequence;",
   },
   "sessions-not-looked-up": {

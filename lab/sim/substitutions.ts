@@ -34,7 +34,7 @@ export const deterministicModules: ReadonlySet<string> = new Set([
 /**
  * Matches uses of randomness and time that the simulator does not replace, and that would make a run non-deterministic.
  */
-const bypassPattern = /\bMath\.random\(|\bAbortSignal\.timeout\(|\bhrtime\b/;
+const nondeterministicCallPattern = /\bMath\.random\(|\bAbortSignal\.timeout\(|\bhrtime\b/;
 
 /** Production files that are replaced as a whole. */
 export const replacedFiles: Readonly<Record<string, string>> = {
@@ -91,8 +91,10 @@ function withStaticImports(file: string, text: string): string {
  * goes on the first line, so that line numbers do not change.
  */
 export function withSimulatedClock(file: string, text: string): string {
-  if (bypassPattern.test(text))
-    throw new Error(`${file} uses ${bypassPattern.exec(text)?.[0]}, which the simulator does not replace`);
+  if (nondeterministicCallPattern.test(text))
+    throw new Error(
+      `${file} uses ${nondeterministicCallPattern.exec(text)?.[0]}, which the simulator does not replace`,
+    );
   const taken = replacedGlobals.filter((name) => {
     const used = new RegExp(String.raw`\b${name}\b`).test(text);
     return used && !new RegExp(String.raw`import \{[^}]*\b${name}\b`).test(text);

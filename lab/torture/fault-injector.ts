@@ -49,7 +49,7 @@ const handOverWithinMs = 20_000;
 const newLeaderTimeoutMs = 10_000;
 const downMsMax = 1_500;
 const pauseMsMax = 1_500;
-const stutterMsMax = 350;
+const repeatedPauseMsMax = 350;
 /** How long a front-end is paused before the leader is killed, in the fault `kill-unseen`. */
 const pauseBeforeKillMs = 20;
 const maxFreeBytesLeft = 256 * 1024;
@@ -187,8 +187,8 @@ export class FaultInjector {
     const until = performance.now() + lastsMs;
     while (performance.now() < until) {
       const row = present(rows[integerBetween(random, 0, rows.length - 1)], "a process");
-      await this.#pause([row], random() * stutterMsMax);
-      await sleep(random() * stutterMsMax);
+      await this.#pause([row], random() * repeatedPauseMsMax);
+      await sleep(random() * repeatedPauseMsMax);
     }
     return `${lastsMs} ms`;
   }

@@ -29,10 +29,10 @@ import { webhookRules } from "../../src/features/webhooks/tables.ts";
 import { restockedItemsMax } from "../../src/market/definition/definition-validation.ts";
 import { metadataLimits } from "../../src/market/values/metadata.ts";
 import { requestLimits } from "../../src/market/values/request-limits.ts";
-import { workPerPart } from "../../src/market/values/work.ts";
+import { workPerExtraStockSource } from "../../src/market/values/work.ts";
 import { orderReplicasMax } from "../../src/processes/supervisor/control/control.ts";
 import { queuedListsMax } from "../../src/protocol/reads/list-queue.ts";
-import { orderTimes } from "../../src/protocol/request-deadlines.ts";
+import { requestTimeouts } from "../../src/protocol/request-deadlines.ts";
 import { formatNumber, type MarkdownBlocks, markdownTable } from "./blocks.ts";
 
 /**
@@ -51,8 +51,8 @@ const formatDays = (seconds: number): string =>
  * parts, where a part is a bundle component or an extra location that an order line takes units from. It rounds down,
  * because the orders themselves have a cost too.
  */
-const formatWorkAsParts = (work: number): string =>
-  `about ${formatNumber(Math.floor(work / workPerPart / 100_000) * 100_000)}`;
+const formatWorkLimitAsStockParts = (work: number): string =>
+  `about ${formatNumber(Math.floor(work / workPerExtraStockSource / 100_000) * 100_000)}`;
 
 const marketAtLatestRules = { rules: rulesOf(latestRules) };
 const latestHoldRules = holdRules.of(marketAtLatestRules);
@@ -91,7 +91,7 @@ const limitsByTopic: Readonly<Record<string, readonly Limit[]>> = {
     ],
     ["an order's partial refunds, partial fulfillments and corrections, of each kind", eventsOfKindMax, 409],
     ["orders of a batch", requestLimits.ordersPerBatch, 400],
-    ["parts of a batch", formatWorkAsParts(batchLimits.work), 413],
+    ["parts of a batch", formatWorkLimitAsStockParts(batchLimits.work), 413],
     [
       "duration of a hold",
       `${formatDays(holdRequestLimits.ticksByDefault)}; ${formatDays(holdRequestLimits.ticksMax)} with \`--longest-hold\`; ${buyerHoldSecondsMax} s for buyers`,
@@ -152,14 +152,14 @@ const limitsByTopic: Readonly<Record<string, readonly Limit[]>> = {
     ["characters of a name, title, topic, customer or reference", requestLimits.nameCodePoints, 400],
     ["characters of a sku", requestLimits.skuCodePoints, 400],
     ["elements of a list's page", requestLimits.pageMax, 400],
-    ["time to answer an order", formatSeconds(orderTimes.deadlineMs), 504],
-    ["time to answer a read", formatSeconds(orderTimes.readDeadlineMs), 503],
+    ["time to answer an order", formatSeconds(requestTimeouts.deadlineMs), 504],
+    ["time to answer a read", formatSeconds(requestTimeouts.readDeadlineMs), 503],
     [
       "time to submit a batch",
-      `${formatSeconds(orderTimes.deadlineMs)}, plus up to ${formatSeconds(batchLimits.queuedMsMax)} behind other bodies of over ${formatBytes(httpLimits.largeBodyBytes)}`,
+      `${formatSeconds(requestTimeouts.deadlineMs)}, plus up to ${formatSeconds(batchLimits.queuedMsMax)} behind other bodies of over ${formatBytes(httpLimits.largeBodyBytes)}`,
       "503 for the remaining orders",
     ],
-    ["time without a leader", formatSeconds(orderTimes.leaderlessMs), "new orders get 503 at once"],
+    ["time without a leader", formatSeconds(requestTimeouts.leaderlessMs), "new orders get 503 at once"],
     [
       "age of an idempotency key",
       `${formatDays(marketAtLatestRules.rules.answerLifetimeTicks)} in which the market runs`,
@@ -183,7 +183,11 @@ const limitsByTopic: Readonly<Record<string, readonly Limit[]>> = {
       `${formatNumber(outboxLimits.pendingOrders)}, or ${formatBytes(outboxLimits.pendingBytes)}`,
       429,
     ],
-    ["parts of batches in progress", formatWorkAsParts(batchLimits.admittedWork), "429 for further batches"],
+    [
+      "parts of batches in progress",
+      formatWorkLimitAsStockParts(batchLimits.admittedWork),
+      "429 for further batches",
+    ],
     ["reads in progress", queryLimits.pending, 503],
     ["lists in progress, of each kind", `${listLimits.concurrent}, and ${listLimits.waiting} waiting`, 503],
     ["exports in progress", exportLimits.concurrent, 503],

@@ -187,7 +187,7 @@ interface ReturnedUnits {
  * Builds a `return-units` command, or a `refund` command if no units come back. Returns undefined if there is no money
  * to refund either.
  */
-function returnOrRefund(
+function buildReturnOrRefundCommand(
   units: readonly ReturnedUnits[],
   fields: { readonly order: OrderNumber; readonly refundMinor: number; readonly restock: boolean },
 ): OrderCommand | undefined {
@@ -215,7 +215,7 @@ function copyReturn(change: ValueOf<typeof unitsReturned>, { market, state }: Ca
   // The return may be part of an exchange, and link to its replacement order. Drop the link if that order number is
   // already taken in the restored market, which happens if two copies of the market ran at once.
   const keepsExchange = exchangedFor === undefined || !hasOrder(market, exchangedFor);
-  const command = returnOrRefund(units, {
+  const command = buildReturnOrRefundCommand(units, {
     ...{ order, refundMinor, restock: change.restocked && hasLocation },
     ...(location !== undefined && hasLocation && { location }),
     ...(exchangedFor !== undefined && keepsExchange && { exchangedFor }),
@@ -246,7 +246,10 @@ function copyCancellation(
       state: "unfulfilled",
     }),
   );
-  return { command: returnOrRefund(unshipped, { order, refundMinor, restock: !writeOff }), isExact: false };
+  return {
+    command: buildReturnOrRefundCommand(unshipped, { order, refundMinor, restock: !writeOff }),
+    isExact: false,
+  };
 }
 
 const carriersByKind: { readonly [Change in CarriedChange as Change["kind"]]: ChangeCarrier<Change> } = {

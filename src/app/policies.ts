@@ -15,7 +15,7 @@
  *    items, locations, stock, prices, sale dates, limits per order and per customer (which require a customer), and the
  *    ranges of totals, volumes, parts and counted customers (`checkAndAllocateLines` in features/orders/place-order.ts).
  * 5. The policies see the result from right to left, and some write rows. For example, `saleAdmission` spends the ticket,
- *    `buyerLimits` charges the buyer's time, and `endBoughtEntries` removes entries from waiting lists.
+ *    `buyerLimits` charges the buyer's time, and `reduceEntriesOnPurchase` removes entries from waiting lists.
  * 6. If the command has freed units, `onStockReleased` runs.
  *
  * Offers, changes of holds, payments and exchanges hold or sell units without passing the policies of `hold`, `place` and
@@ -31,36 +31,36 @@ import {
   ownerAndLimitsOnExtension,
   ownerOnly,
 } from "../features/access/buyer-rules.ts";
-import { hiddenItem, hiddenLines } from "../features/access/hidden-items.ts";
-import { beforeRetake } from "../features/holds/payments.ts";
+import { refuseHiddenItemPolicy, refuseHiddenLinesPolicy } from "../features/access/hidden-items.ts";
+import { checkBeforeLatePayment } from "../features/holds/payments.ts";
 import { importLock } from "../features/imports/import-lock.ts";
-import { endErasedOffers } from "../features/waiting-lists/erasure.ts";
+import { releaseOffersOfErasedCustomer } from "../features/waiting-lists/erasure.ts";
 import { exchangeForOffer } from "../features/waiting-lists/exchange-offer.ts";
 import {
+  checkLatePaymentAgainstWaitingLists,
   dropRefundedEntry,
-  offerDeadline,
+  noOfferExtensionPolicy,
   offerToWaitingLists,
   waitingListPriority,
   waitingListPriorityOnChange,
   waitingListPriorityOnExchange,
-  waitingListsFirst,
 } from "../features/waiting-lists/policies.ts";
-import { endBoughtEntries } from "../features/waiting-lists/removal.ts";
+import { reduceEntriesOnPurchase } from "../features/waiting-lists/removal.ts";
 import { requeueWithdrawnOffer } from "../features/waiting-lists/withdrawal.ts";
 import {
   saleAdmission,
   saleAdmissionOnChange,
   saleAdmissionOnExchange,
 } from "../features/waiting-room/gate.ts";
-import { newerQueuesFirst } from "../features/waiting-room/late-payments.ts";
+import { checkLatePaymentAgainstQueues } from "../features/waiting-room/late-payments.ts";
 import {
   importLockOnSale,
+  linkCheckOnImport,
+  linkCheckOnItemAddition,
+  linkCheckOnItemEdit,
+  linkCheckOnProductRename,
   pendingQuotas,
   pendingQuotasOnChange,
-  protectionOnAddition,
-  protectionOnEdit,
-  protectionOnImport,
-  protectionOnRename,
 } from "../features/waiting-room/link-policies.ts";
 import type { KernelCommand } from "../market/core/kernel-commands.ts";
 import type { PolicyTable } from "../market/core/policy.ts";
@@ -72,10 +72,15 @@ export type MarketPolicies = PolicyTable<KernelCommand | OneOf<(typeof features)
 export const policies = {
   commands: {
     // Commands about orders, each with its list of policies.
-    place: [waitingListPriority, saleAdmission, endBoughtEntries],
+    place: [waitingListPriority, saleAdmission, reduceEntriesOnPurchase],
     cancel: [],
     "return-units": [],
-    exchange: [exchangeForOffer, waitingListPriorityOnExchange, saleAdmissionOnExchange, endBoughtEntries],
+    exchange: [
+      exchangeForOffer,
+      waitingListPriorityOnExchange,
+      saleAdmissionOnExchange,
+      reduceEntriesOnPurchase,
+    ],
     refund: [],
     "reverse-refund": [],
     fulfill: [],
@@ -85,23 +90,23 @@ export const policies = {
     "skip-orders": [],
 
     // Commands about holds, each with its list of policies.
-    hold: [hiddenLines, waitingListPriority, saleAdmission, buyerLimits, pendingQuotas],
+    hold: [refuseHiddenLinesPolicy, waitingListPriority, saleAdmission, buyerLimits, pendingQuotas],
     "change-hold": [
-      hiddenLines,
+      refuseHiddenLinesPolicy,
       waitingListPriorityOnChange,
       saleAdmissionOnChange,
       ownerAndLimitsOnChange,
       pendingQuotasOnChange,
     ],
-    "extend-hold": [offerDeadline, ownerAndLimitsOnExtension],
+    "extend-hold": [noOfferExtensionPolicy, ownerAndLimitsOnExtension],
     "annotate-hold": [ownerOnly],
-    "confirm-hold": [ownerOnly, endBoughtEntries],
+    "confirm-hold": [ownerOnly, reduceEntriesOnPurchase],
     "release-hold": [ownerOnly, requeueWithdrawnOffer],
     "settle-hold": [
       ownerOnly,
-      beforeRetake(waitingListsFirst),
-      beforeRetake(newerQueuesFirst),
-      endBoughtEntries,
+      checkBeforeLatePayment(checkLatePaymentAgainstWaitingLists),
+      checkBeforeLatePayment(checkLatePaymentAgainstQueues),
+      reduceEntriesOnPurchase,
     ],
     "keep-refund": [dropRefundedEntry],
     "keep-shipped-hold": [],
@@ -110,21 +115,21 @@ export const policies = {
     "expire-holds": [],
 
     // Commands about items and imports, each with its list of policies.
-    "add-item": [importLock, protectionOnAddition],
-    "edit-item": [importLock, protectionOnEdit],
+    "add-item": [importLock, linkCheckOnItemAddition],
+    "edit-item": [importLock, linkCheckOnItemEdit],
     "change-item": [importLock],
-    "edit-product": [importLock, protectionOnRename],
+    "edit-product": [importLock, linkCheckOnProductRename],
     "add-location": [importLock],
     transfer: [importLock],
     "set-item-defaults": [importLock],
     "skip-items": [],
     "stage-import": [],
-    "commit-import": [protectionOnImport],
+    "commit-import": [linkCheckOnImport],
     "apply-import": [],
 
     // Commands about waiting lists. A policy added to `make-offers` would miss most offers, because most are made by
     // the `onStockReleased` handler below, without that command.
-    "join-waiting-list": [hiddenItem],
+    "join-waiting-list": [refuseHiddenItemPolicy],
     "leave-waiting-list": [],
     "make-offers": [],
     "set-offers": [],
@@ -139,7 +144,7 @@ export const policies = {
     admit: [],
 
     // Commands about customers and access control, each with its list of policies.
-    "forget-customer": [endErasedOffers],
+    "forget-customer": [releaseOffersOfErasedCustomer],
     "add-key": [],
     "change-key": [],
     "set-access": [],

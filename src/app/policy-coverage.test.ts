@@ -5,22 +5,22 @@
  * is listed.
  *
  * - `offer`: a waiting list makes a hold, after any command that frees units or in `make-offers`. No policy runs for
- *   that hold, so add the check to `linesFor` in features/waiting-lists/offers.ts.
+ *   that hold, so add the check to `linesToOffer` in features/waiting-lists/offers.ts.
  * - `change-hold`: units are added to a hold.
- * - `settle-hold`: a payment confirms a hold. A late payment takes the units again; check that with `beforeRetake`.
+ * - `settle-hold`: a payment confirms a hold. A late payment takes the units again; check that with `checkBeforeLatePayment`.
  * - `exchange`: an order is placed for free units, or for the units of an offer.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { buyerLimits, ownerAndLimitsOnChange, ownerOnly } from "../features/access/buyer-rules.ts";
-import { hiddenLines } from "../features/access/hidden-items.ts";
+import { refuseHiddenLinesPolicy } from "../features/access/hidden-items.ts";
 import { holdMade } from "../features/holds/replies.ts";
 import {
   waitingListPriority,
   waitingListPriorityOnChange,
   waitingListPriorityOnExchange,
 } from "../features/waiting-lists/policies.ts";
-import { endBoughtEntries } from "../features/waiting-lists/removal.ts";
+import { reduceEntriesOnPurchase } from "../features/waiting-lists/removal.ts";
 import { holdOffered } from "../features/waiting-lists/replies.ts";
 import {
   saleAdmission,
@@ -48,27 +48,27 @@ type EntryForEachPolicy<Policies, Paths extends keyof Commands | "offer"> = {
 
 const holdCoverage: EntryForEachPolicy<Commands["hold"], "offer" | "change-hold" | "settle-hold"> = [
   {
-    policy: hiddenLines,
-    offer: "`linesFor` skips a buyer's entry for a hidden item.",
-    "change-hold": hiddenLines,
+    policy: refuseHiddenLinesPolicy,
+    offer: "`linesToOffer` skips a buyer's entry for a hidden item.",
+    "change-hold": refuseHiddenLinesPolicy,
     "settle-hold": "Not needed: a late payment takes only items that the hold already had.",
   },
   {
     policy: waitingListPriority,
     offer: "Not needed: the units are withheld for these offers.",
     "change-hold": waitingListPriorityOnChange,
-    "settle-hold": "`waitingListsFirst` checks a late payment.",
+    "settle-hold": "`checkLatePaymentAgainstWaitingLists` checks a late payment.",
   },
   {
     policy: saleAdmission,
     offer: "`makeOffers` skips the items of a sale that is paused or has a queue.",
     "change-hold": saleAdmissionOnChange,
-    "settle-hold": "`newerQueuesFirst` checks a late payment.",
+    "settle-hold": "`checkLatePaymentAgainstQueues` checks a late payment.",
   },
   {
     policy: buyerLimits,
     offer:
-      "`linesFor` checks the buyer's units. The offer's time is not charged, but `offerDeadline` prevents extensions.",
+      "`linesToOffer` checks the buyer's units. The offer's time is not charged, but `noOfferExtensionPolicy` prevents extensions.",
     "change-hold": ownerAndLimitsOnChange,
     "settle-hold": "Not needed: a late payment buys its units without holding them.",
   },
@@ -88,20 +88,20 @@ const orderCoverage: EntryForEachPolicy<Commands["place"], "confirm-hold" | "set
   {
     policy: waitingListPriority,
     "confirm-hold": "It was checked when the units were held.",
-    "settle-hold": "`waitingListsFirst` checks a late payment.",
+    "settle-hold": "`checkLatePaymentAgainstWaitingLists` checks a late payment.",
     exchange: waitingListPriorityOnExchange,
   },
   {
     policy: saleAdmission,
     "confirm-hold": "It was checked when the units were held.",
-    "settle-hold": "`newerQueuesFirst` checks a late payment.",
+    "settle-hold": "`checkLatePaymentAgainstQueues` checks a late payment.",
     exchange: saleAdmissionOnExchange,
   },
   {
-    policy: endBoughtEntries,
-    "confirm-hold": endBoughtEntries,
-    "settle-hold": endBoughtEntries,
-    exchange: endBoughtEntries,
+    policy: reduceEntriesOnPurchase,
+    "confirm-hold": reduceEntriesOnPurchase,
+    "settle-hold": reduceEntriesOnPurchase,
+    exchange: reduceEntriesOnPurchase,
   },
 ];
 
@@ -111,7 +111,11 @@ const confirmationCoverage: EntryForEachPolicy<Commands["confirm-hold"], "settle
     "settle-hold": ownerOnly,
     exchange: "`exchangeForOffer` requires that the offer and the order have the same customer.",
   },
-  { policy: endBoughtEntries, "settle-hold": endBoughtEntries, exchange: endBoughtEntries },
+  {
+    policy: reduceEntriesOnPurchase,
+    "settle-hold": reduceEntriesOnPurchase,
+    exchange: reduceEntriesOnPurchase,
+  },
 ];
 
 // @ts-expect-error: a new policy of `hold` does not say how it covers offers.

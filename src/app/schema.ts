@@ -34,27 +34,27 @@ export const { latestRules, rulesOf } = schema;
 export const supportsRulesVersion = (version: number): boolean => version >= 1 && version <= latestRules;
 
 type ListedFeature = (typeof features)[number];
-type Commands = ListedFeature["commands"][number];
-type Policies = (typeof policies.commands)[Command["kind"]][number];
-type PolicyWithChanges = Extract<Policies, { readonly changes: unknown }>;
+type FeatureCommandKind = ListedFeature["commands"][number];
+type CommandPolicy = (typeof policies.commands)[Command["kind"]][number];
+type PolicyWithChanges = Extract<CommandPolicy, { readonly changes: unknown }>;
 type FeatureTick = Extract<ListedFeature, { readonly tick: unknown }>["tick"];
 
-export type Command = (KernelCommand | ValueOf<Commands>) & { readonly by?: Actor };
+export type Command = (KernelCommand | ValueOf<FeatureCommandKind>) & { readonly by?: Actor };
 export type CommandOf<Kind extends Command["kind"]> = Extract<Command, { readonly kind: Kind }>;
 /** The commands that carry a request id, so that a retry can get the stored reply. */
 export type IdentifiedCommand = Extract<Command, { readonly id: RequestId }>;
 export type Refusal =
-  | OneOf<(Commands | Policies)["refusals"]>
+  | OneOf<(FeatureCommandKind | CommandPolicy)["refusals"]>
   | ValueOf<Extract<ListedFeature, { readonly gate: unknown }>["gate"]["refusal"]>;
 /** The union of all replies and refusals that the features' commands can produce. */
-export type Decision = OneOf<Commands["replies"]> | Refused<Refusal>;
+export type Decision = OneOf<FeatureCommandKind["replies"]> | Refused<Refusal>;
 export type Reply =
   | Decision
   | Replayed<Decision>
   | OneOf<typeof plainReplies>
   | ValueOf<typeof sessionOpened>;
 export type JournalChange =
-  | OneOf<(Commands | PolicyWithChanges | FeatureTick)["changes"]>
+  | OneOf<(FeatureCommandKind | PolicyWithChanges | FeatureTick)["changes"]>
   | ValueOf<typeof actorRecorded>;
 export type FeatureQuery = OneOf<ListedFeature["queries"]>;
 

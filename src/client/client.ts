@@ -483,7 +483,7 @@ export class BazaarClient {
 
   /** Remove a waiting-list entry that has no offer yet. To decline an offer, use `releaseHold`. */
   async leaveWaitingList(id: string, key = this.#api.newKey()): Promise<S.LeaveResult> {
-    return await this.#api.change("DELETE", entryPath(id), undefined, key, reply.leftEntry);
+    return await this.#api.change("DELETE", waitingListEntryPath(id), undefined, key, reply.leftEntry);
   }
 
   /** Remove up to 1,000 matching waiting-list entries. Requires the scope `checkout`. */
@@ -504,7 +504,7 @@ export class BazaarClient {
   }
 
   async waitingListEntry(id: string): Promise<S.WaitingListEntryResult> {
-    return reply.entryOrOffer(await this.#api.readCurrent(entryPath(id)));
+    return reply.entryOrOffer(await this.#api.readCurrent(waitingListEntryPath(id)));
   }
 
   /** One page of the waiting-list entries that still wait, the oldest first. A buyer gets only their own entries. */
@@ -697,7 +697,7 @@ function holdPath(id: string): string {
   return `/holds/${encodeURIComponent(id)}`;
 }
 
-function entryPath(id: string): string {
+function waitingListEntryPath(id: string): string {
   return `/-/waiting-list/${encodeURIComponent(id)}`;
 }
 

@@ -198,14 +198,14 @@ export class Sender {
       }
       this.#throwIfClosedOrAborted(call);
       if (cause === undefined)
-        throw retriesEndedFailure(
+        throw createGaveUpFailure(
           call,
           outcome,
           "the request has no idempotency key, so it cannot be retried safely",
         );
       const waitMs = waitBeforeRetryMs(outcome, call.attempts, random);
       if ((endNs - startNs) / 1e6 + waitMs >= deadlineMs) {
-        throw retriesEndedFailure(
+        throw createGaveUpFailure(
           call,
           outcome,
           `no answer in ${call.attempts} attempts over ${deadlineMs} ms`,
@@ -334,7 +334,7 @@ function createFailure(
   });
 }
 
-function retriesEndedFailure(call: PendingCall, outcome: AttemptOutcome, why: string): ClientFailure {
+function createGaveUpFailure(call: PendingCall, outcome: AttemptOutcome, why: string): ClientFailure {
   const { what, definite } = call;
   const last = outcome.kind === "lost" ? outcome.cause.message : `status ${outcome.status}`;
   const message = `${what.method} ${what.path}: ${why}; last attempt: ${last}`;

@@ -595,7 +595,7 @@ export type Change = {
 } & (
   | { readonly kind: "order-placed" | "order-cancelled"; readonly order: Order }
   | OrderEvent
-  | { readonly kind: "change-carried"; readonly original: CarriedChange }
+  | { readonly kind: "change-carried"; readonly original: ChangeReappliedByRestore }
   | {
       readonly kind: "units-returned";
       readonly returned: Omit<OrderReturn, "at"> & { readonly number: number };
@@ -680,13 +680,13 @@ export interface ClientCounters {
 
 type WithOrderNumber<Event> = Omit<Event, "at" | "cancelledAt"> & { readonly number: number };
 
-type Reversal = WithOrderNumber<{ readonly refundId: number; readonly refundMinor: number }>;
+type RefundReversalEvent = WithOrderNumber<{ readonly refundId: number; readonly refundMinor: number }>;
 
 /**
  * A change to an order that was applied again when the market was restored from a backup. The shop has already made the
  * payment or shipment that it describes, and must not repeat it.
  */
-interface CarriedChange {
+interface ChangeReappliedByRestore {
   /** The log position that the change had originally, before the market was restored from a backup. */
   readonly position: number;
   readonly kind: string;
@@ -695,7 +695,7 @@ interface CarriedChange {
   readonly order?: Order;
   readonly returned?: WithOrderNumber<OrderReturn>;
   readonly refund?: WithOrderNumber<Api["OrderRefund"]>;
-  readonly reversal?: Reversal;
+  readonly reversal?: RefundReversalEvent;
   readonly fulfillment?: WithOrderNumber<Partial<Api["Fulfillment"]>>;
 }
 
@@ -711,7 +711,7 @@ export type OrderEvent =
       readonly fulfillment: WithOrderNumber<Pick<Api["Fulfillment"], "id" | "tracking">>;
     }
   | { readonly kind: "order-refunded"; readonly refund: WithOrderNumber<Api["OrderRefund"]> }
-  | { readonly kind: "refund-reversed"; readonly reversal: Reversal }
+  | { readonly kind: "refund-reversed"; readonly reversal: RefundReversalEvent }
   /** `metadata` is the order's complete metadata after the change. */
   | {
       readonly kind: "order-changed";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ChangeMonitor, Pacer, pacingLimits, pauseAfterStepMs, type UnfinishedWork } from "./pacing.ts";
+import { Pacer, pacingLimits, pauseAfterStepMs, type UnfinishedWork, WriteLatencyMonitor } from "./pacing.ts";
 
 const { activeMs, contendedMs, slowMs, alwaysSlowMs, pauseFactor, pauseMsMax, patienceMs } = pacingLimits;
 
@@ -8,14 +8,14 @@ const { activeMs, contendedMs, slowMs, alwaysSlowMs, pauseFactor, pauseMsMax, pa
  * Reports to the monitor a write that took `tookMs` and ended at `nowMs`. Returns whether the monitor then sees
  * contention.
  */
-function reportWrite(changes: ChangeMonitor, nowMs: number, tookMs: number): boolean {
+function reportWrite(changes: WriteLatencyMonitor, nowMs: number, tookMs: number): boolean {
   changes.submitted(nowMs);
   changes.recordLatency(nowMs, tookMs);
   return changes.isContended(nowMs);
 }
 
 test("write contention is reported after one slow write, and ends when writes stop or have been fast for 10 s", () => {
-  const changes = new ChangeMonitor();
+  const changes = new WriteLatencyMonitor();
   assert.equal(changes.isContended(0), false);
   assert.deepEqual([reportWrite(changes, 0, 1), reportWrite(changes, 0, slowMs)], [false, true]);
   assert.deepEqual([changes.isContended(activeMs - 1), changes.isContended(activeMs)], [true, false]);
@@ -27,7 +27,7 @@ test("write contention is reported after one slow write, and ends when writes st
 
 test("when all writes stay equally slow, that latency becomes the new normal, and contention is no longer reported", () => {
   const { fastestRememberedMs: periodMs, slowFactor } = pacingLimits;
-  const changes = new ChangeMonitor();
+  const changes = new WriteLatencyMonitor();
   const isSlow = (nowMs: number, tookMs: number): boolean => reportWrite(changes, nowMs, tookMs);
   assert.deepEqual(
     [isSlow(0, 1), isSlow(periodMs, 20), isSlow(2 * periodMs, 20), isSlow(2 * periodMs, 20 * slowFactor)],
@@ -36,11 +36,11 @@ test("when all writes stay equally slow, that latency becomes the new normal, an
 });
 
 test("a write of 100 ms counts as contention, even if there is no faster write to compare it with", () => {
-  assert.ok(reportWrite(new ChangeMonitor(), 0, alwaysSlowMs));
+  assert.ok(reportWrite(new WriteLatencyMonitor(), 0, alwaysSlowMs));
 });
 
 test("heavy background work counts as contention only while individual orders or other writes are arriving", () => {
-  const changes = new ChangeMonitor();
+  const changes = new WriteLatencyMonitor();
   changes.recordHeavyWork(0);
   assert.equal(reportWrite(changes, 1, 1), false);
   changes.recordHeavyWork(2);
@@ -48,7 +48,7 @@ test("heavy background work counts as contention only while individual orders or
 });
 
 test("the pause after a step of background work is at most one second, however long the step took", () => {
-  const changes = new ChangeMonitor();
+  const changes = new WriteLatencyMonitor();
   const pacer = new Pacer(changes, { concurrent: 4 });
   const endMs = 5_000;
   pacer.recordStepStart(0);

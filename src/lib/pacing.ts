@@ -76,7 +76,7 @@ export const listQueryTimeSlices = {
  * Tracks the latency of a front-end's individual writes (such as orders), and decides whether they are contended, in
  * which case background work is throttled.
  */
-export class ChangeMonitor {
+export class WriteLatencyMonitor {
   #lastSubmittedAtMs = Number.NEGATIVE_INFINITY;
   #lastSlowAtMs = Number.NEGATIVE_INFINITY;
   /** The lowest write latency in the current period of `fastestRememberedMs`, and in the previous period. */
@@ -171,7 +171,7 @@ export interface PacedWork {
  * every tick.
  */
 export class Pacer {
-  readonly #changeMonitor: ChangeMonitor;
+  readonly #writeLatencyMonitor: WriteLatencyMonitor;
   readonly #workKind: PacedWork;
   #runningWork = 0;
   /**
@@ -181,14 +181,14 @@ export class Pacer {
   #currentStep = { work: 0, startedMs: 0 };
   #pausedUntilMs = Number.NEGATIVE_INFINITY;
 
-  constructor(changes: ChangeMonitor, kind: PacedWork) {
-    this.#changeMonitor = changes;
+  constructor(changes: WriteLatencyMonitor, kind: PacedWork) {
+    this.#writeLatencyMonitor = changes;
     this.#workKind = kind;
   }
 
   mayStart(nowMs: number): boolean {
     if (this.#runningWork >= this.#workKind.concurrent) return false;
-    if (!this.#changeMonitor.isContended(nowMs)) return true;
+    if (!this.#writeLatencyMonitor.isContended(nowMs)) return true;
     return (
       nowMs >= this.#pausedUntilMs && (this.#runningWork === 0 || this.#workKind.assumedStepMs !== undefined)
     );
@@ -209,7 +209,7 @@ export class Pacer {
   recordStepEnd(nowMs: number, work = 1): void {
     const { assumedStepMs, unfinished } = this.#workKind;
     this.#runningWork -= work;
-    if (this.#runningWork > 0 || assumedStepMs !== undefined || !this.#changeMonitor.isContended(nowMs))
+    if (this.#runningWork > 0 || assumedStepMs !== undefined || !this.#writeLatencyMonitor.isContended(nowMs))
       return;
     const step = this.#currentStep;
     const queue = unfinished?.(nowMs) ?? [];

@@ -32,7 +32,7 @@ export const followRequest = {
  * Replica → catalog: asks the catalog to send `awaitedPosition` messages, which say what log position its pending reads
  * need.
  */
-export const reportAwaited = frame(15, record("a message", {}));
+export const awaitedPositionRequest = frame(15, record("a message", {}));
 
 /** Catalog → replica, or front-end → leader: reports the highest log position that a read has had to wait for. */
 export const awaitedPosition = frame(31, record("a message", { position: varint<Position>() }));

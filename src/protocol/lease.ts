@@ -163,7 +163,7 @@ export type Claim = Described<typeof claim>;
  * Leader → front-end: an invalidation that needs no acknowledgement. The front-end has already acknowledged it in
  * advance, by sending a `claim` for all items that the entry changes.
  */
-export const coveredInvalidation = frame(81, appendedEntry);
+export const preAcknowledgedInvalidation = frame(81, appendedEntry);
 
 /**
  * Leader → front-end: the front-end's claims (invalidations acknowledged in advance) with numbers up to `through` have

@@ -19,10 +19,10 @@ type EntryRange = { from: number; to: number };
  * A range of committed entries. `orders` is the market's total number of orders after entry `to`, so it stays the same
  * if these entries had no orders.
  */
-type Commit = EntryRange & { position: number; orders: number };
-type Lease = { holder: string; session: number };
-type Snapshot = { from: string; position: number };
-type Recovery = { what: "log" | "store" };
+type CommitEventFields = EntryRange & { position: number; orders: number };
+type LeaseEventFields = { holder: string; session: number };
+type SnapshotEventFields = { from: string; position: number };
+type RecoveryEventFields = { what: "log" | "store" };
 
 const replicaName = (id: number | null): string => (id === null || id === 0 ? "no replica" : `order-${id}`);
 const storageNames = { log: "log", store: "database" } as const;
@@ -62,7 +62,7 @@ function failedOrdersText({ unavailable, unknown }: { unavailable: number; unkno
   return `answered ${parts.join(" and ")}`;
 }
 
-function recoveryText({ what, reason }: Recovery & { reason: string }): string {
+function recoveryText({ what, reason }: RecoveryEventFields & { reason: string }): string {
   return `recovers its ${storageNames[what]}${what === "log" ? " from the other replicas" : ""}: ${reason}`;
 }
 
@@ -80,7 +80,7 @@ export const processEvents = {
     if (leader === null) return "knows no leader: orders wait";
     return `sends orders to ${replicaName(leader)}, the leader of term ${term}`;
   }),
-  "entries-committed": quiet<Commit>("replication", ({ position, ...range }) => {
+  "entries-committed": quiet<CommitEventFields>("replication", ({ position, ...range }) => {
     return `committed ${formatEntryRange(range)}, position ${position}`;
   }),
   "suffix-truncated": notable<EntryRange>("replication", (range) => {
@@ -105,10 +105,10 @@ export const processEvents = {
     return `resent ${countWithNoun(resent, "request")} with the same ids`;
   }),
   "orders-failed": bad("replication", failedOrdersText, "warn"),
-  "lease-granted": quiet<Lease>("leases", ({ holder, session }) => {
+  "lease-granted": quiet<LeaseEventFields>("leases", ({ holder, session }) => {
     return `grants ${holder} a lease to answer from its cache (session ${session})`;
   }),
-  "lease-ended": notable<Lease>("leases", ({ holder, session }) => {
+  "lease-ended": notable<LeaseEventFields>("leases", ({ holder, session }) => {
     return `the lease of ${holder} has ended (session ${session})`;
   }),
   "lease-lapsed": notable<{ session: number }>("leases", ({ session }) => {
@@ -122,16 +122,19 @@ export const processEvents = {
   }),
   /** The replica's log or database was lost or is damaged, and any remaining files were quarantined. */
   "recovery-started": bad("recovery", recoveryText, "warn"),
-  "recovery-finished": good<Recovery>("recovery", ({ what }) => `has recovered its ${storageNames[what]}`),
+  "recovery-finished": good<RecoveryEventFields>(
+    "recovery",
+    ({ what }) => `has recovered its ${storageNames[what]}`,
+  ),
   /**
    * The replica has lost its incarnation number (the counter of its restarts), and its peers remember a higher one. It
    * exits, and restarts with a number above theirs. The event's name is kept for compatibility.
    */
   "life-outlived": notable("recovery", "restarting: peers have seen a newer incarnation"),
-  "snapshot-started": notable<Snapshot>("recovery", ({ from, position }) => {
+  "snapshot-started": notable<SnapshotEventFields>("recovery", ({ from, position }) => {
     return `copies a snapshot at position ${position} from ${from}`;
   }),
-  "snapshot-installed": good<Snapshot>("recovery", ({ from, position }) => {
+  "snapshot-installed": good<SnapshotEventFields>("recovery", ({ from, position }) => {
     return `installed the snapshot at position ${position} from ${from}`;
   }),
   "disk-full": bad(

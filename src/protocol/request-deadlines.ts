@@ -1,5 +1,5 @@
 /** The time limits for requests from front-ends to replicas and catalogs. */
-export const orderTimes = {
+export const requestTimeouts = {
   /** How long a front-end retries a command before it reports a failure or an unknown outcome to the client. */
   deadlineMs: 10_000,
   /** After this long without a known leader, new orders are refused at once. */

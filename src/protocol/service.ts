@@ -10,17 +10,17 @@ import { type FailureCode, failures } from "../lib/failure.ts";
 import { frame } from "../lib/net/frame.ts";
 import type { Term } from "../lib/units.ts";
 import { type Position, position, type ReplicaId, replicaId } from "../lib/units.ts";
-import { appliedChange, awaitedPosition, feedItems, followRequest, reportAwaited } from "./feed.ts";
+import { appliedChange, awaitedPosition, awaitedPositionRequest, feedItems, followRequest } from "./feed.ts";
 import {
   acknowledgement,
   claim,
   claimsEnd,
-  coveredInvalidation,
   invalidation,
   leaseEnd,
   leaseGrant,
   leaseRecall,
   leaseRequest,
+  preAcknowledgedInvalidation,
 } from "./lease.ts";
 
 const failureCode = choice(Object.keys(failures) as FailureCode[]);
@@ -112,17 +112,19 @@ const rulesNotice = record("a message", {
 });
 export type RulesNotice = Described<typeof rulesNotice>;
 
-const gateNotice = record("a message", { changed: varint(), level: varint(), rules: varint() });
-export type GateNotice = Described<typeof gateNotice>;
+const accessSettingsNotice = record("a message", { changed: varint(), level: varint(), rules: varint() });
+export type AccessSettingsNotice = Described<typeof accessSettingsNotice>;
 
 /** The access settings of a market whose settings were never changed. Such a market requires no API keys. */
-export const openGateNotice: GateNotice = { changed: 0, level: 0, rules: 1 };
+export const openAccessNotice: AccessSettingsNotice = { changed: 0, level: 0, rules: 1 };
 
 /**
  * Returns the newer of two notices about the market's access settings. A replica that lags may send an outdated one.
  */
-export const newerGateNotice = (known: GateNotice, received = openGateNotice): GateNotice =>
-  received.changed > known.changed ? received : known;
+export const newerAccessNotice = (
+  known: AccessSettingsNotice,
+  received = openAccessNotice,
+): AccessSettingsNotice => (received.changed > known.changed ? received : known);
 
 /** The leader's id, encoded as 0 if no leader is known. */
 const leaderIdCodec: Codec<ReplicaId | undefined> = {
@@ -170,10 +172,10 @@ const leadership = record("a message", {
    */
   stalled: optionalAtEnd(boolean),
   /**
-   * The market's access settings (`GateRules` in market/core/feature.ts), which catalogs receive too. They can be
+   * The market's access settings (`AccessControlRules` in market/core/feature.ts), which catalogs receive too. They can be
    * encoded only if the previous field, `stalled`, is present.
    */
-  gate: optionalAtEnd(gateNotice),
+  gate: optionalAtEnd(accessSettingsNotice),
   /**
    * Set if the market has bundles or locations. An order line can then draw on several stocks, so the number of lines
    * is a poor estimate of an order's cost. It can be encoded only if the previous field, `gate`, is present.
@@ -209,10 +211,10 @@ export const serviceFrames = {
   invalidation,
   acknowledgement,
   claim,
-  coveredInvalidation,
+  coveredInvalidation: preAcknowledgedInvalidation,
   claimsEnd,
   follow: followRequest,
-  reportAwaited,
+  reportAwaited: awaitedPositionRequest,
   awaited: awaitedPosition,
   feedItems,
   change: appliedChange,

@@ -3,7 +3,7 @@
  * chosen by the seed. Then the faults stop, and the group must reach agreement within a time limit.
  */
 
-import { keepHangingMinorityDisks } from "../../lab/sim/faults/common-faults.ts";
+import { repeatedlyHangMinorityOfDisks } from "../../lab/sim/faults/common-faults.ts";
 import { Coverage } from "../../lab/sim/world/coverage.ts";
 import { assert, present } from "../../src/lib/assert.ts";
 import { integerBetween, seededRandom } from "../../src/lib/random.ts";
@@ -56,7 +56,7 @@ export function runHistory(options: HistoryOptions): HistoryResult {
   clients.start();
   operator.start();
   if (hungDisks) {
-    keepHangingMinorityDisks(cluster, () => clients.haveStopped);
+    repeatedlyHangMinorityOfDisks(cluster, () => clients.haveStopped);
     watchAnswers(cluster, clients);
   } else {
     if (faults) logFaults.start();

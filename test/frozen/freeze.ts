@@ -122,7 +122,10 @@ writeFileSync(historyFile, gzipSync(JSON.stringify(history), { level: 9 }));
 const rules = [...JSON.parse(readFileSync(file("rules.json"), "utf8")), schema.rulesOf(latestRules)];
 writeFileSync(file("rules.json"), `${JSON.stringify(rules, undefined, 2)}\n`);
 
-const world = await startWorld({ token: "sesame" });
-const facts = new Set([...readLines("api.txt"), ...listApiFacts((await world.get("/openapi.json")).body)]);
-writeFileSync(file("api.txt"), `${[...facts].sort().join("\n")}\n`);
-await world.close();
+const testServer = await startWorld({ token: "sesame" });
+const apiFacts = new Set([
+  ...readLines("api.txt"),
+  ...listApiFacts((await testServer.get("/openapi.json")).body),
+]);
+writeFileSync(file("api.txt"), `${[...apiFacts].sort().join("\n")}\n`);
+await testServer.close();

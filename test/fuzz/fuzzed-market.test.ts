@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { EffectLedger } from "./fuzzed-market.ts";
+import { ConfirmedChanges } from "./fuzzed-market.ts";
 
-function recordStockChange(ledger: EffectLedger, delta: number, headers: Record<string, string>) {
+function recordStockChange(ledger: ConfirmedChanges, delta: number, headers: Record<string, string>) {
   const reply = Buffer.from('{"data":{"id":2}}');
   ledger.recordItemChange(
     { body: Buffer.from(JSON.stringify({ delta })) },
@@ -11,13 +11,13 @@ function recordStockChange(ledger: EffectLedger, delta: number, headers: Record<
 }
 
 test("the fuzzer counts a stock change even if it sees only a replayed reply for it", () => {
-  const ledger = new EffectLedger();
+  const ledger = new ConfirmedChanges();
   recordStockChange(ledger, 5, { "idempotency-key": "one", "idempotent-replayed": "true" });
   assert.equal(ledger.stockDelta(2), 5);
 });
 
 test("the fuzzer counts a stock change once per idempotency key, whether or not the key is in quotes", () => {
-  const ledger = new EffectLedger();
+  const ledger = new ConfirmedChanges();
   recordStockChange(ledger, 5, { "idempotency-key": "one" });
   recordStockChange(ledger, 5, { "idempotency-key": '"one"', "idempotent-replayed": "true" });
   recordStockChange(ledger, -2, { "idempotency-key": "two" });
@@ -25,7 +25,7 @@ test("the fuzzer counts a stock change once per idempotency key, whether or not 
 });
 
 test("the fuzzer's record of expected stock ignores an accepted PATCH with an empty body", () => {
-  const ledger = new EffectLedger();
+  const ledger = new ConfirmedChanges();
   const [headers, body] = [new Map([["idempotency-key", "one"]]), Buffer.from('{"data":{"id":2}}')];
   ledger.recordItemChange({ body: Buffer.alloc(0) }, { status: 200, headers, body, closes: false });
   assert.equal(ledger.stockDelta(2), 0);

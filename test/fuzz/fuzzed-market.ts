@@ -62,7 +62,7 @@ export class FuzzedMarket {
 }
 
 /** Returns each process's name, pid and restart count, which fuzzing must not change. */
-export async function listProcessIncarnations({ market }: FuzzedMarket): Promise<readonly unknown[]> {
+export async function listPidsAndRestarts({ market }: FuzzedMarket): Promise<readonly unknown[]> {
   const { processes } = await market.untilHealthy();
   return processes.map(({ name, pid, restarts }) => ({ name, pid, restarts }));
 }
@@ -97,7 +97,7 @@ async function fetchAllOrders(fuzzed: FuzzedMarket): Promise<ListedOrder[]> {
  * Records the orders, new items and stock changes that replies have confirmed, to compare them with the market
  * afterwards.
  */
-export class EffectLedger {
+export class ConfirmedChanges {
   readonly placedOrderNumbers = new Set<number>();
   readonly addedItemIds = new Set<number>();
   /**

@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { connect } from "node:net";
 import { setImmediate as turn } from "node:timers/promises";
-import { EffectLedger, type FuzzedMarket, readResidentMiB } from "./fuzzed-market.ts";
+import { ConfirmedChanges, type FuzzedMarket, readResidentMiB } from "./fuzzed-market.ts";
 import { splitBytes } from "./mutations.ts";
 import { parseHttpReplies } from "./replies.ts";
 import { type Conversation, closingRequest, randomConversations, readApiOperations } from "./requests.ts";
@@ -77,7 +77,7 @@ async function withRequestsInError(
 async function runConversation(
   port: number,
   given: Conversation,
-  ledger: EffectLedger,
+  ledger: ConfirmedChanges,
   tally: ReplyTally,
 ): Promise<void> {
   const clear = given.requests.every(({ framed }) => framed);
@@ -133,7 +133,7 @@ const formatCounts = (map: ReadonlyMap<unknown, number>): string =>
 
 export async function runHttpTarget(fuzzed: FuzzedMarket, budget: FuzzBudget): Promise<FuzzResult> {
   const given = randomConversations(readApiOperations(await fuzzed.get("/openapi.json")));
-  const ledger = new EffectLedger();
+  const ledger = new ConfirmedChanges();
   const tally: ReplyTally = { requests: 0, statuses: new Map() };
   const converseOrTell = (conversation: Conversation): Promise<void> =>
     withRequestsInError(conversation, (said) => runConversation(fuzzed.market.port, said, ledger, tally));

@@ -1,7 +1,7 @@
 /** Runs all fuzz targets: first those that run inside this process, then those that need a running market. */
 import assert from "node:assert/strict";
 import { decoderTargets } from "./decoders.ts";
-import { FuzzedMarket, listProcessIncarnations } from "./fuzzed-market.ts";
+import { FuzzedMarket, listPidsAndRestarts } from "./fuzzed-market.ts";
 import { runHttpTarget } from "./http.ts";
 import { diskTarget } from "./log-directories.ts";
 import { runOverloadTarget } from "./overload-target.ts";
@@ -41,9 +41,9 @@ async function allTargets(fuzzed: () => Promise<FuzzedMarket>): Promise<Target[]
   ): Target => {
     const watched = async (budget: FuzzBudget): Promise<FuzzResult> => {
       const market = await fuzzed();
-      const incarnations = await listProcessIncarnations(market);
+      const incarnations = await listPidsAndRestarts(market);
       const result = await run(market, budget);
-      assert.deepEqual(await listProcessIncarnations(market), incarnations, "no process has died");
+      assert.deepEqual(await listPidsAndRestarts(market), incarnations, "no process has died");
       return result;
     };
     return { name, unit: "requests", count, timeShare, run: watched };

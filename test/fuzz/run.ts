@@ -25,11 +25,11 @@ const { values } = parseArgs({
 const { only, path, count } = values;
 if (path !== undefined && only === undefined)
   throw new Error("--path applies to a single target; add --only");
-const share = count === undefined ? 1 : Number(count) / (await countCasesInFullRun());
+const fractionOfFullRun = count === undefined ? 1 : Number(count) / (await countCasesInFullRun());
 const reports = await runFuzzPlan(
   {
     seed: Number(values.seed),
-    share,
+    share: fractionOfFullRun,
     ms: Number(values.seconds) * 1_000,
     ...(only !== undefined && { only }),
     ...(path !== undefined && { path }),

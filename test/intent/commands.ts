@@ -53,9 +53,9 @@ const pickRecentOrder = (draw: RandomFields) =>
   orderNumber(Math.max(0, draw.model.orders.length - draw.between(1, 5)));
 const randomSaleName = (draw: RandomFields): string => draw.oneOf("drop", "fair");
 
-const skippedAsSetup = "It only sets up a market or a session.";
-const skippedAsRestoreOnly = "Only a restore sends it.";
-const skippedAsUnrelated = "It changes neither what can be bought nor who may buy it.";
+const setupSkipReason = "It only sets up a market or a session.";
+const restoreOnlySkipReason = "Only a restore sends it.";
+const unrelatedSkipReason = "It changes neither what can be bought nor who may buy it.";
 
 export const commandGenerators: { readonly [Kind in Command["kind"]]: CommandGenerator<Kind> | string } = {
   place: [8, (draw) => ({ ...randomBasket(draw), side: "buy", by: draw.caller() })],
@@ -253,31 +253,31 @@ export const commandGenerators: { readonly [Kind in Command["kind"]]: CommandGen
   ],
   tick: [8, () => ({})],
 
-  found: skippedAsSetup,
-  "found-items": skippedAsSetup,
-  "adopt-rules": skippedAsSetup,
-  "open-session": skippedAsSetup,
-  acknowledge: skippedAsSetup,
-  "start-access": skippedAsSetup,
-  "skip-orders": skippedAsRestoreOnly,
-  "skip-items": skippedAsRestoreOnly,
-  "keep-refund": skippedAsRestoreOnly,
-  "keep-shipped-hold": skippedAsRestoreOnly,
-  "keep-shipped-key": skippedAsRestoreOnly,
-  refund: skippedAsUnrelated,
-  "reverse-refund": skippedAsUnrelated,
-  fulfill: skippedAsUnrelated,
-  "cancel-fulfillment": skippedAsUnrelated,
-  "change-tracking": skippedAsUnrelated,
-  "annotate-order": skippedAsUnrelated,
-  "annotate-hold": skippedAsUnrelated,
-  "set-item-defaults": skippedAsUnrelated,
+  found: setupSkipReason,
+  "found-items": setupSkipReason,
+  "adopt-rules": setupSkipReason,
+  "open-session": setupSkipReason,
+  acknowledge: setupSkipReason,
+  "start-access": setupSkipReason,
+  "skip-orders": restoreOnlySkipReason,
+  "skip-items": restoreOnlySkipReason,
+  "keep-refund": restoreOnlySkipReason,
+  "keep-shipped-hold": restoreOnlySkipReason,
+  "keep-shipped-key": restoreOnlySkipReason,
+  refund: unrelatedSkipReason,
+  "reverse-refund": unrelatedSkipReason,
+  fulfill: unrelatedSkipReason,
+  "cancel-fulfillment": unrelatedSkipReason,
+  "change-tracking": unrelatedSkipReason,
+  "annotate-order": unrelatedSkipReason,
+  "annotate-hold": unrelatedSkipReason,
+  "set-item-defaults": unrelatedSkipReason,
   "pace-sale": "It changes how many buyers the leader admits, and these histories draw their own admissions.",
-  "add-key": skippedAsUnrelated,
-  "change-key": skippedAsUnrelated,
-  "add-webhook": skippedAsUnrelated,
-  "remove-webhook": skippedAsUnrelated,
-  "resume-webhook": skippedAsUnrelated,
-  "rotate-webhook": skippedAsUnrelated,
-  "report-webhooks": skippedAsUnrelated,
+  "add-key": unrelatedSkipReason,
+  "change-key": unrelatedSkipReason,
+  "add-webhook": unrelatedSkipReason,
+  "remove-webhook": unrelatedSkipReason,
+  "resume-webhook": unrelatedSkipReason,
+  "rotate-webhook": unrelatedSkipReason,
+  "report-webhooks": unrelatedSkipReason,
 };

@@ -10,7 +10,7 @@ import type { HuntResult } from "../../lab/sim/mutant-hunt.test-support.ts";
 const mutantHooksUrl = new URL("../../lab/sim/hooks.ts", import.meta.url).href;
 const clusterRunnerPath = fileURLToPath(new URL("../cluster/run.ts", import.meta.url));
 /** The time limit of one child process, because some deliberate bugs cause endless loops. */
-const limitMs = 300_000;
+const childTimeoutMs = 300_000;
 
 interface RunOutput {
   readonly stdout: string;
@@ -26,7 +26,7 @@ async function runSimulationWithMutant(mutant: string, from: number, histories: 
     clusterRunnerPath,
     ...words,
   ];
-  const options = { env: { ...process.env, BAZAAR_SIM_MUTANT: mutant }, timeout: limitMs };
+  const options = { env: { ...process.env, BAZAAR_SIM_MUTANT: mutant }, timeout: childTimeoutMs };
   try {
     return (await promisify(execFile)(process.execPath, flags, options)).stdout;
   } catch (error) {
@@ -34,7 +34,11 @@ async function runSimulationWithMutant(mutant: string, from: number, histories: 
   }
 }
 
-export async function huntInCluster(mutant: string, from: number, histories: number): Promise<HuntResult> {
+export async function findMutantInClusterSimulation(
+  mutant: string,
+  from: number,
+  histories: number,
+): Promise<HuntResult> {
   const began = performance.now();
   const said = await runSimulationWithMutant(mutant, from, histories);
   // Wall time approximates processor time, because one CPU-bound process runs at a time.

@@ -12,7 +12,7 @@
 import { parseArgs } from "node:util";
 import { type HuntOptions, type HuntResult, huntMutant } from "../../lab/sim/mutant-hunt.test-support.ts";
 import { mutantNamed, mutants } from "../../lab/sim/mutants.ts";
-import { huntInCluster } from "./cluster-hunt.ts";
+import { findMutantInClusterSimulation } from "./cluster-hunt.ts";
 
 const { values } = parseArgs({
   options: {
@@ -82,7 +82,7 @@ if (!values.json) {
 const mutantResults: MutantResult[] = [];
 for (const { name, rule, file } of selectedMutants) {
   const inCluster = file.startsWith("replication/raft/")
-    ? await huntInCluster(name, options.from, Number(values.histories))
+    ? await findMutantInClusterSimulation(name, options.from, Number(values.histories))
     : undefined;
   const found = inCluster?.caught === undefined ? await huntMutant(name, options) : inCluster;
   const row: MutantResult = { mutant: name, rule, ...found };

@@ -15,7 +15,7 @@ import {
   latestRules,
   restoreMarket,
 } from "../../src/app/schema.ts";
-import { readOrigin } from "../../src/cli/restore/backup-origin.ts";
+import { readMarketOrigin } from "../../src/cli/restore/backup-origin.ts";
 import { formatHash } from "../../src/lib/hash128.ts";
 import { logIndex, orderNumber, replicaId, term } from "../../src/lib/units.ts";
 import type { MarketDefinition } from "../../src/market/definition/definition.ts";
@@ -26,7 +26,10 @@ import { createCluster } from "../../src/processes/supervisor/data-directory/dat
 import { openTestWal } from "../../src/replication/wal/model.test-support.ts";
 import { nodeFiles } from "../../src/replication/wal/node-files.ts";
 import type { WriteAheadLog } from "../../src/replication/wal/write-ahead-log.ts";
-import { listArchiveInventory, surveyInventory } from "../../src/storage/archive/maintenance/inventory.ts";
+import {
+  listArchiveInventory,
+  summarizeRestorability,
+} from "../../src/storage/archive/maintenance/inventory.ts";
 import { currentMetadataKey } from "../../src/storage/archive/maintenance/maintain-archive.ts";
 import { FullCopyWriter } from "../../src/storage/archive/objects/full-copy.ts";
 import type { MarketObjects } from "../../src/storage/archive/objects/objects.ts";
@@ -36,7 +39,7 @@ import { openArchiveNotes } from "../../src/storage/archive/shipping/local-notes
 import { backUpFiles } from "../../src/storage/backup/back-up-files.ts";
 import type { BackupOutput } from "../../src/storage/backup/backup-writer.ts";
 import { openSqliteStore } from "../../src/storage/sqlite/open-sqlite-store.ts";
-import { loadRowsForEntries, readBatch } from "../../src/storage/store/entry-input.ts";
+import { decodeLogEntry, loadRowsForEntries } from "../../src/storage/store/entry-input.ts";
 
 const segmentBytes = 2_048;
 export const seatPriceMinor = 1_000;
@@ -99,7 +102,7 @@ export class BoxOffice {
     while (state.last.index < recovered.lastIndex) {
       const [entry] = (await wal.read(logIndex(state.last.index + 1), 1)) ?? [];
       assert.ok(entry, "the log continues the database");
-      await appendEntry(state, readBatch(entry.payload, entry.index));
+      await appendEntry(state, decodeLogEntry(entry.payload, entry.index));
     }
     const office = new BoxOffice(data, state, wal);
     if (state.last.index === 0)
@@ -176,7 +179,10 @@ export class BoxOffice {
     const shipper = this.#archiver?.shipper;
     await shipper?.flush();
     if (!shipper?.isVerified || shipper.problem !== undefined) return false;
-    if (!wantsCopy && surveyInventory(await listArchiveInventory(objects), shipper.cursor).isRestorable)
+    if (
+      !wantsCopy &&
+      summarizeRestorability(await listArchiveInventory(objects), shipper.cursor).isRestorable
+    )
       return true;
     await objects.put(currentMetadataKey, Buffer.from(JSON.stringify({ market: seatsMarket.name })));
     const output = new FullCopyWriter(objects);
@@ -189,7 +195,7 @@ export class BoxOffice {
     await this.#state.store.flush();
     await backUpFiles(
       replicaFilesOf(this.data, "order-1"),
-      readOrigin(this.data),
+      readMarketOrigin(this.data),
       output,
       new AbortController().signal,
     );

@@ -2,7 +2,7 @@
  * In-process versions of the startup check of `bazaar up`, of `bazaar restore`, and of archive maintenance, for tests
  * of operators' actions.
  */
-import { readOrigin } from "../../src/cli/restore/backup-origin.ts";
+import { readMarketOrigin } from "../../src/cli/restore/backup-origin.ts";
 import { restoreInto } from "../../src/cli/restore/restore-market.ts";
 import { RestoreProgress } from "../../src/cli/restore/restore-progress.ts";
 import { openSource } from "../../src/cli/restore/restore-source.ts";
@@ -46,7 +46,7 @@ export const extractSuggestedOverrides = (refusal = ""): readonly string[] =>
   refusal.match(/(?<=--ignore-archived )[\w@]+/g) ?? [];
 
 export const runArchiveComparison = (data: string, location: string): Promise<void> =>
-  compareWhileRunning(openArchive(location, {}), location, openArchiveNotes(data), readOrigin(data));
+  compareWhileRunning(openArchive(location, {}), location, openArchiveNotes(data), readMarketOrigin(data));
 
 export async function runRestore(path: string, data: string, untilMs?: number): Promise<void> {
   const output = { say: ignoreOutput, print: ignoreOutput, progress: new RestoreProgress(ignoreOutput) };

@@ -7,7 +7,7 @@ import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { repairAdvice } from "../../src/cli/diagnosis/repair-advice.ts";
-import { readOrigin } from "../../src/cli/restore/backup-origin.ts";
+import { readMarketOrigin } from "../../src/cli/restore/backup-origin.ts";
 import { requireDatabase } from "../../src/cli/startup/database-guard.ts";
 import { present } from "../../src/lib/assert.ts";
 import { listReplicaLogs } from "../../src/processes/inspection/replica-logs.ts";
@@ -33,7 +33,7 @@ test("rescuing a single-replica market whose log is compacted, and whose newest 
       const [log, otherDisk] = [present((await listReplicaLogs(data))[0], "the log"), temporaryDirectory(t)];
       const output = new FullCopyWriter(new MemoryObjects());
       t.after(() => output.discard());
-      const { orders } = await backUpWithLog(log, otherDisk, readOrigin(data), output, t.signal);
+      const { orders } = await backUpWithLog(log, otherDisk, readMarketOrigin(data), output, t.signal);
       assert.deepEqual([orders, globSync(join(otherDisk, "*"))], [2, []]);
     },
   );

@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { cpSync, globSync, mkdirSync, renameSync, rmSync, symlinkSync } from "node:fs";
 import { basename, join } from "node:path";
 import { tick } from "../../src/app/fixture.test-support.ts";
-import { readOrigin } from "../../src/cli/restore/backup-origin.ts";
+import { readMarketOrigin } from "../../src/cli/restore/backup-origin.ts";
 import { containsCluster } from "../../src/processes/supervisor/data-directory/data-directory.ts";
 import { listArchiveInventory } from "../../src/storage/archive/maintenance/inventory.ts";
 import { deleteCopy } from "../../src/storage/archive/objects/full-copy.ts";
@@ -215,7 +215,7 @@ export class OperatorWorld {
 
   /** Starts a market despite a refusal, using the `--ignore-archived` flags that the refusal suggested. */
   async overrideRefusal(directory: DataDirectory, refusal: string, steps: readonly Step[]): Promise<void> {
-    const own = containsCluster(directory.path) && readOrigin(directory.path).cluster;
+    const own = containsCluster(directory.path) && readMarketOrigin(directory.path).cluster;
     for (const folder of this.folders.filter(({ path }) => refusal.includes(path))) {
       for (const fact of folder.facts) directory.excused.add(fact);
       // The operator's choice to ignore a folder lasts only if it is another market's folder. For the market's own
@@ -252,7 +252,7 @@ export class OperatorWorld {
   }
 
   async #runSteps(office: BoxOffice, { excused }: DataDirectory, steps: readonly Step[]): Promise<void> {
-    const { cluster } = readOrigin(office.data);
+    const { cluster } = readMarketOrigin(office.data);
     const path = join(this.archive, cluster);
     const objects = objectsInFolder(openArchive(this.archive, {}), `${cluster}/`);
     const folder = this.folders.find((each) => each.path === path) ?? {

@@ -9,7 +9,7 @@ import { call } from "../../lab/harness/http.ts";
 import { bazaar } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { dialectNames } from "../../src/protocol/dialects.ts";
-import { orderTimes } from "../../src/protocol/request-deadlines.ts";
+import { requestTimeouts } from "../../src/protocol/request-deadlines.ts";
 import { countOrders } from "../proof/large-market.ts";
 import { assertDocumentedReply, examplesByDialect } from "./documented-calls.test-support.ts";
 import { isFullDepth, leaseTimeoutMs, startMarket } from "./market.test-support.ts";
@@ -77,7 +77,7 @@ for (const dialect of dialectNames) {
     // new leader, instead of refusing it.
     const isLost = async (): Promise<boolean> => {
       const { headers } = await call(`${url}/api/${resource}?consistency=stale`);
-      return Number(headers.get("age")) * 1_000 >= orderTimes.leaderlessMs;
+      return Number(headers.get("age")) * 1_000 >= requestTimeouts.leaderlessMs;
     };
     await eventually("no leader to be known for long", isLost);
     for (const call of leaderless) {

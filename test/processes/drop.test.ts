@@ -63,7 +63,7 @@ test("docs/run-a-sale.md lists the example shop's real flags and environment var
   );
   assert.deepEqual(
     captureAll(saleGuideText.slice(saleGuideText.indexOf("| variable |")), /`([A-Z_]+)`/g),
-    captureAll(readRepositoryFile("examples/drop/shop/settings.ts"), /setting\("(\w+)"\)/g),
+    captureAll(readRepositoryFile("examples/drop/shop/settings.ts"), /requireEnvVariable\("(\w+)"\)/g),
   );
   const [code] = captureAll(saleGuideText, /^```ts\n(.*?)^```/gms);
   assert.ok(

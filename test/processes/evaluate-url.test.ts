@@ -10,7 +10,7 @@ import { test } from "node:test";
 import {
   evaluateRemote,
   type RemoteEvaluation,
-  type RemoteTrial,
+  type RemoteEvaluationOptions,
   renderRemotePage,
 } from "../../lab/evaluate/remote.ts";
 import { eventually } from "../../lab/harness/wait.ts";
@@ -86,7 +86,7 @@ test("`evaluate --url` places exactly as many orders as it announces, even if th
     assert.equal(await sold(), 0);
     announced = Number(/(\d+) orders/.exec(text)?.[1]);
   };
-  const run = (changes: Partial<RemoteTrial>): Promise<RemoteEvaluation> =>
+  const run = (changes: Partial<RemoteEvaluationOptions>): Promise<RemoteEvaluation> =>
     evaluateRemote({ urls: [market.url], token, quick: false, signal: t.signal, announce, ...changes });
 
   await assert.rejects(run({ token: undefined }), /refuses this caller/);

@@ -53,7 +53,7 @@ export async function proveCatchUp(
     (by === "copy") === copies > 0,
     `it copied ${copies} states, and should have come back by ${by}`,
   );
-  findings.addLateUnless(
+  findings.addMissedTimeLimitUnless(
     tookMs <= startupAllowanceMs + (orders / ordersPerSecondMin) * 1_000,
     `it took ${tookMs} ms to come back`,
   );

@@ -5,7 +5,13 @@
 import { Agent, type OutgoingHttpHeaders, request } from "node:http";
 import { connect } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import { busyCustomer, largeMarketResource, maxOrderLines, rareItem, wideCustomer } from "./large-market.ts";
+import {
+  busyCustomer,
+  largeMarketResource,
+  maxLinesCustomer,
+  maxOrderLines,
+  rareItem,
+} from "./large-market.ts";
 
 export const loadKinds = ["searches", "lists", "filter", "batches", "silent-readers"] as const;
 export type LoadKind = (typeof loadKinds)[number];
@@ -30,7 +36,7 @@ const pauseAfterRefusalMs = 250;
 const errorJsonPrefix = '{"error":';
 const batchTimeoutMs = 60_000;
 const silentConnectionMs = 5_000;
-const wideOrdersPerBatch = 1_800;
+const manyLineOrdersPerBatch = 1_800;
 
 interface LoadRequest {
   readonly path: string;
@@ -130,12 +136,12 @@ const uniqueSearchRequest = (number: number): LoadRequest => ({
   path: `/${largeMarketResource}?q=nowhere-${number}`,
 });
 const listPath = "/orders?limit=1000";
-const wideListPath = `${listPath}&customer=${wideCustomer}`;
+const manyLineOrdersListPath = `${listPath}&customer=${maxLinesCustomer}`;
 let cachedBatchBody: string | undefined;
 
 function largeBatchBody(): string {
   cachedBatchBody ??= JSON.stringify({
-    orders: Array.from({ length: wideOrdersPerBatch }, () => ({ lines: maxOrderLines() })),
+    orders: Array.from({ length: manyLineOrdersPerBatch }, () => ({ lines: maxOrderLines() })),
   });
   return cachedBatchBody;
 }
@@ -154,9 +160,9 @@ export const competingLoads: readonly CompetingLoad[] = [
     name: "200 lists of orders with 100 lines",
     kind: "lists",
     clients: 200,
-    next: () => ({ path: wideListPath }),
+    next: () => ({ path: manyLineOrdersListPath }),
   }),
-  nonReadingLoad("200 clients that never read", 200, wideListPath),
+  nonReadingLoad("200 clients that never read", 200, manyLineOrdersListPath),
   requestLoad({
     name: "6 filters by customer and item",
     kind: "filter",

@@ -32,7 +32,7 @@ export class Findings {
     if (fault !== "") this.faults.push(fault);
   }
 
-  addLateUnless(condition: boolean, fault: string): void {
+  addMissedTimeLimitUnless(condition: boolean, fault: string): void {
     if (!condition) this.#missedTimeLimits.push(fault);
   }
 

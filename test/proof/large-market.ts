@@ -14,12 +14,12 @@ export const largeMarketResource = "wares";
 export const busyCustomer = "guest";
 export const rareItem = "B";
 /** All orders of this customer have the maximum number of lines. */
-export const wideCustomer = "wholesale";
+export const maxLinesCustomer = "wholesale";
 
 const { ordersPerBatch, linesPerOrder } = requestLimits;
 const customerCount = 10_000;
-const wideOrdersMax = 2_000;
-const wideOrdersPerBatch = 1_000;
+const maxLinesOrdersMax = 2_000;
+const maxLinesOrdersPerBatch = 1_000;
 const batchesAtOnce = 2;
 const retriesMax = 100;
 const initialStock = 1_000_000_000;
@@ -86,15 +86,15 @@ export async function countOrders(market: Market): Promise<number> {
 export async function fillWithOrders(market: Market, items: number, total: number): Promise<number> {
   const before = await countOrders(market);
   if (before >= total) return 0;
-  const wide = Math.min(wideOrdersMax, Math.ceil(total / 50));
+  const wide = Math.min(maxLinesOrdersMax, Math.ceil(total / 50));
   const batches: (() => readonly unknown[])[] = [];
   for (let first = before; first < total - wide; first += ordersPerBatch) {
     const count = Math.min(ordersPerBatch, total - wide - first);
     batches.push(() => Array.from({ length: count }, (_, i) => buildPastOrder(first + i, items)));
   }
-  const wideOrder = { customer: wideCustomer, lines: maxOrderLines() };
-  for (let left = wide; left > 0; left -= wideOrdersPerBatch) {
-    const count = Math.min(wideOrdersPerBatch, left);
+  const wideOrder = { customer: maxLinesCustomer, lines: maxOrderLines() };
+  for (let left = wide; left > 0; left -= maxLinesOrdersPerBatch) {
+    const count = Math.min(maxLinesOrdersPerBatch, left);
     batches.push(() => Array.from({ length: count }, () => wideOrder));
   }
   const lane = async (): Promise<void> => {

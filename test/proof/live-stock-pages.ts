@@ -38,7 +38,7 @@ const pagesOpenedAtOnce = 100;
  * The time between test orders. It is not a multiple of the interval between the market's stock updates, so that orders
  * fall at varying points of that interval.
  */
-const probeEveryMs = 370;
+const testOrderIntervalMs = 370;
 
 function openPage(): Promise<SimulatedPage> {
   const { promise, resolve, reject } = Promise.withResolvers<SimulatedPage>();
@@ -73,7 +73,7 @@ async function measureUpdateDelays(seconds: number): Promise<PageMeasurement> {
     const body = { name: item.name, quantity: 1 };
     const { number } = dataOf(await call(`http://127.0.0.1:${port}/orders`, { body }));
     probes.push({ left: item.quantity - Number(number) - 1, sentMs });
-    await sleep(probeEveryMs);
+    await sleep(testOrderIntervalMs);
   }
   const least = probes.at(-1)?.left ?? 0;
   const hasHeard = ({ events }: SimulatedPage): boolean => events.some(({ available }) => available <= least);

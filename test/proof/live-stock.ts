@@ -73,11 +73,11 @@ export async function proveLiveStock(
     const { delays, wrong } = watched as PageMeasurement;
     findings.addFigure("from an order to a page", formatLatencies(delays));
     findings.addFaultUnless(wrong === 0, `${wrong} pages were closed, went back in time, or missed an order`);
-    findings.addLateUnless(
+    findings.addMissedTimeLimitUnless(
       delays.p99Ms <= pageUpdateDelayMsMax,
       `pages were ${delays.p99Ms} ms late, ${pageUpdateDelayMsMax} ms are allowed`,
     );
-    findings.addLateUnless(
+    findings.addMissedTimeLimitUnless(
       besideMs <= aloneMs + orderDelayMsMax,
       `the p99 of orders rose from ${aloneMs} to ${besideMs} ms`,
     );

@@ -230,7 +230,7 @@ function reportDelays(
       `write gap by a ${name}, ms`,
       `p50 ${p50}, p99 ${p99}, max ${roundToTenths(max)} (${times})`,
     );
-    findings.addLateUnless(
+    findings.addMissedTimeLimitUnless(
       max <= (delayMsMax ?? Infinity),
       `a ${name} delayed orders by ${roundToTenths(max)} ms, ${delayMsMax} ms are allowed`,
     );

@@ -17,7 +17,7 @@ const orderBody = { lines: [{ id: 1, quantity: 1 }] };
  * From this long after losing its majority, the market must refuse every order at once. The guarantee allows a delay of
  * a few seconds.
  */
-const refusedFromMs = 3_000;
+const refusalsRequiredAfterMs = 3_000;
 const readWithinMs = 3_500;
 const probeEveryMs = 200;
 const extraAttemptsMax = 2;
@@ -128,7 +128,10 @@ function checkPromptRefusals(probes: readonly SentOrder[], findings: Findings): 
   const atOnce = probes.find(({ answer }) => answer.status === 503 && answer.tookMs < probeEveryMs);
   const fromMs = Math.round(atOnce?.afterMs ?? Number.POSITIVE_INFINITY);
   findings.addFigure("orders refused at once, ms after the loss", fromMs);
-  findings.addLateUnless(fromMs <= refusedFromMs, `orders were refused at once only after ${fromMs} ms`);
+  findings.addMissedTimeLimitUnless(
+    fromMs <= refusalsRequiredAfterMs,
+    `orders were refused at once only after ${fromMs} ms`,
+  );
 }
 
 async function checkReadsWithoutMajority(market: Market, known: number, findings: Findings): Promise<void> {
@@ -136,7 +139,10 @@ async function checkReadsWithoutMajority(market: Market, known: number, findings
   const fresh = await call(itemUrl);
   findings.addFaultUnless(fresh.status === 503, `a read without a majority: ${fresh.status} ${fresh.body}`);
   findings.addFigure("a read's 503 took, ms", Math.round(fresh.tookMs));
-  findings.addLateUnless(fresh.tookMs <= readWithinMs, `a read was refused only after ${fresh.tookMs} ms`);
+  findings.addMissedTimeLimitUnless(
+    fresh.tookMs <= readWithinMs,
+    `a read was refused only after ${fresh.tookMs} ms`,
+  );
   const stale = await call(`${itemUrl}?consistency=stale`);
   findings.addFaultUnless(
     stale.status === 200 && stale.headers.has("age") && stale.headers.has("bazaar-position"),

@@ -92,5 +92,5 @@ async function measureRestart(market: Market, total: number, findings: Findings)
   );
   findings.addFigure("start until ready, ms", readyMs);
   findings.addFigure("start until an order was answered, ms", orderMs);
-  findings.addLateUnless(orderMs <= startMsMax, `the start took ${orderMs} ms`);
+  findings.addMissedTimeLimitUnless(orderMs <= startMsMax, `the start took ${orderMs} ms`);
 }

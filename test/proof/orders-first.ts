@@ -126,7 +126,7 @@ async function measureUnderLoads(
         .join(", ");
       findings.addFigure(`${name}: replies${loads.length > 1 ? ` to ${load.name}` : ""}`, text);
       if (load.kind === "batches")
-        findings.addLateUnless(
+        findings.addMissedTimeLimitUnless(
           Object.keys(replies).join() === "200",
           `${name}: not all batches were placed: ${text}`,
         );
@@ -190,11 +190,11 @@ export async function proveOrdersFirst(
     Math.max(first.orders.maxMs, last.orders.maxMs) + extraHeartbeatsMax * raftTimes.heartbeatMs;
   const judge = (name: string, { p99Ms, maxMs }: LatencyStats, quietP99Ms: number): void => {
     const p99Max = slowdownFactorMax * quietP99Ms;
-    findings.addLateUnless(
+    findings.addMissedTimeLimitUnless(
       p99Ms <= p99Max,
       `${name}: p99 of orders ${p99Ms} ms, ${p99Max.toFixed(1)} ms are allowed`,
     );
-    findings.addLateUnless(
+    findings.addMissedTimeLimitUnless(
       maxMs <= slowestMax,
       `${name}: an order took ${maxMs} ms, ${slowestMax} ms are allowed`,
     );

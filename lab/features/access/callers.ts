@@ -7,18 +7,18 @@ import type { SimulationContext } from "../../sim/market/simulated-feature.ts";
 import { epochMs } from "../../sim/modules/clock.ts";
 import type { Outcome, Request } from "../../sim/modules/http.ts";
 import { signToken } from "../../sim/modules/verify-token.ts";
-import type { Author, RecordedCall } from "./model-calls.ts";
+import type { CallerIdentity, RecordedCall } from "./model-calls.ts";
 import type { AccessSituation } from "./situations.ts";
 
 /** An API key, or the operator's token, with the identity that it proves. */
 export interface ApiKey {
-  readonly by: Author;
+  readonly by: CallerIdentity;
   readonly secret: string;
 }
 
 export interface Credentials {
   /** The caller's identity, or `undefined` for an anonymous caller. */
-  readonly by: Author | undefined;
+  readonly by: CallerIdentity | undefined;
   readonly secret?: string;
   /** When a buyer's token expires, in Unix milliseconds. */
   readonly expiresMs?: number;
@@ -37,10 +37,10 @@ interface ReplyBody {
 
 export class Callers {
   readonly calls: RecordedCall[] = [];
-  readonly #scene: SimulationContext<AccessSituation>;
+  readonly #simulation: SimulationContext<AccessSituation>;
 
   constructor(scene: SimulationContext<AccessSituation>) {
-    this.#scene = scene;
+    this.#simulation = scene;
   }
 
   /**
@@ -74,14 +74,14 @@ export class Callers {
    * the run.
    */
   sendProbe(credentials: Credentials, port: number, request: Request): void {
-    void this.#scene.clients.request(port, {
+    void this.#simulation.clients.request(port, {
       ...request,
       sender: this.authenticatedSender(() => credentials),
     });
   }
 
   #wallMs(port: number): number {
-    const { schedule, network } = this.#scene.cluster;
+    const { schedule, network } = this.#simulation.cluster;
     return Math.floor(epochMs + schedule.now + network.machineAt(port).wallOffsetMs);
   }
 
@@ -90,13 +90,13 @@ export class Callers {
    * reports no access mode.
    */
   #mayBelieveMarketOpen(port: number): boolean {
-    const { cluster } = this.#scene;
+    const { cluster } = this.#simulation;
     const { access = "open" } = cluster.processAt(cluster.network.machineAt(port))?.running?.status() ?? {};
     return access === "open";
   }
 
   async #send(credentials: Credentials, port: number, request: Request, timeoutMs: number): Promise<Outcome> {
-    const { clients, cluster, reached } = this.#scene;
+    const { clients, cluster, reached } = this.#simulation;
     const { by, secret, expiresMs } = credentials;
     const headers = {
       ...request.headers,

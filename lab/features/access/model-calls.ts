@@ -8,7 +8,7 @@
  */
 
 /** A caller's identity, in the format of the change feed's `by` field. The operator has no `keyId`. */
-export interface Author {
+export interface CallerIdentity {
   readonly key: string;
   readonly keyId?: number;
   readonly buyer?: string;
@@ -17,7 +17,7 @@ export interface Author {
 /** One attempt of a request. Times are in virtual milliseconds. */
 export interface RecordedCall {
   /** The caller's identity, or `undefined` for an anonymous caller. */
-  readonly by: Author | undefined;
+  readonly by: CallerIdentity | undefined;
   /** The state of a buyer's token, by the front-end's clock. `doubtful`: it expired during the call, or the clock jumped. */
   readonly token?: "valid" | "expired" | "doubtful" | undefined;
   /**

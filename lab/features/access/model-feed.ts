@@ -1,11 +1,11 @@
 /** Checks the complete change feed: each change must have been authorised at its position, and must name the right author. */
-import { type Author, describeCall, type RecordedCall } from "./model-calls.ts";
+import { type CallerIdentity, describeCall, type RecordedCall } from "./model-calls.ts";
 
 /** The fields of a change in `GET /changes` that matter here. */
 export interface FeedChange {
   readonly position: number;
   readonly kind: string;
-  readonly by?: Author;
+  readonly by?: CallerIdentity;
   readonly key?: { readonly id: number; readonly status: string };
   readonly access?: { readonly kind: string; readonly hideSalesFigures?: boolean };
   readonly hold?: { readonly status: string };
@@ -37,7 +37,7 @@ export function findUnauthorizedChange(feed: readonly FeedChange[]): string | un
   return undefined;
 }
 
-const isSameAuthor = (a: Author | undefined, b: Author | undefined): boolean =>
+const isSameAuthor = (a: CallerIdentity | undefined, b: CallerIdentity | undefined): boolean =>
   a?.key === b?.key && a?.keyId === b?.keyId && a?.buyer === b?.buyer;
 
 /**

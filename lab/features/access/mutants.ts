@@ -42,7 +42,7 @@ export const mutants: MutantTable = {
     rule: "a front-end that has not heard of the keys does not take a buyer for a stranger",
     file: "api/routes/access/gate.ts",
     from: 'strangers === "shop" && this.isOpen',
-    to: "this.#copy.isKnown",
+    to: "this.#accessCopy.isKnown",
   },
   "remembered-token-never-expires": {
     rule: "a token that was verified before still expires",

@@ -88,8 +88,8 @@ export class Till {
   refund(amountMinor: number, target: RefundTarget = {}): void {
     const parts = this.#deductRefund(
       amountMinor,
-      this.#partsForTarget(target, this.#owedForReturns),
-      this.#partsForTarget(target),
+      this.#amountsTargetedByRefund(target, this.#owedForReturns),
+      this.#amountsTargetedByRefund(target),
     );
     this.#owedForReturns = addParts(this.#owedForReturns, parts, -1);
     this.refunds.push({ amountMinor, parts, returned: [], state: "paid" });
@@ -129,7 +129,7 @@ export class Till {
       );
   }
 
-  #partsForTarget({ of, line }: RefundTarget, parts = this.#paidAmounts): AmountsByPart {
+  #amountsTargetedByRefund({ of, line }: RefundTarget, parts = this.#paidAmounts): AmountsByPart {
     const kinds = [...this.#basket.lines.map(() => "goods"), "shipping", "fee"];
     return parts.map((part, i) => (i === (line ?? i) && kinds[i] === (of ?? kinds[i]) ? part : 0));
   }
@@ -139,8 +139,8 @@ export class Till {
     let due = amountMinor;
     for (const limits of [
       ...preferred,
-      this.#partsForTarget({ of: "shipping" }),
-      this.#partsForTarget({ of: "fee" }),
+      this.#amountsTargetedByRefund({ of: "shipping" }),
+      this.#amountsTargetedByRefund({ of: "fee" }),
       this.#paidAmounts,
     ]) {
       const available = this.#unrefunded.map((left, i) => Math.min(left, limits[i] ?? 0));
@@ -165,7 +165,7 @@ export class Till {
     const shares = this.#taxes
       .filter((tax) => nameOfTax(tax) === name)
       .flatMap((tax) => {
-        const weights = this.#partsForTarget(
+        const weights = this.#amountsTargetedByRefund(
           { of: "goods", ...tax },
           tax.of || tax.included ? this.#paidAmounts : discounted,
         );

@@ -4,7 +4,7 @@
  */
 import type { MutantTable } from "../../sim/mutant.ts";
 
-const shelfMutants: MutantTable = {
+const stockMutants: MutantTable = {
   "count-frees-sold-units": {
     rule: "a count of the shelf includes the committed units",
     file: "features/items/feature.ts",
@@ -20,7 +20,7 @@ const shelfMutants: MutantTable = {
   "parcel-leaves-booked-shelf": {
     rule: "a parcel's units leave the shelf of its location",
     file: "features/orders/fulfillments.ts",
-    from: "displaceParcel(transaction, parcel, -1);",
+    from: "recordParcelAtOtherLocation(transaction, parcel, -1);",
     to: "",
   },
   "sold-from-empty-shelf": {
@@ -67,7 +67,7 @@ const shelfMutants: MutantTable = {
   },
 };
 
-const cashMutants: MutantTable = {
+const paymentMutants: MutantTable = {
   "confirmation-drops-adjustments": {
     rule: "a hold's order records all that was paid",
     file: "features/holds/confirmation.ts",
@@ -126,7 +126,7 @@ const cashMutants: MutantTable = {
     rule: "a return refunds the taxes of its own lines",
     file: "market/changes/refund-breakdown.ts",
     from: "[values]",
-    to: "[withoutLimits(this.#parts)]",
+    to: "[allowFullAmounts(this.#parts)]",
   },
   "refund-reversed-twice": {
     rule: "a refund is reversed at most once",
@@ -176,7 +176,7 @@ const recordMutants: MutantTable = {
 };
 
 export const mutants: MutantTable = Object.fromEntries(
-  Object.entries({ ...shelfMutants, ...cashMutants, ...recordMutants }).map(([name, mutant]) => [
+  Object.entries({ ...stockMutants, ...paymentMutants, ...recordMutants }).map(([name, mutant]) => [
     name,
     { ...mutant, needsShipping: true },
   ]),

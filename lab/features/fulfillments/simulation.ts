@@ -54,11 +54,11 @@ const importRepeatedSituation = "a parcel was imported again";
  * report covers.
  */
 const mailOrderRunShare = 0.35;
-const shippingSalt = 0x73_686987;
+const mailOrderSeedSalt = 0x73_686987;
 
 export const hasMailOrderShop = (seed: number): boolean =>
   ![hasLinkedItems, seedUsesApiKeys, hasSaleDates, sellsScarceGoods].some((has) => has(seed)) &&
-  seededRandom(seed ^ shippingSalt)() < mailOrderRunShare;
+  seededRandom(seed ^ mailOrderSeedSalt)() < mailOrderRunShare;
 
 const items = shopItemNames.map((name): ItemDefinition => {
   const { priceMinor, stock = {}, uses, isHandedOver, maxPerCustomer } = shopItems[name];
@@ -101,12 +101,12 @@ const isRetryableReply = ({ status, body }: Reply): boolean =>
 class MailOrderParticipant implements Participant {
   readonly ownItems = shopItemNames;
   readonly slowsShoppers = 3;
-  readonly #scene: SimulationContext<string>;
+  readonly #context: SimulationContext<string>;
   readonly #shop = new Shop();
   #isRunning = true;
 
   constructor(scene: SimulationContext<string>) {
-    this.#scene = scene;
+    this.#context = scene;
   }
 
   start(): void {
@@ -122,7 +122,7 @@ class MailOrderParticipant implements Participant {
     const day = (offsetMs: number): string => new Date(epochMs + offsetMs).toISOString().slice(0, 10);
     const report = `/reports/sales?from=${day(-yearMs)}&to=${day(yearMs)}`;
     await Promise.all([
-      this.#checkShelf(),
+      this.#checkStockLevels(),
       ...["unfulfilled", "partial", "fulfilled"].map(async (state) =>
         shop.checkOrderList(state, await this.#readOrders(`/orders?fulfillment=${state}&limit=1000`)),
       ),
@@ -134,7 +134,7 @@ class MailOrderParticipant implements Participant {
   }
 
   async #runRounds(): Promise<void> {
-    const { clients, reached } = this.#scene;
+    const { clients, reached } = this.#context;
     const { schedule, http } = clients;
     while (!clients.isStopped) {
       const calls = await Promise.all(
@@ -147,7 +147,7 @@ class MailOrderParticipant implements Participant {
         if ("offer" in action && typeof answer !== "string") reached(offerExchangedSituation);
       }
       if (schedule.chance(importChance)) await this.#importParcels();
-      await this.#checkShelf();
+      await this.#checkStockLevels();
       await http.wait(schedule.random() * roundPauseMsMax);
     }
     this.#isRunning = false;
@@ -156,7 +156,7 @@ class MailOrderParticipant implements Participant {
   async #sendAction(
     action: Action,
   ): Promise<{ action: Action; answer: ReplyData | string; position: number }> {
-    const { clients } = this.#scene;
+    const { clients } = this.#context;
     const [request, key, start] = [
       requestForAction(clients, action),
       clients.newIdempotencyKey(),
@@ -193,7 +193,7 @@ class MailOrderParticipant implements Participant {
    * model could order it among concurrent actions.
    */
   async #importParcels(): Promise<void> {
-    const { clients, reached } = this.#scene;
+    const { clients, reached } = this.#context;
     const rows = drawParcelTable(clients.schedule, this.#shop);
     if (rows.length === 0) return;
     const { status, body } = await this.#sendUntilAnswered(parcelImportRequest(rows));
@@ -202,8 +202,8 @@ class MailOrderParticipant implements Participant {
     if (rows.length > 1) reached(importRepeatedSituation);
   }
 
-  async #checkShelf(): Promise<void> {
-    const { clients } = this.#scene;
+  async #checkStockLevels(): Promise<void> {
+    const { clients } = this.#context;
     const stocked = shopItemNames.filter((name) => shopItems[name].stock !== undefined);
     await Promise.all(
       stocked.map(async (name) => this.#shop.checkStock(name, await this.#readData(clients.itemPath(name)))),
@@ -230,7 +230,7 @@ class MailOrderParticipant implements Participant {
   }
 
   async #sendUntilAnswered(request: Request, key?: string): Promise<Reply> {
-    const { clients } = this.#scene;
+    const { clients } = this.#context;
     const { schedule, ports, http } = clients;
     for (let attempt = 1; ; attempt++) {
       const sender: Sender = (port, keyed, timeoutMs) =>

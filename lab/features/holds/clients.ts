@@ -178,20 +178,20 @@ export class HoldClients {
     if (this.#clients.isStopped) return undefined;
     const key = `hold-key-${++this.#lastKeyNumber}`;
     const answer = await writeUntilAnswered(this.#clients, { client, write, key }, schedule.pick(ports));
-    const situation = answer && situationReachedBy(answer);
+    const situation = answer && coverageLabelFor(answer);
     if (situation !== undefined) this.#reportSituation(situation);
     return answer;
   }
 }
 
-const situationsBySuccessfulOp: Partial<Record<Operation["op"], HoldSituation>> = {
+const coverageLabelBySuccessfulOp: Partial<Record<Operation["op"], HoldSituation>> = {
   hold: "units were held",
   "extend-hold": "a hold was extended",
   "confirm-hold": "a hold was confirmed",
   "release-hold": "a hold was released",
 };
 
-function situationReachedBy({ op, status, reason }: Operation): HoldSituation | undefined {
-  if (status === 200) return situationsBySuccessfulOp[op];
+function coverageLabelFor({ op, status, reason }: Operation): HoldSituation | undefined {
+  if (status === 200) return coverageLabelBySuccessfulOp[op];
   return reason === "hold-expired" ? "a request came after its hold had expired" : undefined;
 }

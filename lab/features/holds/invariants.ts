@@ -5,7 +5,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import type { JournalChange } from "../../../src/app/schema.ts";
-import { holdInChange } from "../../../src/features/holds/replies.ts";
+import { holdFromJournalChange } from "../../../src/features/holds/replies.ts";
 import type { HoldRow } from "../../../src/features/holds/tables.ts";
 import { holdsTable } from "../../../src/features/holds/tables.ts";
 import type { OrderRow } from "../../../src/market/tables/rows.ts";
@@ -46,7 +46,7 @@ export function findHoldJournalViolation(rows: ReplicaRows): string | undefined 
     const problem = findHoldLifecycleViolation(history, orders, confirmed);
     if (problem !== undefined) return `the hold of position ${position} ${problem}`;
     const now = holds.get(position);
-    const last = history.map(holdInChange).at(-1);
+    const last = history.map(holdFromJournalChange).at(-1);
     if (now !== undefined && !isDeepStrictEqual(journaledFields(now), last && journaledFields(last)))
       return `the hold of position ${position} is ${JSON.stringify(now)}, not as the journal says: ${JSON.stringify(history.at(-1))}`;
   }

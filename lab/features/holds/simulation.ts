@@ -5,14 +5,14 @@ import { HoldClients, type HoldSituation, situations } from "./clients.ts";
 import { findHeldUnitsViolation, findHoldJournalViolation } from "./invariants.ts";
 
 const shareOfRunsWithHolds = 0.5;
-const holdsSalt = 0x68_6f6c64;
+const holdsSeedSalt = 0x68_6f6c64;
 
 /**
  * The average time between new holds in the run with this seed, or `undefined` if that run has no clients that place
  * holds.
  */
 export function holdsEveryMs(seed: number): number | undefined {
-  const drawn = seededRandom(seed ^ holdsSalt);
+  const drawn = seededRandom(seed ^ holdsSeedSalt);
   if (drawn() >= shareOfRunsWithHolds) return undefined;
   return drawn() < 0.5 ? 400 : 1_200;
 }

@@ -6,7 +6,7 @@ import type { CommandOf } from "../../../src/app/schema.ts";
 import type { items } from "../../../src/features/items/feature.ts";
 import { itemId } from "../../../src/lib/units.ts";
 import type { ItemDefinition } from "../../../src/market/definition/definition.ts";
-import type { ProductRequest, UsesRequest } from "../../../src/market/items/item-links.ts";
+import type { ComponentsRequest, ProductRequest } from "../../../src/market/items/item-links.ts";
 import type { ItemReference } from "../../../src/market/items/item-reference.ts";
 import type { TermsChange } from "../../../src/market/items/item-terms.ts";
 import { type CommandGenerator, requestId } from "../generator.test-support.ts";
@@ -34,7 +34,7 @@ export const productRequest: fc.Arbitrary<ProductRequest> = fc.record(
   },
   { requiredKeys: ["name"], noNullPrototype: true },
 );
-export const bundleComponents: fc.Arbitrary<UsesRequest> = fc.array(
+export const bundleComponents: fc.Arbitrary<ComponentsRequest> = fc.array(
   fc.record({ item: itemReference, units: fc.integer({ min: 1, max: 3 }) }, { noNullPrototype: true }),
   { maxLength: 2 },
 );

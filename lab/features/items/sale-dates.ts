@@ -20,7 +20,7 @@ export const dateSituations = [
   "a wrong clock decided a sale date",
 ] as const;
 
-type DateScene = SimulationContext<(typeof dateSituations)[number]>;
+type SaleDateContext = SimulationContext<(typeof dateSituations)[number]>;
 
 const dayMs = 24 * 60 * 60_000;
 const probeIntervalMs = 400;
@@ -42,9 +42,9 @@ export class SaleDateClient {
   readonly #clients: Clients;
   /** The machines of all order replicas so far, removed ones included. */
   readonly #machines = new Set<Machine>();
-  readonly #reportSituation: DateScene["reached"];
+  readonly #reportSituation: SaleDateContext["reached"];
 
-  constructor({ cluster, clients, reached }: DateScene) {
+  constructor({ cluster, clients, reached }: SaleDateContext) {
     this.#cluster = cluster;
     this.#clients = clients;
     this.#reportSituation = reached;

@@ -25,10 +25,10 @@ type Situation = (typeof situations)[number];
 const addedItemsMax = 3;
 /** The share of simulated runs that have items with sale dates. */
 const shareOfRunsWithSaleDates = 0.2;
-const datesSalt = 0x64_617465;
+const saleDatesSeedSalt = 0x64_617465;
 
 export const hasSaleDates = (seed: number): boolean =>
-  seededRandom(seed ^ datesSalt)() < shareOfRunsWithSaleDates;
+  seededRandom(seed ^ saleDatesSeedSalt)() < shareOfRunsWithSaleDates;
 
 export const simulation: Simulation<Situation> = {
   situations,

@@ -20,7 +20,7 @@ export const batchSituations = [
   "a batch's key was used for something else, and refused",
 ] as const;
 
-type BatchScene = SimulationContext<(typeof batchSituations)[number]>;
+type BatchSimulationContext = SimulationContext<(typeof batchSituations)[number]>;
 
 /** One order of the batch. */
 interface BatchOrder {
@@ -45,7 +45,7 @@ const reuseKeyChance = 0.2;
 
 /** Sends a batch of at least two orders. */
 export async function sendBatchUntilDecided(
-  scene: BatchScene,
+  scene: BatchSimulationContext,
   client: number,
   orderRequests: readonly OrderRequest[],
   key: string,
@@ -85,7 +85,7 @@ export async function sendBatchUntilDecided(
  * asserts that the market refuses it.
  */
 async function assertKeyReuseRefused(
-  { clients, reached }: BatchScene,
+  { clients, reached }: BatchSimulationContext,
   orderRequests: readonly OrderRequest[],
   key: string,
 ): Promise<void> {
@@ -123,7 +123,12 @@ function recordUnknownOutcome(clients: Clients, part: BatchOrder, start: number)
   clients.record({ ...part.asked, start, end: null, status: null });
 }
 
-function recordAnswers(scene: BatchScene, parts: readonly BatchOrder[], body: string, start: number): void {
+function recordAnswers(
+  scene: BatchSimulationContext,
+  parts: readonly BatchOrder[],
+  body: string,
+  start: number,
+): void {
   const { clients, reached } = scene;
   reached("a batch was answered");
   const answers = list(parseBody(body).data, "the batch's answer");
@@ -158,7 +163,11 @@ function recordAnswers(scene: BatchScene, parts: readonly BatchOrder[], body: st
  * Stores an order's outcome, and returns true the first time. Asserts that the answer to a retry reports the same
  * outcome.
  */
-function recordOutcome({ reached }: BatchScene, part: BatchOrder, outcome: number | string): boolean {
+function recordOutcome(
+  { reached }: BatchSimulationContext,
+  part: BatchOrder,
+  outcome: number | string,
+): boolean {
   const before = part.outcome;
   part.outcome = outcome;
   const isSame = before === undefined || before === outcome;

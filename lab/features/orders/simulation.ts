@@ -13,7 +13,7 @@ import { jsonRequest, linePrice, verifiedLines, type Write } from "../../sim/mar
 import type { Request } from "../../sim/modules/http.ts";
 import { batchSituations, sendBatchUntilDecided } from "./retried-batch.ts";
 
-const situations = [
+const situationsToCover = [
   ...batchSituations,
   "an order had two lines of one item",
   "an order was refused for its price",
@@ -23,7 +23,7 @@ const situations = [
   "a cancellation came too late",
   "the units of a sale that was to be cancelled were gone",
 ] as const;
-type Situation = (typeof situations)[number];
+type Situation = (typeof situationsToCover)[number];
 
 /** How many of the newest orders are candidates when a simulated shopper cancels one. */
 const rememberedOrdersMax = 100;
@@ -39,7 +39,7 @@ type PlacedOrder = Pick<Operation, "item" | "side" | "quantity" | "lines"> & {
 };
 
 export const simulation: Simulation<Situation> = {
-  situations,
+  situations: situationsToCover,
   join(scene) {
     const { clients, reached } = scene;
     const { schedule } = clients;

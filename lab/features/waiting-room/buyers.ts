@@ -19,7 +19,7 @@ export const admissionSeconds = 10;
 
 const wantedItems = ["Sneaker-41", "Sneaker-42", "Pin", "Gift"] as const;
 const behaviours = ["patient", "patient", "patient", "greedy", "greedy", "leaves", "sleeps"] as const;
-const chances = { oversized: 0.3, swap: 0.4, cancel: 0.3, list: 0.3 } as const;
+const behaviourProbabilities = { oversized: 0.3, swap: 0.4, cancel: 0.3, list: 0.3 } as const;
 /** After this many refusals an admitted buyer gives up. */
 const purchaseAttemptsMax = 3;
 
@@ -54,7 +54,7 @@ export class Buyer {
       await this.#tryToTakeUnit({ ticket: place.ticket });
       place = await this.#awaitTurn(await this.#pollQueue(place.ticket), temper);
     }
-    if (place.status === "sold-out" && clients.schedule.chance(chances.list)) {
+    if (place.status === "sold-out" && clients.schedule.chance(behaviourProbabilities.list)) {
       const offer = await this.#shop.regulars.joinWaitingList(this.#customer, this.#drawLine());
       if (offer !== undefined) this.#startCheckout(offer);
     }
@@ -97,7 +97,7 @@ export class Buyer {
     const store = this.#store;
     const { schedule } = store.clients;
     await store.waitRandomTime(600);
-    if (schedule.chance(chances.oversized))
+    if (schedule.chance(behaviourProbabilities.oversized))
       await this.#tryToTakeUnit(
         schedule.pick([
           { ticket, lines: [{ name: "Pin", quantity: 50 }] },
@@ -124,7 +124,7 @@ export class Buyer {
     );
     if (data !== undefined && how === "change") ({ data } = await store.changeHold(data, claim));
     if (data === undefined) return false;
-    if (how === "hold" && schedule.chance(chances.swap))
+    if (how === "hold" && schedule.chance(behaviourProbabilities.swap))
       data = (await store.changeHold(data, { ticket: claim.ticket, lines: [this.#drawLine()] })).data ?? data;
     this.#startCheckout(data);
     return true;
@@ -134,7 +134,7 @@ export class Buyer {
     const { store, checkout } = this.#shop;
     void store.runClient("checkout", async () => {
       const order = purchase.status === "filled" ? purchase : await checkout.finishHold(purchase);
-      if (order !== undefined && store.clients.schedule.chance(chances.cancel))
+      if (order !== undefined && store.clients.schedule.chance(behaviourProbabilities.cancel))
         await store.cancelLater(order);
     });
   }

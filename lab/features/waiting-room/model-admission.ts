@@ -6,7 +6,7 @@
  * admits no more buyers than the free stock allows.
  */
 import { addedLines, saleStocks, unitsNeededByStock, usesAnyStock } from "./model-goods.ts";
-import type { Judge, LogStep, Sale, ScarceGoodsModel } from "./model-market.ts";
+import type { Judge, LogStep, LowStockItemsModel, Sale } from "./model-market.ts";
 import {
   assertRule,
   callsOfKind,
@@ -58,8 +58,8 @@ function exceedsUnitsPerBuyer(sale: Sale | undefined, lines: readonly Line[]): b
   return units > (sale?.shown.unitsPerBuyer ?? units);
 }
 
-export class AdmissionJudge implements Judge {
-  readonly #market: ScarceGoodsModel;
+export class AdmissionChecker implements Judge {
+  readonly #market: LowStockItemsModel;
   readonly #recording: Recording;
   readonly #reportSituation: ReportSituation;
   readonly #tickets: ReturnType<typeof collectTickets>;
@@ -86,7 +86,7 @@ export class AdmissionJudge implements Judge {
   readonly #maxScarcestUnitsByTick: number[] = [];
   #lastAdmitTick = -1;
 
-  constructor(market: ScarceGoodsModel, recording: Recording, reached: ReportSituation) {
+  constructor(market: LowStockItemsModel, recording: Recording, reached: ReportSituation) {
     this.#market = market;
     this.#recording = recording;
     this.#reportSituation = reached;
@@ -111,7 +111,7 @@ export class AdmissionJudge implements Judge {
         );
       const added = addedLines(asked.lines, holds.get(asked.hold ?? "")?.lines);
       const verdict =
-        sale !== undefined && usesAnyStock(added, saleStocks) ? this.#judgeTicket(sale, asked) : "kept";
+        sale !== undefined && usesAnyStock(added, saleStocks) ? this.#evaluateTicket(sale, asked) : "kept";
       if (error.reason !== "not-admitted") {
         if (verdict === "admitted") this.#refusedTickets.add(asked.ticket);
       } else if (verdict !== "unknown") {
@@ -132,7 +132,7 @@ export class AdmissionJudge implements Judge {
     if (sale === undefined || !usesAnyStock(lines, saleStocks)) return;
     if (change.by !== undefined) return this.#reportSituation("an administrator took units of a sale");
     const claim = this.#findRequestForChange(change);
-    const verdict = this.#judgeTicket(sale, claim);
+    const verdict = this.#evaluateTicket(sale, claim);
     assertRule(
       !(verdict in refusalSituations),
       `a sale's units were taken without an admission (${verdict})`,
@@ -180,7 +180,7 @@ export class AdmissionJudge implements Judge {
     return call.asked;
   }
 
-  #judgeTicket(
+  #evaluateTicket(
     { shown: { name, admissionSeconds, pacing }, waves }: Sale,
     claim: UnitsRequest,
   ): TicketVerdict {

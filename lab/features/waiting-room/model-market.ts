@@ -11,8 +11,8 @@ import {
   usesAnyStock,
 } from "./model-goods.ts";
 import type {
-  Barrier,
   Call,
+  EarliestAdmission,
   FeedChange,
   HoldOrOrder,
   Line,
@@ -37,7 +37,7 @@ export interface Sale {
   readonly id: number;
   opensAt: number;
   readonly waves: AdmissionWave[];
-  readonly barriers: Barrier[];
+  readonly barriers: EarliestAdmission[];
   shown: SaleReply;
   hasQueue: boolean;
 }
@@ -58,7 +58,7 @@ export interface Judge {
   end?(): void;
 }
 
-export class ScarceGoodsModel {
+export class LowStockItemsModel {
   readonly free = new Map(Object.entries(scarceItems).map(([name, { quantity = 0 }]) => [name, quantity]));
   /** All holds so far, each in its newest state. */
   readonly holds = new Map<string, HoldOrOrder>();
@@ -196,7 +196,7 @@ export class ScarceGoodsModel {
 
 export function replayRecording(
   { names, calls, feed, log }: Recording,
-  market: ScarceGoodsModel,
+  market: LowStockItemsModel,
   judges: readonly Judge[],
 ): void {
   const callsAt = Map.groupBy(calls, ({ position }) => position);

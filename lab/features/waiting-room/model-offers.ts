@@ -7,7 +7,7 @@
  * - The market may withhold a free unit only for a waiting-list entry.
  */
 import { competeForStock, countMatchingUnits, usesAnyStock } from "./model-goods.ts";
-import type { Judge, LogStep, ScarceGoodsModel } from "./model-market.ts";
+import type { Judge, LogStep, LowStockItemsModel } from "./model-market.ts";
 import {
   assertRule,
   callsOfKind,
@@ -38,7 +38,7 @@ export const offerWithinTicks = 3;
  * oldest comes first.
  */
 export const satisfiableCompetingEntries = (
-  market: ScarceGoodsModel,
+  market: LowStockItemsModel,
   lines: readonly Line[],
 ): readonly WaitingListEntry[] =>
   [...market.waitingListEntries.values()].filter(
@@ -47,19 +47,19 @@ export const satisfiableCompetingEntries = (
 
 /** Returns the first waiting-list entry that could no longer be served if `lines` were sold first. */
 export const firstOvertakenEntry = (
-  market: ScarceGoodsModel,
+  market: LowStockItemsModel,
   lines: readonly Line[],
   entries: readonly WaitingListEntry[],
 ) => entries.find((entry) => market.hasStock(lines) && !market.hasStock([...lines, entry]));
 
 export class OfferJudge implements Judge {
-  readonly #market: ScarceGoodsModel;
+  readonly #market: LowStockItemsModel;
   readonly #itemNames: readonly string[];
   readonly #reportSituation: ReportSituation;
   /** For each waiting-list entry that is owed an offer but has none yet, the tick at which the offer became due. */
   #offerDueSinceTick = new Map<WaitingListEntry, number>();
 
-  constructor(market: ScarceGoodsModel, { names }: Recording, reached: ReportSituation) {
+  constructor(market: LowStockItemsModel, { names }: Recording, reached: ReportSituation) {
     this.#market = market;
     this.#itemNames = names;
     this.#reportSituation = reached;
@@ -67,7 +67,7 @@ export class OfferJudge implements Judge {
 
   before({ calls, changes }: LogStep): void {
     const market = this.#market;
-    this.#checkPurchaseLowersEntry(changes);
+    this.#checkPurchaseReducesWaitingQuantity(changes);
     for (const call of callsOfKind(calls, "claim")) {
       const { asked, error } = call;
       if (error?.reason !== "insufficient-stock" || asked.hold !== undefined || !market.hasStock(asked.lines))
@@ -128,7 +128,7 @@ export class OfferJudge implements Judge {
       assertRule(this.#market.tick - tick < offerWithinTicks, "an entry that fits gets no offer", entry);
   }
 
-  #checkPurchaseLowersEntry(changes: readonly FeedChange[]): void {
+  #checkPurchaseReducesWaitingQuantity(changes: readonly FeedChange[]): void {
     const { customer, lines = [] } = changes.find(({ kind }) => kind === "order-placed")?.order ?? {};
     for (const entry of this.#market.waitingListEntries.values()) {
       if (entry.customer !== customer) continue;

@@ -5,7 +5,7 @@
  * be taken again because of the stock, a purchase limit, a waiting list or a newer sale.
  */
 import { isDeepStrictEqual } from "node:util";
-import type { Judge, ScarceGoodsModel } from "./model-market.ts";
+import type { Judge, LowStockItemsModel } from "./model-market.ts";
 import { firstOvertakenEntry, satisfiableCompetingEntries } from "./model-offers.ts";
 import {
   assertRule,
@@ -37,7 +37,7 @@ const linesAndTotal = ({ lines, totalMinor }: HoldOrOrder): unknown => [
 ];
 
 export class PaymentJudge implements Judge {
-  readonly #market: ScarceGoodsModel;
+  readonly #market: LowStockItemsModel;
   readonly #recording: Recording;
   readonly #reportSituation: ReportSituation;
   /** For each hold, keyed by id: the feed's change that placed its order, or that said that a refund is due. */
@@ -52,7 +52,7 @@ export class PaymentJudge implements Judge {
   /** The references of the payments whose order or refund is in the feed. */
   readonly #decidedPayments = new Set<string | undefined>();
 
-  constructor(market: ScarceGoodsModel, recording: Recording, reached: ReportSituation) {
+  constructor(market: LowStockItemsModel, recording: Recording, reached: ReportSituation) {
     this.#market = market;
     this.#recording = recording;
     this.#reportSituation = reached;
@@ -66,7 +66,7 @@ export class PaymentJudge implements Judge {
     if (hold?.status === "active") this.#lastActiveHolds.set(hold.id, hold);
     if (kind === "hold-ended" && hold?.status === "confirmed")
       this.#reportSituation("a payment came in time");
-    if (hold !== undefined && kind === "hold-retaken") this.#checkRetaken(hold);
+    if (hold !== undefined && kind === "hold-retaken") this.#checkUnitsTakenByLatePayment(hold);
     if (hold !== undefined && kind === "refund-due") this.#checkRefund(hold);
     const id = kind === "refund-due" ? hold?.id : kind === "order-placed" ? order?.hold : undefined;
     if (id === undefined) return;
@@ -106,7 +106,7 @@ export class PaymentJudge implements Judge {
     );
   }
 
-  #checkRetaken(hold: HoldOrOrder): void {
+  #checkUnitsTakenByLatePayment(hold: HoldOrOrder): void {
     const market = this.#market;
     const { id, lines, customer } = hold;
     assertRule(

@@ -6,7 +6,7 @@
  * only after a missed admission. No buyer may be admitted during a long polling pause that the queue told them to make.
  */
 import { createHmac, hash } from "node:crypto";
-import type { Judge, Sale, ScarceGoodsModel } from "./model-market.ts";
+import type { Judge, LowStockItemsModel, Sale } from "./model-market.ts";
 import { assertRule, type CallOf, callsOfKind, type Recording } from "./model-recording.ts";
 import {
   arrivalSecondAt,
@@ -37,7 +37,11 @@ const lateBuyersMin = 5;
 const lotteryNumber = (seed: string, customer: string): number =>
   Number.parseInt(createHmac("sha256", seed).update(customer).digest("hex").slice(0, 7), 16);
 
-export function queueJudge(market: ScarceGoodsModel, recording: Recording, reached: ReportSituation): Judge {
+export function queueJudge(
+  market: LowStockItemsModel,
+  recording: Recording,
+  reached: ReportSituation,
+): Judge {
   return {
     end() {
       const tickets = collectTickets(recording);
@@ -82,7 +86,7 @@ function verifyRevealedSeed({ shown, opensAt }: Sale, { calls, log }: Recording)
 }
 
 function checkVisit(
-  market: ScarceGoodsModel,
+  market: LowStockItemsModel,
   sale: Sale,
   visit: QueueVisit,
   brought: Ticket | undefined,

@@ -128,7 +128,7 @@ export type Call = { [Kind in keyof RequestKinds]: CallOf<Kind> }[keyof RequestK
  * A guarantee that a sale's waiting room has given: no buyer with this `rank` or a later one is admitted before the
  * tick `until`.
  */
-export interface Barrier {
+export interface EarliestAdmission {
   readonly rank: number;
   readonly until: number;
 }
@@ -143,7 +143,7 @@ export interface AdmissionThreshold {
   /** The number of waiting buyers that this threshold admits. */
   readonly count: number;
   readonly hasQueue: boolean;
-  readonly barriers?: readonly Barrier[];
+  readonly barriers?: readonly EarliestAdmission[];
 }
 
 export interface LoggedCommand {

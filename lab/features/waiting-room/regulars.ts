@@ -24,7 +24,7 @@ const wantedItems = [
 ] as const;
 const holdDurations = [1, 2] as const;
 /** How many times a customer polls their waiting-list entry for an offer. */
-const entryPolls = 3;
+const waitingListPollCount = 3;
 const writeOffChance = 0.15;
 
 export class RegularCustomers {
@@ -86,7 +86,7 @@ export class RegularCustomers {
     );
     if (entry === undefined) return undefined;
     const url = `/waiting-list/${entry.id}`;
-    for (let i = 0; i < entryPolls; i++) {
+    for (let i = 0; i < waitingListPollCount; i++) {
       await store.waitRandomTime(2_000);
       const { data } = await store.sendUntilAnswered("entry", {}, { method: "GET", url });
       if (data?.status !== "waiting") return data?.hold;

@@ -11,7 +11,7 @@ import { type Storefront, withOperatorToken } from "./storefront.ts";
 
 const earlyBuyerCount = 10;
 const lateBuyerCount = 6;
-const pacingOptions = [{}, {}, { unitsPerBuyer: 1, pacing: "scarcest" }, { unitsPerBuyer: 2 }];
+const saleAdmissionOptions = [{}, {}, { unitsPerBuyer: 1, pacing: "scarcest" }, { unitsPerBuyer: 2 }];
 
 export class Seller {
   readonly #shop: SaleServices;
@@ -33,7 +33,7 @@ export class Seller {
       const opensAt = new Date(
         epochMs + clients.schedule.now + clients.schedule.between(0, 4_000),
       ).toISOString();
-      const pace = clients.schedule.pick(pacingOptions);
+      const pace = clients.schedule.pick(saleAdmissionOptions);
       await this.#sendSaleRequest(
         sale,
         jsonRequest("POST", "/sales", {
@@ -46,7 +46,7 @@ export class Seller {
         }),
       );
       if (presale) {
-        await this.#sellToMember(sale);
+        await this.#sellInPresale(sale);
         await this.#sendSaleRequest(sale, jsonRequest("PATCH", `/sales/${sale}`, { opensAt }));
       }
       const buyers = Array.from({ length: earlyBuyerCount + lateBuyerCount }, (_, i) =>
@@ -87,7 +87,7 @@ export class Seller {
    * Admits one customer before the sale opens (a presale). The customer tries to use that admission for two holds at
    * once. The hold expires after a second, so its unit goes back to the buyers in the queue.
    */
-  async #sellToMember(sale: string): Promise<void> {
+  async #sellInPresale(sale: string): Promise<void> {
     const store = this.#store;
     const customer = store.newName("member");
     const { data } = await store.sendUntilAnswered(

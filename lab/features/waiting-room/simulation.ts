@@ -18,13 +18,13 @@ import { holdsEveryMs } from "../holds/simulation.ts";
 import { hasLinkedItems } from "../items/locations/simulation.ts";
 import { hasSaleDates } from "../items/simulation.ts";
 import { Checkout, endedHoldTicks } from "./checkout.ts";
-import { AdmissionJudge, admissionSituations } from "./model-admission.ts";
+import { AdmissionChecker, admissionSituations } from "./model-admission.ts";
 import { scarceItems } from "./model-goods.ts";
-import { replayRecording, ScarceGoodsModel } from "./model-market.ts";
+import { LowStockItemsModel, replayRecording } from "./model-market.ts";
 import { OfferJudge, offerSituations, offerWithinTicks } from "./model-offers.ts";
 import { PaymentJudge, paymentSituations } from "./model-payments.ts";
 import { queueJudge, queueSituations } from "./model-queue.ts";
-import { readJudge } from "./model-reads.ts";
+import { createReadChecker } from "./model-reads.ts";
 import type { LoggedCommand, Recording } from "./model-recording.ts";
 import { scarceOrdersAsOperations } from "./order-operations.ts";
 import { RegularCustomers } from "./regulars.ts";
@@ -48,14 +48,14 @@ type Situation = (typeof situations)[number];
  *   up to a year.
  */
 const scarceGoodsRunShare = 0.55;
-const sellingSalt = 0x70_616964;
+const scarceGoodsSeedSalt = 0x70_616964;
 
 export const sellsScarceGoods = (seed: number): boolean =>
   holdsEveryMs(seed) === undefined &&
   !hasLinkedItems(seed) &&
   !seedUsesApiKeys(seed) &&
   !hasSaleDates(seed) &&
-  seededRandom(seed ^ sellingSalt)() < scarceGoodsRunShare;
+  seededRandom(seed ^ scarceGoodsSeedSalt)() < scarceGoodsRunShare;
 
 /**
  * Whether this run lowers the waiting room's thresholds, so that a dozen buyers are treated like a large crowd. They
@@ -166,13 +166,13 @@ class ScarceGoodsParticipant implements Participant {
       ...{ calls: this.#store.calls, log, hadTrueClocks: this.#hadTrueClocks },
       feed: feed.filter(({ position }) => position <= log.length),
     };
-    const market = new ScarceGoodsModel();
+    const market = new LowStockItemsModel();
     replayRecording(recording, market, [
-      new AdmissionJudge(market, recording, reached),
+      new AdmissionChecker(market, recording, reached),
       new OfferJudge(market, recording, reached),
       new PaymentJudge(market, recording, reached),
       queueJudge(market, recording, reached),
-      readJudge(market, recording),
+      createReadChecker(market, recording),
     ]);
     for (const operation of scarceOrdersAsOperations(recording)) clients.record(operation);
   }

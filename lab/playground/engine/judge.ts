@@ -16,7 +16,7 @@ const initialItems = playgroundMarket.items.map(({ name, quantity }) => ({
  * The linearizability search may explore this many states in addition to one per operation. A longer search would
  * freeze the page.
  */
-const extraConfigurationsMax = 10_000;
+const extraSearchStatesMax = 10_000;
 
 /**
  * Checks the buyers' operations for consistency, and returns a verdict for the page. In these operations, `client`
@@ -35,7 +35,7 @@ export function judgeBuyerHistory(
     operations,
   };
   const search = checkLinearizable(history, {
-    configurationsMax: operations.length + extraConfigurationsMax,
+    configurationsMax: operations.length + extraSearchStatesMax,
   });
   const byPosition = hasPositions ? checkByPosition(history) : undefined;
   const violation = byPosition?.kind === "illegal" ? byPosition.violations[0] : undefined;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Action } from "../protocol.ts";
-import { decodeLink, encodeLink, type RunRecord, runUsMax } from "./link.ts";
+import { decodeLink, encodeLink, type RunRecord, runMicrosecondsMax } from "./link.ts";
 
 const sampleRun: RunRecord = {
   seed: 7,
@@ -36,7 +36,7 @@ test("a playground link with impossible actions or times is refused even if its 
     only({ kind: "wipe", target: "catalog-1" }),
     { actions: sampleRun.actions.toReversed() },
     { untilUs: 249 },
-    { untilUs: runUsMax + 1 },
+    { untilUs: runMicrosecondsMax + 1 },
   ])
     assert.throws(() => decodeLink("0.5", encodeSampleLink(changes)), /damaged/);
 });

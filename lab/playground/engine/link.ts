@@ -21,7 +21,7 @@ import { replicaNames } from "./shop.ts";
  * history, so these limits bound its memory.
  */
 export const runLimits = { minutes: 60, actions: 2_000 } as const;
-export const runUsMax = runLimits.minutes * 60e6;
+export const runMicrosecondsMax = runLimits.minutes * 60e6;
 const linkLengthMax = 8_000;
 
 /** Thrown when the playground cannot carry out a request of the page. Its message is shown to the user. */
@@ -117,7 +117,7 @@ export function decodeLink(version: string, link: string): RunRecord {
   const untilUs = Number(until);
   const actions = words === "" ? [] : words.split("_").map(decodeAction);
   const isOrdered = actions.every(({ atUs }, i) => atUs <= (actions[i + 1]?.atUs ?? untilUs));
-  if (!isOrdered || untilUs > runUsMax) throw damagedLinkError();
+  if (!isOrdered || untilUs > runMicrosecondsMax) throw damagedLinkError();
   return {
     seed: Number(seed),
     story: story === undefined ? undefined : parseStoryName(story),

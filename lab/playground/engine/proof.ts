@@ -22,7 +22,7 @@ export function explainViolationForLearners(
   // So draw the timeline with its default labels, which show the positions.
   if (deadEnd === undefined) return `${violation.message}\n\n${drawTimeline(history, violation.operations)}`;
   return [
-    ...explainDeadEnd(deadEnd),
+    ...explainWhyNoSequenceFits(deadEnd),
     "",
     "Time runs to the right. Each bar lasts from a request to its answer.",
     "A star marks the requests that the proof uses.",
@@ -31,7 +31,7 @@ export function explainViolationForLearners(
   ].join("\n");
 }
 
-function explainDeadEnd({ placed, last, state, stuck, open }: DeadEnd): readonly string[] {
+function explainWhyNoSequenceFits({ placed, last, state, stuck, open }: DeadEnd): readonly string[] {
   const omitted = placed - last.length;
   return [
     "A correct shop acts as if it served one request at a time.",

@@ -10,7 +10,7 @@ import {
   Refusal,
   type RunRecord,
   runLimits,
-  runUsMax,
+  runMicrosecondsMax,
   type TimedAction,
 } from "./link.ts";
 import { PublishedProtocol } from "./published.ts";
@@ -70,7 +70,7 @@ export class PlaygroundRun {
   }
 
   #assertTimeRemains(): void {
-    if (this.#nowUs >= runUsMax)
+    if (this.#nowUs >= runMicrosecondsMax)
       throw new Refusal(`A run ends after ${runLimits.minutes} simulated minutes. Start a new one.`);
   }
 
@@ -126,7 +126,7 @@ export class PlaygroundRun {
 
   async advance(ms: number, stopsAtMessage = false): Promise<void> {
     this.#assertTimeRemains();
-    const endUs = Math.min(this.#nowUs + Math.min(Math.ceil(ms * 1_000), advanceUsMax), runUsMax);
+    const endUs = Math.min(this.#nowUs + Math.min(Math.ceil(ms * 1_000), advanceUsMax), runMicrosecondsMax);
     const { bazaar, published } = this.#systems;
     const sent = (): number =>
       bazaar.traffic.nonRoutineMessageCount + published.traffic.nonRoutineMessageCount;
@@ -159,14 +159,14 @@ export class PlaygroundRun {
    * replay of a recorded run has ended.
    */
   async #advanceTo(endUs: number): Promise<boolean> {
-    while (this.#nowUs < Math.min(endUs, runUsMax)) {
+    while (this.#nowUs < Math.min(endUs, runMicrosecondsMax)) {
       const systems = this.#runningSystems;
       if (systems.length === 0) return false;
       const story = this.#story?.state === "running" ? this.#story : undefined;
-      const tickUs = story === undefined ? runUsMax : (Math.floor(this.#nowUs / 1_000) + 1) * 1_000;
+      const tickUs = story === undefined ? runMicrosecondsMax : (Math.floor(this.#nowUs / 1_000) + 1) * 1_000;
       const replayUs = this.#isReplaying
         ? (this.#nextRecordedAction?.atUs ?? this.#record.untilUs)
-        : runUsMax;
+        : runMicrosecondsMax;
       const nextUs = Math.min(endUs, tickUs, replayUs);
       for (const system of systems) await system.advance(nextUs - this.#nowUs);
       this.#nowUs = nextUs;

@@ -44,7 +44,7 @@ const seedMax = 1_000_000;
 export const isInFlight = ({ arrivesMs }: MessageView, nowMs: number): boolean =>
   arrivesMs !== undefined && arrivesMs > nowMs;
 
-const hasNonRoutineMessageInFlight = ({ messages, nowMs }: SystemView): boolean =>
+const hasNoteworthyMessageInFlight = ({ messages, nowMs }: SystemView): boolean =>
   messages.some((message) => message.topic !== "routine" && isInFlight(message, nowMs));
 
 export const isInStory = ({ story }: PlaygroundView): boolean =>
@@ -98,7 +98,7 @@ export class Player {
     const { view, speed, isStopped, isSkipping } = this.#state;
     if (view === undefined || isStopped || isWaitingForNextStep(view)) return 0;
     const canFollow =
-      view.buyers === 0 && this.#runningSystems.some((name) => hasNonRoutineMessageInFlight(view[name]));
+      view.buyers === 0 && this.#runningSystems.some((name) => hasNoteworthyMessageInFlight(view[name]));
     return isSkipping || (speed === "follow" && !canFollow) ? 1 : playbackSpeeds[speed].rate;
   }
 

@@ -114,7 +114,7 @@ export class CourseCluster implements SimulatedSystem {
    * Chooses the faults to inject: those of the fault model `model`, or all kinds if it is `undefined`. The catalog, the
    * front-end and at least one order replica always keep running, and no disk fails.
    */
-  drawProfile(model: FaultModel | undefined): FaultProfile {
+  drawFaultProfile(model: FaultModel | undefined): FaultProfile {
     const { schedule, network } = this;
     const isAnotherUp = (target: Machine): boolean =>
       this.orders.some(({ machine, isReady }) => machine !== target && isReady && !machine.isPaused);

@@ -70,7 +70,7 @@ function planOrders(schedule: Schedule, ms: number): readonly CourseOrderPlan[] 
 /** Time limit for all answers after the last fault. */
 const recoveryTimeoutMs = 60_000;
 /** How long the run waits before its final reads, so that every message has arrived and every timeout has expired. */
-const settleMs = 5_000;
+const waitBeforeFinalReadsMs = 5_000;
 
 /**
  * Roughly how long one order takes. A fault that should interrupt an order is injected within this time of the order's
@@ -90,7 +90,7 @@ export class CourseHistory implements History {
     this.#world = world;
     const { schedule } = world;
     this.#cluster = new CourseCluster(world.network, definition);
-    this.#nemesis = new Nemesis(this.#cluster, this.#cluster.drawProfile(model));
+    this.#nemesis = new Nemesis(this.#cluster, this.#cluster.drawFaultProfile(model));
     const strikeChance = schedule.pick([0.1, 0.4]);
     this.clients = new CourseShoppers(schedule, {
       resource: definition.resource,
@@ -118,7 +118,7 @@ export class CourseHistory implements History {
     this.clients.stop();
     await this.#waitUntil("all are ready again", () => this.#cluster.isReady);
     await this.#waitUntil("all is answered", () => !this.clients.isBusy);
-    await schedule.run(schedule.now + settleMs);
+    await schedule.run(schedule.now + waitBeforeFinalReadsMs);
     void this.clients.readEverything();
     await this.#waitUntil("everything is shown", () => !this.clients.isBusy);
     this.#checkHistory();

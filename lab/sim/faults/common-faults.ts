@@ -118,7 +118,7 @@ const catchUpMs = 3_000;
  * Repeatedly hangs the disks of a minority of the replicas, usually including the leader's, until `isOver()` returns
  * true. The market must keep answering clients throughout, so a run with this fault has no other faults.
  */
-export function keepHangingMinorityDisks(
+export function repeatedlyHangMinorityOfDisks(
   { schedule, coverage, replicas }: SimulatedSystem,
   isOver: () => boolean,
 ): void {

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { longTest } from "../../../src/lib/depth.test-support.ts";
 import { integerBetween, seededRandom } from "../../../src/lib/random.ts";
 import { replicaId, term } from "../../../src/lib/units.ts";
-import { markBehind, readBehindMark } from "../../../src/replication/embedded/behind-mark.ts";
+import { readBehindMark, writeBehindMark } from "../../../src/replication/embedded/behind-mark.ts";
 import { readVote, writeVote } from "../../../src/replication/embedded/vote-record.ts";
 import { WalDamaged } from "../../../src/replication/wal/damage.ts";
 import type { WalFile } from "../../../src/replication/wal/files.ts";
@@ -239,7 +239,7 @@ test("a replica's vote, and its marker that it must copy a snapshot, survive a p
   const machine = new LogMachine(4);
   const vote = { term: term(3), votedFor: replicaId(2) };
   await writeVote(machine.log, vote);
-  await markBehind(machine.log, 7);
+  await writeBehindMark(machine.log, 7);
   machine.crash("losePower");
   assert.deepEqual(await readVote(machine.log), vote);
   assert.equal(await readBehindMark(machine.log), 7);

@@ -54,7 +54,7 @@ const eventsPerTurn = 64;
  * Each start of a simulated machine's process has a generation number. This one matches no process, so events marked
  * with it are dropped.
  */
-const noGeneration = -1;
+const invalidProcessGeneration = -1;
 
 const realImmediate = globalThis.setImmediate;
 
@@ -189,7 +189,8 @@ export class Schedule {
     const events = this.#events;
     // A process that has just ended may still schedule events before its last callback returns. Mark those events so
     // that they are dropped.
-    const generation = machine === undefined ? 0 : machine.isRunning ? machine.generation : noGeneration;
+    const generation =
+      machine === undefined ? 0 : machine.isRunning ? machine.generation : invalidProcessGeneration;
     const event = { at, number: this.#nextEventNumber++, machine, generation, kind, source, run };
     let index = events.length;
     events.push(event);

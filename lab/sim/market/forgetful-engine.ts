@@ -13,7 +13,7 @@ import type { SimCluster } from "./cluster.ts";
 import type { OrderReplica } from "./order-replica.ts";
 import { jsonRequest } from "./writes.ts";
 
-export interface RecoveredHistory {
+export interface DataLossScenarioContext {
   readonly cluster: SimCluster;
   readonly clients: Clients;
   until(what: string, condition: () => boolean): Promise<void>;
@@ -27,7 +27,12 @@ export interface RecoveredHistory {
  */
 const watchAfterLossMs = 15_000;
 
-export async function loseEngineData({ cluster, clients, until, agree }: RecoveredHistory): Promise<void> {
+export async function loseEngineData({
+  cluster,
+  clients,
+  until,
+  agree,
+}: DataLossScenarioContext): Promise<void> {
   const { schedule, frontendPorts } = cluster;
   const backup = schedule.chance(0.3) ? undefined : backUpEngine();
   const trade = async (): Promise<boolean> => {

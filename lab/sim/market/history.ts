@@ -13,7 +13,7 @@ import { IncarnationOutdated } from "../../../src/replication/wal/incarnation.ts
 import type { Digest } from "../../../src/storage/store/port.ts";
 import { type HistoryHeader, type InitialItem, type Operation, placesOrder } from "../../check/history.ts";
 import { loadFeatureParts } from "../../feature-parts.ts";
-import { keepHangingMinorityDisks } from "../faults/common-faults.ts";
+import { repeatedlyHangMinorityOfDisks } from "../faults/common-faults.ts";
 import { Nemesis } from "../faults/nemesis.ts";
 import type { Schedule } from "../machines/schedule.ts";
 import type { Coverage } from "../world/coverage.ts";
@@ -27,7 +27,7 @@ import { loseEngineData } from "./forgetful-engine.ts";
 import { MarketFaults } from "./market-faults.ts";
 import { MembershipChanger } from "./membership-changer.ts";
 import { singleItemOrder } from "./order-requests.ts";
-import { hasOvertakenOrders, overtakeOrders } from "./overtaken-orders.ts";
+import { hasStaleCacheScenario, runStaleCacheScenario } from "./overtaken-orders.ts";
 import { readItem, readOrder, searchItems } from "./reads.ts";
 import { replicaRows } from "./replica-rows.ts";
 import { Shoppers } from "./shoppers.ts";
@@ -153,8 +153,8 @@ export class MarketHistory implements History {
     await this.#cluster.begin();
     this.#shoppers.start(Math.max(...this.#participants.map(({ slowsShoppers = 1 }) => slowsShoppers)));
     for (const participant of this.#participants) participant.start?.();
-    if (faults && hasOvertakenOrders(seed)) {
-      overtakeOrders(this.#cluster, this.clients, this.#shoppers, () => schedule.now >= ms);
+    if (faults && hasStaleCacheScenario(seed)) {
+      runStaleCacheScenario(this.#cluster, this.clients, this.#shoppers, () => schedule.now >= ms);
       // Delay the other faults. Most of them end the front-ends' cache leases, and this scenario needs a front-end that
       // holds a lease.
       await schedule.run(schedule.now + ms * faultFreeStartShare);
@@ -166,7 +166,7 @@ export class MarketHistory implements History {
       // the deadline even without a fault.
       if (isDrawn && !this.#cluster.hasSmallEntries) {
         const isOver = (): boolean => schedule.now >= ms;
-        keepHangingMinorityDisks(this.#cluster, isOver);
+        repeatedlyHangMinorityOfDisks(this.#cluster, isOver);
         schedule.after(startedAfterMs, () => this.#keepOrderingWithDeadline(isOver));
       } else {
         this.#nemesis.start();

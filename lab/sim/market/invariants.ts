@@ -17,7 +17,7 @@ interface ReplicaProgress {
 
 export class Invariants {
   readonly #reportViolation: (error: Error) => void;
-  readonly #rowProblem: (rows: ReplicaRows) => string | undefined;
+  readonly #findRowProblem: (rows: ReplicaRows) => string | undefined;
   /** The leader of each term, as reported by itself. */
   readonly #leadersByTerm = new Map<number, string>();
   /** The state's hash at each position, and the first replica that reported it. */
@@ -31,10 +31,10 @@ export class Invariants {
 
   constructor(broken: (error: Error) => void, rowProblem: (rows: ReplicaRows) => string | undefined) {
     this.#reportViolation = broken;
-    this.#rowProblem = rowProblem;
+    this.#findRowProblem = rowProblem;
   }
 
-  #require(holds: boolean, message: () => string): void {
+  #assertInvariant(holds: boolean, message: () => string): void {
     if (!holds) this.#reportViolation(new Error(message()));
   }
 
@@ -44,7 +44,7 @@ export class Invariants {
    */
   checkElection({ name }: SimProcess, term: number): void {
     const other = this.#leadersByTerm.get(term) ?? name;
-    this.#require(other === name, () => `two leaders in term ${term}: ${other} and ${name}`);
+    this.#assertInvariant(other === name, () => `two leaders in term ${term}: ${other} and ${name}`);
     this.#leadersByTerm.set(term, name);
   }
 
@@ -53,16 +53,16 @@ export class Invariants {
     const { name, running } = process;
     // A replica whose disk is damaged must report the damage before it starts to serve (P7 in GUARANTEES.md).
     const isSilent = mustRecover && running !== undefined;
-    this.#require(
+    this.#assertInvariant(
       !isSilent,
       () => `${name}'s log was damaged before its end, but it started without a report`,
     );
     // Check that no stock is negative (P3 in GUARANTEES.md). That the orders add up to the stock is checked at the end
     // of the run.
     for (const { name: item, quantity } of disk.store.rows.rowsOf(itemsTable).values())
-      this.#require(quantity >= 0, () => `${item} is oversold: ${name} has ${quantity} of it`);
-    const problem = disk.store.rows.copying ? undefined : this.#rowProblem(replicaRows(disk.store.rows));
-    this.#require(problem === undefined, () => `${name}: ${problem}`);
+      this.#assertInvariant(quantity >= 0, () => `${item} is oversold: ${name} has ${quantity} of it`);
+    const problem = disk.store.rows.copying ? undefined : this.#findRowProblem(replicaRows(disk.store.rows));
+    this.#assertInvariant(problem === undefined, () => `${name}: ${problem}`);
     this.#checkStatus(process);
     this.checkDisk(replica);
   }
@@ -77,7 +77,7 @@ export class Invariants {
     this.#progress.set(process, { generation, commitIndex, position });
     if (before?.generation === generation) {
       const was = `commit ${before.commitIndex}, position ${before.position}`;
-      this.#require(
+      this.#assertInvariant(
         commitIndex >= before.commitIndex && position >= before.position,
         () => `${process.name} went back from ${was} to ${commitIndex}, ${position}`,
       );
@@ -95,7 +95,7 @@ export class Invariants {
     const { flushed, copying } = rows;
     if (damage !== undefined || refilling !== undefined || copying || flushed === 0) return;
     const base = disk.logBase;
-    this.#require(
+    this.#assertInvariant(
       base <= flushed,
       () => `${name}'s log begins after index ${base}, but its store only reaches index ${flushed}`,
     );
@@ -108,14 +108,17 @@ export class Invariants {
   #checkIncarnation(name: string, incarnation: number, generation: number): void {
     const own = `${name} ${incarnation}`;
     const known = this.#generationsByIncarnation.get(own) ?? generation;
-    this.#require(known === generation, () => `two processes of ${name} have the incarnation ${incarnation}`);
+    this.#assertInvariant(
+      known === generation,
+      () => `two processes of ${name} have the incarnation ${incarnation}`,
+    );
     this.#generationsByIncarnation.set(own, known);
   }
 
   #checkSameHash({ name }: SimProcess, position: number, hash: string): void {
     const known = this.#hashesByPosition.get(position) ?? { hash, by: name };
     this.#hashesByPosition.set(position, known);
-    this.#require(
+    this.#assertInvariant(
       known.hash === hash,
       () => `at position ${position} ${known.by} has state ${known.hash}, ${name} has ${hash}`,
     );

@@ -4,7 +4,7 @@
  * order replicas.
  */
 
-import { orderTimes } from "../../../src/protocol/request-deadlines.ts";
+import { requestTimeouts } from "../../../src/protocol/request-deadlines.ts";
 import type { Operation } from "../../../src/replication/wal/doubles/crash-files.ts";
 import { commonFaults } from "../faults/common-faults.ts";
 import type { Fault, Nemesis } from "../faults/nemesis.ts";
@@ -17,7 +17,7 @@ import type { OrderReplica } from "./order-replica.ts";
  * The file system calls that a fault can make fail. `fdatasync`, the most frequent call, is listed twice to make it
  * twice as likely.
  */
-const failingCalls = [
+const failableFileSystemCalls = [
   "fdatasync",
   "fdatasync",
   "pwrite",
@@ -179,7 +179,7 @@ export class MarketFaults {
       coverage.reached("a sync failed");
       replica.diskFailed = true;
       if (schedule.chance(0.2)) replica.disk.store.failsToWrite = true;
-      else replica.disk.failNext(schedule.pick(failingCalls));
+      else replica.disk.failNext(schedule.pick(failableFileSystemCalls));
     },
 
     /**
@@ -312,7 +312,7 @@ export class MarketFaults {
           network.cut(machine, frontend);
           if (hearsLeader) network.cut(machine, leader);
         }
-        nemesis.later(orderTimes.deadlineMs + schedule.random() * 4_000, () => network.heal());
+        nemesis.later(requestTimeouts.deadlineMs + schedule.random() * 4_000, () => network.heal());
       };
       this.#sendTrigger = { orders: 1, act };
     },

@@ -57,7 +57,7 @@ export interface OrderRequest {
   readonly reference?: string;
 }
 
-const chances = {
+const probabilities = {
   short: 0.5,
   sameItem: 0.5,
   limit: 0.35,
@@ -81,10 +81,12 @@ export function pickItem(schedule: Schedule, { all }: KnownItems): KnownItem {
 export function drawOrderRequest(schedule: Schedule, items: KnownItems): OrderRequest {
   const side = schedule.chance(0.55) ? "buy" : "sell";
   const quantity = (): number => schedule.between(1, unitsMax);
-  const reference = schedule.chance(chances.reference) ? { reference: `ref-${schedule.between(1, 9)}` } : {};
+  const reference = schedule.chance(probabilities.reference)
+    ? { reference: `ref-${schedule.between(1, 9)}` }
+    : {};
   const limit = (item: KnownItem): Pick<OrderRequestLine, "limitMinor"> =>
-    schedule.chance(chances.limit) ? { limitMinor: drawPriceLimit(schedule, side, item) } : {};
-  if (schedule.chance(chances.short)) {
+    schedule.chance(probabilities.limit) ? { limitMinor: drawPriceLimit(schedule, side, item) } : {};
+  if (schedule.chance(probabilities.short)) {
     const item = pickItem(schedule, items);
     const line = { item: item.name, quantity: quantity(), ...maybeUseSku(schedule, item), ...limit(item) };
     return { side, lines: [line], short: true, ...reference };
@@ -93,13 +95,13 @@ export function drawOrderRequest(schedule: Schedule, items: KnownItems): OrderRe
   for (let left = schedule.between(1, linesMax); left > 0; left--) {
     const before = lines.at(-1);
     const item =
-      before !== undefined && schedule.chance(chances.sameItem)
+      before !== undefined && schedule.chance(probabilities.sameItem)
         ? items.byName(before.item)
         : pickItem(schedule, items);
     lines.push({
       item: item.name,
       quantity: quantity(),
-      ...(schedule.chance(chances.id) ? { by: { id: item.id } } : maybeUseSku(schedule, item)),
+      ...(schedule.chance(probabilities.id) ? { by: { id: item.id } } : maybeUseSku(schedule, item)),
       ...limit(item),
     });
   }
@@ -107,7 +109,7 @@ export function drawOrderRequest(schedule: Schedule, items: KnownItems): OrderRe
 }
 
 function maybeUseSku(schedule: Schedule, { sku }: KnownItem): Pick<OrderRequestLine, "by"> {
-  return sku !== undefined && schedule.chance(chances.sku) ? { by: { sku } } : {};
+  return sku !== undefined && schedule.chance(probabilities.sku) ? { by: { sku } } : {};
 }
 
 /**
@@ -115,6 +117,6 @@ function maybeUseSku(schedule: Schedule, { sku }: KnownItem): Pick<OrderRequestL
  * one cent, so that the order should be refused.
  */
 function drawPriceLimit(schedule: Schedule, side: OrderRequest["side"], { priceMinor }: KnownItem): number {
-  const leeway = schedule.chance(chances.fairLimit) ? schedule.pick([0, 0, 50]) : -1;
+  const leeway = schedule.chance(probabilities.fairLimit) ? schedule.pick([0, 0, 50]) : -1;
   return Math.max(0, side === "buy" ? priceMinor + leeway : priceMinor - leeway);
 }

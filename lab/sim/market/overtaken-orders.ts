@@ -12,17 +12,17 @@ import { type KnownItem, type OrderRequest, singleItemOrder } from "./order-requ
 import { readItem, readList, readOrder } from "./reads.ts";
 import type { Shoppers } from "./shoppers.ts";
 
-const overtakeIntervalMs = 200;
+const scenarioIntervalMs = 200;
 /**
  * How long the leader's messages to the front-end are delayed. It is shorter than the time that a front-end has to
  * acknowledge an invalidation.
  */
-const lagMs = 80;
+const leaderMessageDelayMs = 80;
 
-/** Whether the run with this seed includes the stale-cache scenario (`overtakeOrders`). Every third seed does. */
-export const hasOvertakenOrders = (seed: number): boolean => seed % 3 === 0;
+/** Whether the run with this seed includes the stale-cache scenario (`runStaleCacheScenario`). Every third seed does. */
+export const hasStaleCacheScenario = (seed: number): boolean => seed % 3 === 0;
 
-export function overtakeOrders(
+export function runStaleCacheScenario(
   cluster: SimCluster,
   clients: Clients,
   shoppers: Shoppers,
@@ -61,9 +61,9 @@ export function overtakeOrders(
     if (schedule.chance(0.5)) await readList(clients, client, late);
     if (isOver()) return;
     const number = clients.nextOrderNumber;
-    network.delayLink(leader, network.machineAt(late), lagMs);
+    network.delayLink(leader, network.machineAt(late), leaderMessageDelayMs);
     await order(late, other, ...items);
-    await clients.http.wait(schedule.between(5, lagMs / 2));
+    await clients.http.wait(schedule.between(5, leaderMessageDelayMs / 2));
     const after = await read(other);
     if (after.every((position, i) => position === before[i])) return;
     coverage.reached("news of an order overtook its result");
@@ -74,5 +74,5 @@ export function overtakeOrders(
     ]);
   };
 
-  if (frontendPorts.length > 1) clients.repeat(overtakeIntervalMs, () => void overtake());
+  if (frontendPorts.length > 1) clients.repeat(scenarioIntervalMs, () => void overtake());
 }

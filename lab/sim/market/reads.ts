@@ -12,7 +12,7 @@ import { replyPosition } from "./retried-write.ts";
 import { linesToHistoryFields, mutableItemFields, verifiedLines } from "./writes.ts";
 
 /** The share of item reads that ask for a minimum log position with `?atLeast=`. */
-const atLeastChance = 0.1;
+const minimumPositionChance = 0.1;
 const byIdChance = 0.2;
 /** Share of lists that filter by the SKU. */
 const bySkuChance = 0.2;
@@ -40,7 +40,7 @@ export async function readItem(
   item: string,
 ): Promise<number | undefined> {
   const { http, schedule, coverage } = clients;
-  const known = schedule.chance(atLeastChance) ? clients.lastChangePosition(item) : undefined;
+  const known = schedule.chance(minimumPositionChance) ? clients.lastChangePosition(item) : undefined;
   const { id } = clients.items.byName(item);
   const path = clients.itemPath(schedule.chance(byIdChance) ? String(id) : item);
   const url = `${path}${known === undefined ? "" : `?atLeast=${known}`}`;

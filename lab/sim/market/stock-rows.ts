@@ -112,14 +112,14 @@ export function tradedUnits({ orders, cancellations, journal }: ReplicaRows): Tr
     .flatMap((entry) => {
       if (entry.kind === "order-fulfilled")
         for (const { line, quantity } of entry.lines)
-          replaceFirstStates(statesOf(entry.order, line), quantity, "unshipped", entry.id, (i) =>
+          changeStateOfFirstUnits(statesOf(entry.order, line), quantity, "unshipped", entry.id, (i) =>
             stockTakenByLine(present(linesOf(entry.order)[line], "a shipped line"), i, i + 1).every(
               ({ location, isUnstocked }) => isUnstocked || location === entry.location,
             ),
           );
       if (entry.kind === "fulfillment-cancelled")
         for (const units of states.get(entry.order) ?? [])
-          replaceFirstStates(units, units.length, entry.id, "unshipped");
+          changeStateOfFirstUnits(units, units.length, entry.id, "unshipped");
       if (entry.kind !== "units-returned") return [];
       return entry.lines.flatMap(({ line, quantity, fulfilled, location }) =>
         markLastUnitsReturned(statesOf(entry.order, line), quantity, fulfilled)
@@ -137,7 +137,7 @@ export function tradedUnits({ orders, cancellations, journal }: ReplicaRows): Tr
   return { kept, returned };
 }
 
-function replaceFirstStates(
+function changeStateOfFirstUnits(
   states: UnitState[],
   count: number,
   from: UnitState,

@@ -18,8 +18,8 @@ const delayMs = 3;
 const slowMs = 400;
 const slowChance = 0.01;
 const lossChance = 0.01;
-const repeatChance = 0.02;
-const repeatedWithinMs = 4_000;
+const duplicateWriteChance = 0.02;
+const duplicateWriteWithinMs = 4_000;
 const outageChance = 0.000_5;
 const outageMs = 5_000;
 /** The time after which an unanswered request fails. */
@@ -113,8 +113,8 @@ function sendEngineRequest<T>(act: () => T, isWrite = false): Promise<T> {
     const fail = (): void => answer(timeoutMs, () => reject(new Error("the engine does not answer")));
     const isLost = (): boolean => engine.isCut(machine) || schedule.chance(lossChance);
     if (isLost()) return fail();
-    if (isWrite && schedule.chance(repeatChance))
-      schedule.after(schedule.random() * repeatedWithinMs, () => isOutdated() || act());
+    if (isWrite && schedule.chance(duplicateWriteChance))
+      schedule.after(schedule.random() * duplicateWriteWithinMs, () => isOutdated() || act());
     schedule.after(drawDelayMs(machine), () => {
       if (isOutdated()) return fail();
       const found = act();

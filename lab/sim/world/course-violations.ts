@@ -55,10 +55,10 @@ export const quantityOfNthOrder = (digit: number): number => 4 ** digit;
  * The most states that the linearizability checker may explore for one item. A history that needs more is too large to
  * be a useful proof.
  */
-const configurationsMax = 50_000;
+const exploredStatesMax = 50_000;
 
 function linearizabilityVerdict(recording: Recording) {
-  return checkLinearizable(recording, { configurationsMax }).kind;
+  return checkLinearizable(recording, { configurationsMax: exploredStatesMax }).kind;
 }
 
 const isIllegal = (recording: Recording): boolean => linearizabilityVerdict(recording) === "illegal";

@@ -5,10 +5,10 @@ import { itemId } from "../../lib/units.ts";
 import { createRenderer } from "../../market/changes/renderer.ts";
 import { refusalToProblem } from "../http/writes/change-result.ts";
 import { IdempotencyKeys } from "../http/writes/idempotency-keys.ts";
-import { views } from "./index.ts";
+import { replyRenderers } from "./index.ts";
 
 const context = {
-  views,
+  views: replyRenderers,
   renderer: createRenderer("USD"),
   hasToken: false,
   idempotencyKeys: new IdempotencyKeys("ab".repeat(32)),

@@ -57,7 +57,7 @@ export const featureApis: readonly FeatureApi[] = [
   reports,
 ];
 
-export const views: Views = {
+export const replyRenderers: Views = {
   replies: Object.assign({}, ...featureApis.map(({ replies }) => replies)),
   refusals: Object.assign({}, ...featureApis.map(({ refusals }) => refusals)),
 };
@@ -74,7 +74,7 @@ export const featureMetrics: Readonly<Record<string, MetricFamily>> = Object.ass
   ...featureApis.map(({ metrics }) => metrics),
 );
 
-const feedKinds = featureApis.flatMap(({ changes = {} }) => Object.keys(changes));
+const renderedChangeKinds = featureApis.flatMap(({ changes = {} }) => Object.keys(changes));
 const submittedCommands = featureApis.flatMap(({ routes }) =>
   routes.flatMap(({ changes }) => changes?.commands ?? []),
 );
@@ -91,7 +91,8 @@ for (const { name, refusals, replies, changes } of schema.commands) {
         `no API in src/api/routes has "${kind.name}" in its ${what}; ${name} needs it`,
       );
   };
-  check("refusals", refusals, Object.keys(views.refusals));
-  check("changes", changes, feedKinds);
-  if (submittedCommands.some((kind) => kind === name)) check("replies", replies, Object.keys(views.replies));
+  check("refusals", refusals, Object.keys(replyRenderers.refusals));
+  check("changes", changes, renderedChangeKinds);
+  if (submittedCommands.some((kind) => kind === name))
+    check("replies", replies, Object.keys(replyRenderers.replies));
 }

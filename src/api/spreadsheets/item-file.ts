@@ -121,7 +121,9 @@ export async function openItemFile(
   const { currency, decimals, namedColumns = new Map(), hasLocations = false } = options;
   const records = (): PausableIterable<TableRecord> => {
     const all = dataRecords(bytes, encoding, table.header);
-    return options.formerTitles?.size ? substituteFormerTitles(all, table.header, options.formerTitles) : all;
+    return options.formerTitles?.size
+      ? useMarketSpellingOfTitles(all, table.header, options.formerTitles)
+      : all;
   };
   const tooLong = await rowLimitProblem(bytes, records(), table.header, pause);
   if (tooLong !== undefined) return tooLong;
@@ -204,7 +206,7 @@ export async function openItemFile(
   };
 }
 
-function* substituteFormerTitles(
+function* useMarketSpellingOfTitles(
   records: PausableIterable<TableRecord>,
   { columns, headings }: TableHeader,
   titles: ReadonlyMap<string, string>,

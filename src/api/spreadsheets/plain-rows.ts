@@ -28,7 +28,7 @@ import { withoutNumberMarker } from "./xlsx/workbook-cells.ts";
 
 const htmlTagPattern = /<\/(?:p|div|span|li|ul|b|i|a|strong|em|h\d|td)>|<(?:p|br ?\/?)>/i;
 
-const unreadOptionsWarning =
+const unparsableOptionsWarning =
   'The options are not read, because they are not like "XL" or "size=42; color=red".';
 
 const rowNameKey = (name: string): string => shortenText(nameKey(toSingleLine(name)));
@@ -98,7 +98,7 @@ export class PlainRows {
       } else cells.name = shortenWithWarning(name, "name", note);
       const row = this.#cellLookup(record);
       const options = readRowOptions(row, this.layout);
-      if (options.length === 0 && row(...this.layout.optionCell) !== "") note(unreadOptionsWarning);
+      if (options.length === 0 && row(...this.layout.optionCell) !== "") note(unparsableOptionsWarning);
       else if (this.layout.places.length > 0) {
         identity = {
           ...identity,

@@ -7,7 +7,7 @@ import { createHeadingRecognizer } from "./columns/heading-meaning.ts";
 import type { ItemColumn } from "./columns/item-columns.ts";
 import { columnFlag, findHeadingIndexes, type NamedColumns } from "./columns/named-columns.ts";
 import { findRestrictions, type Restriction } from "./columns/restrictions.ts";
-import { type FileLocation, parseLocationHeading } from "./columns/store-columns.ts";
+import { type LocationInImportFile, parseLocationHeading } from "./columns/store-columns.ts";
 import { recognizeShop, type ShopHeader } from "./shops/shop-header.ts";
 
 export interface TableHeader extends ColumnChoice {
@@ -17,7 +17,7 @@ export interface TableHeader extends ColumnChoice {
   /** All column names, as they are written. */
   readonly headings: readonly string[];
   /** The per-location quantity columns, each with its location, index and heading. */
-  readonly stores: readonly (FileLocation & { readonly place: number; readonly heading: string })[];
+  readonly stores: readonly (LocationInImportFile & { readonly place: number; readonly heading: string })[];
   readonly shop: ShopHeader | undefined;
   readonly restrictions: readonly Restriction[];
   /**
@@ -31,10 +31,10 @@ export interface TableHeader extends ColumnChoice {
 const cellSeparators = [",", ";", "\t", "|"] as const;
 
 /** The header is searched for in this many records, which leaves room for a title and notes above the table. */
-const headerSearchRecords = 50;
+const headerSearchRowsMax = 50;
 
 /** This many rows are examined to decide whether a column holds quantities or yes/no values. */
-const sampleRows = 500;
+const sampleRowCount = 500;
 
 /**
  * Finds the heading row: the first row that matches a shop platform's format, or else the row that names the most item
@@ -54,7 +54,7 @@ export function findHeader(
   let most = 0;
   let widest: readonly string[] = [];
   for (const separator of told === undefined ? cellSeparators : [told]) {
-    let left = headerSearchRecords;
+    let left = headerSearchRowsMax;
     for (const { line, cells } of readRecords([start], separator)) {
       const headings = cells.map((cell) => cell.trim());
       const found = new Set(headings.flatMap((heading) => meaningOf(heading)?.column ?? []));
@@ -75,7 +75,7 @@ export function findHeader(
   const { separator, line, headings } = best;
   const rows: (readonly string[])[] = [];
   for (const row of readRecords([start], separator))
-    if (row.line > line && rows.push(row.cells) === sampleRows) break;
+    if (row.line > line && rows.push(row.cells) === sampleRowCount) break;
   const shop = detectShopFormat(headings, named);
   // If the user named a quantity column, the per-location quantity columns are ignored.
   const stores = named.has("quantity") ? [] : findLocationColumns(headings, shop);

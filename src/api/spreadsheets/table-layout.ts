@@ -1,5 +1,5 @@
 /** Describes how generic tables, which are not a known shop platform's export, list product variants. */
-import { createShopFormat, numberedOptionHeadings } from "./shops/described-shops.ts";
+import { createShopFormat, numberedOptionHeadings } from "./shops/declared-shop-formats.ts";
 import type { RowLayout } from "./shops/row-layout.ts";
 import { createShopHeader, type ShopHeader } from "./shops/shop-header.ts";
 import type { TableHeader } from "./table-header.ts";
@@ -24,7 +24,7 @@ const commonOptionColumns = [
  * Headings for size and colour in more languages. A user can turn their recognition off with an empty `--column
  * options=`.
  */
-const foreignOptionColumns = optionColumns(
+const otherLanguageOptionColumns = optionColumns(
   "Talla Tamaño Taglia Misura Tamanho Maat Grösse Groesse Pointure Storlek Størrelse Koko Rozmiar Velikost",
   "Méret Mărime Beden Ukuran Μέγεθος Размер Розмір サイズ 尺码 사이즈",
   "Colore Cor Kleur Färg Farve Farge Väri Kolor Barva Szín Culoare Renk Warna Χρώμα Цвет Колір カラー 颜色 색상",
@@ -52,7 +52,7 @@ export function tableLayout({ headings, columns, namedOption }: TableHeader): Ta
   const isFree = (heading: string): boolean => ![undefined, ...columns.values()].includes(placeOf(heading));
   const options = [
     ...commonOptionColumns.filter(([, heading]) => placeOf(heading) !== undefined),
-    ...foreignOptionColumns.filter(([, heading]) => namedOption !== "" && isFree(heading)),
+    ...otherLanguageOptionColumns.filter(([, heading]) => namedOption !== "" && isFree(heading)),
   ];
   if (namedOption && !options.some(([, heading]) => placeOf(heading) === placeOf(namedOption)))
     options.push(["", namedOption]);

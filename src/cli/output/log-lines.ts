@@ -6,7 +6,7 @@
 import { commandText, replyText } from "../../app/schema.ts";
 import { formatHash, type Hash128 } from "../../lib/hash128.ts";
 import type { ReplayedEntry } from "../../processes/inspection/replayed-log.ts";
-import { orderName } from "../../processes/supervisor/data-directory/data-directory.ts";
+import { orderReplicaName } from "../../processes/supervisor/data-directory/data-directory.ts";
 
 const commandWidth = 46;
 
@@ -27,7 +27,9 @@ export const logHeader = `${formatLogRow("ENTRY", "TERM", "POSITION", "COMMAND",
 export function formatEntryLines({ index, term, committed, members, batch, replies }: ReplayedEntry): string {
   const unknown = committed ? "" : "not known to be committed";
   if (members !== undefined) {
-    const names = members.map(({ id, role }) => `${orderName(id)}${role === "learner" ? " (learner)" : ""}`);
+    const names = members.map(
+      ({ id, role }) => `${orderReplicaName(id)}${role === "learner" ? " (learner)" : ""}`,
+    );
     return `${formatLogRow(String(index), String(term), "", `the members are ${names.join(", ")}`, unknown)}\n`;
   }
   if (batch === null)

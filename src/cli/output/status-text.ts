@@ -9,10 +9,10 @@ import { accessStatus } from "../../ui/model/access-status.ts";
 import { archiveStatus } from "../../ui/model/archive-status.ts";
 import {
   clockOffsetText,
-  distinctCuts,
   drainingHosts,
-  engineProblems,
+  externalLogErrors,
   failedCertificateRenewals,
+  mergeOppositeLinkCuts,
   pausedFeatureNotes,
   stalledRecoveryAdvice,
 } from "../../ui/model/problems.ts";
@@ -121,7 +121,7 @@ export function pendingUpgradeNote({ processes, leader }: ClusterStatus): string
 
 /** Returns one line for each network link that `cut` or `slow` has changed. A cut in both directions takes one line. */
 function linkNotes({ cuts, slows }: LinkRules): readonly string[] {
-  const cutLines = distinctCuts(cuts).map(({ from, to, isOneWay }) =>
+  const cutLines = mergeOppositeLinkCuts(cuts).map(({ from, to, isOneWay }) =>
     isOneWay
       ? `traffic from ${from} to ${to} is blocked\n`
       : `${from} and ${to} are cut off from each other\n`,
@@ -139,7 +139,9 @@ function linkNotes({ cuts, slows }: LinkRules): readonly string[] {
  */
 function hostNotes({ silentHosts = [], clockOffsets = [], ...cluster }: ClusterStatus): readonly string[] {
   return [
-    ...engineProblems(cluster).map((words) => `requests to the engine that keeps the log fail: ${words}\n`),
+    ...externalLogErrors(cluster).map(
+      (words) => `requests to the engine that keeps the log fail: ${words}\n`,
+    ),
     ...drainingHosts(cluster).map(
       (host) => `${host} is draining; to stop draining, run on that host: drain --undo\n`,
     ),

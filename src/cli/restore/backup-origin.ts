@@ -6,7 +6,7 @@ import { readClusterFile, readSecret } from "../../processes/supervisor/data-dir
 import type { MarketOrigin } from "../../storage/backup/metadata.ts";
 
 /** Reads the market's identity for a backup. Throws `CommandFailure` if the data directory cannot be backed up. */
-export function readOrigin(directory: string): MarketOrigin {
+export function readMarketOrigin(directory: string): MarketOrigin {
   const parsed = readClusterFile(directory);
   const secret = readSecret(directory);
   if (parsed?.kind !== "valid" || secret === undefined) {

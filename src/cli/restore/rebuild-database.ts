@@ -19,10 +19,10 @@ import { quarantineFiles, StoreDamage, storeFile } from "../../storage/sqlite/fi
 import { lockDirectory } from "../../storage/sqlite/file/directory-lock.ts";
 import { duplicateStoreForReplica } from "../../storage/sqlite/file/duplicate-store.ts";
 import { readStoredIndex } from "../../storage/sqlite/file/stored-index.ts";
-import { readBatch } from "../../storage/store/entry-input.ts";
-import { readOrigin } from "./backup-origin.ts";
+import { decodeLogEntry } from "../../storage/store/entry-input.ts";
+import { readMarketOrigin } from "./backup-origin.ts";
 import { type EarlierState, fillEarlierState, incompatibleSourceFailure } from "./earlier-state.ts";
-import { fullDiskNotice, type RestoreOutput } from "./restore-source.ts";
+import { createFullDiskNotifier, type RestoreOutput } from "./restore-source.ts";
 
 const emptyState: EarlierState = { index: 0, term: 0, time: 0 };
 
@@ -44,7 +44,7 @@ export async function rebuildDatabases(
   { data, engineUrl }: { readonly data: string; readonly engineUrl?: string | undefined },
   output: RestoreOutput,
 ): Promise<void> {
-  const origin = readOrigin(data);
+  const origin = readMarketOrigin(data);
   if (engineUrl !== undefined) await requireEngineHasMarketLog(engineUrl, origin.cluster);
   output.progress.begin("reading the log");
   const logs = await listReplicaLogs(data, engineUrl);
@@ -68,8 +68,12 @@ export async function rebuildDatabases(
   try {
     const state = await retryIfPruned(() => {
       logs.forEach(removeScratch);
-      return withNewStore(scratchDirectoryOf(first), first.identity, fullDiskNotice(data), async (store) =>
-        uncompactedLog === undefined ? await fillEarlierState(source, market, store, output) : emptyState,
+      return withNewStore(
+        scratchDirectoryOf(first),
+        first.identity,
+        createFullDiskNotifier(data),
+        async (store) =>
+          uncompactedLog === undefined ? await fillEarlierState(source, market, store, output) : emptyState,
       );
     }, output.say);
     const why = await replayProblem(state, first);
@@ -139,7 +143,8 @@ async function sharesHistoryWithLog(
     await read(from, (entry) => {
       const isLast = entry.index === index;
       hasTerm ||= isLast && entry.term === term;
-      hasTime ||= entry.payload.length === 0 ? isLast : readBatch(entry.payload, entry.index).at === time;
+      hasTime ||=
+        entry.payload.length === 0 ? isLast : decodeLogEntry(entry.payload, entry.index).at === time;
       return !isLast;
     });
     if (hasTerm && hasTime) return true;

@@ -4,7 +4,7 @@ import { storeTokenHash } from "../../processes/supervisor/data-directory/access
 import type { Engine, HostIdentity } from "../../processes/supervisor/data-directory/cluster-file.ts";
 import { createRestoredCluster } from "../../processes/supervisor/data-directory/data-directory.ts";
 import { createRestoredReplicas } from "../../storage/backup/restored-replicas.ts";
-import { fullDiskNotice, type RestoreOutput, type RestoreSource } from "./restore-source.ts";
+import { createFullDiskNotifier, type RestoreOutput, type RestoreSource } from "./restore-source.ts";
 import { printLosses, protectionWarning } from "./restore-text.ts";
 
 export interface RestoreTarget {
@@ -27,7 +27,7 @@ export async function restoreInto(
     const { state, restoration } = await createRestoredReplicas(
       replicas,
       (store) => fill(store).finally(() => progress.begin("writing the replicas")),
-      fullDiskNotice(directory),
+      createFullDiskNotifier(directory),
       log.url,
     );
     printLosses(restoration, say);

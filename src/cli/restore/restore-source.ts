@@ -61,7 +61,7 @@ type SourceFlags = Pick<FlagsOf<"restore">, "until" | "data"> & {
   readonly undo?: readonly string[];
 };
 
-export const fullDiskNotice =
+export const createFullDiskNotifier =
   (directory: string) =>
   (full: boolean): void => {
     if (full) process.stderr.write(`The disk of ${directory} is full: waiting for space.\n`);
@@ -148,7 +148,7 @@ async function openArchiveSource(
     undo: parseUndoFlag(undo),
     warn,
     scratch: join(directory, "newest.tmp"),
-    onFull: fullDiskNotice(directory),
+    onFull: createFullDiskNotifier(directory),
   };
   // Only `--check` reads every object in the archive. So only with `--check` do the printed time ranges show the gaps
   // that damaged objects cause.

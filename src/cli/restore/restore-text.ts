@@ -3,12 +3,12 @@
 import { accessTable, apiKeysTable, defaultAccess } from "../../features/access/tables.ts";
 import { salesTable } from "../../features/waiting-room/tables.ts";
 import type { MarketState } from "../../market/state/state.ts";
-import { ordersInState } from "../../market/state/state-checks.ts";
+import { countOrdersInState } from "../../market/state/state-checks.ts";
 import { rowsIn } from "../../market/tables/table.ts";
 import type { Restoration } from "../../protocol/restoration.ts";
 import type { MarketOrigin } from "../../storage/backup/metadata.ts";
 
-function accessText(state: MarketState): string {
+function describeAccessMode(state: MarketState): string {
   const [{ kind } = defaultAccess] = rowsIn(state, accessTable);
   const keys = rowsIn(state, apiKeysTable).filter(({ status }) => status !== "revoked").length;
   if (keys === 0) return kind;
@@ -42,8 +42,8 @@ export function describeState(
   const { position, rules } = state.counters;
   const cancelled = cancellations === undefined ? "" : `, ${cancellations} cancelled`;
   return (
-    `market      ${origin.market}: ${state.items.length} items, ${ordersInState(state)} orders${cancelled}\n` +
-    `access      ${accessText(state)}\n` +
+    `market      ${origin.market}: ${state.items.length} items, ${countOrdersInState(state)} orders${cancelled}\n` +
+    `access      ${describeAccessMode(state)}\n` +
     pausedSalesLine(state) +
     time +
     `position    ${position}, rules ${rules}\n` +

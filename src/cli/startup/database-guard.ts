@@ -14,7 +14,7 @@ import { ArchiveFailure } from "../../storage/archive/objects/objects.ts";
 import {
   type DatabaseLoss,
   findDatabaseLoss,
-  findTotalLoss,
+  findLossOnAllReplicas,
   formatLossCauses,
   lossAdvice,
   readLastCompactedIndex,
@@ -32,7 +32,7 @@ const embeddedLogReplicas = (data: string): readonly ReplicaFiles[] =>
 
 /** If the market has no usable database, returns the cause and the commands that recover it. The market may be running. */
 export async function lostDatabaseAdvice(market: Deployment): Promise<string | undefined> {
-  const losses = await findTotalLoss(embeddedLogReplicas(market.data), ({ directory }) =>
+  const losses = await findLossOnAllReplicas(embeddedLogReplicas(market.data), ({ directory }) =>
     findDatabaseLoss(directory),
   );
   return losses && lossAdvice(losses, market);
@@ -43,7 +43,7 @@ export async function lostDatabaseAdvice(market: Deployment): Promise<string | u
  * is set, and otherwise throws `CommandFailure`. Call it with the data directory locked, before any replica runs.
  */
 export async function requireDatabase(market: Deployment, autoRestores: boolean, warn: Warn): Promise<void> {
-  const losses = await findTotalLoss(
+  const losses = await findLossOnAllReplicas(
     embeddedLogReplicas(market.data),
     async (files) =>
       (await findDatabaseLoss(files.directory)) ??

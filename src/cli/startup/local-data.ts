@@ -7,9 +7,12 @@ import { join } from "node:path";
 import { OperatingFailure } from "../../lib/failure.ts";
 import { replicaId } from "../../lib/units.ts";
 import { poll } from "../../lib/waiting.ts";
-import { engineLogReader, fileLogReader } from "../../processes/inspection/stored-log.ts";
+import { externalLogReader, fileLogReader } from "../../processes/inspection/stored-log.ts";
 import { replicasOf } from "../../processes/supervisor/data-directory/cluster-file.ts";
-import { type OpenedCluster, orderName } from "../../processes/supervisor/data-directory/data-directory.ts";
+import {
+  type OpenedCluster,
+  orderReplicaName,
+} from "../../processes/supervisor/data-directory/data-directory.ts";
 import { isOtherMarketsLog } from "../../replication/external/check-history.ts";
 import type { LogRecord } from "../../replication/external/port/engine.ts";
 import type { LocalData, StoppedMarket } from "../../storage/archive/comparison/compare-folder.ts";
@@ -35,9 +38,12 @@ export async function withLocalData(
   const { cluster, market, restorations = [] } = file;
   const record = engineUrl === undefined ? undefined : await readEngineLogRecord(engineUrl);
   if (engineUrl !== undefined && (record === undefined || isOtherMarketsLog(record, cluster))) return;
-  const sharedLog = engineUrl === undefined ? undefined : engineLogReader(engineUrl);
+  const sharedLog = engineUrl === undefined ? undefined : externalLogReader(engineUrl);
   const own = replicasOf(file).map(({ id }) => {
-    const files = { directory: join(data, orderName(id)), identity: { cluster, replica: replicaId(id) } };
+    const files = {
+      directory: join(data, orderReplicaName(id)),
+      identity: { cluster, replica: replicaId(id) },
+    };
     return { readLog: sharedLog ?? fileLogReader(files), database: openDatabase(files.directory) };
   });
   // A host that is joining the market has no replica yet. Then only the shared log in etcd or PostgreSQL is compared

@@ -71,7 +71,7 @@ async function isLargeMarketFile(path: string): Promise<boolean> {
  * Compares a market file with the stored market. The comparison needs ten times the file's size in memory, so it runs
  * in a worker thread, which frees that memory when it ends. The supervisor's main thread would keep it.
  */
-async function matchesInThread(stored: StoredMarket, path: string): Promise<boolean> {
+async function matchesStoredMarketInThread(stored: StoredMarket, path: string): Promise<boolean> {
   const { startThread } = await import("../../lib/threads/start-thread.ts");
   const thread = startThread(
     moduleUrl("./market-comparison-thread.ts", import.meta.url),
@@ -114,7 +114,7 @@ export async function chooseMarket(choice: string, directory?: string): Promise<
   const existing = directory === undefined ? undefined : readClusterFile(directory);
   const stored = existing?.kind === "valid" ? existing.file : undefined;
   const usesThread = stored !== undefined && (await isLargeMarketFile(choice));
-  if (usesThread && (await matchesInThread(stored, choice))) return stored.market;
+  if (usesThread && (await matchesStoredMarketInThread(stored, choice))) return stored.market;
   const bytes = await readMarketFile(choice);
   if (
     stored !== undefined &&

@@ -16,7 +16,7 @@ import type { LocalData } from "../../storage/archive/comparison/compare-folder.
 import { readStartNote, writeStartNote } from "../../storage/archive/comparison/comparison-notes.ts";
 import {
   describeMissingSales,
-  hasCountedSales,
+  hasDefiniteMissingSales,
   recordFinding,
   warningForFinding,
 } from "../../storage/archive/comparison/record-findings.ts";
@@ -177,7 +177,7 @@ function outdatedDataFailure(
   missing: readonly ComparisonFinding[],
 ): CommandFailure {
   const onEngine = engineUrl === undefined ? "" : " with --log and a new name on the engine";
-  const has = missing.some(({ verdict }) => hasCountedSales(verdict)) ? "has" : "may have";
+  const has = missing.some(({ verdict }) => hasDefiniteMissingSales(verdict)) ? "has" : "may have";
   const which = missing.length > 1 ? " Name the folder of the market that served your clients last." : "";
   const newArchive = missing.some(({ of }) => of === "own") ? ", and give the market a new --archive" : "";
   return usageFailure(

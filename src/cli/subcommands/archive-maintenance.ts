@@ -21,7 +21,7 @@ import { openArchiveNotes } from "../../storage/archive/shipping/local-notes.ts"
 import { chooseBackupSources } from "../../storage/backup/sources.ts";
 import { takeBackup } from "../../storage/backup/take-backup.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
-import { readOrigin } from "../restore/backup-origin.ts";
+import { readMarketOrigin } from "../restore/backup-origin.ts";
 
 /**
  * When the replica that started this maintenance process exits, the process has this long to delete an unfinished full
@@ -51,7 +51,7 @@ export async function run({
     // Use SIGKILL, because `process.exit` would wait for a thread that hangs in a file system call.
     setTimeout(() => process.kill(process.pid, "SIGKILL"), cleanupTimeoutMs).unref();
   });
-  const origin = readOrigin(data);
+  const origin = readMarketOrigin(data);
   try {
     await compareWhileRunning(
       openArchive(archive, process.env),

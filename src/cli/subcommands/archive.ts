@@ -19,7 +19,7 @@ import {
   openArchiveNotes,
 } from "../../storage/archive/shipping/local-notes.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
-import { readOrigin } from "../restore/backup-origin.ts";
+import { readMarketOrigin } from "../restore/backup-origin.ts";
 
 const pollMs = 250;
 /** `archive copy` fails if the replicas keep reporting a problem with the archive for this long. */
@@ -80,7 +80,7 @@ async function readArchiveProblem(data: string): Promise<string | undefined> {
 
 async function acknowledgeArchiveWarnings(data: string): Promise<void> {
   // Called only because it throws if the directory has no market.
-  readOrigin(data);
+  readMarketOrigin(data);
   const warnings = await acknowledgeWarnings(openArchiveNotes(data));
   for (const { title, meaning } of warnings)
     process.stdout.write(`acknowledged: The archive ${title}. ${meaning}\n`);

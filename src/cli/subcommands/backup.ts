@@ -26,7 +26,7 @@ import { takeBackup } from "../../storage/backup/take-backup.ts";
 import { lacksSpace } from "../../storage/sqlite/file/file-failure.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { forcedStopExitCode, onStopSignals } from "../output/stop-signals.ts";
-import { readOrigin } from "../restore/backup-origin.ts";
+import { readMarketOrigin } from "../restore/backup-origin.ts";
 
 /** Lowers this process's priority, so that the backup does not slow down orders. */
 function lowerProcessPriority(): void {
@@ -85,7 +85,7 @@ export async function run(flags: FlagsOf<"backup">, operands: readonly string[])
   if (from === undefined && onFullDisk === undefined) await requireRunning(data);
   const files = from === undefined ? undefined : await filesIfReplicaUnavailable(data, from);
   const highest = readHighestPosition(resolve(data));
-  const origin = readOrigin(resolve(data));
+  const origin = readMarketOrigin(resolve(data));
   lowerProcessPriority();
   const stopped = new AbortController();
   const stop = (): void =>

@@ -15,7 +15,7 @@ import { openReadOnlyView } from "../../storage/sqlite/read-only-view.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { formatEntryJson, formatEntryLines, logHeader } from "../output/log-lines.ts";
 
-const say = (line: string): boolean => process.stderr.write(`${line}\n`);
+const printToStderr = (line: string): boolean => process.stderr.write(`${line}\n`);
 
 /**
  * The last entry that is known to be committed: the commit index of a running replica, otherwise the last entry in
@@ -26,7 +26,9 @@ async function lastCommittedIndex(data: string, name: string, { directory }: Rep
   if (running?.commitIndex !== undefined) return running.commitIndex;
   const view = openReadOnlyView(directory);
   view?.close();
-  say(`${name} is not running. Entries that its database does not include yet may be shown as uncommitted.`);
+  printToStderr(
+    `${name} is not running. Entries that its database does not include yet may be shown as uncommitted.`,
+  );
   return view?.index ?? 0;
 }
 
@@ -41,16 +43,19 @@ interface ScanSummary {
 function printScanNotes(name: string, { from, limit }: FlagsOf<"log">, found: ScanSummary): void {
   const { first, last, shown, uncommitted } = found;
   if (first > 1) {
-    say(
+    printToStderr(
       `The log of ${name} was compacted and begins at entry ${first}, so the outcomes of its commands are not known.`,
     );
   }
   if (uncommitted > 0) {
-    say(`${uncommitted} more entries are not known to be committed; show them with --uncommitted.`);
+    printToStderr(`${uncommitted} more entries are not known to be committed; show them with --uncommitted.`);
   } else if (shown === 0) {
-    say(`${name} has no entry ${from} or later; its last one is ${last}. (One entry has several positions.)`);
+    printToStderr(
+      `${name} has no entry ${from} or later; its last one is ${last}. (One entry has several positions.)`,
+    );
   }
-  if (shown === limit) say(`${shown} entries shown; continue with --from ${last + 1}, or raise --limit.`);
+  if (shown === limit)
+    printToStderr(`${shown} entries shown; continue with --from ${last + 1}, or raise --limit.`);
 }
 
 export async function run(flags: FlagsOf<"log">, operands: readonly string[]): Promise<ExitCode> {

@@ -18,7 +18,7 @@ import { eventLine, eventTopic, useColours } from "../output/event-text.ts";
 import { isTraceStep, RequestTraces } from "../output/request-traces.ts";
 import { traceLines } from "../output/trace-text.ts";
 
-const showEveryMs = 50;
+const printIntervalMs = 50;
 
 /** Parses `--only`, a list of topics such as `election,leases`. */
 function parseTopicsFlag(only: string | undefined): ReadonlySet<string | undefined> {
@@ -87,7 +87,7 @@ export async function run(flags: FlagsOf<"watch">): Promise<ExitCode> {
     for (const line of lines(events, nowMs)) process.stdout.write(`${line}\n`);
   };
   process.on("SIGINT", () => process.exit(exitCodes.ok));
-  const timer = setInterval(() => print(sorter.takeReady(performance.now())), showEveryMs);
+  const timer = setInterval(() => print(sorter.takeReady(performance.now())), printIntervalMs);
   const receive: Parameters<typeof watchSupervisor>[1] = (reply) => {
     if (reply.kind === "event") sorter.add(reply.event, performance.now());
     else process.stderr.write(`… ${reply.count} events were skipped, because this terminal was too slow\n`);

@@ -15,7 +15,7 @@ import type { holds } from "../holds/feature.ts";
 import { inactiveHoldRefusals } from "../holds/replies.ts";
 import { holdRules } from "../holds/requests.ts";
 import { currentHold } from "../holds/rules.ts";
-import { type HoldRow, holdsTable, partialTick } from "../holds/tables.ts";
+import { extraTickPerHold, type HoldRow, holdsTable } from "../holds/tables.ts";
 import { takenLines } from "../holds/taken-lines.ts";
 import { saleEndedRefusals } from "../orders/replies.ts";
 import { holdTimesOf, itemsPerBuyerMax, storeHoldTimes } from "./buyer-holds.ts";
@@ -70,10 +70,10 @@ function allowedTicks(
   buyer: string,
   items: readonly ItemId[],
   requested: number,
-  heldUntil = market.ticks + partialTick,
+  heldUntil = market.ticks + extraTickPerHold,
 ): number | LimitRefusal {
   const { seconds: allowed } = buyerLimitsOf(market);
-  if (allowed === 0 || market.ticks + requested + partialTick <= heldUntil) return requested;
+  if (allowed === 0 || market.ticks + requested + extraTickPerHold <= heldUntil) return requested;
   const kept = holdTimesOf(market, buyer);
   const available = itemsPerBuyerMax - kept.size;
   if (new Set(items.filter((id) => !kept.has(id))).size > available) {
@@ -90,13 +90,13 @@ function allowedTicks(
   for (const id of items) {
     const { used = 0, until = 0 } = kept.get(id) ?? {};
     granted = Math.min(granted, Math.max(0, until - market.ticks) + allowed - used);
-    if (market.ticks + granted + partialTick <= heldUntil)
+    if (market.ticks + granted + extraTickPerHold <= heldUntil)
       return {
         reason: "buyer-limit",
         limit: "seconds",
         allowed,
         available: 0,
-        ticks: Math.max(until, heldUntil - partialTick) + allowed - market.ticks,
+        ticks: Math.max(until, heldUntil - extraTickPerHold) + allowed - market.ticks,
       };
   }
   return granted;
@@ -224,7 +224,7 @@ function checkBuyerTimeLimit(
   items: readonly ItemId[],
   { expires }: HoldRow,
 ): LimitRefusal | undefined {
-  const left = expires - market.ticks - partialTick;
+  const left = expires - market.ticks - extraTickPerHold;
   const granted = allowedTicks(market, buyer, items, left, expires - 1);
   return typeof granted === "number" ? undefined : granted;
 }
@@ -247,7 +247,7 @@ function withTimeLimit(
     return checkBuyerTimeLimit(market, buyer, further, hold) ?? command;
   }
   const added = takenLines(market, command.lines, hold).flatMap(({ item }) => itemAndComponentIds(item));
-  const left = hold.expires - market.ticks - partialTick;
+  const left = hold.expires - market.ticks - extraTickPerHold;
   const ticksMax =
     canBeShortened(hold) || left > seconds
       ? allowedTicks(market, buyer, added, left)

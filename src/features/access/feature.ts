@@ -172,7 +172,7 @@ const setAccess = command({
  * Applies `up --access` or `--min-access`. Every front-end of that run of `up` submits this command, but only the first
  * takes effect. So a restarted front-end does not undo a later change of the access mode.
  */
-const startAccess = command({
+const applyStartupAccessFlag = command({
   ...commandDefaults,
   affects: allItemsAffected,
   kind: "start-access",
@@ -213,7 +213,7 @@ const accessQuery = query({
  * A point-in-time restore rolls the market back, but must not roll back its access control. Returns the commands that
  * give the restored `market` the access mode, limits and API key revocations of `newest`.
  */
-function carryOver(market: Market, newest: Market): readonly AnyCommand[] {
+function commandsToKeepAfterRestore(market: Market, newest: Market): readonly AnyCommand[] {
   const settingsOf = (of: Market): AccessChange => {
     const { id: _, changed: _changed, runs: _runs, ...settings } = accessSettingsOf(of);
     return accessSettingsOf(market).hideSalesFigures ? { hideSalesFigures: false, ...settings } : settings;
@@ -234,13 +234,13 @@ function carryOver(market: Market, newest: Market): readonly AnyCommand[] {
 export const access = {
   name: "access",
   tables: [accessTable, apiKeysTable, buyersTable],
-  commands: [addKey, changeKey, setAccess, startAccess],
+  commands: [addKey, changeKey, setAccess, applyStartupAccessFlag],
   queries: [accessQuery],
   subcommands: accessSubcommands,
   settings: accessSettings,
   events: accessEvents,
   tick: { changes: [], affects: noItems, run: forgetIdleBuyers },
-  rewind: { carryOver },
+  rewind: { carryOver: commandsToKeepAfterRestore },
   gate: {
     state(market) {
       const { changed, kind, hideSalesFigures } = accessSettingsOf(market);

@@ -44,7 +44,7 @@ function hideComponentInShortage(market: Market, refusal: Shortage, reference: I
  * so that the request fails exactly like one for an unknown item. An edited hold may keep the hidden units that it
  * already has.
  */
-export const hiddenLines: Policy<
+export const refuseHiddenLinesPolicy: Policy<
   AnyCommand & Pick<LinesRequest, "lines"> & { readonly hold: Hash128 },
   typeof shortage | typeof unknownItem
 > = {
@@ -69,7 +69,10 @@ export const hiddenLines: Policy<
   },
 };
 
-export const hiddenItem: Policy<AnyCommand & { readonly item: ItemReference }, typeof unknownItem> = {
+export const refuseHiddenItemPolicy: Policy<
+  AnyCommand & { readonly item: ItemReference },
+  typeof unknownItem
+> = {
   refusals: [unknownItem],
   decide({ market, actor }, command, decide) {
     return actor?.buyer !== undefined && isHidden(resolveItem(market, command.item) ?? {})

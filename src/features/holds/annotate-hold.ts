@@ -11,7 +11,13 @@ import { unknownLinesWork } from "../../market/values/work.ts";
 import { integritySince } from "../../market/versions.ts";
 import { metadataTooLarge } from "../orders/amendments.ts";
 import { checkHoldGrowth } from "./change-hold.ts";
-import { describeHold, holdLimitRefusals, holdReply, holdRevised, inactiveHoldRefusals } from "./replies.ts";
+import {
+  describeHold,
+  holdLimitRefusals,
+  holdReply,
+  holdRevisedChange,
+  inactiveHoldRefusals,
+} from "./replies.ts";
 import { findActiveHold } from "./rules.ts";
 import { holdsTable, withMetadata } from "./tables.ts";
 
@@ -26,7 +32,7 @@ export const annotateHold = command({
   work: unknownLinesWork,
   replies: [holdReply],
   refusals: [...inactiveHoldRefusals, holdLimitRefusals[0], metadataTooLarge],
-  changes: [holdRevised],
+  changes: [holdRevisedChange],
   decide(transaction, request) {
     const before = findActiveHold(transaction.market, request.hold);
     if ("reason" in before) return before;
@@ -36,7 +42,7 @@ export const annotateHold = command({
     const tooLarge = checkHoldGrowth(transaction.market, before, hold);
     if (tooLarge !== undefined) return tooLarge;
     putRow(transaction, holdsTable, hold);
-    recordChange(transaction, holdRevised, { hold, before: hold.lines });
+    recordChange(transaction, holdRevisedChange, { hold, before: hold.lines });
     return { kind: "hold", hold } as const;
   },
   describe: ({ hold }) => `change the metadata of ${describeHold(hold)}`,

@@ -22,17 +22,17 @@ import {
   type holdCannotGrow,
   type holdChanged,
   type holdLimitRefusals,
-  holdRevised,
+  holdRevisedChange,
   type inactiveHoldRefusals,
 } from "./replies.ts";
 import { type changeHoldBody, holdRules } from "./requests.ts";
 import { findActiveHold, type HoldDecision } from "./rules.ts";
 import {
+  extraTickPerHold,
   type HoldRow,
   holdSizeInLines,
   holdsTable,
   holdVersion,
-  partialTick,
   purchasesCountedAt,
 } from "./tables.ts";
 
@@ -96,7 +96,7 @@ export function changeHold(
     revision: { version: holdVersion(hold) + 1, position: market.position },
   };
   putRow(transaction, holdsTable, changed);
-  recordChange(transaction, holdRevised, { hold: changed, before: hold.lines });
+  recordChange(transaction, holdRevisedChange, { hold: changed, before: hold.lines });
   return { kind: "hold", hold: changed };
 }
 
@@ -112,7 +112,7 @@ function expiryAfterAdding(
   hold: HoldRow,
   ticksMax = Number.POSITIVE_INFINITY,
 ): Ticks | Refusal {
-  const latest = market.ticks + ticksMax + partialTick;
+  const latest = market.ticks + ticksMax + extraTickPerHold;
   if (hold.expires <= latest) return hold.expires;
   return canBeShortened(hold) ? ticks(latest) : { reason: "hold-cannot-grow", ticks: ticksMax };
 }

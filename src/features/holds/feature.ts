@@ -17,10 +17,10 @@ import { hash } from "../../market/values/field-codecs.ts";
 import { orderWork, unknownLinesWork, workPerTurn } from "../../market/values/work.ts";
 import { integritySince, journalSince, stockSince } from "../../market/versions.ts";
 import {
-  affectsLines,
+  addLineItemsToWriteSet,
+  checkSingleLineOrder,
   describeLines,
   minRulesForLines,
-  shapeProblem,
   stockWork,
 } from "../orders/order-request.ts";
 import { invalidAdjustments, lineRefusals, placedReply, shippedBeforeRestore } from "../orders/replies.ts";
@@ -36,7 +36,7 @@ import {
   holdLimitRefusals,
   holdMade,
   holdReply,
-  holdRevised,
+  holdRevisedChange,
   holdTooLong,
   inactiveHoldRefusals,
   refundRefusal,
@@ -89,7 +89,7 @@ export function affectsHeldItems({ hold }: { readonly hold: Hash128 }, writeSet:
   for (const { id } of partsOf(found?.lines ?? [])) writeSet.items.add(id);
 }
 
-export function workForHeldParts(market: Market, { hold }: { readonly hold: Hash128 }): number {
+export function estimateCostOfHeldComponents(market: Market, { hold }: { readonly hold: Hash128 }): number {
   const found = indexOf(market, holdsTable).find(hold);
   return found === undefined ? 0 : 2 * (holdSizeInLines(found) - found.lines.length);
 }
@@ -120,9 +120,9 @@ const holdCommand = command({
   code: 12,
   since: (request) => Math.max(minRulesForLines(request, journalSince), minRulesForDuration(request)),
   body: holdBody,
-  problem: shapeProblem,
+  problem: checkSingleLineOrder,
   affects(request, writeSet) {
-    affectsLines(request, writeSet);
+    addLineItemsToWriteSet(request, writeSet);
     writeSet.forecast.shortestTimer = Math.min(writeSet.forecast.shortestTimer, request.ticks);
   },
   claims: ({ lines }) => lines.map(({ item }) => item),
@@ -149,7 +149,7 @@ const confirmCommand = command({
     affectsHeldItems(request, writeSet);
     writeSet.forecast.orders++;
   },
-  workIn: workForHeldParts,
+  workIn: estimateCostOfHeldComponents,
   replies: [placedReply],
   refusals: [...inactiveHoldRefusals, holdChanged, invalidAdjustments, refundRefusal, shippedBeforeRestore],
   changes: [holdEnded, orderPlaced],
@@ -172,7 +172,7 @@ const releaseCommand = command({
   later: { code: 151, body: writeOffField(1) },
   affects: (request, writeSet) =>
     (request.writeOff ? affectsWithdrawnOffers : affectsHeldItems)(request, writeSet),
-  workIn: workForHeldParts,
+  workIn: estimateCostOfHeldComponents,
   replies: [holdReply],
   refusals: inactiveHoldRefusals,
   changes: [holdEnded, unitsWrittenOff],
@@ -205,7 +205,7 @@ const changeHoldCommand = command({
   body: changeHoldBody,
   affects(request, writeSet) {
     affectsHeldItems(request, writeSet);
-    affectsLines(request, writeSet);
+    addLineItemsToWriteSet(request, writeSet);
     writeSet.forecast.revised.push(request.hold[0]);
     // Adding units to a hold that was offered from a waiting list may shorten it. So the prediction of cache
     // invalidations must assume that it can expire at the next tick.
@@ -213,10 +213,10 @@ const changeHoldCommand = command({
       writeSet.forecast.shortestTimer = Math.min(writeSet.forecast.shortestTimer, 1);
   },
   work: (request) => unknownLinesWork + orderWork(request),
-  workIn: (market, request) => workForHeldParts(market, request) + stockWork(market, request),
+  workIn: (market, request) => estimateCostOfHeldComponents(market, request) + stockWork(market, request),
   replies: [holdReply],
   refusals: [...inactiveHoldRefusals, holdChanged, holdCannotGrow, ...holdLimitRefusals, ...lineRefusals],
-  changes: [holdRevised],
+  changes: [holdRevisedChange],
   decide: changeHold,
   describe: (request) => `change ${describeHold(request.hold)} to ${describeLines(request)}`,
 });

@@ -23,7 +23,7 @@ import { countPurchases } from "../customers/purchases.ts";
 import { checkAndAllocateLines } from "../orders/place-order.ts";
 import { invalidAdjustments, placedReply, shippedBeforeRestore } from "../orders/replies.ts";
 import { addOrderFromHold, checkConfirmation, holdChangedRefusal } from "./confirmation.ts";
-import { affectsHeldItems, workForHeldParts } from "./feature.ts";
+import { affectsHeldItems, estimateCostOfHeldComponents } from "./feature.ts";
 import {
   hasFinalOutcome,
   paymentDigest,
@@ -31,6 +31,7 @@ import {
   refusedPaymentsMax,
 } from "./payment-outcomes.ts";
 import {
+  holdEndMovedToNow,
   keepRefund,
   latePaymentDeadline,
   paymentRefused,
@@ -38,14 +39,13 @@ import {
   refundKeptByRestore,
   refusedPaymentKeptByRestore,
   refusePayment,
-  renewedEnd,
 } from "./refunds.ts";
 import {
   describeHold,
   holdChange,
   holdChanged,
   holdEnded,
-  holdInChange,
+  holdFromJournalChange,
   inactiveHoldRefusals,
   keyedByHold,
   refundRefusal,
@@ -54,14 +54,14 @@ import { confirmationBody, holdRules, minRulesForConfirmation } from "./requests
 import { convertHoldToOrder, expireHold, storeEndedHold } from "./rules.ts";
 import {
   checkShippedBeforeRestore,
-  keepShippedHold,
-  keepShippedKey,
+  recordShippedHold,
+  recordShippedIdempotencyKey,
   shippedHoldsTable,
 } from "./shipped-orders.ts";
 import { type HoldEnd, type HoldRow, holdsTable } from "./tables.ts";
 import { type TakenLine, takenLines } from "./taken-lines.ts";
 
-const settlementBody = {
+const settleHoldCommandFields = {
   ...confirmationBody,
   /**
    * The log position up to which the front-end has searched the journal (the stored history of changes) for the hold,
@@ -74,25 +74,25 @@ const settlementBody = {
    */
   recorded: outsideBody(varint<Position>()),
 };
-export type Settlement = RecordOf<typeof settlementBody>;
+export type Settlement = RecordOf<typeof settleHoldCommandFields>;
 
 /**
  * Decides whether a hold's units may be taken from stock again when its payment arrives after the hold has ended.
  * Returns a refusal if they may not.
  */
-export type RetakeCheck = (
+export type LatePaymentCheck = (
   market: Market,
   lines: readonly TakenLine[],
   hold: HoldRow,
 ) => AnyRefusal | undefined;
-type CheckedSettlement = AnyCommand & Settlement & { readonly retakeCheck?: RetakeCheck };
+type CheckedSettlement = AnyCommand & Settlement & { readonly retakeCheck?: LatePaymentCheck };
 
 /**
  * Adds a check to the command `settle-hold`, for payments that arrive after their hold has ended. `check` runs just
  * before the hold's units are taken from stock again. The returned policy does not run `check` itself, but passes it to
  * the command, which must record a refusal as a refund that is due.
  */
-export const beforeRetake = (check: RetakeCheck): Policy<CheckedSettlement> => ({
+export const checkBeforeLatePayment = (check: LatePaymentCheck): Policy<CheckedSettlement> => ({
   refusals: [],
   decide: (_, request, decide) =>
     decide({
@@ -103,7 +103,7 @@ export const beforeRetake = (check: RetakeCheck): Policy<CheckedSettlement> => (
 
 const holdRetaken = keyedByHold(holdChange("hold-retaken", 120, 0));
 
-const holdUnloaded = { reason: "hold-unloaded" } as const;
+const holdNotLoadedRefusal = { reason: "hold-unloaded" } as const;
 
 /**
  * Loads a hold that is no longer in memory from the journal (the stored history of changes), at the row that the
@@ -113,22 +113,22 @@ const holdUnloaded = { reason: "hold-unloaded" } as const;
 function holdFromJournal(
   transaction: Transaction,
   { hold: id, searched, recorded }: Settlement,
-): HoldRow | typeof holdUnloaded | undefined {
+): HoldRow | typeof holdNotLoadedRefusal | undefined {
   const { market } = transaction;
   const [oldest] = indexOf(market, holdsTable).ended.byId.values();
   // Find the latest position at which an evicted hold can have ended. If no ended hold is left in memory, use this
   // bound: a hold is evicted `endedHoldTicks` ticks after it ends, and each tick takes a position.
   const forgottenThrough = oldest?.end?.position ?? market.position - holdRules.of(market).endedHoldTicks;
-  if (searched === 0 || searched < forgottenThrough) return holdUnloaded;
+  if (searched === 0 || searched < forgottenThrough) return holdNotLoadedRefusal;
   const changes =
     recorded === 0 || recorded > transaction.positionBefore
       ? []
       : (loadJournalRow(transaction, recorded)?.entries ?? []);
   const found = changes.findLast((each) => changeHasKey(market.schema, each, id));
-  const hold = found && holdInChange(found);
+  const hold = found && holdFromJournalChange(found);
   // Only ended holds are evicted from memory. So if the journal row shows the hold as still active, the row is
   // outdated.
-  return hold !== undefined && hold.end === undefined ? holdUnloaded : hold;
+  return hold !== undefined && hold.end === undefined ? holdNotLoadedRefusal : hold;
 }
 
 const markSettled = (hold: HoldRow, reference: string | undefined): HoldRow =>
@@ -144,7 +144,7 @@ const componentSignature = ({ from, uses = [] }: OrderLine): string =>
 function reallocateLines(
   market: Market,
   hold: HoldRow,
-  check: RetakeCheck | undefined,
+  check: LatePaymentCheck | undefined,
 ): readonly OrderLine[] | AnyRefusal {
   const requested = hold.lines.map(({ id, quantity }) => ({ item: { kind: "id", id } as const, quantity }));
   const selected =
@@ -171,7 +171,7 @@ function retakeEndedHold(
   const { market, at } = transaction;
   const paid = reference === undefined ? hold : { ...hold, reference };
   const selected = reallocateLines(market, hold, retakeCheck);
-  const end = renewedEnd(market, ended);
+  const end = holdEndMovedToNow(market, ended);
   if ("reason" in selected) {
     storeEndedHold(transaction, refundDue, {
       ...paid,
@@ -254,7 +254,7 @@ const settleCommand = command({
   code: 120,
   since: (request) => minRulesForConfirmation(request, salesSince),
   from: "client",
-  body: settlementBody,
+  body: settleHoldCommandFields,
   loads: ({ recorded }) => (recorded === 0 ? {} : { journal: [recorded] }),
   affects(request, writeSet) {
     affectsHeldItems(request, writeSet);
@@ -266,7 +266,7 @@ const settleCommand = command({
     writeSet.forecast.orders++;
   },
   work: 2 * unknownLinesWork,
-  workIn: workForHeldParts,
+  workIn: estimateCostOfHeldComponents,
   replies: [
     placedReply,
     reply({
@@ -302,7 +302,7 @@ const settleCommand = command({
 export const payments = {
   name: "payments",
   tables: [shippedHoldsTable],
-  commands: [settleCommand, keepRefund, keepShippedHold, keepShippedKey],
+  commands: [settleCommand, keepRefund, recordShippedHold, recordShippedIdempotencyKey],
   queries: [],
   rewind: { final: [refundKeptByRestore, refusedPaymentKeptByRestore] },
 } as const satisfies Feature;

@@ -9,14 +9,14 @@ import { ticks } from "../../lib/units.ts";
 import { change } from "../../market/changes/change.ts";
 import { withoutCustomer } from "../../market/changes/erased-rows.ts";
 import { allItemsAffected, command, nothing } from "../../market/core/command.ts";
-import type { FinalChange } from "../../market/core/feature.ts";
+import type { IrreversibleChange } from "../../market/core/feature.ts";
 import { indexOf, type Market } from "../../market/state/market.ts";
 import { putRow, recordChange, type Transaction } from "../../market/state/transaction.ts";
 import { text } from "../../market/values/field-codecs.ts";
 import { workPerTurn } from "../../market/values/work.ts";
 import { integritySince } from "../../market/versions.ts";
 import { hasFinalOutcome } from "./payment-outcomes.ts";
-import { describeHold, holdEnded, holdInChange, keyedByHold, showHold } from "./replies.ts";
+import { describeHold, holdEnded, holdFromJournalChange, keyedByHold, showHold } from "./replies.ts";
 import { evictOldestEndedHolds, expireHold, storeEndedHold } from "./rules.ts";
 import {
   type HoldEnd,
@@ -85,7 +85,7 @@ export const latePaymentDeadline = ({ marks }: HoldRow, end: HoldEnd): number =>
  * Returns a hold's `end` with the market's current position and tick. Ended holds are evicted oldest first, so this
  * keeps the hold in memory as if it had just ended.
  */
-export const renewedEnd = (market: Market, end: HoldEnd): HoldEnd => ({
+export const holdEndMovedToNow = (market: Market, end: HoldEnd): HoldEnd => ({
   ...end,
   position: market.position,
   tick: market.ticks,
@@ -112,7 +112,7 @@ export function refusePayment(
 ): void {
   const { end, marks } = hold;
   const renewed = end && {
-    end: renewedEnd(transaction.market, end),
+    end: holdEndMovedToNow(transaction.market, end),
     marks: { ...marks, retakeBefore: latePaymentDeadline(hold, end) },
   };
   const stored = withRefusedPayment({ ...hold, ...renewed }, [refused]);
@@ -175,16 +175,16 @@ export const keepRefund = command({
     }
     if (hasFinalOutcome(known)) return;
     if (known !== undefined && known.end === undefined) expireHold(transaction, known);
-    const end = renewedEnd(market, refunded.end as HoldEnd);
+    const end = holdEndMovedToNow(market, refunded.end as HoldEnd);
     storeEndedHold(transaction, refundDue, withRefusedPayment({ ...restored, end }, known?.marks?.refused));
   },
   describe: ({ refunded }) => `keep the refund for ${describeHold(refunded.hold)}`,
 });
 
-export const refundKeptByRestore: FinalChange<ValueOf<typeof refundDue>> = {
+export const refundKeptByRestore: IrreversibleChange<ValueOf<typeof refundDue>> = {
   change: refundDue,
   keep: ({ hold }, own) =>
-    own.some((each) => hasFinalOutcome(holdInChange(each)))
+    own.some((each) => hasFinalOutcome(holdFromJournalChange(each)))
       ? undefined
       : { kind: keepRefund.name, refunded: hold },
 };
@@ -198,11 +198,11 @@ function droppedHold(hold: HoldRow): HoldRow {
   return { ...hold, end: { how: "released", position, at, tick }, marks: { retakeBefore: 0 } };
 }
 
-export const refusedPaymentKeptByRestore: FinalChange<ValueOf<typeof paymentRefused>> = {
+export const refusedPaymentKeptByRestore: IrreversibleChange<ValueOf<typeof paymentRefused>> = {
   change: paymentRefused,
   keep({ hold: { payment: reference, ...hold } }, own) {
     const refused = hold.marks?.refused?.at(-1);
-    const last = own.map(holdInChange).at(-1);
+    const last = own.map(holdFromJournalChange).at(-1);
     if (refused === undefined || hasRecordedPayment(last, refused)) return undefined;
     const row = last?.end === undefined ? droppedHold(hold) : last;
     // If the customer's data was erased after the restore point, do not bring it back.

@@ -55,7 +55,7 @@ export const holdChange = <const Kind extends string>(kind: Kind, code: number, 
   });
 
 /** A hold's lines or metadata were changed. `before` lists its previous lines. */
-export const holdRevised = change({
+export const holdRevisedChange = change({
   kind: "hold-changed",
   code: 53,
   fields: { hold: holdRow, before: orderLines },
@@ -176,7 +176,7 @@ export const inactiveHoldRefusals = [
  * Returns the hold that a journal record is about, if any. The result omits the extra `payment` field that the record
  * of a refused payment has.
  */
-export function holdInChange({
+export function holdFromJournalChange({
   hold,
 }: AnyChange & { readonly hold?: HoldRow & { readonly payment?: string } }): HoldRow | undefined {
   if (hold === undefined) return undefined;

@@ -21,7 +21,7 @@ import { moveLine, tradeLine } from "../../market/stock/ledger.ts";
 import type { unknownItem } from "../../market/stock/stock-refusals.ts";
 import type { Mutable, OrderRow } from "../../market/tables/rows.ts";
 import { countPurchases } from "../customers/purchases.ts";
-import { canonicalSourcing } from "../orders/allocate.ts";
+import { canonicalLocationChoice } from "../orders/allocate.ts";
 import type { PlacedDecision } from "../orders/place-order.ts";
 import { checkAndAllocateLines, setOrderTexts, totalPriceOf } from "../orders/place-order.ts";
 import type { lineRefusals } from "../orders/replies.ts";
@@ -46,7 +46,7 @@ import {
 import { type extensionBody, type holdBody, holdRules } from "./requests.ts";
 import { type holdFilter, selectHolds } from "./select-holds.ts";
 import type { HoldEnd, HoldRow } from "./tables.ts";
-import { heldUntil, holdSizeInLines, holdsTable, partialTick, purchasesCountedAt } from "./tables.ts";
+import { extraTickPerHold, heldUntil, holdSizeInLines, holdsTable, purchasesCountedAt } from "./tables.ts";
 
 export interface HoldDecision {
   readonly kind: "hold";
@@ -87,11 +87,11 @@ export function makeHold(
     totalMinor: totalPriceOf(selected),
     at,
     tick: market.ticks,
-    expires: ticks(market.ticks + request.ticks + partialTick),
+    expires: ticks(market.ticks + request.ticks + extraTickPerHold),
   };
   setOrderTexts(hold, request);
   if (request.metadata !== undefined) hold.marks = { metadata: request.metadata };
-  if (request.sourcing !== undefined) hold.sourcing = canonicalSourcing(market, request.sourcing);
+  if (request.sourcing !== undefined) hold.sourcing = canonicalLocationChoice(market, request.sourcing);
   return storeHold(transaction, holdMade, hold);
 }
 
@@ -190,7 +190,7 @@ export function extendHold(
   const { market } = transaction;
   const hold = findActiveHold(market, request.hold);
   if ("reason" in hold) return hold;
-  const expires = ticks(market.ticks + request.ticks + partialTick);
+  const expires = ticks(market.ticks + request.ticks + extraTickPerHold);
   if (expires <= hold.expires) return { kind: "hold", hold };
   const left = hold.tick + request.ticksMax - market.ticks;
   if (request.ticks > left) return { reason: "hold-too-long", ticks: Math.max(0, left) };

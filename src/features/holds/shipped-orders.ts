@@ -85,7 +85,7 @@ const commandDefaults = {
  * The command with which a restore records that it has dropped a shipped order that came from this hold. The command
  * works whether the restored market's hold is active, ended, no longer in memory, or not made yet.
  */
-export const keepShippedHold = command({
+export const recordShippedHold = command({
   ...commandDefaults,
   kind: "keep-shipped-hold",
   code: 162,
@@ -105,7 +105,7 @@ export const keepShippedHold = command({
  * shipped order that it drops. The refusal is stored under that key, so a client that retries the order gets the
  * refusal, and no second order.
  */
-export const keepShippedKey = command({
+export const recordShippedIdempotencyKey = command({
   ...commandDefaults,
   kind: "keep-shipped-key",
   code: 163,

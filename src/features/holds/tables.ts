@@ -259,7 +259,7 @@ export const holdsTable = table({
  * One tick that is added to every hold's duration. The tick in which a hold is made has partly passed, so the hold
  * would otherwise end up to a second early.
  */
-export const partialTick = 1;
+export const extraTickPerHold = 1;
 
 /** Until when the buyer can rely on the hold, in Unix milliseconds. It may end up to a second later. */
 export function heldUntil(hold: HoldRow): number {
@@ -267,5 +267,5 @@ export function heldUntil(hold: HoldRow): number {
   // A tick lasts a second, but ticks can be late or skipped. So count from the latest moment for which the hold has
   // both the tick and the clock time: its last extension, or else its creation.
   const { at, tick } = hold.extended ?? hold;
-  return at + 1_000 * (expires - tick - partialTick);
+  return at + 1_000 * (expires - tick - extraTickPerHold);
 }

@@ -1,5 +1,5 @@
 /**
- * Computes which free units a purchase, a hold, a change of a hold or an exchange would take. `policiesForTakenUnits` turns
+ * Computes which free units a purchase, a hold, a change of a hold or an exchange would take. `policiesFromUnitsCheck` turns
  * one check of those units into a policy for each of these commands. The checks are listed in app/policies.ts.
  */
 import type { RecordOf, ValueOf } from "../../lib/codec.ts";
@@ -64,7 +64,7 @@ export function takenLines(
   });
 }
 
-export function policiesForTakenUnits<Refusals>({
+export function policiesFromUnitsCheck<Refusals>({
   refusals,
   applies,
   decide: check,

@@ -29,7 +29,7 @@ import { editFields, type ItemEdit, linkFields } from "../items/edit-fields.ts";
 import { stockChangeFields } from "../items/stock-changes.ts";
 import { itemSource } from "./sources.ts";
 
-const originalEditRow = member("kind", "edit-item", 17, {
+const baseEditRow = member("kind", "edit-item", 17, {
   item: record("an item's id", { kind: constant("id"), id: varint<ItemId>() }),
   ...editFields,
   /**
@@ -55,7 +55,7 @@ const rowKinds = [
   extendedMember(member("kind", "add-item", 2, { item: itemDefinition }), 170, {
     source: optional(1, itemSource),
   }),
-  extendedMember(originalEditRow, 55, {
+  extendedMember(baseEditRow, 55, {
     ...linkFields,
     stocks: optional(4, otherLocationChanges),
     source: optional(16, itemSource),
@@ -110,7 +110,7 @@ export function stockChangesOfRow({
  * Returns an import row's edit without its stock reductions. The `commit-import` command applies those separately,
  * before the other edits.
  */
-export function editWithoutRemovals({
+export function editWithoutStockReductions({
   kind: _,
   item: __,
   supplied: ___,

@@ -25,7 +25,7 @@ import { journalSince } from "../../market/versions.ts";
 import { addLocation } from "../items/add-location.ts";
 import { addItem, applyEdit, checkItemEdit, checkNewItem } from "../items/rules.ts";
 import { dropDryRun, dropImport } from "./drop-import.ts";
-import { decodeImportRows, editWithoutRemovals, type ImportRow, importRow } from "./import-rows.ts";
+import { decodeImportRows, editWithoutStockReductions, type ImportRow, importRow } from "./import-rows.ts";
 import { withMovedUnits } from "./moved-units.ts";
 import { sourcesTable } from "./sources.ts";
 import { checkImportRow, rowRefusals } from "./staging-refusal.ts";
@@ -82,7 +82,7 @@ const tooManyRemovals = {
 } as const;
 
 /** Estimates how many characters the item's locations and components add to its stored record. */
-function stockDataSize(market: Market, { places = [], links }: Item): number {
+function locationAndComponentCharacters(market: Market, { places = [], links }: Item): number {
   const used = (links?.uses ?? []).map(({ id }) => itemWithId(market, id).name);
   return [...places.map(({ location }) => location), ...used].reduce(
     (sum, name) => sum + name.length + 12,
@@ -90,7 +90,7 @@ function stockDataSize(market: Market, { places = [], links }: Item): number {
   );
 }
 
-function addPart(transaction: Transaction, id: Hash128, rows: Uint8Array, isDryRun = false): void {
+function stageImportPart(transaction: Transaction, id: Hash128, rows: Uint8Array, isDryRun = false): void {
   const { position, ticks: tick } = transaction.market;
   putRow(transaction, stagedPartsTable, { position, import: id, tick, rows, ...(isDryRun && { isDryRun }) });
 }
@@ -113,7 +113,7 @@ export function stageImport(
     dropImport(transaction);
     return refused;
   }
-  addPart(transaction, id, rows, isDryRun);
+  stageImportPart(transaction, id, rows, isDryRun);
   return { kind: "import", parts: part + 1 };
 }
 
@@ -153,7 +153,7 @@ export function commitImport(transaction: Transaction, id: Hash128, parts: numbe
   });
   let characters = 0;
   for (const [item, edit] of removals) {
-    characters += stockDataSize(market, item);
+    characters += locationAndComponentCharacters(market, item);
     const isTooLarge = characters > importRules.of(market).importRemovalCharactersMax;
     const refused = isTooLarge ? tooManyRemovals : checkItemEdit(market, item, edit);
     if (refused !== undefined) {
@@ -166,7 +166,7 @@ export function commitImport(transaction: Transaction, id: Hash128, parts: numbe
     return { kind: "import", parts: 0 };
   }
   for (const [item, edit] of removals) applyEdit(transaction, item, edit);
-  addPart(transaction, id, new Uint8Array());
+  stageImportPart(transaction, id, new Uint8Array());
   if (transaction.actor !== undefined) putRow(transaction, importerTable, { id: 1, by: transaction.actor });
   return { kind: "import", parts };
 }
@@ -187,7 +187,7 @@ export function applyImport(transaction: Transaction): number {
     const item = applyRow(transaction, row);
     if (item !== undefined && "source" in row)
       putRow(transaction, sourcesTable, { item: item.id, source: row.source });
-    if (item !== undefined) left -= stockDataSize(market, item);
+    if (item !== undefined) left -= locationAndComponentCharacters(market, item);
   }
   if (reader.remaining > 0) {
     putRow(transaction, stagedPartsTable, { ...part, rows: part.rows.slice(-reader.remaining) });
@@ -213,7 +213,7 @@ function applyRow(transaction: Transaction, row: ImportRow): Item | undefined {
   }
   // Apply the row's edit without its stock reductions, because `commitImport` has already applied those.
   const item = itemWithId(market, row.item.id);
-  const edit = withMovedUnits(item, editWithoutRemovals(row), row.moved);
+  const edit = withMovedUnits(item, editWithoutStockReductions(row), row.moved);
   if (Object.keys(edit).length > 0) applyEdit(transaction, item, edit);
   return item;
 }

@@ -2,7 +2,7 @@
  * Checks a row of an import against the market and the earlier rows, so that applying it cannot fail. The check ignores
  * capacity that an earlier row would free, for example by removing a variant from a product.
  */
-import type { ProductRequest, UsesRequest } from "../../market/items/item-links.ts";
+import type { ComponentsRequest, ProductRequest } from "../../market/items/item-links.ts";
 import { referenceText } from "../../market/items/item-reference.ts";
 import { onHand, stockAt } from "../../market/items/item-stock.ts";
 import { type Item, indexOf, type Market } from "../../market/state/market.ts";
@@ -15,7 +15,12 @@ import { checkComponents, checkRoomInProduct } from "../items/link-refusals.ts";
 import { checkItemEdit, checkNewItem } from "../items/rules.ts";
 import type { FindLocation } from "../items/stock-changes.ts";
 import { importInProgress } from "./import-lock.ts";
-import { editWithoutRemovals, type ImportRow, nameAndSkuOf, stockChangesOfRow } from "./import-rows.ts";
+import {
+  editWithoutStockReductions,
+  type ImportRow,
+  nameAndSkuOf,
+  stockChangesOfRow,
+} from "./import-rows.ts";
 import { withMovedUnits } from "./moved-units.ts";
 import { isSourceTaken } from "./sources.ts";
 import { stagedPartsTable } from "./tables.ts";
@@ -49,7 +54,7 @@ export function checkImportRow(market: Market, row: ImportRow): Refusal | undefi
     if (supplied !== stock.supplied)
       return { reason: "stock-changed", id: item.id, name: item.name, onHand: onHand(stock) };
   }
-  const { product, uses, ...edit } = withMovedUnits(item, editWithoutRemovals(row), row.moved);
+  const { product, uses, ...edit } = withMovedUnits(item, editWithoutStockReductions(row), row.moved);
   return checkItemEdit(market, item, edit, find) ?? checkRowLinks(market, item, product ?? undefined, uses);
 }
 
@@ -61,7 +66,7 @@ function checkRowLinks(
   market: Market,
   item: Item | undefined,
   product?: ProductRequest,
-  uses: UsesRequest = [],
+  uses: ComponentsRequest = [],
 ): Refusal | undefined {
   const {
     joiningVariants: joining,

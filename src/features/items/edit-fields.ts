@@ -2,7 +2,7 @@
 
 import type { RecordOf } from "../../lib/codec.ts";
 import { nullable, optional, record, signed } from "../../lib/codec.ts";
-import { productRequest, usesRequest } from "../../market/items/item-links.ts";
+import { componentsRequest, productRequest } from "../../market/items/item-links.ts";
 import { termsChange } from "../../market/items/item-terms.ts";
 import { itemText, price } from "../../market/values/field-codecs.ts";
 import { nameProblem } from "../../market/values/names.ts";
@@ -28,7 +28,10 @@ export const editFields = {
  * The fields that set an item's product and components. `product: null` removes the item from its product, and an empty
  * `uses` removes its components.
  */
-export const linkFields = { product: optional(1, nullable(productRequest)), uses: optional(2, usesRequest) };
+export const linkFields = {
+  product: optional(1, nullable(productRequest)),
+  uses: optional(2, componentsRequest),
+};
 
 /**
  * An edit of an item. Omitted fields keep their values. `delta` changes the stock at the location `default`, and

@@ -75,7 +75,7 @@ export interface EditRequest extends ItemEdit {
   readonly count?: { readonly onHand: number; readonly expected: number };
 }
 
-function affectsEditedItem(
+function addEditedItemToWriteSet(
   { item, texts = {}, terms, product, uses }: EditRequest,
   writeSet: WriteSet,
 ): void {
@@ -175,7 +175,7 @@ const editCommand = command({
     delta !== undefined && count !== undefined
       ? "an item edit cannot have both a count and a delta"
       : undefined,
-  affects: affectsEditedItem,
+  affects: addEditedItemToWriteSet,
   decide: decideEdit,
   describe: describeEdit,
 });
@@ -200,7 +200,7 @@ const changeItemCommand = command({
   code: 7,
   since: 1,
   body: changeItemBody,
-  affects: (request, writeSet) => affectsEditedItem(toEditRequest(request), writeSet),
+  affects: (request, writeSet) => addEditedItemToWriteSet(toEditRequest(request), writeSet),
   decide: (transaction, request) => decideEdit(transaction, toEditRequest(request)),
   describe: (request) => describeEdit(toEditRequest(request)),
 });

@@ -1,6 +1,6 @@
 /** Checks whether an item can join a product, or use other items as components. */
 
-import type { ProductRequest, UsesRequest } from "../../market/items/item-links.ts";
+import type { ComponentsRequest, ProductRequest } from "../../market/items/item-links.ts";
 import { referenceText } from "../../market/items/item-reference.ts";
 import { variantsOf } from "../../market/items/item-table.ts";
 import { type Item, type Market, resolveItem } from "../../market/state/market.ts";
@@ -45,7 +45,7 @@ export function checkRoomInProduct(
 export function checkComponents(
   market: Market,
   item: Item | undefined,
-  uses: UsesRequest,
+  uses: ComponentsRequest,
 ): Refusal | undefined {
   if (item !== undefined && uses.length > 0 && market.users.has(item.id))
     return { reason: "uses-nested", name: item.name };

@@ -129,7 +129,7 @@ function unitsToRestock(rule: RestockRule, item: Market["items"][number]): numbe
  * The most restocked items that are invalidated in the caches one by one. If a tick may restock more, all cached items
  * are invalidated.
  */
-const listedRestocksMax = 1_000;
+const individuallyInvalidatedRestocksMax = 1_000;
 
 /**
  * Adds to the write set the items that a tick may restock: those whose stock is low now, and those that unapplied log
@@ -141,7 +141,7 @@ export function addRestockedItems(writeSet: WriteSet): void {
   writeSet.addUnappliedItems();
   if (writeSet.all) return;
   const low = writeSet.market.items.filter((item) => unitsToRestock(rule, item) > 0);
-  if (writeSet.items.size + low.length > listedRestocksMax) writeSet.all = true;
+  if (writeSet.items.size + low.length > individuallyInvalidatedRestocksMax) writeSet.all = true;
   else for (const { id } of low) writeSet.items.add(id);
 }
 

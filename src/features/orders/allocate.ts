@@ -10,7 +10,7 @@ import { isHidden } from "../../market/items/item-table.ts";
 import { type Item, indexOf, itemWithId, type Market } from "../../market/state/market.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import { findLocation, locationsTable } from "../../market/stock/locations.ts";
-import { type OrderLine, partsOf, type Source } from "../../market/tables/order-line.ts";
+import { type OrderLine, partsOf, type UnitsFromLocation } from "../../market/tables/order-line.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import type { Basket } from "./check-terms-of-sale.ts";
 import type { Sourcing } from "./order-request.ts";
@@ -18,7 +18,7 @@ import type { allocationRefusals } from "./replies.ts";
 
 type Refusal = OneOf<typeof allocationRefusals>;
 
-const tooManyParts = { reason: "out-of-range", what: "parts" } as const;
+const tooManyAllocationsRefusal = { reason: "out-of-range", what: "parts" } as const;
 
 /** The units of one item that a request needs, over all its lines. */
 interface Demand {
@@ -61,7 +61,7 @@ export function allocateUnits(
     from === undefined ? indexOf(market, locationsTable).selling : sellingLocations(market, from);
   if ("reason" in locations) return locations;
   const least = lines.reduce((sum, { id }) => sum + 1 + (itemWithId(market, id).links?.uses?.length ?? 0), 0);
-  if (least > requestLimits.partsPerOrder) return tooManyParts;
+  if (least > requestLimits.partsPerOrder) return tooManyAllocationsRefusal;
   const demands = sumDemands(market, lines);
   for (const { id, quantity, location = defaultLocation, isUnstocked } of partsOf(basket.dropped)) {
     const demand = isUnstocked ? undefined : demands.get(id);
@@ -81,7 +81,7 @@ export function allocateUnits(
         ...(isWhole && { isWhole }),
       };
   }
-  const take = (id: ItemId, units: number): { readonly from?: readonly Source[] } => {
+  const take = (id: ItemId, units: number): { readonly from?: readonly UnitsFromLocation[] } => {
     const demand = demands.get(id) as Demand;
     const isImplied = from === undefined && demand.item.places === undefined;
     return isImplied ? {} : { from: takeUnits(demand, units, whole === undefined ? locations : [whole]) };
@@ -95,7 +95,7 @@ export function allocateUnits(
     }));
     return { ...line, ...own, ...(used && { uses: used }) };
   });
-  return partsOf(allocated).length > requestLimits.partsPerOrder ? tooManyParts : allocated;
+  return partsOf(allocated).length > requestLimits.partsPerOrder ? tooManyAllocationsRefusal : allocated;
 }
 
 /** Returns what an order line stores about one component of a bundle, without its locations. */
@@ -117,7 +117,7 @@ export function componentOfLine(
  * Normalises a request's choice of stock locations for storing, by using their canonical names. `allocateUnits` must
  * have accepted that choice.
  */
-export function canonicalSourcing(market: Market, { from, isWhole }: Sourcing): Sourcing {
+export function canonicalLocationChoice(market: Market, { from, isWhole }: Sourcing): Sourcing {
   return from === undefined
     ? { isWhole }
     : { from: sellingLocations(market, from) as readonly string[], isWhole };
@@ -193,8 +193,12 @@ function shortageRefusal(
   };
 }
 
-function takeUnits(demand: Demand, units: number, locations: readonly string[]): readonly Source[] {
-  const sources: Source[] = [];
+function takeUnits(
+  demand: Demand,
+  units: number,
+  locations: readonly string[],
+): readonly UnitsFromLocation[] {
+  const sources: UnitsFromLocation[] = [];
   let missing = units;
   for (const location of locations) {
     if (missing === 0) break;

@@ -37,7 +37,7 @@ export class EncodedOrders {
   readonly #bodies = new ByteWriter(4_096);
   /** The offset at which each encoded order ends in `#bodies`. */
   readonly #bodyEndOffsets: number[] = [];
-  readonly #workPerOrder: number[] = [];
+  readonly #costPerOrder: number[] = [];
   readonly #orderHashes = new ByteWriter(256);
   /** The estimated processor time for applying all orders, in units of about a microsecond (market/values/work.ts). */
   work = 0;
@@ -55,7 +55,7 @@ export class EncodedOrders {
     this.#bodies.appendRange(scratchWriter, 0, scratchWriter.length);
     this.#bodyEndOffsets.push(this.#bodies.length);
     const work = orderWork(order);
-    this.#workPerOrder.push(work);
+    this.#costPerOrder.push(work);
     this.work += work;
     return work;
   }
@@ -69,11 +69,11 @@ export class EncodedOrders {
   }
 
   workOf(place: number): number {
-    return this.#workPerOrder[place] ?? 0;
+    return this.#costPerOrder[place] ?? 0;
   }
 
   addWork(place: number, work: number): void {
-    this.#workPerOrder[place] = this.workOf(place) + work;
+    this.#costPerOrder[place] = this.workOf(place) + work;
     this.work += work;
   }
 

@@ -26,11 +26,11 @@ import { correctionsSince } from "../../market/versions.ts";
 import { countPurchases } from "../customers/purchases.ts";
 import { findUncancelledOrder } from "./cancel-order.ts";
 import {
-  affectsLines,
+  addLineItemsToWriteSet,
+  checkSingleLineOrder,
   describeLines,
   linesBody,
   orderBody,
-  shapeProblem,
   stockWork,
 } from "./order-request.ts";
 import {
@@ -114,7 +114,7 @@ export function planExchange(
 /**
  * Returns the reference and metadata that the new order inherits from the old order, if both have the same customer.
  */
-function inheritedTexts(state: OrderState, request: ExchangeRequest) {
+function inheritedReferenceAndMetadata(state: OrderState, request: ExchangeRequest) {
   const { reference = state.order.reference } = request;
   const isBeingErased = metadataOwner(state) !== state.order.customer;
   const metadata = inheritMetadata(isBeingErased ? undefined : currentMetadata(state), request.metadata);
@@ -130,7 +130,7 @@ function decideExchange(transaction: Transaction, request: ExchangeRequest & Off
   const purchase = {
     ...request,
     ...(customer !== undefined && { customer }),
-    ...(isKept && inheritedTexts(state, request)),
+    ...(isKept && inheritedReferenceAndMetadata(state, request)),
   };
   const basket = {
     kept: [],
@@ -168,11 +168,11 @@ const exchangeCommand = command({
     request.offer === undefined ? minRulesForAdjustments(request.adjustments) : correctionsSince,
   from: "client",
   body: exchangeBody,
-  problem: (request) => shapeProblem(request) ?? returnProblem(request.returned),
+  problem: (request) => checkSingleLineOrder(request) ?? returnProblem(request.returned),
   loads: ({ order }) => ({ orders: [order] }),
   affects(request, writeSet) {
     writeSet.addItemsOfOrder(request.order);
-    affectsLines(request, writeSet);
+    addLineItemsToWriteSet(request, writeSet);
     // With a waiting-list offer, invalidate all items. The offer may reserve components that have since been removed
     // from its bundle, so the affected items are unknown.
     if (request.offer !== undefined) writeSet.all = true;

@@ -16,13 +16,13 @@ import { integritySince } from "../../market/versions.ts";
 import { cancelOrder } from "./cancel-order.ts";
 import { decodeOrderRequests } from "./encoded-orders.ts";
 import {
-  affectsLines,
+  addLineItemsToWriteSet,
+  checkSingleLineOrder,
   describeLines,
   minRulesForLines,
   orderBody,
   orderRules,
   placeCommandCode,
-  shapeProblem,
   stockWork,
 } from "./order-request.ts";
 import { placeOrder } from "./place-order.ts";
@@ -50,10 +50,10 @@ const placeCommand = command({
   problem: (request) =>
     request.side === "sell" && request.adjustments
       ? "a sell order cannot have adjustments"
-      : shapeProblem(request),
+      : checkSingleLineOrder(request),
   loads: nothing,
   affects(request, writeSet) {
-    affectsLines(request, writeSet);
+    addLineItemsToWriteSet(request, writeSet);
     writeSet.forecast.orders++;
   },
   claims: ({ lines }) => lines.map(({ item }) => item),
@@ -101,7 +101,7 @@ const cancelCommand = command({
  * For each encoded order in a batch (`EncodedOrders.bodies`), estimates the part of its processing cost that depends on
  * the market's stock. Returns one row per order. Replicas answer this query from protocol version 5 on.
  */
-const orderWorkQuery = query({
+const orderCostEstimateQuery = query({
   kind: "stock-work",
   code: 15,
   fields: { orders: bytes },
@@ -115,5 +115,5 @@ export const orders = {
   rules: orderRules,
   tables: [skippedOrdersTable],
   commands: [placeCommand, cancelCommand, skipOrders],
-  queries: [orderWorkQuery],
+  queries: [orderCostEstimateQuery],
 } as const satisfies Feature;

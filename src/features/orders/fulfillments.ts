@@ -29,9 +29,9 @@ import { requestLimits } from "../../market/values/request-limits.ts";
 import { correctionsSince, integritySince } from "../../market/versions.ts";
 import { checkEventLimit, erasureFieldsFor, eventCommandDefaults, tooManyEvents } from "./amendments.ts";
 import { findUncancelledOrder } from "./cancel-order.ts";
-import { checkParcelStock, displaceParcel, notAtLocation, packParcel } from "./parcels.ts";
+import { checkParcelStock, notAtLocation, packParcel, recordParcelAtOtherLocation } from "./parcels.ts";
 import { missingOrCancelledRefusals, toOrderStateReply } from "./replies.ts";
-import { repeatsLine } from "./returns.ts";
+import { hasDuplicateLine } from "./returns.ts";
 
 const totalQuantity = (lines: readonly { readonly quantity: number }[]): number =>
   lines.reduce((sum, { quantity }) => sum + quantity, 0);
@@ -109,7 +109,8 @@ const fulfillCommand = command({
      */
     once: optional(8, constant(true)),
   },
-  problem: ({ lines = [] }) => (repeatsLine(lines) ? "a fulfilment lists the same line twice" : undefined),
+  problem: ({ lines = [] }) =>
+    hasDuplicateLine(lines) ? "a fulfilment lists the same line twice" : undefined,
   affects: ({ order }, writeSet) => writeSet.addItemsOfOrder(order),
   refusals: [
     ...missingOrCancelledRefusals,
@@ -138,7 +139,7 @@ const fulfillCommand = command({
     const missing = actor?.carriedFrom === undefined && checkParcelStock(market, parcel);
     if (missing) return missing;
     const kind = "order-fulfilled";
-    displaceParcel(transaction, parcel, -1);
+    recordParcelAtOtherLocation(transaction, parcel, -1);
     commitUnits(transaction, parcel.moved, -1);
     const id = eventsOfKind(state, kind).length + 1;
     const texts = tracking !== undefined && {
@@ -177,7 +178,7 @@ const cancelFulfillment = command({
     if (countUnits(kept) < totalQuantity(shipped.lines)) return { reason: "fulfillment-returned" } as const;
     const tooMany = checkShippingEventLimit(state, kind);
     if (tooMany) return tooMany;
-    displaceParcel(transaction, shipped, 1);
+    recordParcelAtOtherLocation(transaction, shipped, 1);
     commitUnits(transaction, shipped.moved, 1);
     return toOrderStateReply(recordEvent(transaction, state, { kind, order, id, moved: shipped.moved }));
   },

@@ -15,7 +15,7 @@ import { adjustments, minRulesForAdjustments } from "../../market/tables/order-d
 import { orderFields, quantity } from "../../market/values/field-codecs.ts";
 import { metadata } from "../../market/values/metadata.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
-import { locationsPerWorkUnit, workPerPart } from "../../market/values/work.ts";
+import { locationsPerWorkUnit, workPerExtraStockSource } from "../../market/values/work.ts";
 import { batchKeysSince, integritySince, salesSince, stockSince } from "../../market/versions.ts";
 import { admission } from "./admission.ts";
 
@@ -66,10 +66,10 @@ export const placeCommandCode = 1;
 export const orderBody = { side: orderFields.side, ...linesBody, adjustments: optional(512, adjustments) };
 export type OrderRequest = RecordOf<typeof orderBody>;
 
-export const shapeProblem = ({ shape, lines }: LinesRequest): string | undefined =>
+export const checkSingleLineOrder = ({ shape, lines }: LinesRequest): string | undefined =>
   shape === "single" && lines.length > 1 ? "several lines in a single-line order" : undefined;
 
-export function affectsLines({ lines }: Pick<LinesRequest, "lines">, writeSet: WriteSet): void {
+export function addLineItemsToWriteSet({ lines }: Pick<LinesRequest, "lines">, writeSet: WriteSet): void {
   for (const { item } of lines) writeSet.addItem(item);
 }
 
@@ -81,7 +81,7 @@ function workForLocations(item: Item | undefined, units: number): number {
   if (item?.places === undefined) return 0;
   const { length } = item.places;
   const parts = units > item.quantity ? 0 : Math.min(units, Math.floor((length * units) / item.quantity));
-  return length / locationsPerWorkUnit + workPerPart * parts;
+  return length / locationsPerWorkUnit + workPerExtraStockSource * parts;
 }
 
 /**
@@ -95,7 +95,7 @@ export function stockWork(market: Market, { lines }: Pick<LinesRequest, "lines">
     const item = resolveItem(market, line.item);
     work += workForLocations(item, line.quantity);
     for (const { id, units } of item?.links?.uses ?? [])
-      work += workPerPart + workForLocations(market.items[id - 1], units * line.quantity);
+      work += workPerExtraStockSource + workForLocations(market.items[id - 1], units * line.quantity);
   }
   return work;
 }

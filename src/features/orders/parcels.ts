@@ -12,9 +12,9 @@ import {
 import {
   defaultLocation,
   locationName,
+  locationsWithDisplacedUnits,
   onHand,
   stockAt,
-  surplusLocations,
 } from "../../market/items/item-stock.ts";
 import { itemWithId, type Market } from "../../market/state/market.ts";
 import { refusal } from "../../market/state/reply.ts";
@@ -82,7 +82,7 @@ export function packParcel(
   });
   if (location !== undefined) return { moved, location };
   const missing = checkParcelStock(market, { moved });
-  const others = missing === undefined ? [] : surplusLocations(itemWithId(market, missing.id));
+  const others = missing === undefined ? [] : locationsWithDisplacedUnits(itemWithId(market, missing.id));
   const elsewhere = others.length === 1 ? packParcel(market, state, lines, others[0]) : undefined;
   return elsewhere && checkParcelStock(market, elsewhere) === undefined ? elsewhere : { moved };
 }
@@ -91,7 +91,11 @@ export function packParcel(
  * Adjusts the stock when a parcel uses another location than the one that the order took its units from. `sign` is -1
  * when the parcel leaves, and 1 when it comes back.
  */
-export function displaceParcel(transaction: Transaction, { moved, location }: Parcel, sign: 1 | -1): void {
+export function recordParcelAtOtherLocation(
+  transaction: Transaction,
+  { moved, location }: Parcel,
+  sign: 1 | -1,
+): void {
   if (location === undefined) return;
   for (const { id, quantity, location: booked = defaultLocation } of moved)
     displaceUnits(transaction, itemWithId(transaction.market, id), sign * quantity, booked, location);
@@ -110,7 +114,11 @@ export function restockAtParcelOrigin(
     const shipped = units[line]?.fulfilled ?? [];
     for (const range of splitUnits(shipped, countUnits(shipped) - quantity)[1]) {
       const parcel = parcels.find(({ id }) => id === range.fulfillment);
-      displaceParcel(transaction, { ...parcel, moved: committedParts(state.order, line, [range]) }, 1);
+      recordParcelAtOtherLocation(
+        transaction,
+        { ...parcel, moved: committedParts(state.order, line, [range]) },
+        1,
+      );
     }
   }
 }

@@ -88,13 +88,13 @@ export const returnBody = {
 };
 export type ReturnRequest = RecordOf<typeof returnBody>;
 
-export const repeatsLine = (lines: ReturnRequest["lines"]): boolean =>
+export const hasDuplicateLine = (lines: ReturnRequest["lines"]): boolean =>
   new Set(lines.map(({ line }) => line)).size < lines.length;
 
 export function returnProblem({ lines, states }: ReturnRequest): string | undefined {
   if (states !== undefined && states.length !== lines.length)
     return "a return must have one state for each line";
-  return repeatsLine(lines) ? "a return lists the same line twice" : undefined;
+  return hasDuplicateLine(lines) ? "a return lists the same line twice" : undefined;
 }
 
 interface PlannedLine extends Pick<ReturnRow["lines"][number], "line" | "fulfilled" | "uncommitted"> {

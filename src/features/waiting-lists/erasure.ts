@@ -15,7 +15,7 @@ import { waitingListLimits, waitingListRules } from "./tables.ts";
  * after the erasure, so that the recorded releases do not name the customer. It releases at most `removalsPerCommand`
  * holds, and any others simply expire.
  */
-export const endErasedOffers: Policy<AnyCommand & { readonly customer: string }> = {
+export const releaseOffersOfErasedCustomer: Policy<AnyCommand & { readonly customer: string }> = {
   refusals: [],
   changes: [holdEnded],
   decide(transaction, request, decide) {

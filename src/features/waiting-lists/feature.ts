@@ -33,7 +33,7 @@ import { setOrderTexts } from "../orders/place-order.ts";
 import { termsRefusals } from "../orders/replies.ts";
 import { isReservedForSaleQueue } from "../waiting-room/gate.ts";
 import { checkWithheldUnits, itemsWithOffersDue, makeOffers } from "./offers.ts";
-import { offerPauseNotices, pauseQuery, pauseTable, setOffersCommand } from "./pause.ts";
+import { pausedOffersStatusMessages, pauseQuery, pauseTable, setOffersCommand } from "./pause.ts";
 import { entriesOfCustomer, findEntry, placeInWaitingList, waitingListQueries } from "./queries.ts";
 import { dropObsoleteEntries, isEvictable, removeEntries, removeEntry } from "./removal.ts";
 import {
@@ -212,7 +212,7 @@ export const waitingLists = {
   queries: [...waitingListQueries, pauseQuery],
   settings: waitingListSettings,
   tick: { changes: [waitingListLeft], affects: noItems, run: dropObsoleteEntries },
-  paused: offerPauseNotices,
+  paused: pausedOffersStatusMessages,
   gauges: {
     bazaar_waiting_list_entries: {
       help: "Number of entries in all waiting lists.",

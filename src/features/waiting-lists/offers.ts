@@ -21,12 +21,12 @@ import { checkBuyerUnitLimit } from "../access/buyer-rules.ts";
 import { countPurchases } from "../customers/purchases.ts";
 import { holdRules } from "../holds/requests.ts";
 import { storeHold } from "../holds/rules.ts";
-import { type HoldRow, holdSizeInLines, holdsTable, partialTick } from "../holds/tables.ts";
+import { extraTickPerHold, type HoldRow, holdSizeInLines, holdsTable } from "../holds/tables.ts";
 import type { TakenLine } from "../holds/taken-lines.ts";
 import { stagedPartsTable } from "../imports/tables.ts";
 import { checkAndAllocateLines, setOrderTexts, totalPriceOf } from "../orders/place-order.ts";
-import { isReservedForSaleQueue, withSaleMarks } from "../waiting-room/gate.ts";
-import { itemsOfSale, type SaleGoods } from "../waiting-room/stock.ts";
+import { isReservedForSaleQueue, withSaleIds } from "../waiting-room/gate.ts";
+import { itemsOfSale, type SaleItemsAndProducts } from "../waiting-room/stock.ts";
 import { areOffersPaused } from "./pause.ts";
 import { holdOffered } from "./replies.ts";
 import {
@@ -69,7 +69,7 @@ function entryGroupsWithinStock(market: Market, item: Item): readonly EntryGroup
  * Returns the order lines that a waiting-list entry would be offered now. If no offer is possible, returns "customer"
  * if the obstacle concerns only this entry's customer, or "anybody" if it concerns every entry for this quantity.
  */
-function linesFor(market: Market, row: EntryRow): readonly OrderLine[] | "customer" | "anybody" {
+function linesToOffer(market: Market, row: EntryRow): readonly OrderLine[] | "customer" | "anybody" {
   const { item: id, quantity, customer = "" } = row;
   if (availableUnits(market.items, itemWithId(market, id)) < quantity) return "anybody";
   if (row.isBuyer && isHidden(itemWithId(market, id))) return "customer";
@@ -101,7 +101,7 @@ function* fillableEntries(
     .sort((a, b) => byRank(b.row, a.row));
   for (let head = heads.pop(); head !== undefined; head = heads.pop()) {
     const { row, group } = head;
-    const lines = linesFor(market, row);
+    const lines = linesToOffer(market, row);
     if (lines === "anybody") continue;
     if (lines !== "customer") yield [row, lines];
     const next = group[countEntriesUpToRank(group, rankOf(row))];
@@ -152,7 +152,7 @@ export function makeOffers(transaction: Transaction, items: readonly Item[]): vo
       // were added to the customer's purchase counts.
       ...{ hold: row.hold, position: row.position, revision: { version: 1, position: market.position } },
       ...{ shape: "single", lines, totalMinor: totalPriceOf(lines), marks: { isOffer: true } },
-      ...{ at, tick: market.ticks, expires: ticks(market.ticks + row.ticks + partialTick) },
+      ...{ at, tick: market.ticks, expires: ticks(market.ticks + row.ticks + extraTickPerHold) },
     };
     if (waitingListRules.of(market).offersStoreEntries) {
       const { item, quantity, isBuyer } = row;
@@ -162,7 +162,7 @@ export function makeOffers(transaction: Transaction, items: readonly Item[]): vo
       };
     }
     setOrderTexts(hold, row);
-    storeHold(transaction, holdOffered, withSaleMarks(market, hold, [itemWithId(market, row.item)]));
+    storeHold(transaction, holdOffered, withSaleIds(market, hold, [itemWithId(market, row.item)]));
     if (--left === 0) return;
   }
 }
@@ -229,7 +229,7 @@ export function checkWithheldUnits(
  * Returns an upper bound on how many of a sale's free units the waiting lists would take, if the buyers in the sale's
  * queue did not have priority.
  */
-export function unitsWantedByWaitingLists(market: Market, sale: SaleGoods): number {
+export function unitsWantedByWaitingLists(market: Market, sale: SaleItemsAndProducts): number {
   const { byItem } = indexOf(market, waitingListTable);
   if (byItem.size === 0) return 0;
   const stocks = new Set(

@@ -78,7 +78,7 @@ export const pauseQuery = query({
   run: (market) => rowsOf(market, pauseTable).all(),
 });
 
-export const offerPauseNotices = (market: Market) =>
+export const pausedOffersStatusMessages = (market: Market) =>
   rowsOf(market, pauseTable)
     .all()
     .map(({ at }) => ({

@@ -6,11 +6,11 @@ import type { Policy, StockReleaseHandler } from "../../market/core/policy.ts";
 import type { WriteSet } from "../../market/core/write-set.ts";
 import { indexOf, rowsOf } from "../../market/state/market.ts";
 import { stockRefusals } from "../../market/stock/stock-refusals.ts";
-import type { RetakeCheck } from "../holds/payments.ts";
+import type { LatePaymentCheck } from "../holds/payments.ts";
 import type { keepRefund } from "../holds/refunds.ts";
 import type { extensionBody } from "../holds/requests.ts";
-import { holdsTable, partialTick } from "../holds/tables.ts";
-import { policiesForTakenUnits } from "../holds/taken-lines.ts";
+import { extraTickPerHold, holdsTable } from "../holds/tables.ts";
+import { policiesFromUnitsCheck } from "../holds/taken-lines.ts";
 import { isReservedForSaleQueue } from "../waiting-room/gate.ts";
 import { checkWithheldUnits, makeOffers, waitlistedItemsUsing } from "./offers.ts";
 import { removeEntry } from "./removal.ts";
@@ -25,7 +25,7 @@ export const {
   making: waitingListPriority,
   changing: waitingListPriorityOnChange,
   exchanging: waitingListPriorityOnExchange,
-} = policiesForTakenUnits<(typeof stockRefusals)[0]>({
+} = policiesFromUnitsCheck<(typeof stockRefusals)[0]>({
   refusals: [stockRefusals[0]],
   applies: (market) => indexOf(market, waitingListTable).byItem.size > 0,
   decide: ({ market }, { lines, exchange }, decide) =>
@@ -37,7 +37,7 @@ export const {
  * Prevents a late payment (one whose hold has ended) from taking units that a waiting list could get. This applies even
  * during a sale, because a late payment has no place in the sale's queue.
  */
-export const waitingListsFirst: RetakeCheck = (market, lines) =>
+export const checkLatePaymentAgainstWaitingLists: LatePaymentCheck = (market, lines) =>
   checkWithheldUnits(market, lines, () => true);
 
 /**
@@ -57,12 +57,12 @@ export const dropRefundedEntry: Policy<ValueOf<typeof keepRefund>> = {
 };
 
 /** Prevents a buyer from extending a hold that was offered from a waiting list, because other customers are waiting. */
-export const offerDeadline: Policy<AnyCommand & RecordOf<typeof extensionBody>> = {
+export const noOfferExtensionPolicy: Policy<AnyCommand & RecordOf<typeof extensionBody>> = {
   refusals: [],
   decide({ market, actor }, request, decide) {
     const hold = actor?.buyer === undefined ? undefined : indexOf(market, holdsTable).find(request.hold);
     return decide(
-      hold?.marks?.isOffer ? { ...request, ticksMax: hold.expires - hold.tick - partialTick } : request,
+      hold?.marks?.isOffer ? { ...request, ticksMax: hold.expires - hold.tick - extraTickPerHold } : request,
     );
   },
 };
@@ -75,7 +75,7 @@ function affectsOffers(writeSet: WriteSet): void {
   const { market, forecast, items } = writeSet;
   forecast.shortestTimer = Math.min(
     forecast.shortestTimer,
-    indexOf(market, waitingListTable).shortestOfferTicks + partialTick,
+    indexOf(market, waitingListTable).shortestOfferTicks + extraTickPerHold,
   );
   if (items.size > 0 && writeSet.isPending("relinks")) writeSet.all = true;
   if (!writeSet.all)

@@ -56,7 +56,7 @@ export function dropObsoleteEntries(transaction: Transaction): void {
 }
 
 /** Subtracts the units of a new order from its customer's waiting-list entries for the same items. */
-export const endBoughtEntries = {
+export const reduceEntriesOnPurchase = {
   refusals: [],
   changes: [waitingListLeft, waitingListChanged],
   decide(transaction, request, decide) {

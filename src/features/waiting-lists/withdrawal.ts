@@ -10,7 +10,7 @@ import { putRow, recordChange, type Transaction } from "../../market/state/trans
 import type { Mutable } from "../../market/tables/rows.ts";
 import { holdRequestLimits } from "../holds/requests.ts";
 import type { ReleaseOptions } from "../holds/rules.ts";
-import { type HoldRow, partialTick } from "../holds/tables.ts";
+import { extraTickPerHold, type HoldRow } from "../holds/tables.ts";
 import { setOrderTexts } from "../orders/place-order.ts";
 import { areOffersPaused } from "./pause.ts";
 import { entriesOfCustomer } from "./queries.ts";
@@ -18,9 +18,9 @@ import { waitingListJoined } from "./replies.ts";
 import { type EntryRow, waitingListLimits, waitingListTable } from "./tables.ts";
 
 /** Reconstructs the waiting-list entry of an offer that was made under rules version 8, which did not store it. */
-function inferredEntry({ position, at, lines, expires, tick }: HoldRow) {
+function reconstructWaitingListEntry({ position, at, lines, expires, tick }: HoldRow) {
   const { id, quantity } = present(lines[0], "an offer's line");
-  const ticks = Math.min(expires - tick - partialTick, holdRequestLimits.ticksMax);
+  const ticks = Math.min(expires - tick - extraTickPerHold, holdRequestLimits.ticksMax);
   return {
     rank: position,
     at,
@@ -34,7 +34,7 @@ function inferredEntry({ position, at, lines, expires, tick }: HoldRow) {
 function returnToWaitingList(transaction: Transaction, offer: HoldRow): void {
   const { market } = transaction;
   const { customer, hold } = offer;
-  const former = offer.marks?.entry ?? inferredEntry(offer);
+  const former = offer.marks?.entry ?? reconstructWaitingListEntry(offer);
   if (customer === undefined || entriesOfCustomer(market, customer).some(({ item }) => item === former.item))
     return;
   const { name } = itemWithId(market, former.item);

@@ -5,11 +5,11 @@
 import { type Admission, arrivalMax, lotBits } from "../orders/admission.ts";
 
 /** How many high bits of the lottery number go into a buyer's rank. Buyers of equal rank are admitted together. */
-export const rankedBits = 28;
-export const lotDigits = lotBits / 4;
+export const lotteryBitsInRank = 28;
+export const lotteryHexDigits = lotBits / 4;
 
 export const rankOf = ({ arrival, lot }: Pick<Admission, "arrival" | "lot">): number =>
-  arrival * 2 ** rankedBits + Math.floor(lot / 2 ** (lotBits - rankedBits));
+  arrival * 2 ** lotteryBitsInRank + Math.floor(lot / 2 ** (lotBits - lotteryBitsInRank));
 
 /** How far a front-end's estimate of the market's time may lag behind. */
 export const clockLagMs = 2_000;
@@ -23,4 +23,4 @@ export const arrivalAt = (time: number, opensAt: number): number =>
  * later, has a rank of at least `rank`.
  */
 export const firstArrivalFromRank = (rank: number): number =>
-  Math.min(arrivalMax, Math.ceil(rank / 2 ** rankedBits));
+  Math.min(arrivalMax, Math.ceil(rank / 2 ** lotteryBitsInRank));

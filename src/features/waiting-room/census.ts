@@ -5,7 +5,7 @@
  */
 import { firstIndexWhere } from "../../lib/binary-search.ts";
 import { boolean, type Described, integer, list, record, varint } from "../../lib/codec.ts";
-import { rankedBits } from "./admission.ts";
+import { lotteryBitsInRank } from "./admission.ts";
 
 /**
  * The maximum number of ranks (places in the queue) that a front-end's report lists for admitted buyers, for waiting
@@ -39,7 +39,7 @@ export const countBelow = (ranks: readonly number[], rank: number): number =>
 function sampleRanks(waiting: readonly number[], level: number): Pick<Census, "sample" | "level"> {
   const mask = (1 << level) - 1;
   const sample = waiting.filter((rank) => (rank & mask) === 0);
-  return sample.length > listedRanksMax.sample && level < rankedBits
+  return sample.length > listedRanksMax.sample && level < lotteryBitsInRank
     ? sampleRanks(sample, level + 1)
     : { sample: sortedAscending(sample).slice(0, listedRanksMax.sample), level };
 }
@@ -69,7 +69,7 @@ export function nextRankSelection(last: Census, threshold: number): RankSelectio
  * queue, in any order, and may be limited to a `RankSelection`. Buyers with a rank below `threshold` are already
  * admitted.
  */
-export function takeCensus(
+export function buildCensus(
   ranks: readonly number[],
   threshold: number,
   { bound, level }: RankSelection = allRanks,
@@ -96,7 +96,7 @@ export function mergeCensuses(parts: readonly Census[], from: number, threshold:
   const union = (of: (part: Census) => readonly number[], matches: (rank: number) => boolean): number[] => [
     ...new Set(parts.flatMap(of).filter(matches)),
   ];
-  const near = takeCensus(
+  const near = buildCensus(
     union(
       ({ near }) => near,
       (rank) => rank >= from && (rank <= end || rank < threshold),

@@ -27,7 +27,7 @@ import { itemName } from "../../market/values/field-codecs.ts";
 import { foldName } from "../../market/values/names.ts";
 import { unknownLinesWork, workPerTurn } from "../../market/values/work.ts";
 import { correctionsSince, integritySince, salesSince } from "../../market/versions.ts";
-import { partialTick } from "../holds/tables.ts";
+import { extraTickPerHold } from "../holds/tables.ts";
 import { itemDefaultsOf } from "../items/item-defaults.ts";
 import { unknownProduct } from "../items/products.ts";
 import { barrierRules, lowestBlockedRank, withBarriers } from "./barriers.ts";
@@ -239,7 +239,7 @@ const rescheduleCommand = command({
   describe: ({ name, opensAt }) => `open sale ${name} at ${opensAt}`,
 });
 
-const changePacingCommand = command({
+const changeAdmissionPacingCommand = command({
   ...commandDefaults,
   kind: "pace-sale",
   code: 235,
@@ -290,7 +290,7 @@ const admitCommand = (unitsAwaited: WaitingListDemand) =>
         const isAdmitting = sale.state === "running" && market.time >= sale.opensAt;
         const rises =
           isAdmitting && below > admissionThresholdOf(sale) && below <= lowestBlockedRank(sale, market.ticks);
-        const expires = ticks(market.ticks + sale.admissionSeconds + partialTick);
+        const expires = ticks(market.ticks + sale.admissionSeconds + extraTickPerHold);
         // Buyers are admitted in waves, each of which expires. Drop the expired waves except the last, which shows up
         // to which place in the queue buyers have missed their turn.
         const first = Math.max(
@@ -337,7 +337,7 @@ export const waitingRoom = (unitsAwaited: WaitingListDemand) =>
       admitCommand(unitsAwaited),
       rescheduleCommand,
       issueAdmission,
-      changePacingCommand,
+      changeAdmissionPacingCommand,
     ],
     queries: saleQueries,
     subcommands: saleSubcommands,

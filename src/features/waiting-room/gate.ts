@@ -12,7 +12,12 @@ import { isSameCustomer } from "../../market/values/customer-key.ts";
 import { apiKeysTable } from "../access/tables.ts";
 import { holdRules } from "../holds/requests.ts";
 import { type HoldRow, holdsTable } from "../holds/tables.ts";
-import { policiesForTakenUnits, type TakenLine, takenLines, type UnitsToTake } from "../holds/taken-lines.ts";
+import {
+  policiesFromUnitsCheck,
+  type TakenLine,
+  takenLines,
+  type UnitsToTake,
+} from "../holds/taken-lines.ts";
 import type { Admission } from "../orders/admission.ts";
 import { arrivalAt, clockLagMs, rankOf } from "./admission.ts";
 import { isPresaleAdmission, issuedAdmissionsTable } from "./presale.ts";
@@ -35,7 +40,7 @@ const notAdmitted = refusal(
   ({ sale, why }) => `${sale}, ${why}`,
 );
 
-const admissionLimit = refusal(
+const admissionLimitRefusal = refusal(
   "admission-limit",
   234,
   { sale: publicSaleFields.name, ...quantityRefusalFields },
@@ -57,7 +62,7 @@ export function isReservedForSaleQueue(market: Market, item: Item): boolean {
  * Returns the hold with more ids in `marks.sales`: those of the sales that include any of the `taken` items.
  * late-payments.ts reads these ids.
  */
-export function withSaleMarks(market: Market, hold: HoldRow, taken: readonly Item[]): HoldRow {
+export function withSaleIds(market: Market, hold: HoldRow, taken: readonly Item[]): HoldRow {
   const added = taken.flatMap((item) => salesCoveringItem(market, item)).map(({ id }) => id);
   if (added.length === 0 || !holdRules.of(market).retakesOnlyAsHeld) return hold;
   const kept = hold.marks?.sales?.filter((id) => rowsOf(market, salesTable).get(id) !== undefined) ?? [];
@@ -65,13 +70,13 @@ export function withSaleMarks(market: Market, hold: HoldRow, taken: readonly Ite
 }
 
 /** If the command has created or changed a hold, stores in that hold the ids of the sales whose items it reserves. */
-function storeSaleMarks<Decision extends object>(
+function storeSaleIdsInHold<Decision extends object>(
   transaction: Transaction,
   { lines }: UnitsToTake,
   decision: Decision,
 ): Decision {
   if (!("hold" in decision)) return decision;
-  const marked = withSaleMarks(
+  const marked = withSaleIds(
     transaction.market,
     decision.hold as HoldRow,
     lines.map(({ item }) => item),
@@ -161,12 +166,12 @@ export const {
   making: saleAdmission,
   changing: saleAdmissionOnChange,
   exchanging: saleAdmissionOnExchange,
-} = policiesForTakenUnits<typeof notAdmitted | typeof admissionLimit | typeof outOfRange>({
-  refusals: [notAdmitted, admissionLimit, outOfRange],
+} = policiesFromUnitsCheck<typeof notAdmitted | typeof admissionLimitRefusal | typeof outOfRange>({
+  refusals: [notAdmitted, admissionLimitRefusal, outOfRange],
   applies: (market) => indexOf(market, salesTable).byName.size > 0,
   decide(transaction, taking, decide) {
     const { market } = transaction;
-    if (isAdministrator(transaction)) return storeSaleMarks(transaction, taking, decide());
+    if (isAdministrator(transaction)) return storeSaleIdsInHold(transaction, taking, decide());
     let spent: SaleRow | undefined;
     for (const sale of new Set(taking.lines.flatMap(({ item }) => salesCoveringItem(market, item)))) {
       const requested = netSaleUnitsRequested(market, sale, taking);
@@ -185,7 +190,7 @@ export const {
     if (spent === undefined || admission === undefined) return decide();
     if (rowsOf(market, usedAdmissionsTable).size >= saleLimits.uses)
       return { reason: "out-of-range", what: "the number of customers" };
-    const result = storeSaleMarks(transaction, taking, decide());
+    const result = storeSaleIdsInHold(transaction, taking, decide());
     if ("reason" in result) return result;
     const position = hold?.position ?? market.position;
     const issued =

@@ -3,7 +3,7 @@
  * take the sale's units again only if the sale had admitted the buyer to make that hold.
  */
 import { type Market, rowsOf } from "../../market/state/market.ts";
-import type { RetakeCheck } from "../holds/payments.ts";
+import type { LatePaymentCheck } from "../holds/payments.ts";
 import { holdRules } from "../holds/requests.ts";
 import type { HoldRow } from "../holds/tables.ts";
 import { salesCoveringItem } from "./gate.ts";
@@ -21,7 +21,7 @@ function wasHoldAdmitted(market: Market, sale: SaleRow, hold: HoldRow): boolean 
   return false;
 }
 
-export const newerQueuesFirst: RetakeCheck = (market, lines, hold) => {
+export const checkLatePaymentAgainstQueues: LatePaymentCheck = (market, lines, hold) => {
   if (!holdRules.of(market).retakesOnlyAsHeld) return undefined;
   const sales = lines.flatMap(({ item }) => salesCoveringItem(market, item));
   const passesQueue = [...new Set(sales)].some(

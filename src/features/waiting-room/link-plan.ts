@@ -63,7 +63,7 @@ const itemNameOf = (market: Market, key: ItemKey): string =>
   typeof key === "string" ? key : itemWithId(market, key).name;
 const linksOf = (market: Market, key: ItemKey) =>
   typeof key === "string" ? undefined : itemWithId(market, key).links;
-const purchaseRowsOfProduct = (market: Market, product: string): number =>
+const countPurchaseRowsOfProduct = (market: Market, product: string): number =>
   rowsOf(market, productPurchasesTable).groups.get(product)?.size ?? 0;
 const protectionRefusal = (market: Market, key: ItemKey, why: Refusal["why"], by: string): Refusal => ({
   reason: "item-protected",
@@ -139,7 +139,7 @@ function findRenames(before: LinkPlan, after: LinkPlan): Refusal | undefined {
       continue;
     renames.set(from, product.name);
     formerNames.set(to, from);
-    rows += rowsPerRename + variants.length + purchaseRowsOfProduct(market, from);
+    rows += rowsPerRename + variants.length + countPurchaseRowsOfProduct(market, from);
     if (rows > linkRules.of(market).renamedRowsMax)
       return protectionRefusal(market, item, "too-large", link?.name ?? from);
   }
@@ -202,7 +202,7 @@ function checkLeavingProduct(after: LinkPlan, { item, product, terms = {} }: Lin
   const isLooser = Object.entries(stricterTerms(next, limits)).some(
     ([name, value]) => next[name as keyof ItemTerms] !== value,
   );
-  const losesCounts = limits.maxPerCustomer !== undefined && purchaseRowsOfProduct(market, from) > 0;
+  const losesCounts = limits.maxPerCustomer !== undefined && countPurchaseRowsOfProduct(market, from) > 0;
   return isLooser || losesCounts ? protectionRefusal(market, item, "loses-terms", link.name) : undefined;
 }
 

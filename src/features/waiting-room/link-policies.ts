@@ -10,7 +10,7 @@ import { variantsOf } from "../../market/items/item-table.ts";
 import { indexOf, resolveItem, rowsOf } from "../../market/state/market.ts";
 import { putRow, type Transaction } from "../../market/state/transaction.ts";
 import { foldName } from "../../market/values/names.ts";
-import { policiesForTakenUnits } from "../holds/taken-lines.ts";
+import { policiesFromUnitsCheck } from "../holds/taken-lines.ts";
 import { dropImport } from "../imports/drop-import.ts";
 import { importInProgress, importLock } from "../imports/import-lock.ts";
 import { isStagedWithParts } from "../imports/rules.ts";
@@ -22,7 +22,7 @@ import { changeProduct, productChanged } from "../items/products.ts";
 import { itemProtected, planLinks, type Renames } from "./link-plan.ts";
 import { salesTable } from "./tables.ts";
 
-type ProtectionPolicy<Fields> = Policy<AnyCommand & Fields, typeof itemProtected>;
+type LinkCheckPolicy<Fields> = Policy<AnyCommand & Fields, typeof itemProtected>;
 
 function renameInSales(transaction: Transaction, renames: Renames): void {
   if (renames.size === 0) return;
@@ -38,7 +38,7 @@ function renameProducts(transaction: Transaction, renames: Renames): void {
   renameInSales(transaction, renames);
 }
 
-export const protectionOnAddition: ProtectionPolicy<{ readonly item: ItemDefinition }> = {
+export const linkCheckOnItemAddition: LinkCheckPolicy<{ readonly item: ItemDefinition }> = {
   refusals: [itemProtected],
   decide({ market }, command, decide) {
     const plan = planLinks(market, [linksOfAddition(command.item)]);
@@ -46,7 +46,7 @@ export const protectionOnAddition: ProtectionPolicy<{ readonly item: ItemDefinit
   },
 };
 
-export const protectionOnEdit: ProtectionPolicy<EditRequest> = {
+export const linkCheckOnItemEdit: LinkCheckPolicy<EditRequest> = {
   refusals: [itemProtected],
   changes: [productChanged],
   decide(transaction, command, decide) {
@@ -61,32 +61,33 @@ export const protectionOnEdit: ProtectionPolicy<EditRequest> = {
   },
 };
 
-export const protectionOnRename: ProtectionPolicy<{ readonly product: string; readonly name?: string }> = {
-  refusals: [itemProtected],
-  decide(transaction, command, decide) {
-    const { market } = transaction;
-    const { product, name } = command;
-    if (name === undefined) return decide(command);
-    // If a product already has the new name, there are no moved variants to check. Either only the name's case changes,
-    // or the rename will be refused.
-    const moved = market.variants.has(foldName(name)) ? [] : variantsOf(market, product);
-    const plan = planLinks(
-      market,
-      moved.map(({ id }) => ({ item: id, product: { name } })),
-    );
-    if ("reason" in plan) return plan;
-    const result = decide(command);
-    if (!("reason" in result)) renameInSales(transaction, new Map([[foldName(product), name]]));
-    return result;
-  },
-};
+export const linkCheckOnProductRename: LinkCheckPolicy<{ readonly product: string; readonly name?: string }> =
+  {
+    refusals: [itemProtected],
+    decide(transaction, command, decide) {
+      const { market } = transaction;
+      const { product, name } = command;
+      if (name === undefined) return decide(command);
+      // If a product already has the new name, there are no moved variants to check. Either only the name's case changes,
+      // or the rename will be refused.
+      const moved = market.variants.has(foldName(name)) ? [] : variantsOf(market, product);
+      const plan = planLinks(
+        market,
+        moved.map(({ id }) => ({ item: id, product: { name } })),
+      );
+      if ("reason" in plan) return plan;
+      const result = decide(command);
+      if (!("reason" in result)) renameInSales(transaction, new Map([[foldName(product), name]]));
+      return result;
+    },
+  };
 
 /**
  * When an import is committed, checks that its edits of products and bundles free no item from its sale, purchase
  * limits or shared stock. If the check fails, the uploaded rows are discarded. Products are also renamed at the commit,
  * because a product's variants may be spread over several uploaded parts.
  */
-export const protectionOnImport: ProtectionPolicy<{ readonly import: Hash128; readonly parts: number }> = {
+export const linkCheckOnImport: LinkCheckPolicy<{ readonly import: Hash128; readonly parts: number }> = {
   refusals: [itemProtected],
   changes: [productChanged],
   decide(transaction, command, decide) {
@@ -122,7 +123,7 @@ export const importLockOnSale: typeof importLock = {
  * Refuses a hold on an item that a running import is about to turn into a bundle, or whose components the import is
  * about to change.
  */
-export const { making: pendingQuotas, changing: pendingQuotasOnChange } = policiesForTakenUnits<
+export const { making: pendingQuotas, changing: pendingQuotasOnChange } = policiesFromUnitsCheck<
   typeof importInProgress
 >({
   refusals: [importInProgress],

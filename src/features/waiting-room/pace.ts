@@ -27,7 +27,7 @@ import {
 /** Maximum number of "shoppers": admitted buyers who have not yet bought or held anything. */
 const shoppersMax = 5_000;
 /** Smooths the estimated conversion rate, by assuming this many additional admitted buyers who all bought. */
-const assumedBuyers = 5;
+const conversionSmoothingBuyers = 5;
 /** A front-end's report of waiting buyers counts as fresh for this many ticks. Front-ends report twice per tick. */
 const reportFreshTicks = 2;
 
@@ -55,7 +55,7 @@ export const admissionStep = extendedRecord(
 type AdmissionStep = Described<typeof admissionStep>;
 
 /** What the leader tracks about one sale in order to decide how many buyers to admit. Times are in ticks. */
-interface PacingState {
+interface AdmissionRateState {
   /** Each front-end's latest report of its waiting buyers, keyed by the front-end's id. */
   readonly reports: Map<number, { readonly tick: number; readonly census: Census }>;
   /**
@@ -79,13 +79,13 @@ interface PacingState {
 }
 
 /** Creates the empty map from sale ids to what the leader tracks for admitting each sale's buyers. */
-const newPacingStates = (): Map<number, PacingState> => new Map();
+const newAdmissionRateStates = (): Map<number, AdmissionRateState> => new Map();
 
-function pacingStateOf(market: Market, sale: SaleRow): PacingState {
-  const watches = localDataOf(market, newPacingStates);
+function admissionRateStateOf(market: Market, sale: SaleRow): AdmissionRateState {
+  const watches = localDataOf(market, newAdmissionRateStates);
   const { ticks } = market;
   const since = { ledSince: ticks, reportedSince: ticks, lastStep: ticks, idleSince: ticks };
-  const watch: PacingState = watches.get(sale.id) ?? {
+  const watch: AdmissionRateState = watches.get(sale.id) ?? {
     reports: new Map(),
     queue: undefined,
     taken: 0,
@@ -98,7 +98,7 @@ function pacingStateOf(market: Market, sale: SaleRow): PacingState {
 }
 
 export function recordCensusReport(market: Market, sale: SaleRow, frontend: number, census: Census): void {
-  const watch = pacingStateOf(market, sale);
+  const watch = admissionRateStateOf(market, sale);
   if (watch.reports.size >= saleLimits.frontends && !watch.reports.has(frontend)) return;
   watch.reports.set(frontend, { tick: market.ticks, census });
   if (!census.isCut) watch.queue = undefined;
@@ -108,7 +108,7 @@ export function recordCensusReport(market: Market, sale: SaleRow, frontend: numb
  * Merges the front-ends' latest reports of polling buyers into one list (a census), leaving out places in the queue
  * before `from`.
  */
-function mergedCensusOf({ reports }: PacingState, sale: SaleRow, from: number): Census {
+function mergedCensusOf({ reports }: AdmissionRateState, sale: SaleRow, from: number): Census {
   return mergeCensuses(
     Array.from(reports.values(), ({ census }) => census),
     from,
@@ -117,7 +117,7 @@ function mergedCensusOf({ reports }: PacingState, sale: SaleRow, from: number): 
 }
 
 export function waitingCensusOf(market: Market, sale: SaleRow): Census {
-  const watch = pacingStateOf(market, sale);
+  const watch = admissionRateStateOf(market, sale);
   watch.queue ??= mergedCensusOf(watch, sale, admissionThresholdOf(sale));
   return watch.queue;
 }
@@ -130,13 +130,19 @@ export function waitingCensusOf(market: Market, sale: SaleRow): Census {
  * - Nobody has taken a unit for a whole admission period, as when only a rare size is left. The number then keeps
  *   doubling.
  */
-function targetShopperCount(market: Market, sale: SaleRow, watch: PacingState, shoppers: number): number {
+function targetShopperCount(
+  market: Market,
+  sale: SaleRow,
+  watch: AdmissionRateState,
+  shoppers: number,
+): number {
   const { buyers, admitted, opensAt, admissionSeconds } = toPublicSale(market, sale);
   const available = unitsOnSale(market, sale);
   const taken = indexOf(market, usedAdmissionsTable).bySale.get(sale.id)?.units ?? 0;
   if (available === 0 || taken !== watch.taken) Object.assign(watch, { idleSince: market.ticks, taken });
   if (available === 0) return 0;
-  const perPurchase = (admitted - shoppers + assumedBuyers) / (buyers + assumedBuyers);
+  const perPurchase =
+    (admitted - shoppers + conversionSmoothingBuyers) / (buyers + conversionSmoothingBuyers);
   const learned = Math.min(perPurchase, 1 + (market.time - opensAt) / 1_000 / admissionSeconds);
   const idle = 2 ** Math.floor((2 * (market.ticks - watch.idleSince)) / admissionSeconds - 1);
   const fitting = Math.max(1, buyers === 0 ? available : (available * buyers) / taken);
@@ -171,7 +177,7 @@ function nextAdmissionStep(
   unitsAwaited: WaitingListDemand,
 ): AdmissionStep | undefined {
   const { ticks, time } = market;
-  const watch = pacingStateOf(market, sale);
+  const watch = admissionRateStateOf(market, sale);
   const reports = [...watch.reports];
   const hasFreshReport = reports.some(([, { tick }]) => ticks - tick <= reportFreshTicks);
   if (ticks - watch.lastStep > reportFreshTicks)
@@ -241,7 +247,7 @@ export function nextAdmissionSteps(
   market: Market,
   unitsAwaited: WaitingListDemand,
 ): readonly AdmissionStep[] {
-  const watches = localDataOf(market, newPacingStates);
+  const watches = localDataOf(market, newAdmissionRateStates);
   const running = [...indexOf(market, salesTable).byName.values()];
   for (const id of watches.keys()) if (!running.some((sale) => sale.id === id)) watches.delete(id);
   return running.flatMap((sale) => nextAdmissionStep(market, sale, unitsAwaited) ?? []);

@@ -12,7 +12,7 @@ import { type TableIndex, table } from "../../market/tables/table.ts";
 import { commandPosition } from "../../market/values/field-codecs.ts";
 import { unknownLinesWork } from "../../market/values/work.ts";
 import { integritySince } from "../../market/versions.ts";
-import { partialTick } from "../holds/tables.ts";
+import { extraTickPerHold } from "../holds/tables.ts";
 import { type Admission, arrivalMax, lotBits } from "../orders/admission.ts";
 import { saleChangeRefusals } from "./replies.ts";
 import { findSale, isPaused, publicSaleFields, type SaleRow, saleLimits, salesTable } from "./tables.ts";
@@ -119,7 +119,7 @@ export const issueAdmission = command({
     putRow(transaction, issuedAdmissionsTable, {
       sale: sale.id,
       lot,
-      expires: market.ticks + sale.admissionSeconds + partialTick,
+      expires: market.ticks + sale.admissionSeconds + extraTickPerHold,
     });
     const isRenewal = last !== undefined && last.position === undefined;
     if (!isRenewal) putRow(transaction, salesTable, { ...sale, issued: sale.issued + 1 });

@@ -6,7 +6,7 @@ import { itemWithId, type Market, rowsOf } from "../../market/state/market.ts";
 import { commandPosition } from "../../market/values/field-codecs.ts";
 import { census, countWaitingAhead } from "./census.ts";
 import { recordCensusReport, waitingCensusOf } from "./pace.ts";
-import { type SaleGoods, saleStockOf } from "./stock.ts";
+import { type SaleItemsAndProducts, saleStockOf } from "./stock.ts";
 import {
   admissionThresholdOf,
   findSale,
@@ -39,7 +39,7 @@ export const saleView = record("a sale's state", {
 });
 export type SaleView = Described<typeof saleView>;
 
-function visibleGoods(market: Market, sale: SaleGoods): Pick<SaleView, "visible"> {
+function visibleGoods(market: Market, sale: SaleItemsAndProducts): Pick<SaleView, "visible"> {
   const items = sale.items.filter(({ id }) => !isHidden(itemWithId(market, id)));
   const products = sale.products.filter((name) => {
     const variants = variantsOf(market, name);

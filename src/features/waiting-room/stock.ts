@@ -8,9 +8,9 @@ import { holdsTable } from "../holds/tables.ts";
 import { countSaleUnits, lineForItem } from "./sale-units.ts";
 import type { SaleRow } from "./tables.ts";
 
-export type SaleGoods = Pick<SaleRow, "items" | "products">;
+export type SaleItemsAndProducts = Pick<SaleRow, "items" | "products">;
 
-export function itemsOfSale(market: Market, { items, products }: SaleGoods): readonly Item[] {
+export function itemsOfSale(market: Market, { items, products }: SaleItemsAndProducts): readonly Item[] {
   const variants = products.flatMap((name) => variantsOf(market, name));
   return [...new Set([...items.map(({ id }) => itemWithId(market, id)), ...variants])];
 }
@@ -19,7 +19,7 @@ export function itemsOfSale(market: Market, { items, products }: SaleGoods): rea
  * Returns the items that need the sale's ticket: its own items and the bundles that contain them, in no particular
  * order.
  */
-export function itemsNeedingTicket(market: Market, sale: SaleGoods): readonly Item[] {
+export function itemsNeedingTicket(market: Market, sale: SaleItemsAndProducts): readonly Item[] {
   const ids = new Set(itemsOfSale(market, sale).flatMap(({ id }) => [id, ...(market.users.get(id) ?? [])]));
   return Array.from(ids, (id) => itemWithId(market, id));
 }
@@ -32,7 +32,7 @@ export function itemsNeedingTicket(market: Market, sale: SaleGoods): readonly It
  */
 function itemsCountedAsStock(
   market: Market,
-  sale: SaleGoods,
+  sale: SaleItemsAndProducts,
   isSold: (item: Item) => boolean,
 ): readonly Item[] {
   const shared = ({ links }: Item): number => links?.uses?.reduce((sum, { units }) => sum + units, 0) ?? 0;
@@ -76,7 +76,7 @@ const unsoldUnits = (market: Market, { id, quantity, held }: Item): number =>
   quantity + held - (indexOf(market, holdsTable).offeredUnits.get(id) ?? 0);
 
 /** Returns the sale's items and bundles that are on sale now, or will be at a later date. */
-export const currentAndUpcomingItems = (market: Market, sale: SaleGoods): readonly Item[] =>
+export const currentAndUpcomingItems = (market: Market, sale: SaleItemsAndProducts): readonly Item[] =>
   itemsCountedAsStock(market, sale, (item) => {
     const { availableFrom = 0 } = effectiveTerms(market.items, item);
     return isOnSale(market.items, item, Math.max(market.time, availableFrom));
@@ -121,7 +121,7 @@ export function unitsOnSale(market: Market, sale: SaleRow): number {
 /** Returns a sale's free and held units, including those of items that go on sale later. */
 export function saleStockOf(
   market: Market,
-  sale: SaleGoods,
+  sale: SaleItemsAndProducts,
 ): { readonly available: number; readonly held: number } {
   const items = currentAndUpcomingItems(market, sale);
   const available = countBuyableUnits(market, items, freeUnits);
@@ -133,4 +133,4 @@ export function saleStockOf(
  * A function that counts how many of a sale's free units would be offered to waiting lists, if the sale's queue did not
  * have priority over them.
  */
-export type WaitingListDemand = (market: Market, sale: SaleGoods) => number;
+export type WaitingListDemand = (market: Market, sale: SaleItemsAndProducts) => number;

@@ -3,7 +3,7 @@ import { usageFailure } from "../../lib/command-line/command-failure.ts";
 import { choice, integer, quoteForMessage, text, texts } from "../../lib/command-line/flags.ts";
 import { data, json, type Subcommand } from "../../lib/command-line/subcommand.ts";
 import { isoTimeAdvice, parseIsoTime } from "../../lib/iso-time.ts";
-import { pacings, saleLimits } from "./tables.ts";
+import { admissionPacingModes, saleLimits } from "./tables.ts";
 
 export const saleSubcommands = {
   sale: {
@@ -30,7 +30,7 @@ export const saleSubcommands = {
         "for `create`: how many units one admission can take; this many are reserved for each admitted buyer",
       ),
       pacing: choice(
-        pacings,
+        admissionPacingModes,
         "for `create` and `pace`: admit as many buyers as the scarcest item can serve, or all items together",
       ),
       data,

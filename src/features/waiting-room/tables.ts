@@ -82,8 +82,8 @@ export const publicSaleFields = {
 
 export const unitsPerBuyer = integer(1, saleLimits.unitsPerBuyerMax, "a number of units");
 
-export const pacings = ["scarcest", "total"] as const;
-export const pacing = choice(pacings);
+export const admissionPacingModes = ["scarcest", "total"] as const;
+export const pacing = choice(admissionPacingModes);
 
 const optionalSaleFields = {
   /**
@@ -143,7 +143,7 @@ export const frontendSaleRow = extendedRecord(record("a sale", frontendSaleField
 });
 
 /** From this rules version on, a sale that a restore has paused is stored as `suspended`. Clients see `paused`. */
-const suspendedSince = 9;
+const minRulesForSuspendedState = 9;
 
 const saleRow = extendedRecord(
   record("a sale", {
@@ -234,7 +234,7 @@ export const salesTable = table({
     ...sale,
     // Pause a running sale after a restore, for two reasons: admissions that buyers used after the backup would be
     // valid again, and the operator may have ended the sale after the backup.
-    ...(sale.state === "running" && { state: rules < suspendedSince ? "paused" : "suspended" }),
+    ...(sale.state === "running" && { state: rules < minRulesForSuspendedState ? "paused" : "suspended" }),
     // A barrier is a promise to queued buyers that they will not be admitted before a certain tick. Promises made after
     // the backup are lost, but buyers may still rely on them. So admit nobody for the longest time that can be
     // promised.

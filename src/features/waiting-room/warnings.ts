@@ -42,7 +42,7 @@ function canStillBeSold(market: Market, item: Item): boolean {
   return !isRetired(item) && market.time < availableUntil;
 }
 
-function* pacingWarnings(market: Market, sale: SaleRow): Iterable<Warning> {
+function* admissionRateWarnings(market: Market, sale: SaleRow): Iterable<Warning> {
   const { name, unitsPerBuyer, pacing, admissionSeconds } = sale;
   if (unitsPerBuyer === undefined || pacing === "total") return;
   const scarcest = findScarcestItem(market, sale, currentAndUpcomingItems(market, sale));
@@ -63,7 +63,7 @@ function* saleWarnings(market: Market, sale: SaleRow): Iterable<Warning> {
   const items = itemsNeedingTicket(market, sale).filter((item) => canStillBeSold(market, item));
   const hidden = items.find(isHidden);
   if (hidden !== undefined) yield { kind: "hidden-item", name, item: hidden.name };
-  yield* pacingWarnings(market, sale);
+  yield* admissionRateWarnings(market, sale);
   const misfit = items.find((item) => {
     const units = countSaleUnits(market, sale, [lineForItem(item)]);
     const { maxPerOrder, maxPerCustomer } = effectiveTerms(market.items, item);

@@ -14,7 +14,7 @@ import { putRow, removeRows } from "../../market/state/transaction.ts";
 import { smallWork } from "../../market/values/work.ts";
 import { accessSince, journalSince } from "../../market/versions.ts";
 import { webhookEvents } from "./events.ts";
-import { overlapSeconds } from "./overlap.ts";
+import { secretOverlapSeconds } from "./overlap.ts";
 import { expireWebhookClaims, recordReport, webhookReport } from "./reports.ts";
 import { webhookSettings } from "./settings.ts";
 import { webhookSubcommands } from "./subcommands.ts";
@@ -112,7 +112,7 @@ const rotateCommand = command({
   body: {
     ...existingWebhookDefaults.body,
     overlapSeconds: checked(varint(), (seconds) =>
-      seconds > overlapSeconds.max ? "the overlap of a webhook's secrets is too long" : undefined,
+      seconds > secretOverlapSeconds.max ? "the overlap of a webhook's secrets is too long" : undefined,
     ),
   },
   replies: [webhookReply("webhook-rotated", 48)],
@@ -174,7 +174,7 @@ const webhooksQuery = query({
  * `newest` is the latest known state. Returns commands that repeat on `market` the webhook removals and secret
  * rotations that happened in between.
  */
-function carryOver(market: Market, newest: Market): readonly AnyCommand[] {
+function repeatRemovalsAndRotations(market: Market, newest: Market): readonly AnyCommand[] {
   return rowsOf(market, webhooksTable)
     .all()
     .flatMap((row) => {
@@ -196,7 +196,7 @@ export const webhooks = {
   settings: webhookSettings,
   events: webhookEvents,
   tick: { changes: [], affects: noItems, run: expireWebhookClaims },
-  rewind: { carryOver },
+  rewind: { carryOver: repeatRemovalsAndRotations },
   paused: (market) =>
     rowsOf(market, webhooksTable)
       .all(({ failure }) => failure?.error === stoppedByRestoreError)

@@ -1,7 +1,7 @@
 /** Declares the subcommand `webhook`. */
 import { integer } from "../../lib/command-line/flags.ts";
 import { data, json, type Subcommand } from "../../lib/command-line/subcommand.ts";
-import { overlapSeconds } from "./overlap.ts";
+import { secretOverlapSeconds } from "./overlap.ts";
 
 export const webhookSubcommands = {
   webhook: {
@@ -10,7 +10,7 @@ export const webhookSubcommands = {
     flags: {
       overlap: integer(
         "SECONDS",
-        [0, overlapSeconds.max],
+        [0, secretOverlapSeconds.max],
         "for `rotate`: for how long the previous secret also signs (default: a day)",
       ),
       data,

@@ -44,7 +44,7 @@ const frameHeaderBytes = 5;
 /** Writes up to this size are copied into a `Buffer`, which is cheap because Node takes small buffers from a pool. */
 const pooledWriteBytesMax = 2_048;
 /** The socket is paused when an injected network fault holds back more than this many received bytes. */
-const heldReceivedBytesMax = 8 * 1024 * 1024;
+const delayedReceivedBytesMax = 8 * 1024 * 1024;
 
 /** The queues that apply injected faults to a connection, one for each direction. */
 interface FaultQueues extends FaultyLink {
@@ -234,7 +234,7 @@ export class Connection {
     };
     const receive = (bytes: Buffer): void => {
       if (socket.destroyed) return;
-      if (socket.isPaused?.() && receiving.heldBytes <= heldReceivedBytesMax) socket.resume?.();
+      if (socket.isPaused?.() && receiving.heldBytes <= delayedReceivedBytesMax) socket.resume?.();
       this.#receive(bytes);
     };
     const receiving = new FaultQueue(fault.receiving, receive, linkFaults.random);
@@ -259,7 +259,7 @@ export class Connection {
 
   #receiveDelayed({ receiving }: FaultQueues, chunk: Buffer): void {
     receiving.push(chunk);
-    if (receiving.heldBytes > heldReceivedBytesMax) this.#socket.pause?.();
+    if (receiving.heldBytes > delayedReceivedBytesMax) this.#socket.pause?.();
   }
 
   /**

@@ -21,7 +21,7 @@ export interface LinkCut {
  * All traffic of the process `name` is delayed by `delayMs`. With probability `loss`, a chunk counts as lost, and is
  * delayed further by a retransmission timeout.
  */
-export interface LinkSlow {
+export interface LinkSlowdown {
   readonly name: string;
   readonly delayMs: number;
   readonly loss: number;
@@ -29,7 +29,7 @@ export interface LinkSlow {
 
 export interface LinkRules {
   readonly cuts: readonly LinkCut[];
-  readonly slows: readonly LinkSlow[];
+  readonly slows: readonly LinkSlowdown[];
 }
 
 export const noLinkRules: LinkRules = { cuts: [], slows: [] };

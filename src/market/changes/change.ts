@@ -76,7 +76,7 @@ interface ChangeBehaviour<T> {
 
 export interface ChangeKind<T = AnyChange> extends Member<T>, ChangeBehaviour<T> {}
 
-type Tagged<Kind, F> = Flat<{ readonly kind: Kind } & RecordOf<F>>;
+type ChangeOfKind<Kind, F> = Flat<{ readonly kind: Kind } & RecordOf<F>>;
 
 export function change<const Kind extends string, F extends AnyFields>(
   description: {
@@ -84,8 +84,8 @@ export function change<const Kind extends string, F extends AnyFields>(
     readonly code: number;
     readonly fields: F;
     readonly personal: NoInfer<keyof F> | undefined;
-  } & ChangeBehaviour<Tagged<Kind, F>>,
-): ChangeKind<Tagged<Kind, F>> {
+  } & ChangeBehaviour<ChangeOfKind<Kind, F>>,
+): ChangeKind<ChangeOfKind<Kind, F>> {
   const { kind, code, fields, ...behaviour } = description;
   return { ...(member("kind", kind, code, fields) as Member<never>), ...behaviour };
 }

@@ -45,7 +45,7 @@ export function* erasuresIn(journal: readonly JournalRow[]): Iterable<Erasure> {
     yield { orders, rows: new Set(holds), changes };
 }
 
-const personalTexts = new Set(["customer", "reference", "payment", "tracking", "metadata"]);
+const personalFieldNames = new Set(["customer", "reference", "payment", "tracking", "metadata"]);
 
 /**
  * Returns a copy of the row without its customer and reference. The personal texts inside an order's `details` and a
@@ -55,7 +55,7 @@ export function withoutCustomer<Row extends Omit<PersonalRow, "position">>(
   row: Row,
 ): Omit<Row, "customer" | "reference"> {
   const kept = Object.entries(row).flatMap(([name, value]): [string, unknown][] => {
-    if (personalTexts.has(name)) return [];
+    if (personalFieldNames.has(name)) return [];
     if ((name !== "details" && name !== "marks") || value === undefined) return [[name, value]];
     const { metadata: _, holdReference: __, ...rest } = value as unknown as Record<string, unknown>;
     return Object.keys(rest).length === 0 ? [] : [[name, rest]];

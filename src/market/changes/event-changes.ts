@@ -3,7 +3,7 @@
  * shown in the change feed.
  */
 import { eventFields, type OrderEvent, type RecordedEvent } from "../tables/order-events.ts";
-import { withCommitted } from "../tables/order-line.ts";
+import { withCommittedUnits } from "../tables/order-line.ts";
 import { metadataForApi } from "../values/metadata.ts";
 import { change, type JournalRow, type RenderedChange } from "./change.ts";
 import { fulfillmentForApi, refundForApi } from "./shown-order.ts";
@@ -17,7 +17,7 @@ export const orderFulfilled = change({
   code: 190,
   fields: eventFields.fulfilled,
   personal: "texts",
-  movements: ({ moved }) => withCommitted([], moved, -1),
+  movements: ({ moved }) => withCommittedUnits([], moved, -1),
   show: (event) => renderEvent("fulfillment", event.order, fulfillmentForApi(event)),
 });
 
@@ -26,7 +26,7 @@ export const fulfillmentCancelled = change({
   code: 191,
   fields: eventFields.undone,
   personal: undefined,
-  movements: ({ moved }) => withCommitted([], moved, 1),
+  movements: ({ moved }) => withCommittedUnits([], moved, 1),
   show: ({ order, id }) => renderEvent("fulfillment", order, { id }),
 });
 

@@ -70,7 +70,7 @@ export const amountsPaidPerLine = (order: PricedLines): readonly number[] =>
  * Returns how much was paid for `quantity` units of an order line. The line has `ordered` units and cost `share` in
  * total. `before` units were returned earlier, which matters for rounding.
  */
-export function shareOfUnits(share: number, ordered: number, before: number, quantity: number): number {
+export function amountPaidForUnits(share: number, ordered: number, before: number, quantity: number): number {
   const ofFirst = (units: number): number => Number((BigInt(share) * BigInt(units)) / BigInt(ordered));
   return ofFirst(before + quantity) - ofFirst(before);
 }

@@ -6,7 +6,7 @@ import { present } from "../../lib/assert.ts";
 import type { Adjustment } from "../tables/order-details.ts";
 import type { LineQuantities, OrderEvent, RefundTarget } from "../tables/order-events.ts";
 import type { OrderHistory, OrderRow, ReturnRow } from "../tables/rows.ts";
-import { amountsPaidPerLine, shareOfUnits, sum, sumOfAdjustments } from "./line-shares.ts";
+import { amountPaidForUnits, amountsPaidPerLine, sum, sumOfAdjustments } from "./line-shares.ts";
 
 type PricedOrder = Pick<OrderRow, "lines" | "totalMinor" | "details">;
 
@@ -96,7 +96,7 @@ export function defaultRefund(history: OrderHistory, lines: LineQuantities): num
   const refunds = lines.map(({ line, quantity }) => {
     const ordered = present(order.lines[line], "a returned line").quantity;
     const before = sum(earlier.get(line)?.map((each) => each.quantity) ?? []);
-    return shareOfUnits(shares[line] ?? 0, ordered, before, quantity);
+    return amountPaidForUnits(shares[line] ?? 0, ordered, before, quantity);
   });
   return Math.min(sum(refunds), refundableAmount(history));
 }

@@ -4,7 +4,7 @@ import { optional, varint } from "../../lib/codec.ts";
 import type { OrderNumber, Position } from "../../lib/units.ts";
 import type { StockMovement } from "../items/item-stock.ts";
 import { orderEvents } from "../tables/order-events.ts";
-import { lineMovements, type OrderLine, withCommitted } from "../tables/order-line.ts";
+import { lineMovements, type OrderLine, withCommittedUnits } from "../tables/order-line.ts";
 import type { OrderChanges, OrderRow, OrderState, ReturnRow } from "../tables/rows.ts";
 import { orderRow, returnedFields, returnRows } from "../tables/rows.ts";
 import type { JournalRow } from "./change.ts";
@@ -26,11 +26,11 @@ export function remainingUnits(
 type Positioned = { readonly position: Position };
 
 /** Extracts an order's cancellation, returns and events, omitting empty lists. */
-function changesOf({ cancellation, returns, events }: Required<OrderChanges>): OrderChanges {
+function withoutEmptyLists({ cancellation, returns, events }: Required<OrderChanges>): OrderChanges {
   return { cancellation, ...(returns.length > 0 && { returns }), ...(events.length > 0 && { events }) };
 }
 
-function withLaterRows<Row extends Positioned>(
+function appendNewerRows<Row extends Positioned>(
   known: readonly Row[] = [],
   later: readonly Row[],
 ): readonly Row[] {
@@ -46,10 +46,10 @@ export function withLaterChanges(
   if (cancellation === undefined && returns.length + events.length === 0) return state;
   return {
     order: state.order,
-    ...changesOf({
+    ...withoutEmptyLists({
       cancellation: state.cancellation ?? cancellation,
-      returns: withLaterRows(state.returns, returns),
-      events: withLaterRows(state.events, events),
+      returns: appendNewerRows(state.returns, returns),
+      events: appendNewerRows(state.events, events),
     }),
   };
 }
@@ -60,7 +60,7 @@ export function changesAsOf(changes: OrderChanges, asOf: Position | undefined): 
   const isLater = (row: Positioned | undefined): boolean =>
     asOf !== undefined && row !== undefined && row.position > asOf;
   if (!isLater(cancellation) && !returns?.some(isLater) && !events?.some(isLater)) return changes;
-  return changesOf({
+  return withoutEmptyLists({
     cancellation: isLater(cancellation) ? undefined : cancellation,
     returns: returns?.filter((row) => !isLater(row)) ?? [],
     events: events?.filter((row) => !isLater(row)) ?? [],
@@ -101,7 +101,7 @@ export function returnedMovements(
   restocked: boolean,
 ): readonly StockMovement[] {
   const { id, quantity, moved = restocked ? [{ id, quantity }] : [] } = line;
-  return withCommitted(
+  return withCommittedUnits(
     moved.map((units) => ({ ...units, held: 0 })),
     line.uncommitted ?? [],
     -1,
@@ -115,7 +115,7 @@ export const orderPlaced = change({
   fields: { order: orderRow },
   personal: "order",
   movements: ({ order }) =>
-    withCommitted(tradeMovements(order, order.lines, 1), remainingCommittedParts({ order }), 1),
+    withCommittedUnits(tradeMovements(order, order.lines, 1), remainingCommittedParts({ order }), 1),
   show({ order }, renderer, { orderFields }) {
     const shown = renderer.order({ order, cancellation: undefined });
     const details = orderFields === undefined ? shown : `${shown.slice(0, -1)},${orderFields}}`;
@@ -130,7 +130,7 @@ export const orderCancelled = change({
   fields: { order: orderRow, returns: optional(1, returnRows), events: optional(2, orderEvents) },
   personal: "order",
   movements: (cancelled) =>
-    withCommitted(
+    withCommittedUnits(
       tradeMovements(cancelled.order, remainingLines(cancelled.order, cancelled), -1),
       remainingCommittedParts(cancelled),
       -1,

@@ -8,7 +8,13 @@
  * The back office's browser code uses this file, so it must not import any binary codec.
  */
 import { present } from "../../lib/assert.ts";
-import { amountsPaidPerLine, type PricedLines, shareOfUnits, splitByWeight, sum } from "./line-shares.ts";
+import {
+  amountPaidForUnits,
+  amountsPaidPerLine,
+  type PricedLines,
+  splitByWeight,
+  sum,
+} from "./line-shares.ts";
 import type { RefundStep } from "./order-amounts.ts";
 import { type PaymentPart, paidAmounts, paymentParts, type Tax, taxesOf } from "./payment-parts.ts";
 
@@ -84,7 +90,7 @@ function takeFraction(part: PaymentPart, numerator: number, denominator: number)
   return deduct(part, part, (amount) => Number((2n * BigInt(amount) * times + by) / (2n * by)));
 }
 
-const withoutLimits = (parts: readonly PaymentPart[]): LimitsByPart =>
+const allowFullAmounts = (parts: readonly PaymentPart[]): LimitsByPart =>
   new Map(parts.map((part) => [part, part.paid]));
 
 /** Tracks how much of each part of a payment (lines, shipping and fees) has not been refunded yet. */
@@ -137,7 +143,7 @@ class UnrefundedBalance {
         this.#returnedUnitsPerLine[line] ?? 0,
       ];
       this.#returnedUnitsPerLine[line] = before + quantity;
-      values.set(part, shareOfUnits(this.#paidPerLine[line] ?? 0, ordered, before, quantity));
+      values.set(part, amountPaidForUnits(this.#paidPerLine[line] ?? 0, ordered, before, quantity));
       if (part.paid === 0) free.push(takeFraction(part, quantity, ordered - before));
     }
     this.#returnValues.set(refundId, values);
@@ -147,7 +153,7 @@ class UnrefundedBalance {
   #applyRefund({ refundMinor, of, line }: Step): RefundedPortion[] {
     const meant = this.#parts.filter(({ kind }, i) => i === (line ?? i) && kind === (of ?? kind));
     const owed = new Map(meant.map((part) => [part, this.#owedForReturns.get(part) ?? 0]));
-    const portions = this.#takeFromParts(refundMinor, [owed, withoutLimits(meant)]);
+    const portions = this.#takeFromParts(refundMinor, [owed, allowFullAmounts(meant)]);
     for (const { from, paid } of portions) this.#addOwed(from, -paid);
     return portions;
   }
@@ -172,7 +178,9 @@ class UnrefundedBalance {
     for (const group of [...preferred, ...(["shipping", "fee", "goods"] as const)]) {
       if (left === 0) break;
       const limits =
-        typeof group === "string" ? withoutLimits(this.#parts.filter(({ kind }) => kind === group)) : group;
+        typeof group === "string"
+          ? allowFullAmounts(this.#parts.filter(({ kind }) => kind === group))
+          : group;
       const available = Array.from(limits, ([{ paid }, limit]) => Math.min(paid, limit));
       const shares = splitByWeight(Math.min(left, sum(available)), available);
       for (const [i, part] of [...limits.keys()].entries())

@@ -20,7 +20,7 @@ import type { AnyChange, ChangeKind } from "../changes/change.ts";
 import type { ItemReference } from "../items/item-reference.ts";
 import type { Market } from "../state/market.ts";
 import type { AnyDecision, AnyRefusal, AnyReply, RefusalKind, ReplyKind } from "../state/reply.ts";
-import type { Loads } from "../state/stored-rows.ts";
+import type { RowsToLoad } from "../state/stored-rows.ts";
 import type { Transaction } from "../state/transaction.ts";
 import { type RequestId, requestId } from "../values/request-id.ts";
 import type { WriteSet } from "./write-set.ts";
@@ -51,7 +51,7 @@ interface CommandBehaviour<C, Replies, Refusals, Changes> {
    * Returns which stored rows the command needs: orders, and rows of the history of changes (the journal). They are
    * loaded from disk before `decide` runs.
    */
-  loads(command: C): Loads;
+  loads(command: C): RowsToLoad;
   /**
    * Adds the items that the command may change to `writeSet`, the set of items that its log entry may change. It must
    * also note there any effect that makes this prediction unreliable for later commands, such as renaming an item.
@@ -146,7 +146,7 @@ export interface CommandKind<
   propose?(market: Market): Readonly<Record<string, unknown>> | undefined;
 }
 
-const codecsOutsideBody = new WeakSet<Codec<unknown>>();
+const codecsExcludedFromRetryHash = new WeakSet<Codec<unknown>>();
 
 /**
  * Excludes a command's field from the hash that tells a retry from a different request. Use it for fields that may
@@ -154,7 +154,7 @@ const codecsOutsideBody = new WeakSet<Codec<unknown>>();
  */
 export function outsideBody<C extends Codec<unknown>>(codec: C): C {
   const marked = { ...codec };
-  codecsOutsideBody.add(marked);
+  codecsExcludedFromRetryHash.add(marked);
   return marked;
 }
 
@@ -178,7 +178,7 @@ export function command<
 ): CommandKind<CommandOf<Kind, From, Body & Later>, NoInfer<Replies>, NoInfer<Refusals>, NoInfer<Changes>> {
   const { kind, code, body, later: more, problem, ...behaviour } = description;
   const fields: AnyFields = description.from === "client" ? { ...body, ...idField } : body;
-  const bodyOnly = Object.entries(fields).filter(([, codec]) => !codecsOutsideBody.has(codec));
+  const bodyOnly = Object.entries(fields).filter(([, codec]) => !codecsExcludedFromRetryHash.has(codec));
   const encoding = (of: AnyFields): Member<never> => {
     const base = member("kind", kind, code, of) as Member<never>;
     const valid = problem === undefined ? base : { ...base, codec: checked(base.codec, problem) };
@@ -188,10 +188,10 @@ export function command<
   return { ...behaviour, decide, ...encoding(fields), body: encoding(Object.fromEntries(bodyOnly)) };
 }
 
-const noLoads: Loads = {};
+const noLoads: RowsToLoad = {};
 
 /** Use this as the `loads` function of a command that needs no stored rows to be loaded. */
-export const nothing = (): Loads => noLoads;
+export const nothing = (): RowsToLoad => noLoads;
 
 /** Use this as the `affects` function of a command that changes no items. */
 export const noItems = (): void => {};

@@ -17,7 +17,7 @@ import type { QueryKind } from "./query.ts";
 import type { WriteSet } from "./write-set.ts";
 
 /** The market's access control. Only one feature may define it. */
-export interface GateRules {
+export interface AccessControlRules {
   /**
    * Returns a summary of the access settings. Replicas include it in every message that tells front-ends and catalogs
    * who the leader is.
@@ -42,7 +42,7 @@ export interface GateRules {
  * A kind of change that a point-in-time restore must keep, because the shop has acted on it, such as by refunding
  * money.
  */
-export interface FinalChange<T = AnyChange> {
+export interface IrreversibleChange<T = AnyChange> {
   readonly change: ChangeKind<T>;
   /**
    * Returns the command that repeats `dropped`, a change that the restore would otherwise lose, or undefined if no
@@ -52,7 +52,7 @@ export interface FinalChange<T = AnyChange> {
   keep(dropped: T, own: readonly AnyChange[]): AnyCommand | undefined;
 }
 
-interface PausedNote extends Readonly<Record<"title" | "meaning" | "advice", string>> {
+interface PausedActivityNote extends Readonly<Record<"title" | "meaning" | "advice", string>> {
   /**
    * Set to `notice` if the operator may have paused the activity on purpose. Otherwise the pause is shown as a warning,
    * which makes `doctor` fail.
@@ -97,16 +97,16 @@ export interface Feature {
      * repeats it.
      */
     repeat?(market: Market, later: AnyCommand): AnyCommand | undefined;
-    readonly final?: readonly FinalChange[];
+    readonly final?: readonly IrreversibleChange[];
   };
   /**
    * Lists the feature's activities that wait for an operator to resume them, such as after a restore. `status` and
    * `doctor` show them.
    */
-  paused?(market: Market): readonly PausedNote[];
+  paused?(market: Market): readonly PausedActivityNote[];
   /** The gauges that the feature adds to an order replica's metrics, keyed by metric name. */
   readonly gauges?: Readonly<Record<string, { readonly help: string; of(market: Market): number }>>;
-  readonly gate?: GateRules;
+  readonly gate?: AccessControlRules;
   /**
    * Whether the feature currently has background work for front-ends, such as webhook deliveries. The leader passes
    * this on to the front-ends.

@@ -19,11 +19,11 @@ import { acknowledge, closeIdleSessions, openSession } from "./sessions.ts";
 import type { WriteSet } from "./write-set.ts";
 
 /** The estimated cost of creating one item: decoding its texts, checking its name, and hashing and storing its row. */
-const workPerItem = 5;
+const costPerCreatedItem = 5;
 
 const commandDefaults = { since: 1, loads: nothing, replies: [], refusals: [], changes: [] } as const;
 
-function affectsAllAndAddsItems(_: unknown, writeSet: WriteSet): void {
+function markAllAffectedAndItemsAdded(_: unknown, writeSet: WriteSet): void {
   allItemsAffected(_, writeSet);
   writeSet.forecast.additions++;
 }
@@ -36,8 +36,8 @@ export function kernelCommands(features: readonly Feature[], latestRules: number
     code: 10,
     from: "leader",
     body: { rules: rulesVersion(2, latestRules), definition: marketDefinition },
-    affects: affectsAllAndAddsItems,
-    work: ({ definition }) => workPerItem * definition.items.length,
+    affects: markAllAffectedAndItemsAdded,
+    work: ({ definition }) => costPerCreatedItem * definition.items.length,
     decide(transaction, { rules, definition }) {
       const { market } = transaction;
       assert(
@@ -69,8 +69,8 @@ export function kernelCommands(features: readonly Feature[], latestRules: number
       code: 11,
       from: "leader",
       body: { after: varint(), items: itemDefinitions },
-      affects: affectsAllAndAddsItems,
-      work: ({ items }) => workPerItem * items.length,
+      affects: markAllAffectedAndItemsAdded,
+      work: ({ items }) => costPerCreatedItem * items.length,
       decide(transaction, { after, items }) {
         const isNext = transaction.market.items.length === after && !isBootstrapped(transaction.market);
         if (isNext) for (const item of items) createItem(transaction, item);

@@ -31,7 +31,7 @@ import { rowHash, type Table } from "../tables/table.ts";
 import { commandPosition, hash } from "../values/field-codecs.ts";
 import { answerId } from "../values/request-id.ts";
 import type { AnyCommand, CommandKind } from "./command.ts";
-import type { Feature, GateRules } from "./feature.ts";
+import type { AccessControlRules, Feature } from "./feature.ts";
 import { kernelCommands } from "./kernel-commands.ts";
 import { type AnyPolicyTable, type StockReleaseHandler, withPolicies } from "./policy.ts";
 import type { QueryKind } from "./query.ts";
@@ -49,7 +49,7 @@ export interface Schema extends StateSchema {
   kindOf(command: AnyCommand): CommandKind;
   kindOfReply(reply: AnyReply): ReplyKind;
   readonly onStockReleased: readonly StockReleaseHandler[];
-  readonly gate: GateRules | undefined;
+  readonly gate: AccessControlRules | undefined;
   /** Whether the reply is a refusal that is not stored for retries. */
   isTransient(reply: AnyReply): boolean;
   /** Hashes what the client requested, to tell a retry from a different request with the same id. */
@@ -120,7 +120,7 @@ function storedReplyCodec(replies: readonly ReplyKind[]): Codec<StoredReply> {
 
 function buildReplyCodecs(
   commands: readonly CommandKind[],
-  gate: GateRules | undefined,
+  gate: AccessControlRules | undefined,
 ): Pick<Schema, "answer" | "answerHash" | "reply" | "kindOfReply" | "isTransient"> {
   const refusals = [...commands.flatMap((each) => each.refusals), ...(gate ? [gate.refusal] : [])];
   const refusalNamed = createLookup(refusals);

@@ -15,7 +15,7 @@ import {
   varint,
 } from "../../lib/codec.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
-import { productRequest, usesRequest } from "../items/item-links.ts";
+import { componentsRequest, productRequest } from "../items/item-links.ts";
 import { locationName, perLocation } from "../items/item-stock.ts";
 import { itemTerms } from "../items/item-terms.ts";
 import { itemName, price, text } from "../values/field-codecs.ts";
@@ -47,7 +47,7 @@ const uncheckedItem = record("an item", {
   priceMinor: price,
   quantity: stockQuantity,
   product: optional(16, productRequest),
-  uses: optional(32, usesRequest),
+  uses: optional(32, componentsRequest),
   hasNoStock: optional(64, constant(true)),
   stocks: optional(128, perLocation(record("a stock", { location: locationName, quantity: stockQuantity }))),
 } satisfies Fields<ItemDefinition>);

@@ -1,6 +1,6 @@
 /** Reads the parts of a market file that describe locations, products and bundles. */
 
-import { hasRepeatedName, type ProductRequest, type UsesRequest } from "../items/item-links.ts";
+import { type ComponentsRequest, hasRepeatedName, type ProductRequest } from "../items/item-links.ts";
 import { defaultLocation } from "../items/item-stock.ts";
 import type { ItemTerms } from "../items/item-terms.ts";
 import { foldName } from "../values/names.ts";
@@ -13,7 +13,7 @@ const { locationsMax, usesPerItem, optionsPerItem, variantsPerProduct, quantityM
 
 export const stockFields = ["product", "options", "uses", "locations"];
 
-type StockPart = Pick<ItemDefinition, "quantity" | "stocks" | "hasNoStock" | "product" | "uses">;
+type ItemStockFields = Pick<ItemDefinition, "quantity" | "stocks" | "hasNoStock" | "product" | "uses">;
 
 /**
  * Reads each item's stock, product and components, in the order of the file, and checks them against the earlier items.
@@ -48,7 +48,7 @@ export class StockReader {
     }
   }
 
-  read(item: FieldReader, name: string): StockPart {
+  read(item: FieldReader, name: string): ItemStockFields {
     const product = this.#readProduct(item);
     if (!item.has("uses")) {
       this.#plainItems.push(name);
@@ -116,7 +116,7 @@ export class StockReader {
     };
   }
 
-  #readComponents(item: FieldReader): UsesRequest {
+  #readComponents(item: FieldReader): ComponentsRequest {
     const names: string[] = [];
     const uses = item.objects("uses", ["name", "units"], usesPerItem).map((fields) => {
       const name = fields.text("name");

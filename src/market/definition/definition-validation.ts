@@ -52,7 +52,7 @@ const reservedResources: ReadonlySet<string> = new Set([
  * Resource names that collide with API routes added in later releases. A new market cannot use them. In an older market
  * that does, the path still serves the items.
  */
-const resourcesReservedLater: ReadonlySet<string> = new Set([
+const resourcesReservedForNewMarkets: ReadonlySet<string> = new Set([
   "changes",
   "holds",
   "webhooks",
@@ -108,15 +108,15 @@ function resourceProblem(resource: string): string | undefined {
 }
 
 /** Appends the requirements for a valid text to a problem's message. */
-function withAdvice(problem: string | undefined): string | undefined {
+function withTextRequirements(problem: string | undefined): string | undefined {
   return problem && `${problem}; it must be a text of 1 to ${requestLimits.nameCodePoints} characters`;
 }
 
 function checkItem(problems: ProblemList, path: string, item: ItemDefinition): void {
   const { name, title, topic } = item;
-  problems.add(`${path}.name`, withAdvice(textProblem(name)) ?? nameProblem(name));
-  if (title !== undefined) problems.add(`${path}.title`, withAdvice(textProblem(title)));
-  if (topic !== undefined) problems.add(`${path}.topic`, withAdvice(textProblem(topic)));
+  problems.add(`${path}.name`, withTextRequirements(textProblem(name)) ?? nameProblem(name));
+  if (title !== undefined) problems.add(`${path}.title`, withTextRequirements(textProblem(title)));
+  if (topic !== undefined) problems.add(`${path}.topic`, withTextRequirements(textProblem(topic)));
   if (item.sku !== undefined) problems.add(`${path}.sku`, skuProblem(item.sku));
   problems.checkRange(`${path}.priceMinor`, item.priceMinor, 0, requestLimits.priceMinorMax);
   problems.checkRange(`${path}.quantity`, item.quantity, 0, requestLimits.stockMax);
@@ -182,7 +182,7 @@ function checkLimits(problems: ProblemList, definition: MarketDefinition): void 
 /** Returns all problems of a market's definition, or an empty list if it is valid. */
 export function validateDefinition(definition: MarketDefinition): readonly DefinitionProblem[] {
   const problems = new ProblemList();
-  problems.add("name", withAdvice(textProblem(definition.name)));
+  problems.add("name", withTextRequirements(textProblem(definition.name)));
   problems.add("resource", resourceProblem(definition.resource));
   if (!/^[A-Z]{3}$/.test(definition.currency))
     problems.add("currency", "must be three letters A to Z, such as USD");
@@ -203,7 +203,7 @@ export function validateDefinition(definition: MarketDefinition): readonly Defin
 export function validateNewDefinition(definition: MarketDefinition): readonly DefinitionProblem[] {
   const { name, resource, currency, items, restock } = definition;
   const problems = new ProblemList();
-  if (resourcesReservedLater.has(resource)) problems.add("resource", reservedNameProblem);
+  if (resourcesReservedForNewMarkets.has(resource)) problems.add("resource", reservedNameProblem);
   if (restock !== undefined && items.length > restockedItemsMax)
     problems.add(
       "restock",

@@ -4,7 +4,7 @@
  * file that the process was given.
  */
 
-import type { ProductRequest, UsesRequest } from "../items/item-links.ts";
+import type { ComponentsRequest, ProductRequest } from "../items/item-links.ts";
 import { defaultLocation } from "../items/item-stock.ts";
 import type { ItemTerms } from "../items/item-terms.ts";
 import { foldName } from "../values/names.ts";
@@ -30,7 +30,7 @@ export interface ItemDefinition {
   readonly terms?: ItemTerms;
   /** The product of which this item is a variant. This field and all fields below need rules version 7. */
   readonly product?: ProductRequest;
-  readonly uses?: UsesRequest;
+  readonly uses?: ComponentsRequest;
   /** Set for a bundle that has only components, and no stock of its own. It requires `uses`, and a quantity of 0. */
   readonly hasNoStock?: true;
   /** The stock at locations other than `default`. */

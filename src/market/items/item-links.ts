@@ -42,13 +42,13 @@ export type ProductRequest = Described<typeof productRequest>;
 /** How many units of a component one unit of the bundle takes. */
 export const unitsPerBundle = integer(1, quantityMax, "a number of used units");
 
-export const usesRequest = list(
+export const componentsRequest = list(
   record("a use", { item: itemReference(1, 2), units: unitsPerBundle }),
   0,
   usesPerItem,
   "a number of uses",
 );
-export type UsesRequest = Described<typeof usesRequest>;
+export type ComponentsRequest = Described<typeof componentsRequest>;
 
 /**
  * An item's product and components.

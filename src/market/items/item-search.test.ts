@@ -3,7 +3,7 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { byDepth } from "../../lib/depth.test-support.ts";
 import { itemId } from "../../lib/units.ts";
-import { searchForm } from "../values/search-text.ts";
+import { normalizeForSearch } from "../values/search-text.ts";
 import { type ItemFilter, ItemSearch, selectItems } from "./item-search.ts";
 import {
   addToItemTable,
@@ -57,11 +57,16 @@ test("an item search ignores case in any script, and reflects later changes to t
 
 /** A reference implementation of the search, as simple as possible. */
 function matchesFilter({ name, title, topic }: NamedItem, filter: ItemFilter): boolean {
-  if (filter.topic !== undefined && (topic === undefined || searchForm(topic) !== searchForm(filter.topic)))
+  if (
+    filter.topic !== undefined &&
+    (topic === undefined || normalizeForSearch(topic) !== normalizeForSearch(filter.topic))
+  )
     return false;
   if (filter.q === undefined) return true;
-  const part = searchForm(filter.q);
-  return part !== "" && [name, title].some((text) => text !== undefined && searchForm(text).includes(part));
+  const part = normalizeForSearch(filter.q);
+  return (
+    part !== "" && [name, title].some((text) => text !== undefined && normalizeForSearch(text).includes(part))
+  );
 }
 
 function referenceSearch(table: ItemTable<NamedItem>, filter: ItemFilter): NamedItem[] {

@@ -48,7 +48,7 @@ const locationStock = record("an item's units at a location", {
 export type LocationStock = Described<typeof locationStock>;
 
 /** An item's units at each location other than `default`, in the order in which the locations were created. */
-export const itemPlaces = perLocation(locationStock);
+export const stockPerLocationCodec = perLocation(locationStock);
 
 /** A change of an item's stock. Its initial supply plus all its movements equals its current stock. */
 export interface StockMovement {
@@ -168,7 +168,7 @@ export function physicalStockByLocation(item: StockedItem): readonly LocationSto
 /**
  * Returns the locations that physically have units of the item which the records count as stock of another location.
  */
-export const surplusLocations = (item: StockedItem): readonly string[] =>
+export const locationsWithDisplacedUnits = (item: StockedItem): readonly string[] =>
   stockByLocation(item).flatMap(({ location, displaced = 0 }) => (displaced > 0 ? location : []));
 
 const componentWithId = (items: readonly StockedItem[], id: number): StockedItem =>

@@ -8,7 +8,7 @@
  * Memory: one byte per character of names, titles and topics (two in a block with characters beyond Latin-1), and
  * half a byte to one byte for its signature. With ordinary texts that is 12 MB for 100,000 items.
  */
-import { searchForm } from "../values/search-text.ts";
+import { normalizeForSearch } from "../values/search-text.ts";
 
 /** The number of items in a block. It equals the number of bits in the result of `matchingItemsMask`. */
 export const itemsPerBlock = 32;
@@ -25,7 +25,7 @@ export interface SearchedTexts {
  * rebuilt.
  */
 export interface TextBlock {
-  /** The names and titles of all items, normalised by `searchForm` and joined with separators. */
+  /** The names and titles of all items, normalised by `normalizeForSearch` and joined with separators. */
   readonly texts: string;
   readonly topics: string;
   /** The block's Bloom filter. Its number of bits is a power of two. */
@@ -88,10 +88,10 @@ export function makeTextBlock(items: readonly SearchedTexts[]): TextBlock {
   let texts = separator;
   let topics = separator;
   for (const { name, title, topic } of items) {
-    texts += searchForm(name);
-    if (title !== undefined && title !== name) texts += lineBreak + searchForm(title);
+    texts += normalizeForSearch(name);
+    if (title !== undefined && title !== name) texts += lineBreak + normalizeForSearch(title);
     texts += separator;
-    topics += (topic === undefined ? noTopic : searchForm(topic)) + separator;
+    topics += (topic === undefined ? noTopic : normalizeForSearch(topic)) + separator;
   }
   let bits = signatureBitsMin;
   while (bits < (texts.length + topics.length) * signatureBitsPerCharacter) bits *= 2;
@@ -124,8 +124,8 @@ function trigramHashes(text: string): number[] {
  * match.
  */
 export function prepareTextQuery(q: string | undefined, topic: string | undefined): TextQuery | undefined {
-  const part = q === undefined ? undefined : searchForm(q);
-  const form = topic === undefined ? undefined : searchForm(topic);
+  const part = q === undefined ? undefined : normalizeForSearch(q);
+  const form = topic === undefined ? undefined : normalizeForSearch(topic);
   // Nothing can match a search text that is empty after normalisation (only white space or invisible characters), or a
   // text or topic that contains one of the index's separator characters.
   if (part === "" || separatorPattern.test(part ?? "") || separatorPattern.test(form ?? "")) return undefined;

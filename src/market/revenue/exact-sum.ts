@@ -24,7 +24,7 @@ export function addExact(a: ExactSum, b: ExactSum): ExactSum {
  * This varint value marks a sum that follows as a decimal string. No ordinary sum uses the value, because it would
  * encode −0.
  */
-const digitsMarker = 1;
+const decimalStringMarker = 1;
 
 /**
  * The codec for an exact sum. It writes one varint: twice the sum's magnitude, plus 1 if the sum is negative. A sum
@@ -34,13 +34,13 @@ export const exactSum: Codec<ExactSum> = {
   write(writer, sum) {
     if (typeof sum === "number" && Math.abs(sum) < 2 ** 52) writer.varint(sum < 0 ? 1 - 2 * sum : 2 * sum);
     else {
-      writer.varint(digitsMarker);
+      writer.varint(decimalStringMarker);
       writer.string(`${sum}`);
     }
   },
   read(reader) {
     const code = reader.varint();
-    if (code !== digitsMarker) return (code & 1) === 0 ? code / 2 : (1 - code) / 2;
+    if (code !== decimalStringMarker) return (code & 1) === 0 ? code / 2 : (1 - code) / 2;
     const digits = reader.string();
     if (!/^-?\d+$/.test(digits)) throw new DecodeError("an encoded revenue sum is not an integer");
     return toExactSum(digits);

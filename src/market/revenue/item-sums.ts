@@ -22,7 +22,7 @@ export function writeItemSum(piece: ByteWriter, id: number, units: ExactSum, rev
 }
 
 /** This bound is far above any item's id. It keeps damaged data from causing a huge allocation. */
-const idLimit = 2 ** 24;
+const itemIdLimit = 2 ** 24;
 
 /**
  * Adds up units and revenue per item, from their binary encoding. It uses an array indexed by item id, which is several
@@ -72,7 +72,7 @@ export class ItemSums {
   }
 
   #grow(id: number): void {
-    if (id >= idLimit) throw new DecodeError(`the item id ${id} in the revenue sums is out of range`);
+    if (id >= itemIdLimit) throw new DecodeError(`the item id ${id} in the revenue sums is out of range`);
     const larger = new Float64Array(4 * (id + 1));
     larger.set(this.#sums);
     this.#sums = larger;

@@ -6,7 +6,7 @@ import type { StoredReply } from "./reply.ts";
  * Returns the first 32 bits of an idempotency key, for use as a map key. Keys are hashes, so these bits rarely collide
  * among a few thousand. The result is signed, so that V8 need not allocate it.
  */
-export const firstWord = (key: Hash128): number => key[0] | 0;
+export const first32BitsOfKey = (key: Hash128): number => key[0] | 0;
 
 export const isStoredUnderKey = ({ id }: StoredReply, key: Hash128): boolean =>
   id.kind === "key" && equalHash(id.key, key);
@@ -16,13 +16,13 @@ export class RepliesByKey {
 
   /** Returns the reply that was stored last under this idempotency key. */
   get(key: Hash128): StoredReply | undefined {
-    return this.#byFirstWord.get(firstWord(key))?.findLast((answer) => isStoredUnderKey(answer, key));
+    return this.#byFirstWord.get(first32BitsOfKey(key))?.findLast((answer) => isStoredUnderKey(answer, key));
   }
 
   /** Stores a reply under its idempotency key. Replies that belong to a session are ignored. */
   add(answer: StoredReply): void {
     if (answer.id.kind !== "key") return;
-    const word = firstWord(answer.id.key);
+    const word = first32BitsOfKey(answer.id.key);
     const others = this.#byFirstWord.get(word);
     if (others === undefined) this.#byFirstWord.set(word, [answer]);
     else others.push(answer);

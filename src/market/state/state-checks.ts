@@ -29,7 +29,7 @@ export function stateProblem(schema: StateSchema, state: MarketState): string | 
     (repeated && `a row of ${repeated.name} occurs twice`) ??
     schema.tables.map((table) => table.problem?.(rowsIn(state, table), counters, rules)).find(Boolean) ??
     heldUnitsProblem(schema, state) ??
-    answerProblem(state)
+    storedRepliesProblem(state)
   );
 }
 
@@ -70,12 +70,12 @@ export function hashOfRows(schema: StateSchema, state: Pick<MarketState, "sessio
   return sum.value();
 }
 
-export const ordersInState = (state: MarketState): number =>
+export const countOrdersInState = (state: MarketState): number =>
   countOrdersBelow(rowsIn(state, skippedOrdersTable), state.counters.nextOrder);
 
 function counterProblem(state: MarketState, rules: Rules): string | undefined {
   const { position, ticks, hashes } = state.counters;
-  if (ticks > position || ordersInState(state) > position)
+  if (ticks > position || countOrdersInState(state) > position)
     return "the state counts more ticks or orders than commands";
   if (hashes.length > rules.hashesKept)
     return `the state has ${hashes.length} published hashes, which exceeds the limit`;
@@ -114,7 +114,7 @@ function itemProblem(items: readonly ItemRow[], { nextItem, position }: Counters
  * Checks the replies that the market stores for front-end sessions: each must belong to an existing session, and no
  * request may have two.
  */
-function answerProblem({ sessions, sessionAnswers, counters }: MarketState): string | undefined {
+function storedRepliesProblem({ sessions, sessionAnswers, counters }: MarketState): string | undefined {
   const answered = new Map(sessions.map(({ session }) => [session, new Set<number>()] as const));
   for (const { id, position } of sessionAnswers) {
     if (id.kind !== "session")

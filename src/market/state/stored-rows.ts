@@ -34,7 +34,7 @@ export interface StoredRows {
 }
 
 /** The stored rows that a command reads. */
-export interface Loads {
+export interface RowsToLoad {
   readonly orders?: readonly OrderNumber[];
   readonly journal?: readonly Position[];
 }
@@ -47,7 +47,7 @@ export class NeededRows {
   readonly orders = new Set<OrderNumber>();
   readonly journal = new Set<Position>();
 
-  add({ orders, journal }: Loads): void {
+  add({ orders, journal }: RowsToLoad): void {
     if (orders !== undefined) for (const number of orders) this.orders.add(number);
     if (journal !== undefined) for (const position of journal) this.journal.add(position);
   }

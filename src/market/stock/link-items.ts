@@ -2,7 +2,7 @@
  * Changes an item's product and components (item-links.ts). The caller validates the change beforehand, and records it
  * afterwards.
  */
-import type { ItemLinks, ProductRequest, UsesRequest } from "../items/item-links.ts";
+import type { ComponentsRequest, ItemLinks, ProductRequest } from "../items/item-links.ts";
 import { setLinks, variantsOf } from "../items/item-table.ts";
 import { applyTermsChange, type StoredTerms } from "../items/item-terms.ts";
 import { type Item, type Market, resolveItem } from "../state/market.ts";
@@ -40,7 +40,7 @@ export function joinProduct(market: Market, item: Item, request: ProductRequest)
 }
 
 /** Sets the item's components. With an empty list, the item has its own stock again. */
-export function setComponents(market: Market, item: Item, request: UsesRequest): void {
+export function setComponents(market: Market, item: Item, request: ComponentsRequest): void {
   const uses = request.flatMap(({ item: reference, units }) => {
     const id = resolveItem(market, reference)?.id;
     return id === undefined ? [] : [{ id, units }];

@@ -16,7 +16,7 @@ const unitsFromLocation = record("a source", {
   location: locationName,
   quantity: integer(1, stockMax, "a number of units"),
 });
-export type Source = Described<typeof unitsFromLocation>;
+export type UnitsFromLocation = Described<typeof unitsFromLocation>;
 
 /**
  * A codec for the list of locations from which units were taken, in the order of taking. If the list is absent, all
@@ -88,7 +88,7 @@ function addParts(
   parts: LinePart[],
   id: ItemId,
   units: number,
-  sources: readonly Source[] | undefined,
+  sources: readonly UnitsFromLocation[] | undefined,
 ): void {
   if (sources === undefined) parts.push({ id, quantity: units });
   else if (sources.length === 0) parts.push({ id, quantity: units, isUnstocked: true });
@@ -138,7 +138,7 @@ export function lineMovements(
  * Returns a copy of `movements` that also records a change in committed (sold but unshipped) units. With `sign` 1, the
  * units in `parts` become committed; with -1, they stop being committed.
  */
-export function withCommitted(
+export function withCommittedUnits(
   movements: readonly StockMovement[],
   parts: readonly LinePart[],
   sign: number,
@@ -154,7 +154,11 @@ export function withCommitted(
   return all;
 }
 
-function sliceSources(sources: readonly Source[], start: number, end: number): readonly Source[] {
+function sliceSourceLocations(
+  sources: readonly UnitsFromLocation[],
+  start: number,
+  end: number,
+): readonly UnitsFromLocation[] {
   let before = 0;
   return sources.flatMap(({ location, quantity: all }) => {
     const quantity = Math.min(before + all, end) - Math.max(before, start);
@@ -168,21 +172,21 @@ export function sliceLine(line: OrderLine, start: number, end: number): OrderLin
   const uses = line.uses?.map((use) =>
     use.from === undefined
       ? use
-      : { ...use, from: sliceSources(use.from, start * use.units, end * use.units) },
+      : { ...use, from: sliceSourceLocations(use.from, start * use.units, end * use.units) },
   );
   return {
     ...line,
     quantity: end - start,
-    ...(line.from && { from: sliceSources(line.from, start, end) }),
+    ...(line.from && { from: sliceSourceLocations(line.from, start, end) }),
     ...(uses && { uses }),
   };
 }
 
 /** Combines the source locations of two lines, if they record any. */
-function joinSources(
-  first: readonly Source[] | undefined,
-  second: readonly Source[] | undefined,
-): { readonly from?: readonly Source[] } {
+function joinSourceLocations(
+  first: readonly UnitsFromLocation[] | undefined,
+  second: readonly UnitsFromLocation[] | undefined,
+): { readonly from?: readonly UnitsFromLocation[] } {
   if (first === undefined || second === undefined) return {};
   const units = new Map<string, number>();
   for (const { location, quantity } of [...first, ...second])
@@ -192,7 +196,7 @@ function joinSources(
 
 /** Returns a key that is equal for lines which differ only in their quantities and locations. */
 function lineMergeKey({ id, priceMinor, from, uses = [] }: OrderLine): string {
-  const form = (sources: readonly Source[] | undefined): number =>
+  const form = (sources: readonly UnitsFromLocation[] | undefined): number =>
     sources === undefined ? -1 : Math.sign(sources.length);
   const used = uses.flatMap((use) => [use.id, use.units, use.covered, form(use.from)]);
   return [id, priceMinor, form(from), ...used].join();
@@ -205,12 +209,15 @@ export function joinLines(lines: readonly OrderLine[]): readonly OrderLine[] {
     const last = joined.at(-1);
     if (last === undefined || lineMergeKey(last) !== lineMergeKey(line)) joined.push(line);
     else {
-      const uses = last.uses?.map((use, i) => ({ ...use, ...joinSources(use.from, line.uses?.[i]?.from) }));
+      const uses = last.uses?.map((use, i) => ({
+        ...use,
+        ...joinSourceLocations(use.from, line.uses?.[i]?.from),
+      }));
       const quantity = last.quantity + line.quantity;
       joined[joined.length - 1] = {
         ...last,
         quantity,
-        ...joinSources(last.from, line.from),
+        ...joinSourceLocations(last.from, line.from),
         ...(uses && { uses }),
       };
     }

@@ -17,7 +17,7 @@ import {
 } from "../../lib/codec.ts";
 import { type OrderNumber, type Position, position, type SessionId, type Ticks } from "../../lib/units.ts";
 import { itemLinks } from "../items/item-links.ts";
-import { itemPlaces, locationName } from "../items/item-stock.ts";
+import { locationName, stockPerLocationCodec } from "../items/item-stock.ts";
 import { storedTerms } from "../items/item-terms.ts";
 import {
   commandPosition,
@@ -71,7 +71,7 @@ export const itemsTable = table({
       /** The position of the last command that changed this item. */
       changed: varint<Position>(),
       links: optional(64, itemLinks),
-      places: optional(128, itemPlaces),
+      places: optional(128, stockPerLocationCodec),
     }),
     2,
     {

@@ -13,7 +13,7 @@ import { cleanName, exceedsNameLength } from "./names.ts";
  * Matches invisible characters: Unicode 16's Default_Ignorable_Code_Point set, the blank Braille pattern, and the
  * annotation characters.
  */
-const invisiblePattern = runOfCharacters(
+const invisiblePattern = patternForRunOf(
   "\\u00AD\\u034F\\u061C\\u115F\\u1160\\u17B4\\u17B5\\u180B-\\u180F\\u200B-\\u200F\\u202A-\\u202E\\u2060-\\u206F\\u2800\\u3164" +
     "\\uFE00-\\uFE0F\\uFEFF\\uFFA0\\uFFF0-\\uFFFB\\u{1BCA0}-\\u{1BCA3}\\u{1D173}-\\u{1D17A}\\u{E0000}-\\u{E0FFF}",
 );
@@ -23,7 +23,7 @@ const invisiblePattern = runOfCharacters(
  * combining marks. Front-ends have already converted the text to NFC. Normalising again only matters where removing an
  * invisible character has brought a letter and its combining mark together.
  */
-const stableScriptsPattern = runOfCharacters(
+const stableScriptsPattern = patternForRunOf(
   "!-~\\u00A1-\\u0377\\u0384-\\u038A\\u038C\\u038E-\\u03A1\\u03A3-\\u052F\\u0531-\\u0556\\u0561-\\u0587\\u1100-\\u11FF" +
     "\\u1E00-\\u1EFF\\u3041-\\u3096\\u3099-\\u30FF\\uAC00-\\uD7A3",
 );
@@ -32,7 +32,7 @@ const stableScriptsPattern = runOfCharacters(
 const plainAsciiPattern = /^[!-@[-~]+$/;
 const emailAddress = /^[^ @]+@[^ @]+\.[^ @]+$/;
 
-function runOfCharacters(characters: string): RegExp {
+function patternForRunOf(characters: string): RegExp {
   return new RegExp(`[${characters}]+`, "gu");
 }
 

@@ -29,11 +29,11 @@ const outerSpace = /[\t-\r \u0085\u00A0\u1680\u2000-\u200A\u2028\u2029\u202F\u20
 const innerSpaces = /[ \u00A0\u1680\u2000-\u200A\u2028\u2029\u202F\u205F\u3000]+/g;
 
 /** Printable ASCII without superfluous spaces. Most names match, and need no cleaning. */
-const plainName = /^[!-~]+(?: [!-~]+)*$/;
+const alreadyCleanNamePattern = /^[!-~]+(?: [!-~]+)*$/;
 
 /** Removes white space at both ends, and replaces each run of spaces by a single one. */
 export function cleanName(text: string): string {
-  if (plainName.test(text)) return text;
+  if (alreadyCleanNamePattern.test(text)) return text;
   let start = 0;
   let end = text.length;
   while (start < end && outerSpace.test(text.charAt(start))) start++;

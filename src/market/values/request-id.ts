@@ -47,13 +47,17 @@ export type BatchMember = Described<typeof batchMember>;
  * found. There are up to two: for the key with and without quotation marks.
  */
 const legacyKeyHashes = list(hash, 0, 2, "a number of keys");
-const singleId = record("a request id", { kind: constant("client"), key: hash, earlier: legacyKeyHashes });
+const singleRequestId = record("a request id", {
+  kind: constant("client"),
+  key: hash,
+  earlier: legacyKeyHashes,
+});
 /**
  * Identifies a request that a client sent with an `Idempotency-Key`. `key` is that key's hash. The reply is stored for
  * 30 days, counted in ticks. Each order of a batch carries the batch's key, its own index, and a hash of the whole
  * batch, so that a different batch under the same key is detected.
  */
-export type ClientKeyId = Described<typeof singleId> & { readonly batch?: BatchMember };
+export type ClientKeyId = Described<typeof singleRequestId> & { readonly batch?: BatchMember };
 
 export type RequestId = SequenceId | ClientKeyId | KeyId;
 
@@ -72,7 +76,7 @@ export const requestId: Codec<RequestId> = variants<RequestId>(
   {
     [requestIdCodes.session]: sequenceId,
     [requestIdCodes.key]: keyId,
-    [requestIdCodes.single]: singleId,
+    [requestIdCodes.single]: singleRequestId,
     [requestIdCodes.inBatch]: record("a request id", {
       kind: constant("client"),
       key: hash,

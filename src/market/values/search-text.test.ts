@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { searchForm } from "./search-text.ts";
+import { normalizeForSearch } from "./search-text.ts";
 
 for (const [what, ...texts] of [
   ["Cyrillic", "Чай", "чай", "ЧАЙ"],
@@ -13,20 +13,20 @@ for (const [what, ...texts] of [
   ["white space and what is invisible", "Moss and Moor", " moss  and\u00a0moor", "Moss a\u200bnd Moor"],
 ] as const) {
   test(`texts with ${what} have the same search form, however they are capitalised or spaced`, () => {
-    for (const text of texts) assert.equal(searchForm(text), searchForm(texts[0]), text);
+    for (const text of texts) assert.equal(normalizeForSearch(text), normalizeForSearch(texts[0]), text);
   });
 }
 
 test("a search distinguishes accented from unaccented letters", () => {
-  assert.notEqual(searchForm("Käse"), searchForm("Kase"));
+  assert.notEqual(normalizeForSearch("Käse"), normalizeForSearch("Kase"));
 });
 
 test("upper and lower case have the same search form in every script", () => {
   for (let code = 0x20; code < 0x1_ff_ff; code++) {
     if (code >= 0xd800 && code < 0xe000) continue;
     const character = String.fromCodePoint(code).normalize("NFC");
-    const form = searchForm(character);
+    const form = normalizeForSearch(character);
     for (const other of [character.toLowerCase(), character.toUpperCase(), form])
-      assert.equal(searchForm(other.normalize("NFC")), form, `U+${code.toString(16)}`);
+      assert.equal(normalizeForSearch(other.normalize("NFC")), form, `U+${code.toString(16)}`);
   }
 });

@@ -17,7 +17,7 @@ const plainAsciiPattern = /^[ -~]*$/;
  * The text is converted to lower case and then to upper case. The second step makes `ß` equal to `SS`, and unifies the
  * two forms of sigma. The first is needed for capitals such as `ẞ`, which the second step alone would leave unchanged.
  */
-export function searchForm(text: string): string {
+export function normalizeForSearch(text: string): string {
   const clean = cleanName(text);
   if (plainAsciiPattern.test(clean)) return clean.toUpperCase();
   return clean.toLowerCase().toUpperCase().replace(ignoredCharacters, "").normalize("NFC");

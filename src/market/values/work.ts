@@ -41,7 +41,7 @@ export const smallWork = baseWork + 1;
 export const unknownLinesWork = baseWork + 20;
 
 /** The extra processing cost for each component or additional location that an order line takes units from. */
-export const workPerPart = 2;
+export const workPerExtraStockSource = 2;
 
 /** Searching this many of an item's locations costs one unit of work (about a microsecond). */
 export const locationsPerWorkUnit = 10;

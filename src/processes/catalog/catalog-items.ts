@@ -73,7 +73,7 @@ export function appendRows(table: CatalogItems, rows: readonly ItemRow[]): void 
  * `DecodeError` and leaves the table unchanged.
  */
 export function upsertRows(table: CatalogItems, rows: readonly ItemRow[]): void {
-  checkNames(table, rows);
+  validateRowIdsAndNames(table, rows);
   for (const row of rows) {
     const { id, name, title, topic, sku, terms, priceMinor, quantity, held, volume, supplied, changed } = row;
     const { links, places } = row;
@@ -100,7 +100,7 @@ export function upsertRows(table: CatalogItems, rows: readonly ItemRow[]): void 
 }
 
 /** Checks that item names are unique after the update. An item may take a name that another item gives up in the same update. */
-function checkNames({ items, itemsByName }: CatalogItems, rows: readonly ItemRow[]): void {
+function validateRowIdsAndNames({ items, itemsByName }: CatalogItems, rows: readonly ItemRow[]): void {
   const newNames = new Map<string, ItemId>();
   const renamed = new Set<ItemId>();
   let next = items.length + 1;

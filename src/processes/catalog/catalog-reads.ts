@@ -40,14 +40,14 @@ export function createReadHost(): CatalogReadHost {
 }
 
 /** A character that occurs in no item's text, so a search for this character has to examine every item. */
-const unmatchable = "\uffff";
+const neverMatchingSearchText = "\uffff";
 
 /**
  * Builds the search index ahead of the first search. Otherwise that search would do it, which takes seconds with
  * 1,000,000 items.
  */
 export function buildSearchIndex(host: CatalogReadHost): void {
-  const task = runQuery(host, { kind: "items", q: unmatchable, after: 0, limit: 1 });
+  const task = runQuery(host, { kind: "items", q: neverMatchingSearchText, after: 0, limit: 1 });
   if (typeof task !== "function") return;
   const nullRequester = { reply: () => {}, isDisconnected: false, isBacklogged: false };
   const { applied, lists } = host;

@@ -10,8 +10,8 @@ import type { ServiceAddress } from "../../lib/net/address.ts";
 import { Dialer } from "../../lib/net/dialer.ts";
 import { type Position, position } from "../../lib/units.ts";
 import { type Hello, helloFrame } from "../../protocol/hello.ts";
-import type { GateNotice } from "../../protocol/service.ts";
-import { newerGateNotice, openGateNotice, serviceFrames } from "../../protocol/service.ts";
+import type { AccessSettingsNotice } from "../../protocol/service.ts";
+import { newerAccessNotice, openAccessNotice, serviceFrames } from "../../protocol/service.ts";
 import { FeedDecoder } from "./feed-decoder.ts";
 import {
   changeReplicas,
@@ -45,7 +45,7 @@ export class FeedClient {
    * The oldest rules version that a front-end must support to be served by this catalog, as a replica last announced
    * it.
    */
-  gate: GateNotice = openGateNotice;
+  gate: AccessSettingsNotice = openAccessNotice;
   readonly #options: FeedClientOptions;
   #orders: readonly ServiceAddress[];
   readonly #follower: FeedFollower;
@@ -145,7 +145,7 @@ export class FeedClient {
         this.#reportsAwaited = true;
         return this.#reportAwaited();
       case serviceFrames.leadership.kind:
-        this.gate = newerGateNotice(this.gate, serviceFrames.leadership.read(body).gate);
+        this.gate = newerAccessNotice(this.gate, serviceFrames.leadership.read(body).gate);
         return;
       default:
         throw new DecodeError(`a replica sent an unexpected frame of kind ${kind}`);

@@ -152,7 +152,7 @@ function receiveItems(follower: FeedFollower, part: Decoded<FeedItems>): FeedDec
   appendRows(received.items, part.rows);
   if (!part.last) return noAction;
   received.complete = true;
-  return serveIfCurrent(follower, received);
+  return serveIfCaughtUp(follower, received);
 }
 
 function receiveChange(follower: FeedFollower, change: Decoded<AppliedChange>): FeedDecision {
@@ -166,13 +166,13 @@ function receiveChange(follower: FeedFollower, change: Decoded<AppliedChange>): 
   received.index = change.index;
   received.position = change.position;
   follower.failedFeeds = 0;
-  if (received !== follower.served) return serveIfCurrent(follower, received);
+  if (received !== follower.served) return serveIfCaughtUp(follower, received);
   follower.idleFeeds = 0;
   return { kind: "advanced", served: received, switched: false };
 }
 
 /** Serves the received state unless it is older than the one already served. */
-function serveIfCurrent(follower: FeedFollower, received: FeedState): FeedDecision {
+function serveIfCaughtUp(follower: FeedFollower, received: FeedState): FeedDecision {
   const { served } = follower;
   if (served !== undefined && received.position < served.position) return noAction;
   if (served === undefined || received.position > served.position) follower.idleFeeds = 0;

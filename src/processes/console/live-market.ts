@@ -42,7 +42,7 @@ const statusEveryMs = 1_000;
  * every process.
  */
 const samplesPerMetricsFetch = 2;
-const unfollowAfterMs = 10_000;
+const stopWatchingAfterMs = 10_000;
 /** The interval at which a stopped market is checked for a restart. */
 const reconnectIntervalMs = 1_000;
 const pastEventsMax = 300;
@@ -71,7 +71,7 @@ export class LiveMarket {
   #retainedFrames: Frame[] = [];
   /** Aborting this stops watching the market. It is `undefined` while the market is not being watched. */
   #stop: AbortController | undefined;
-  #unfollowTimer: NodeJS.Timeout | undefined;
+  #stopWatchingTimer: NodeJS.Timeout | undefined;
 
   constructor(options: LiveMarketOptions) {
     this.#options = options;
@@ -82,10 +82,10 @@ export class LiveMarket {
     listener({ ...this.#options.first, at: Date.now() });
     for (const frame of [...this.#latestFrameByKind.values(), ...this.#retainedFrames]) listener(frame);
     this.#listeners.add(listener);
-    if (this.#stop === undefined) void this.#follow();
+    if (this.#stop === undefined) void this.#watchAndReconnect();
     return () => {
       this.#listeners.delete(listener);
-      if (this.#listeners.size === 0) this.#unfollowLater();
+      if (this.#listeners.size === 0) this.#scheduleStopWatching();
     };
   }
 
@@ -93,13 +93,13 @@ export class LiveMarket {
    * Stops watching the market after a delay, unless a page has subscribed again. The delay keeps a page reload from
    * leaving a gap in the charts.
    */
-  #unfollowLater(): void {
-    clearTimeout(this.#unfollowTimer);
-    this.#unfollowTimer = setTimeout(() => {
+  #scheduleStopWatching(): void {
+    clearTimeout(this.#stopWatchingTimer);
+    this.#stopWatchingTimer = setTimeout(() => {
       if (this.#listeners.size > 0) return;
       this.#stop?.abort();
       this.#stop = undefined;
-    }, unfollowAfterMs).unref();
+    }, stopWatchingAfterMs).unref();
   }
 
   /** Returns the client-side timing of an order, if the console has recorded it. */
@@ -183,7 +183,7 @@ export class LiveMarket {
   }
 
   /** Follows the market while there is a subscriber, even across restarts of the market. */
-  async #follow(): Promise<void> {
+  async #watchAndReconnect(): Promise<void> {
     const stop = new AbortController();
     this.#stop = stop;
     for (let isFirst = true; !stop.signal.aborted; isFirst = false) {
@@ -231,7 +231,7 @@ export class LiveMarket {
         { stop },
       );
     } catch {
-      // The supervisor is not running, or has just stopped. `#follow` tries again later.
+      // The supervisor is not running, or has just stopped. `#watchAndReconnect` tries again later.
     } finally {
       for (const timer of timers) clearInterval(timer);
     }

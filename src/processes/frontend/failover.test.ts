@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { createServer } from "node:net";
 import { after, before, describe, test } from "node:test";
 import { OperatingFailure } from "../../lib/failure.ts";
-import { orderTimes } from "../../protocol/request-deadlines.ts";
+import { requestTimeouts } from "../../protocol/request-deadlines.ts";
 import { startFrontend } from "./main.ts";
 import type { FakeReplica } from "./testing/fake-replica.test-support.ts";
 import {
@@ -101,7 +101,7 @@ describe("during a failover", () => {
   test("reads and new orders fail with 503 and Retry-After if no leader is elected in time", async () => {
     const reading = fetchAnswer(`${world.url}/stocks/FishCo`);
     const refused = await (async () => {
-      const limitMs = performance.now() + orderTimes.leaderlessMs + 2_000;
+      const limitMs = performance.now() + requestTimeouts.leaderlessMs + 2_000;
       for (;;) {
         const controller = new AbortController();
         const timer = setTimeout(() => controller.abort(), 200);

@@ -164,7 +164,7 @@ function createRouteContext(frontend: Frontend): RouteContext {
  * Returns the dependencies of the operational routes, such as `/readyz`. The OpenAPI document and the manual are loaded
  * on first use.
  */
-function createOperations(frontend: Frontend, dialect: Dialect | undefined): Operations {
+function createOperationalRouteServices(frontend: Frontend, dialect: Dialect | undefined): Operations {
   const { resource } = frontend.market;
   let description: Promise<string> | undefined;
   let htmlPages: ReturnType<Operations["htmlPages"]> | undefined;
@@ -196,7 +196,7 @@ function serveHttp(
   const { resource } = frontend.market;
   const { leased } = frontend.items;
   const { renderer, metrics } = routeContext;
-  const operations = createOperations(frontend, dialect);
+  const operations = createOperationalRouteServices(frontend, dialect);
   const routes = [...features, { routes: operationRoutes, part: operations }].flatMap(({ routes, part }) =>
     routes.map((route) => bindRoute(route, resource, routeContext, part)),
   );

@@ -8,8 +8,8 @@ import type { ReadServices } from "../../api/http/reads/read-services.ts";
 import type { Metrics } from "../../api/http/request/metrics.ts";
 import type { ChangeContext } from "../../api/http/writes/change-context.ts";
 import { IdempotencyKeys } from "../../api/http/writes/idempotency-keys.ts";
-import { views } from "../../api/routes/index.ts";
-import { ChangeMonitor } from "../../lib/pacing.ts";
+import { replyRenderers } from "../../api/routes/index.ts";
+import { WriteLatencyMonitor } from "../../lib/pacing.ts";
 import type { Renderer } from "../../market/changes/renderer.ts";
 import type { FrontendConfig, ProcessHost } from "../../protocol/process.ts";
 import { Replicas } from "./backends/replicas.ts";
@@ -66,7 +66,7 @@ export function startMarketServices(options: MarketServicesOptions): MarketServi
   const { restorations = [] } = config;
   const conditions = createConditionWaiter();
   const idempotencyKeys = new IdempotencyKeys(config.secret, restorations);
-  const changeMonitor = new ChangeMonitor();
+  const changeMonitor = new WriteLatencyMonitor();
   const batchWindow = new BatchWindow({
     now,
     changeMonitor,
@@ -113,7 +113,16 @@ export function startMarketServices(options: MarketServicesOptions): MarketServi
   const items = startItemReads(options, readServices, tracer);
   const { leased } = items;
   const changeContext: ChangeContext = {
-    ...{ replicas, batchWindow, changeMonitor, sessionKeeper, idempotencyKeys, renderer, metrics, views },
+    ...{
+      replicas,
+      batchWindow,
+      changeMonitor,
+      sessionKeeper,
+      idempotencyKeys,
+      renderer,
+      metrics,
+      views: replyRenderers,
+    },
     now,
     hasToken: config.token !== undefined,
   };

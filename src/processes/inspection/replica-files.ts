@@ -9,7 +9,7 @@ import type { ClusterStatus } from "../../protocol/process.ts";
 import { openReadOnlyView, type ReadOnlyView } from "../../storage/sqlite/read-only-view.ts";
 import { askStatus, NotRunning } from "../supervisor/control/control-client.ts";
 import { replicasOf } from "../supervisor/data-directory/cluster-file.ts";
-import { orderName, readClusterFile } from "../supervisor/data-directory/data-directory.ts";
+import { orderReplicaName, readClusterFile } from "../supervisor/data-directory/data-directory.ts";
 
 export interface ReplicaFiles {
   readonly directory: string;
@@ -56,9 +56,9 @@ export function replicaFilesOf(data: string, name: string): ReplicaFiles {
       `--log course keeps its log as plain text: read ${join(directory, name, "orders.log")}.`,
     );
   const replicas = replicasOf(parsed.file);
-  const replica = replicas.find(({ id }) => orderName(id) === name);
+  const replica = replicas.find(({ id }) => orderReplicaName(id) === name);
   if (replica === undefined) {
-    const names = replicas.map(({ id }) => orderName(id)).join(", ");
+    const names = replicas.map(({ id }) => orderReplicaName(id)).join(", ");
     throw usageFailure(`${name} is not an order replica in this data directory; it has ${names}.`);
   }
   return { directory: join(directory, name), identity: { cluster, replica: replicaId(replica.id) } };
@@ -72,7 +72,7 @@ export function allReplicaFiles(data: string): readonly ReplicaFiles[] {
   const parsed = readClusterFile(resolve(data));
   if (parsed?.kind !== "valid") return [];
   return replicasOf(parsed.file).map(({ id }) => ({
-    directory: resolve(data, orderName(id)),
+    directory: resolve(data, orderReplicaName(id)),
     identity: { cluster: parsed.file.cluster, replica: replicaId(id) },
   }));
 }

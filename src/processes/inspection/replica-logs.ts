@@ -2,7 +2,7 @@
 import type { EntryId } from "../../replication/log/port.ts";
 import type { ReadStoredLog } from "../../storage/archive/comparison/compare-log.ts";
 import { allReplicaFiles, type ReplicaFiles } from "./replica-files.ts";
-import { engineLogReader, fileLogReader } from "./stored-log.ts";
+import { externalLogReader, fileLogReader } from "./stored-log.ts";
 
 export interface ReplicaLog extends ReplicaFiles {
   readonly read: ReadStoredLog;
@@ -18,7 +18,7 @@ export interface ReplicaLog extends ReplicaFiles {
 export async function listReplicaLogs(data: string, engineUrl?: string): Promise<readonly ReplicaLog[]> {
   const logs: ReplicaLog[] = [];
   for (const files of allReplicaFiles(data)) {
-    const read = engineUrl === undefined ? fileLogReader(files) : engineLogReader(engineUrl);
+    const read = engineUrl === undefined ? fileLogReader(files) : externalLogReader(engineUrl);
     let last: EntryId | undefined;
     const base = await read(0, ({ index, term }) => {
       last = { index, term };

@@ -33,7 +33,7 @@ export function fileLogReader({ directory, identity }: ReplicaFiles): ReadStored
  * Returns a reader for a log kept in etcd or PostgreSQL. Its reads reject with `CommandFailure` if that server cannot
  * be reached.
  */
-export function engineLogReader(url: string): ReadStoredLog {
+export function externalLogReader(url: string): ReadStoredLog {
   return async (from, each) => {
     const { withEngine } = await import("../supervisor/hosts/shared-market.ts");
     let next = from;

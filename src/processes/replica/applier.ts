@@ -15,11 +15,11 @@ import type { ApplyResult, Batch } from "../../market/core/apply.ts";
 import { type Market, replaceMarket } from "../../market/state/market.ts";
 import type { StoredRowCache } from "../../market/state/stored-rows.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
-import { EventLoopTurn, workPerPart } from "../../market/values/work.ts";
+import { EventLoopTurn, workPerExtraStockSource } from "../../market/values/work.ts";
 import { EntryError } from "../../protocol/crash.ts";
 import type { CommittedEntry, ReplicatedLog } from "../../replication/log/port.ts";
 import type { CopiedState } from "../../storage/state-copy/copy-state.ts";
-import { loadRowsForEntries, readBatch } from "../../storage/store/entry-input.ts";
+import { decodeLogEntry, loadRowsForEntries } from "../../storage/store/entry-input.ts";
 import type { Store } from "../../storage/store/port.ts";
 import type { AppliedProgress } from "./applied-progress.ts";
 import type { ApplyPace } from "./apply-pace.ts";
@@ -196,7 +196,7 @@ export class Applier {
   #decodeEntry({ index, term, payload, token }: CommittedEntry): DecodedEntry {
     const proposed = token === undefined ? undefined : this.#host.take(token);
     // An entry that this replica proposed need not be decoded, because its commands are still in memory.
-    const batch = payload.length === 0 ? undefined : (proposed ?? readBatch(payload, index));
+    const batch = payload.length === 0 ? undefined : (proposed ?? decodeLogEntry(payload, index));
     let work = 0;
     for (const command of batch?.commands ?? []) work += commandWork(command);
     return { index, term, batch, proposed, work };
@@ -240,7 +240,7 @@ export class Applier {
       items,
       journal: result.rows.journal,
     });
-    return Math.max(work, workPerPart * movements.length);
+    return Math.max(work, workPerExtraStockSource * movements.length);
   }
 
   #compactLogIfDue(): void {

@@ -49,12 +49,12 @@ export class Bootstrapper {
    * the market has before it.
    */
   #inFlight: number[] = [];
-  #proceeding = false;
+  #isAppendingCommands = false;
   /**
    * The last error that was reported for a failure to read the initial items. It is kept so that the same error is not
    * reported twice in a row.
    */
-  #lastProblem: string | undefined;
+  #lastReportedReadError: string | undefined;
 
   constructor(host: BootstrapperHost) {
     this.#host = host;
@@ -69,11 +69,11 @@ export class Bootstrapper {
    * it when the term begins, after each applied entry, and periodically.
    */
   proceed(): void {
-    if (this.#proceeding || isBootstrapped(this.#host.market)) return;
-    this.#proceeding = true;
+    if (this.#isAppendingCommands || isBootstrapped(this.#host.market)) return;
+    this.#isAppendingCommands = true;
     this.#appendCommands().then(
       () => {
-        this.#proceeding = false;
+        this.#isAppendingCommands = false;
       },
       (error) => this.#host.onFatal(error),
     );
@@ -110,8 +110,8 @@ export class Bootstrapper {
       return await commands(this.#appendedItemCount);
     } catch (error) {
       if (!(error instanceof OperatingFailure)) throw error;
-      if (error.message !== this.#lastProblem) onProblem(error.message);
-      this.#lastProblem = error.message;
+      if (error.message !== this.#lastReportedReadError) onProblem(error.message);
+      this.#lastReportedReadError = error.message;
       return undefined;
     }
   }

@@ -55,21 +55,21 @@ export class ChangeFeed {
       this.#waitingCatalogs.add(link);
       return;
     }
-    if (!this.#sendGateNotice(link, this.#host.notice())) return;
+    if (!this.#sendAccessSettings(link, this.#host.notice())) return;
     const rows = allItems(market);
     this.#catalogs.add(link);
     link.sendItems({ index: applied.index, position: market.position, rows });
   }
 
   announce(notice: LeadershipNotice): void {
-    for (const link of this.#catalogs) this.#sendGateNotice(link, notice);
+    for (const link of this.#catalogs) this.#sendAccessSettings(link, notice);
   }
 
   /**
    * If the market has access settings, sends them to a catalog, so that it serves only front-ends that are new enough
    * to enforce them. If the catalog itself is too old, disconnects it and returns false.
    */
-  #sendGateNotice(link: CatalogLink, notice: LeadershipNotice): boolean {
+  #sendAccessSettings(link: CatalogLink, notice: LeadershipNotice): boolean {
     if (notice.gate === undefined) return true;
     const canEnforce = link.knownRules >= notice.gate.rules;
     if (canEnforce) link.sendNotice(notice);

@@ -47,7 +47,7 @@ import { type OpenedLog, openLog } from "./open-log.ts";
 import { Replica } from "./replica.ts";
 import { crashAdvice, damageAdvice, describeDeployment, isOnlyCopy, rescueAdvice } from "./rescue-advice.ts";
 import { findDivergencePosition, isPublishedByAll } from "./state-comparison.ts";
-import { replicaSamples, replicaStatus } from "./status.ts";
+import { replicaMetricSamples, replicaStatus } from "./status.ts";
 
 const divergenceCheckMs = 5_000;
 
@@ -141,7 +141,7 @@ export async function startOrderReplica(config: OrderConfig, host: ProcessHost):
     return stopped;
   };
   repeatedCrash.promise
-    .then((crash) => failBeforeCrash(context, crash, stop))
+    .then((crash) => stopBeforeCrashingEntry(context, crash, stop))
     .catch((error: unknown) => host.fatal(error));
   return { ...supervisorHandlers(context, replica, archiver), stop };
 }
@@ -394,7 +394,7 @@ function openListeners(
  * lose whatever the store and the archive have not written yet. The market in memory is still intact, so `stop` can
  * complete those writes.
  */
-async function failBeforeCrash(
+async function stopBeforeCrashingEntry(
   { config, host, market }: ReplicaContext,
   { entry, error }: Crash,
   stop: () => Promise<void>,
@@ -423,7 +423,7 @@ function supervisorHandlers(
       if (store.behind === 0) store.flush().catch(() => {});
       return status();
     },
-    metrics: () => replicaSamples(status(), log, replica, store),
+    metrics: () => replicaMetricSamples(status(), log, replica, store),
     changeMembers: openedLog.changeMembers,
     leadOn: openedLog.leadOn,
     digest: async () => formatDigest(await store.digest()),

@@ -10,7 +10,7 @@ import { DurationHistogram } from "../../lib/duration-histogram.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
 import type { Term } from "../../lib/units.ts";
 import type { Market } from "../../market/state/market.ts";
-import { workPerPart, workPerTurn } from "../../market/values/work.ts";
+import { workPerExtraStockSource, workPerTurn } from "../../market/values/work.ts";
 import type { FrontendLink } from "./frontend-link.ts";
 
 const proposalLimits = {
@@ -206,7 +206,10 @@ export class Proposals {
   }
 
   #estimateWork(command: Command): number {
-    return commandWork(command, this.#host.market) + workPerPart * (this.#host.partsOfOrder?.(command) ?? 0);
+    return (
+      commandWork(command, this.#host.market) +
+      workPerExtraStockSource * (this.#host.partsOfOrder?.(command) ?? 0)
+    );
   }
 
   #takeNextEntry(): readonly Proposal[] {

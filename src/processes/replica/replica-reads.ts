@@ -26,7 +26,7 @@ import type { ListQueue, ListTask } from "../../protocol/reads/list-queue.ts";
 import { emptyPage, encodeRow, encodeRows, type Page } from "../../protocol/reads/pages.ts";
 import type { Query } from "../../protocol/reads/read-request.ts";
 import { isItemQuery } from "../../protocol/reads/read-request.ts";
-import { orderTimes } from "../../protocol/request-deadlines.ts";
+import { requestTimeouts } from "../../protocol/request-deadlines.ts";
 import type { OrdersPage, Store } from "../../storage/store/port.ts";
 import type { AppliedProgress } from "./applied-progress.ts";
 import { orderFilter } from "./order-filter.ts";
@@ -69,7 +69,7 @@ export function runQuery({ market, store }: ReplicaReadHost, query: Query): Page
       const filter = orderFilter(market, query);
       if (filter === undefined) return emptyPage;
       const { withinMs } = query;
-      const deadlineMs = performance.now() + (withinMs ?? orderTimes.readDeadlineMs);
+      const deadlineMs = performance.now() + (withinMs ?? requestTimeouts.readDeadlineMs);
       return store.orders(filter, deadlineMs).then((page) => encodeOrders(page, withinMs !== undefined));
     }
     case "changes": {

@@ -30,11 +30,11 @@ import { answerReads, refuseReads } from "../../protocol/reads/answer-reads.ts";
 import { ListQueue } from "../../protocol/reads/list-queue.ts";
 import type { ReadRequest } from "../../protocol/reads/read-request.ts";
 import { traceId } from "../../protocol/request-events.ts";
-import type { GateNotice } from "../../protocol/service.ts";
+import type { AccessSettingsNotice } from "../../protocol/service.ts";
 import {
   type LeadershipNotice,
   latestProtocol,
-  openGateNotice,
+  openAccessNotice,
   type Submission,
   serviceFrames,
 } from "../../protocol/service.ts";
@@ -113,7 +113,7 @@ interface Announcement {
   readonly rules: number;
   readonly hasWork: boolean;
   readonly stalled: boolean;
-  readonly gate: GateNotice;
+  readonly gate: AccessSettingsNotice;
   readonly hasParts: boolean;
   readonly isIdle: boolean;
 }
@@ -612,7 +612,7 @@ export class Replica {
     const { rules } = this.#market;
     const hasWork = schema.features.some(({ needsFrontends }) => needsFrontends?.(this.#market));
     const stalled = this.#unappliedTicks >= stalledAfterTicks;
-    const gate = schema.gate?.state(this.#market) ?? openGateNotice;
+    const gate = schema.gate?.state(this.#market) ?? openAccessNotice;
     return {
       bootstrapped: isBootstrapped(this.#market),
       rules: rules.version,

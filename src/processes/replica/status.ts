@@ -64,7 +64,7 @@ export function replicaStatus(log: OperatedLog, replica: Replica, isRebuilding: 
 const replicaStates: readonly ReplicaState[] = ["leader", "follower", "candidate", "recovering"];
 
 /** Returns the metrics that are specific to an order replica. Metrics common to all processes are added elsewhere. */
-export function replicaSamples(
+export function replicaMetricSamples(
   status: ProcessStatus,
   log: OperatedLog,
   { appliedIndex, market, proposals, leases, lists }: Replica,
@@ -100,11 +100,11 @@ export function replicaSamples(
     { name: "bazaar_leases", value: leases.holders },
     { name: "bazaar_invalidations_total", value: leases.invalidations },
     ...lists.samples,
-    ...(status.archive === undefined ? [] : archiveSamples(status.archive)),
+    ...(status.archive === undefined ? [] : archiveMetricSamples(status.archive)),
   ];
 }
 
-function archiveSamples({
+function archiveMetricSamples({
   lagMs,
   problem,
   isRestorable,

@@ -27,7 +27,7 @@ const pingEveryMs = 50;
  * How long to wait for the next front-end in the round robin while it is still accepting its previous connection. After
  * this time it is skipped. Without the wait, the quickest front-end would get most long-lived connections of a burst.
  */
-const turnWaitMs = 10;
+const busyFrontendWaitMs = 10;
 
 /**
  * The number of file descriptors that the supervisor reserves for its children's IPC channels, output pipes and logs,
@@ -48,7 +48,7 @@ const publicPortLimits: PublicPortLimits = { waiting: 1_024, waitMs: 2_000 };
  * Returns the limits for the market's public TCP port. The number of waiting connections is lowered if necessary, so
  * that the supervisor stays within its limit of open files.
  */
-export function limitsForOpenFiles(openFilesMax: number | undefined): PublicPortLimits {
+export function limitsWithinOpenFileLimit(openFilesMax: number | undefined): PublicPortLimits {
   const waiting = connectionLimitFor(openFilesMax, reservedFileDescriptors, publicPortLimits.waiting);
   return { ...publicPortLimits, waiting };
 }
@@ -73,7 +73,7 @@ export class PublicPort {
   /** The connections that wait for a front-end, oldest first. */
   #waitingConnections: WaitingConnection[] = [];
   #pingTimer: NodeJS.Timeout | undefined;
-  #turnTimer: NodeJS.Timeout | undefined;
+  #busyFrontendTimer: NodeJS.Timeout | undefined;
   #isClosed = false;
 
   private constructor(limits: PublicPortLimits) {
@@ -120,7 +120,7 @@ export class PublicPort {
   close(): void {
     this.#isClosed = true;
     clearInterval(this.#pingTimer);
-    clearTimeout(this.#turnTimer);
+    clearTimeout(this.#busyFrontendTimer);
     for (const server of this.#servers) server.close();
     for (const { socket } of this.#waitingConnections) socket.destroy();
     this.#waitingConnections = [];
@@ -149,7 +149,7 @@ export class PublicPort {
 
   #dispatch(): void {
     while (this.#waitingConnections.length > 0) {
-      const target = this.#nextInTurn();
+      const target = this.#pickNextFrontend();
       if (target === undefined) return;
       const next = this.#waitingConnections.shift();
       if (next !== undefined) void this.#send(next, target);
@@ -160,7 +160,7 @@ export class PublicPort {
    * Picks the front-end for the next connection, round robin. Returns `undefined` if no front-end responds, or if the
    * one whose turn it is has not yet accepted its previous connection and is still being waited for.
    */
-  #nextInTurn(): Target | undefined {
+  #pickNextFrontend(): Target | undefined {
     const now = performance.now();
     // Skip front-ends that are at their connection limit. If all are, hand the connection to one anyway, so that the
     // client gets a 503.
@@ -174,7 +174,7 @@ export class PublicPort {
         this.#nextTargetIndex = at + 1;
         return target;
       }
-      const waitMs = busySinceMs + turnWaitMs - now;
+      const waitMs = busySinceMs + busyFrontendWaitMs - now;
       if (waitMs > 0) {
         this.#dispatchLater(waitMs);
         return undefined;
@@ -184,8 +184,8 @@ export class PublicPort {
   }
 
   #dispatchLater(afterMs: number): void {
-    this.#turnTimer ??= setTimeout(() => {
-      this.#turnTimer = undefined;
+    this.#busyFrontendTimer ??= setTimeout(() => {
+      this.#busyFrontendTimer = undefined;
       this.#dispatch();
     }, afterMs);
   }

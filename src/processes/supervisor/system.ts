@@ -54,7 +54,7 @@ import {
 } from "./data-directory/supervisor-file.ts";
 import { HostGroup } from "./hosts/host-group.ts";
 import type { FirstStart, HostSetup } from "./hosts/host-setup.ts";
-import { limitsForOpenFiles, PublicPort } from "./public-port.ts";
+import { limitsWithinOpenFileLimit, PublicPort } from "./public-port.ts";
 import { type ControlledMarket, handleControlRequest } from "./requests/control-requests.ts";
 import { ReplicaChanges, removeUnfinishedReplicas } from "./requests/replica-changes.ts";
 import { StoreRepair } from "./requests/store-repair.ts";
@@ -106,7 +106,7 @@ export interface RunningSystem {
 }
 
 /** The number of order replicas of a new cluster if none is requested. */
-const defaultOrders = 3;
+const defaultReplicaCount = 3;
 
 /** The cluster that this start will open, join or create. */
 interface ClusterPlan {
@@ -216,7 +216,7 @@ async function planCluster(options: SystemOptions): Promise<ClusterPlan> {
   const existing = found && { ...found, file: removeUnfinishedReplicas(directory, found.file) };
   const market = (existing?.file ?? firstStart?.shared)?.market ?? requested.market ?? defaultMarket;
   options.requireMarketFitsFlags(market);
-  const count = requested.orders ?? (firstStart?.shared === undefined ? defaultOrders : 1);
+  const count = requested.orders ?? (firstStart?.shared === undefined ? defaultReplicaCount : 1);
   const host = existing?.file.host ?? firstStart?.host;
   const ids = existing ? replicasOf(existing.file).map(({ id }) => id) : replicaIds(count, host);
   if (existing !== undefined) {
@@ -283,7 +283,7 @@ async function openPublicPort({
     ...(plainAddress ? [plainAddress] : []),
   ];
   return addresses.length > 0
-    ? await PublicPort.open(addresses, limitsForOpenFiles(openFilesMax()))
+    ? await PublicPort.open(addresses, limitsWithinOpenFileLimit(openFilesMax()))
     : undefined;
 }
 

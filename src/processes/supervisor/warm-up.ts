@@ -63,7 +63,7 @@ export async function warmUp(supervisor: Supervisor, given: WarmUpOptions): Prom
   await Promise.allSettled([sold]);
   const failures: string[] = [];
   for (const each of supervisor.processes.toReversed()) {
-    const error = await each.stopScratch(responseTimeoutMs);
+    const error = await each.stopWarmUpRole(responseTimeoutMs);
     if (error !== undefined) failures.push(`${each.name}: ${error}`);
   }
   await rm(directory, removal);

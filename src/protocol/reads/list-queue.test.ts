@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { type Position, position } from "../../lib/units.ts";
-import { orderTimes } from "../request-deadlines.ts";
+import { requestTimeouts } from "../request-deadlines.ts";
 import type { ReadReply } from "../service.ts";
 import { answerReads, type ReadHost } from "./answer-reads.ts";
 import type { Requester } from "./frame-batcher.ts";
@@ -103,7 +103,7 @@ test("a queued list query is not started if its requester has disconnected or it
   const gone = new FakeRequester();
   const late = new FakeRequester();
   const requester = new FakeRequester();
-  pass(orderTimes.readDeadlineMs);
+  pass(requestTimeouts.readDeadlineMs);
   lists.add({
     requester: gone,
     correlationId: 1,

@@ -6,7 +6,7 @@
 
 import type { Position } from "../../lib/units.ts";
 import type { Sample } from "../metrics.ts";
-import { orderTimes } from "../request-deadlines.ts";
+import { requestTimeouts } from "../request-deadlines.ts";
 import type { Requester } from "./frame-batcher.ts";
 import type { Page } from "./pages.ts";
 
@@ -119,7 +119,7 @@ export class ListQueue {
   #dropAbandoned(nowMs: number): void {
     this.#queue = this.#queue.filter((list) => {
       if (list.requester.isDisconnected) return false;
-      if (nowMs - list.receivedMs < orderTimes.readDeadlineMs) return true;
+      if (nowMs - list.receivedMs < requestTimeouts.readDeadlineMs) return true;
       this.#refuse(list);
       return false;
     });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { AssertionError } from "../../lib/assert.ts";
 import { position } from "../../lib/units.ts";
-import { orderTimes } from "../request-deadlines.ts";
+import { requestTimeouts } from "../request-deadlines.ts";
 import { PositionWaiters } from "./position-waiters.ts";
 
 /**
@@ -49,7 +49,7 @@ test("a wait for a log position resolves when that position is reached or passed
 test("a wait for a log position fails as unavailable at its deadline, while waits that began later continue", async (t) => {
   const { waiters, became, wait, pass } = createTestWaiters(t, 0);
   wait(1);
-  await pass(orderTimes.readDeadlineMs - 100);
+  await pass(requestTimeouts.readDeadlineMs - 100);
   wait(2);
   assert.deepEqual(became, []);
   await pass(100);

@@ -5,7 +5,7 @@
 import { assert } from "../../lib/assert.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
 import type { Position } from "../../lib/units.ts";
-import { orderTimes } from "../request-deadlines.ts";
+import { requestTimeouts } from "../request-deadlines.ts";
 
 interface Waiter {
   readonly target: Position;
@@ -63,7 +63,7 @@ export class PositionWaiters {
   }
 
   /**
-   * Resolves once `position` is reached. Rejects with `unavailable` after `orderTimes.readDeadlineMs`, or at once if
+   * Resolves once `position` is reached. Rejects with `unavailable` after `requestTimeouts.readDeadlineMs`, or at once if
    * too many requests wait already.
    */
   whenPosition(position: Position): Promise<void> {
@@ -75,7 +75,7 @@ export class PositionWaiters {
       );
     }
     const { promise, resolve, reject } = Promise.withResolvers<void>();
-    const deadlineMs = this.#now() + orderTimes.readDeadlineMs;
+    const deadlineMs = this.#now() + requestTimeouts.readDeadlineMs;
     this.#waiters.push({ target: position, deadlineMs, resolve, reject });
     this.#lowestTarget = Math.min(this.#lowestTarget, position);
     this.#expiryTimer ??= setInterval(() => this.#rejectExpired(), expiryCheckEveryMs);

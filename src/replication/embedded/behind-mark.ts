@@ -11,7 +11,7 @@ import type { LogDirectory } from "../wal/log-directory.ts";
 
 const markFileName = "behind.json";
 
-export async function markBehind(directory: LogDirectory, through: number): Promise<void> {
+export async function writeBehindMark(directory: LogDirectory, through: number): Promise<void> {
   await writeRecord(directory, markFileName, { through });
 }
 

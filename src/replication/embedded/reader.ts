@@ -12,7 +12,7 @@ import type { Entry } from "../raft/message.ts";
 import type { Raft } from "../raft/raft.ts";
 import type { LogDirectory } from "../wal/log-directory.ts";
 import type { WriteAheadLog } from "../wal/write-ahead-log.ts";
-import { clearBehindMark, markBehind } from "./behind-mark.ts";
+import { clearBehindMark, writeBehindMark } from "./behind-mark.ts";
 
 /**
  * A replica that has `most` committed entries waiting to be applied may not lead. It may lead again once that number
@@ -137,7 +137,7 @@ export class Reader {
   async markSnapshotNeeded(through: LogIndex): Promise<void> {
     if (this.#snapshotNeededThrough !== undefined) return;
     const { directory, wal } = this.#host;
-    this.#behindMarkWrite ??= wal.diskSpaceWaiter.retry(() => markBehind(directory, through));
+    this.#behindMarkWrite ??= wal.diskSpaceWaiter.retry(() => writeBehindMark(directory, through));
     const marked = await this.#behindMarkWrite;
     this.#behindMarkWrite = undefined;
     if (marked) this.#snapshotNeededThrough ??= through;

@@ -10,7 +10,7 @@ import { zeroBase } from "../raft/log-view.ts";
 import { bootstrapMembership, encodeMembership } from "../raft/membership.ts";
 import type { Entry } from "../raft/message.ts";
 import { LogDirectory } from "../wal/log-directory.ts";
-import { markBehind, readBehindMark } from "./behind-mark.ts";
+import { readBehindMark, writeBehindMark } from "./behind-mark.ts";
 import { EmbeddedLog } from "./embedded-log.ts";
 import { type StartedLog, type StartOptions, startLog } from "./start.ts";
 import { writeVote } from "./vote-record.ts";
@@ -134,7 +134,7 @@ test("a log is treated as lost if its entry at the store's applied index has a d
 
 test("after a crash while installing a snapshot, startup resets the log to continue after the snapshot", async () => {
   await writeLogAndClose([1, 1, 2], 3);
-  await markBehind(directory, 8);
+  await writeBehindMark(directory, 8);
   const { wal, recovered, lost } = await startTestLog({ applied: entryId(9, 4) });
   assert.equal(lost, undefined);
   assert.equal(recovered.recovering, false);
@@ -146,7 +146,7 @@ test("after a crash while installing a snapshot, startup resets the log to conti
 
 test("after a crash while installing a snapshot, startup discards uncommitted log entries beyond the snapshot's index", async () => {
   await writeLogAndClose([1, 1, 2, 2, 2], 3);
-  await markBehind(directory, 3);
+  await writeBehindMark(directory, 3);
   const { wal, recovered } = await startTestLog({ applied: entryId(4, 3) });
   assert.equal(recovered.recovering, false);
   assert.deepEqual(recovered.base, entryId(4, 3));
@@ -155,7 +155,7 @@ test("after a crash while installing a snapshot, startup discards uncommitted lo
 
 test("startup deletes an outdated snapshot-install marker (behind.json), so that it cannot hide a later loss of log entries", async () => {
   await writeLogAndClose([1, 1, 2], 3);
-  await markBehind(directory, 2);
+  await writeBehindMark(directory, 2);
   await (await startTestLog({ applied: entryId(3, 2) })).wal.close();
   assert.equal(await readBehindMark(directory), undefined);
   const { wal, recovered } = await startTestLog({ applied: entryId(7, 2) });
@@ -165,7 +165,7 @@ test("startup deletes an outdated snapshot-install marker (behind.json), so that
 
 test("startup keeps the marker of a snapshot install (behind.json) if the store was still copying that snapshot", async () => {
   await writeLogAndClose([1, 1, 2], 3);
-  await markBehind(directory, 9);
+  await writeBehindMark(directory, 9);
   await (await startTestLog({ applied: entryId(3, 2), copying: true })).wal.close();
   assert.equal(await readBehindMark(directory), 9);
 });

@@ -16,7 +16,7 @@ import { DiskSpaceWaiter } from "../wal/disk-full.ts";
 import { isFormatted } from "../wal/format-record.ts";
 import { nextIncarnation } from "../wal/incarnation.ts";
 import type { LogDirectory } from "../wal/log-directory.ts";
-import { formatRecovering, quarantineLog } from "../wal/quarantine-log.ts";
+import { createRecoveringLog, quarantineLog } from "../wal/quarantine-log.ts";
 import { type RecoveredLog, WriteAheadLog } from "../wal/write-ahead-log.ts";
 import { clearBehindMark, readBehindMark } from "./behind-mark.ts";
 import type { EmbeddedLogOptions } from "./embedded-log-options.ts";
@@ -79,7 +79,7 @@ export async function startLog(options: StartOptions): Promise<StartedLog> {
  * The loss to report if the log was lost at an earlier start and has not been recovered yet. It is reported again,
  * because the earlier process may have exited before doing so.
  */
-const lossAtEarlierStart = {
+const logLostAtEarlierStart = {
   reason: "The log was lost before an earlier start, and the replica has not recovered since.",
   setAside: undefined,
 } as const;
@@ -92,7 +92,7 @@ async function attemptStart(options: StartOptions): Promise<StartedLog> {
       throw new IncompleteLogError("The replica's log is gone: its directory was emptied.");
     }
     const opened = await openLog(options);
-    return { ...opened, lost: opened.recovered.recovering ? lossAtEarlierStart : undefined };
+    return { ...opened, lost: opened.recovered.recovering ? logLostAtEarlierStart : undefined };
   } catch (error) {
     if (!(error instanceof WalDamaged) && !(error instanceof IncompleteLogError)) throw error;
     if (options.hasNoPeers) {
@@ -100,7 +100,7 @@ async function attemptStart(options: StartOptions): Promise<StartedLog> {
       throw new LostLog(`In ${directory.path}: ${error.message} ${alone}`, error);
     }
     const kept = await quarantineLog(directory);
-    await formatRecovering(directory, replicaIdentity(options), applied, { segmentBytes, random });
+    await createRecoveringLog(directory, replicaIdentity(options), applied, { segmentBytes, random });
     const { wal, recovered } = await openWal(options);
     const incarnation = await nextIncarnation(directory);
     return { wal, recovered, incarnation, lost: { reason: error.message, setAside: kept } };
@@ -167,7 +167,7 @@ async function reconcileLog(
     await new Promise<void>((resolve) => wal.write({ hardState: voted, entries: [] }, resolve));
     return true;
   }
-  if (await hasAppliedCutEntries(options, recovered)) {
+  if (await hasAppliedTornTailEntries(options, recovered)) {
     // The log has lost entries that the store has already applied, and the peers may have lost them too. Reset the log
     // to continue after the last applied entry. Elections then take those entries into account, and new entries cannot
     // reuse their indexes.
@@ -198,7 +198,7 @@ async function reconcileLog(
  * Whether a crash tore entries off the log's end that the store has already applied. Returns false if those entries may
  * include a membership change, because the log's membership could then be outdated.
  */
-async function hasAppliedCutEntries(
+async function hasAppliedTornTailEntries(
   { directory, applied, copying, hasNoPeers }: StartOptions,
   recovered: RecoveredLog,
 ): Promise<boolean> {

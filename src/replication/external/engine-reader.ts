@@ -17,7 +17,7 @@ const applyLagEntriesMax = 1_000;
  * If applying one batch of entries takes longer than this, the replica's disk hangs or is very slow. The replica then
  * leaves the leadership to others.
  */
-const stuckConsumerMs = 1_000;
+const applyBatchTimeoutMs = 1_000;
 
 export class EngineReader {
   readonly #engine: Engine;
@@ -60,7 +60,8 @@ export class EngineReader {
 
   get keepsUp(): boolean {
     const isStuck =
-      this.#batchDeliveredAt !== undefined && performance.now() - this.#batchDeliveredAt > stuckConsumerMs;
+      this.#batchDeliveredAt !== undefined &&
+      performance.now() - this.#batchDeliveredAt > applyBatchTimeoutMs;
     return (
       !isStuck &&
       this.#snapshotNeededThrough === undefined &&

@@ -111,7 +111,7 @@ export class RecordWriter {
     this.#recordBeingWritten = record;
     const began = performance.now();
     try {
-      const isWritten = await this.#writeUntilCertain(record, chunk, isPointless);
+      const isWritten = await this.#writeUntilOutcomeKnown(record, chunk, isPointless);
       if (isWritten) this.writeDurations.add(performance.now() - began);
       return isWritten;
     } finally {
@@ -119,7 +119,7 @@ export class RecordWriter {
     }
   }
 
-  async #writeUntilCertain(
+  async #writeUntilOutcomeKnown(
     record: LogRecord,
     chunk: Chunk | undefined,
     isPointless: () => boolean,

@@ -80,7 +80,12 @@ export function waitForSnapshot(raft: Raft, progress: Progress): void {
 }
 
 /** Sends a follower the old entries that were read from disk for it, unless it needs different ones by now. */
-export function handleFetched(raft: Raft, peer: ReplicaId, from: LogIndex, entries: readonly Entry[]): void {
+export function sendFetchedEntries(
+  raft: Raft,
+  peer: ReplicaId,
+  from: LogIndex,
+  entries: readonly Entry[],
+): void {
   const progress = raft.leaderState?.progress.get(peer);
   if (progress === undefined || progress.mode !== "fetch" || progress.fetchFrom !== from) return;
   progress.mode = "pipeline";
@@ -103,7 +108,7 @@ export function handleFetched(raft: Raft, peer: ReplicaId, from: LogIndex, entri
  * Starts a new heartbeat round: sends every follower the entries that it lacks, or an empty append. Replies from a
  * majority prove that this replica was the leader when the round began.
  */
-export function broadcastRound(raft: Raft): void {
+export function startHeartbeatRound(raft: Raft): void {
   const leaderState = leaderStateOf(raft);
   leaderState.round++;
   leaderState.roundsSent.push({ round: leaderState.round, at: raft.now });

@@ -5,7 +5,7 @@
  */
 import { assert, present } from "../../lib/assert.ts";
 import { logIndex, type ReplicaId, type Term, term } from "../../lib/units.ts";
-import { broadcastRound } from "./append-sender.ts";
+import { startHeartbeatRound } from "./append-sender.ts";
 import { advanceCommit } from "./commit.ts";
 import { endFormerLeaseWait, formerLeaseWaitMs, hasDrainedLeases } from "./leases.ts";
 import { encodeMembership, isVoter } from "./membership.ts";
@@ -221,7 +221,7 @@ function becomeLeader(raft: Raft): void {
   // has won either without counting its own vote, or with the votes of all voters that are able to vote.
   clearDoubt(raft);
   raft.effects.push({ kind: "leadership" });
-  broadcastRound(raft);
+  startHeartbeatRound(raft);
   advanceCommit(raft);
 }
 

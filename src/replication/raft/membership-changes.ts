@@ -115,7 +115,7 @@ export function promoteLearner(raft: Raft, leaderState: LeaderState): void {
  * Appends the current membership again, for a follower whose log no longer contains a membership entry. The entry
  * changes nothing, so it need not wait for an earlier change to commit.
  */
-export function repeatMembership(raft: Raft): void {
+export function reappendMembership(raft: Raft): void {
   if (mayAppend(raft)) appendMembership(raft, currentMembers(raft));
 }
 

@@ -22,7 +22,7 @@ interface InFlightAppend {
  * leader answers once all other voters have confirmed the heartbeat round `round`. `index` is the leader's last index
  * at the start of that round.
  */
-export interface BarrierRequest {
+export interface RecoveryBarrierRequest {
   readonly incarnation: number;
   readonly round: number;
   readonly index: LogIndex;
@@ -71,7 +71,7 @@ export interface Progress {
    * Set while a follower that lost its log waits to be told up to which index it must catch up before it may vote again
    * (recovery.ts).
    */
-  barrier: BarrierRequest | undefined;
+  barrier: RecoveryBarrierRequest | undefined;
   /**
    * `lastContactAt` is when the follower last answered. `caughtUpSince` is since when it has continuously been caught
    * up and able to lead.

@@ -4,12 +4,12 @@ import fc from "fast-check";
 import { replicaId } from "../../lib/units.ts";
 import { bootstrapMembership, type Membership } from "./membership.ts";
 import type { Ballot } from "./message.ts";
-import { type ElectionResult, largestOfMajority, tallyElection } from "./quorum.ts";
+import { type ElectionResult, highestReachedByMajority, tallyElection } from "./quorum.ts";
 
-test("largestOfMajority returns the largest value that a majority of the voters has reached", () => {
+test("highestReachedByMajority returns the largest value that a majority of the voters has reached", () => {
   fc.assert(
     fc.property(fc.array(fc.nat(20), { minLength: 1, maxLength: 7 }), (reached) => {
-      const value = largestOfMajority(reached);
+      const value = highestReachedByMajority(reached);
       const atLeast = (low: number) => reached.filter((each) => each >= low).length;
       assert.ok(2 * atLeast(value) > reached.length);
       assert.ok(2 * atLeast(value + 1) <= reached.length);

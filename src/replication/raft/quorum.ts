@@ -11,7 +11,7 @@ export function majority(members: number): number {
  * Returns the largest value (such as a log index) that a majority of the voters has reached. `reached` holds one value
  * for each voter.
  */
-export function largestOfMajority(reached: readonly number[]): number {
+export function highestReachedByMajority(reached: readonly number[]): number {
   const sorted = [...reached].sort((a, b) => b - a);
   return sorted[majority(reached.length) - 1] ?? 0;
 }

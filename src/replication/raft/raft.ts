@@ -13,7 +13,7 @@ import type { LogView } from "./log-view.ts";
 import { isVoter, type Membership } from "./membership.ts";
 import type { Ballot, DiskSpace, Envelope, Message } from "./message.ts";
 import { countsTowardMajority, type Progress } from "./progress.ts";
-import { largestOfMajority, majority } from "./quorum.ts";
+import { highestReachedByMajority, majority } from "./quorum.ts";
 import { raftTimes } from "./raft-times.ts";
 
 export interface RaftConfig {
@@ -361,7 +361,7 @@ export function reachedByMajority(
   const reached = [own];
   for (const each of progress.values())
     if (each.voter) reached.push(countsTowardMajority(each) ? reachedBy(each) : 0);
-  return largestOfMajority(reached);
+  return highestReachedByMajority(reached);
 }
 
 /** Builds the header fields of a message to the replica `to`. */

@@ -4,7 +4,7 @@
  * wait for the next round and share it.
  */
 import { assert } from "../../lib/assert.ts";
-import { broadcastRound } from "./append-sender.ts";
+import { startHeartbeatRound } from "./append-sender.ts";
 import { type LeaderState, type Raft, reachedByMajority } from "./raft.ts";
 
 export function requestReadIndex(raft: Raft, id: number): void {
@@ -29,7 +29,7 @@ export function startReads(raft: Raft): void {
   const ids = leaderState.readsWaiting;
   leaderState.readsWaiting = [];
   leaderState.readsInRound = { ids, index: raft.commit, round: leaderState.round + 1 };
-  broadcastRound(raft);
+  startHeartbeatRound(raft);
   confirmRounds(raft);
 }
 

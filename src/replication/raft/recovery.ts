@@ -28,7 +28,7 @@
  * (docs/design/membership.md).
  */
 import type { ReplicaId } from "../../lib/units.ts";
-import { broadcastRound, progressOf } from "./append-sender.ts";
+import { progressOf, startHeartbeatRound } from "./append-sender.ts";
 import type { RecoverGrant, RecoverRequest } from "./message.ts";
 import { isHardStateDurable } from "./persistence.ts";
 import { countsTowardMajority } from "./progress.ts";
@@ -55,7 +55,7 @@ export function handleRecoverRequest(raft: Raft, message: RecoverRequest): void 
   if (progress === undefined) return;
   progress.readiness = "recovering";
   if (progress.barrier?.incarnation !== message.incarnation) {
-    broadcastRound(raft);
+    startHeartbeatRound(raft);
     const { round } = raft.leaderState;
     progress.barrier = { incarnation: message.incarnation, round, index: raft.log.lastIndex };
   }

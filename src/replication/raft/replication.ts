@@ -4,7 +4,7 @@ import { type LogIndex, logIndex, type ReplicaId } from "../../lib/units.ts";
 import { progressOf, replicateTo, resetProgress, waitForSnapshot } from "./append-sender.ts";
 import { advanceCommit, commitTo } from "./commit.ts";
 import { isDiskSuspect } from "./disk-health.ts";
-import { repeatMembership } from "./membership-changes.ts";
+import { reappendMembership } from "./membership-changes.ts";
 import type { Accepted, Append, Readiness, Received, Rejected } from "./message.ts";
 import { isHardStateDurable, sendAfterEntries, sendAfterHardState, truncateLog } from "./persistence.ts";
 import { pipelineFrom, probeFrom, recordMatch, recordResponseTime } from "./progress.ts";
@@ -124,7 +124,7 @@ export function handleAccepted(raft: Raft, message: Accepted): void {
  * nothing if the follower knows them, or will receive a membership entry after `index` anyway.
  */
 function repeatMembershipIfUnknown(raft: Raft, { knowsMembers }: Accepted | Rejected, index: LogIndex): void {
-  if (!knowsMembers && index >= raft.log.membersFrom) repeatMembership(raft);
+  if (!knowsMembers && index >= raft.log.membersFrom) reappendMembership(raft);
 }
 
 export function handleRejected(raft: Raft, message: Rejected): void {

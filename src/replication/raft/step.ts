@@ -4,7 +4,7 @@
  */
 import { assert, present, unreachable } from "../../lib/assert.ts";
 import { logIndex } from "../../lib/units.ts";
-import { broadcastRound, handleFetched, replicateToAll } from "./append-sender.ts";
+import { replicateToAll, sendFetchedEntries, startHeartbeatRound } from "./append-sender.ts";
 import { advanceCommit, deliverCommittedEntries } from "./commit.ts";
 import { checkForHungDisk, isDiskHung } from "./disk-health.ts";
 import type { Effect, Input } from "./effect.ts";
@@ -93,7 +93,7 @@ function dispatchInput(raft: Raft, input: Input): void {
       return decideIfCandidate(raft);
     }
     case "fetched":
-      return handleFetched(raft, input.peer, input.from, input.entries);
+      return sendFetchedEntries(raft, input.peer, input.from, input.entries);
     case "read":
       return requestReadIndex(raft, input.id);
     case "peer-gone":
@@ -182,7 +182,7 @@ function tickLeader(raft: Raft, leaderState: LeaderState, isLate: boolean): void
     return;
   }
   if (raft.now >= leaderState.nextHeartbeatAt) {
-    broadcastRound(raft);
+    startHeartbeatRound(raft);
     // A leader that is the only voter gets no replies, so it confirms its heartbeat rounds itself.
     confirmRounds(raft);
   }
@@ -202,7 +202,7 @@ function propose(raft: Raft, payload: Uint8Array): void {
   if (leaderState.nextHeartbeatAt === leaderState.quiescedUntil) {
     // The leader had suspended its heartbeats while it was idle. Resume them, and send the new entry with the first
     // heartbeat.
-    broadcastRound(raft);
+    startHeartbeatRound(raft);
     confirmRounds(raft);
   } else replicateToAll(raft);
 }

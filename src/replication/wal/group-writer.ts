@@ -10,7 +10,7 @@ import type { GroupQueue } from "./group-queue.ts";
 import type { LogDirectory } from "./log-directory.ts";
 import type { GroupPosition } from "./scan.ts";
 import { checksumSeedOf, segmentHeaderBytes, segmentName, type WalIdentity } from "./segment-format.ts";
-import { type Segment, SegmentSupply } from "./segments.ts";
+import { type Segment, SegmentPreallocator } from "./segments.ts";
 import { walLimits } from "./wal-types.ts";
 
 export interface GroupEvents {
@@ -31,7 +31,7 @@ export class GroupWriter {
   readonly #identity: WalIdentity;
   readonly #checksumSeed: number;
   readonly #queue: GroupQueue;
-  readonly #segmentSupply: SegmentSupply;
+  readonly #segmentSupply: SegmentPreallocator;
   readonly #diskSpaceWaiter: DiskSpaceWaiter;
   readonly #events: GroupEvents;
 
@@ -63,7 +63,7 @@ export class GroupWriter {
     this.#queue = queue;
     this.#diskSpaceWaiter = space;
     this.#events = events;
-    this.#segmentSupply = new SegmentSupply(directory, segmentBytes, space, this.fail, () =>
+    this.#segmentSupply = new SegmentPreallocator(directory, segmentBytes, space, this.fail, () =>
       events.spaceMayHaveChanged(),
     );
     this.#prepareNextSegment();

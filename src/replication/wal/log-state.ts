@@ -9,7 +9,13 @@ import type { TermRun } from "../raft/log-view.ts";
 import { MembershipHistory } from "../raft/membership-history.ts";
 import type { BaseRecord } from "./base-record.ts";
 import { EntryIndex } from "./entry-index.ts";
-import { forEachTermRun, type GroupPosition, hardStateOf, membershipsOf, type ScannedGroup } from "./scan.ts";
+import {
+  forEachTermStart,
+  type GroupPosition,
+  hardStateOf,
+  membershipsOf,
+  type ScannedGroup,
+} from "./scan.ts";
 import { segmentHeaderBytes } from "./segment-format.ts";
 import { SegmentList } from "./segment-list.ts";
 import type { TailCut } from "./wal-types.ts";
@@ -64,7 +70,9 @@ export class LogState {
       this.memberships.add(run);
       if (run.term >= this.newestMembership.term) this.newestMembership = { index: run.from, term: run.term };
     }
-    forEachTermRun(group, this.terms.at(-1)?.term, (from, ofTerm) => this.terms.push({ from, term: ofTerm }));
+    forEachTermStart(group, this.terms.at(-1)?.term, (from, ofTerm) =>
+      this.terms.push({ from, term: ofTerm }),
+    );
     return true;
   }
 }

@@ -20,7 +20,7 @@ import {
   testIdentity,
   writeToLogAndModel,
 } from "./model.test-support.ts";
-import { formatRecovering, quarantineLog } from "./quarantine-log.ts";
+import { createRecoveringLog, quarantineLog } from "./quarantine-log.ts";
 import { segmentName } from "./segment-format.ts";
 import { WriteAheadLog } from "./write-ahead-log.ts";
 
@@ -59,7 +59,7 @@ async function simulateStartup(files: CrashFiles): Promise<void> {
     assert.ok(error instanceof WalDamaged, `${error}`);
   }
   await quarantineLog(new LogDirectory(dir, files));
-  await formatRecovering(new LogDirectory(dir, files), testIdentity, base, {
+  await createRecoveringLog(new LogDirectory(dir, files), testIdentity, base, {
     random,
     segmentBytes,
     wallClockMs,
@@ -103,7 +103,7 @@ test("each quarantined log is moved unchanged to a new numbered directory", asyn
     undefined,
     "there is nothing left to set aside",
   );
-  await formatRecovering(new LogDirectory(dir, files), testIdentity, zeroBase, { random, segmentBytes });
+  await createRecoveringLog(new LogDirectory(dir, files), testIdentity, zeroBase, { random, segmentBytes });
   assert.equal(await quarantineLog(new LogDirectory(dir, files)), `${dir}.set-aside-2`);
 });
 
@@ -129,7 +129,7 @@ test("a replacement log's incarnation number is above those of the quarantined l
   const before = await nextIncarnation(new LogDirectory(dir, files));
   assert.ok(before >= wallClockMs);
   await quarantineLog(new LogDirectory(dir, files));
-  await formatRecovering(new LogDirectory(dir, files), testIdentity, base, {
+  await createRecoveringLog(new LogDirectory(dir, files), testIdentity, base, {
     random,
     segmentBytes,
     wallClockMs: wallClockMs - 1_000,
@@ -140,11 +140,15 @@ test("a replacement log's incarnation number is above those of the quarantined l
   );
 });
 
-test("formatRecovering refuses a directory that still contains a log, even one without format.json", async () => {
+test("createRecoveringLog refuses a directory that still contains a log, even one without format.json", async () => {
   const files = await diskWithDamagedLog(1);
   const image = files.image();
   const again = () =>
-    formatRecovering(new LogDirectory(dir, files), testIdentity, base, { random, segmentBytes, wallClockMs });
+    createRecoveringLog(new LogDirectory(dir, files), testIdentity, base, {
+      random,
+      segmentBytes,
+      wallClockMs,
+    });
   await assert.rejects(again(), { code: "wrong-data" });
   files.restore(new Map([...image].filter(([path]) => !path.endsWith("format.json"))));
   await assert.rejects(again(), { code: "wrong-data" }, "a log that lost its format record holds entries");
@@ -210,7 +214,7 @@ test("quarantining and reformatting a log works on a real disk", async () => {
     await WriteAheadLog.format(new LogDirectory(path), testIdentity, { segmentBytes });
     assert.equal(await quarantineLog(new LogDirectory(path)), `${path}.set-aside-1`);
     assert.ok(!existsSync(path));
-    await formatRecovering(new LogDirectory(path), testIdentity, base, { random, segmentBytes });
+    await createRecoveringLog(new LogDirectory(path), testIdentity, base, { random, segmentBytes });
     assert.ok((await nextIncarnation(new LogDirectory(path))) > wallClockMs);
     assert.equal(await quarantineLog(new LogDirectory(path)), `${path}.set-aside-2`);
     assert.deepEqual(readdirSync(folder).sort(), ["log.set-aside-1", "log.set-aside-2"]);

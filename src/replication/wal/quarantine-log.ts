@@ -50,7 +50,7 @@ async function usedQuarantineNumbers(directory: LogDirectory): Promise<readonly 
  *
  * Resolves when the log is durable. Throws `OperatingFailure("wrong-data")` if the directory already contains a log.
  */
-export async function formatRecovering(
+export async function createRecoveringLog(
   directory: LogDirectory,
   identity: WalIdentity,
   base: LogBase,

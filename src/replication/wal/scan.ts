@@ -21,11 +21,11 @@ import {
 } from "./segment-format.ts";
 
 /**
- * How many bytes to read at a time when scanning a whole log. `keptScanChunkBytes` is used instead when the caller
+ * How many bytes to read at a time when scanning a whole log. `retainedChunkBytes` is used instead when the caller
  * keeps the buffers, so that a few entries do not retain much memory.
  */
 const scanChunkBytes = 1024 * 1024;
-const keptScanChunkBytes = 320 * 1024;
+const retainedChunkBytes = 320 * 1024;
 
 /**
  * Where a group (batch of records) begins: its offset in the segment file, its sequence number, and the checksum of the
@@ -107,7 +107,7 @@ export function membershipsOf(group: ScannedGroup): readonly ScannedMembership[]
  * Calls `run` wherever a new term begins among the entries of `group` (one write to the log). `before` is the term of
  * the entry that precedes the group.
  */
-export function forEachTermRun(
+export function forEachTermStart(
   group: ScannedGroup,
   before: Term | undefined,
   run: (from: LogIndex, term: Term) => void,
@@ -142,7 +142,7 @@ export async function scanGroups(
   const fill = async (needed: number): Promise<boolean> => {
     if (offset + needed > size) return false;
     const rest = bytes.subarray(at, have);
-    const chunkBytes = Math.min(keep ? keptScanChunkBytes : scanChunkBytes, size - offset);
+    const chunkBytes = Math.min(keep ? retainedChunkBytes : scanChunkBytes, size - offset);
     const next = keep || bytes.length < needed ? new Uint8Array(Math.max(needed, chunkBytes)) : bytes;
     next.set(rest);
     bytes = next;

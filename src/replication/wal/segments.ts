@@ -80,7 +80,7 @@ export interface Segment {
  * Preallocates the next segment file in the background. If the disk is full, it deletes the unfinished file and tries
  * again later. That is safe, because the file contains no data until the writer takes it.
  */
-export class SegmentSupply {
+export class SegmentPreallocator {
   readonly #directory: LogDirectory;
   readonly #segmentBytes: number;
   readonly #diskSpaceWaiter: DiskSpaceWaiter;

@@ -10,7 +10,7 @@ import type { LogEntry } from "../../replication/log/port.ts";
 import type { ReplicaIdentity } from "../sqlite/file/database.ts";
 import { copyStore } from "../sqlite/file/duplicate-store.ts";
 import { type LoadedStore, openSqliteStore } from "../sqlite/open-sqlite-store.ts";
-import { loadRowsForEntries, readBatch } from "../store/entry-input.ts";
+import { decodeLogEntry, loadRowsForEntries } from "../store/entry-input.ts";
 import { backUpFiles } from "./back-up-files.ts";
 import type { BackupOutput } from "./backup-writer.ts";
 import type { BackupContents, MarketOrigin } from "./metadata.ts";
@@ -85,7 +85,7 @@ async function applyRemainingLog(
     );
   for (const { index, term, payload } of entries) {
     signal.throwIfAborted();
-    const batch = readBatch(payload, index);
+    const batch = decodeLogEntry(payload, index);
     store.append(index, term, apply(market, batch, await loadRowsForEntries(loaded, [{ batch }])).rows);
     await store.waitForCapacity();
   }

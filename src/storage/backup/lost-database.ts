@@ -77,7 +77,7 @@ export function outdatedDatabaseLoss(directory: string, index: number): Database
  * Returns why each replica's database is unusable, if all of them are. Returns `undefined` if any replica may still
  * have the market's state.
  */
-export async function findTotalLoss<Files>(
+export async function findLossOnAllReplicas<Files>(
   replicas: readonly Files[],
   lossOf: (files: Files) => Promise<DatabaseLoss | undefined>,
 ): Promise<readonly DatabaseLoss[] | undefined> {

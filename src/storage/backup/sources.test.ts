@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ClusterStatus } from "../../protocol/process.ts";
-import { acknowledgedThrough } from "./sources.ts";
+import { maxPossiblyAcknowledgedIndex } from "./sources.ts";
 
 type ProcessStatus = ClusterStatus["processes"][number];
 
@@ -64,6 +64,6 @@ const cases: readonly (readonly [string, readonly ProcessStatus[], number | unde
 
 for (const [what, replicas, expected] of cases) {
   test(`the log index that a backup must reach to include all acknowledged entries is ${expected === undefined ? "unknown" : "known"} when ${what}`, () => {
-    assert.equal(acknowledgedThrough(replicas), expected);
+    assert.equal(maxPossiblyAcknowledgedIndex(replicas), expected);
   });
 }

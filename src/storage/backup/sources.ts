@@ -27,7 +27,7 @@ const isCopyable = (row: ProcessStatus): boolean => row.up && row.state !== "rec
  * of the replicas report: every acknowledged entry is on a majority, and any two majorities overlap. So no leader is
  * needed. Returns `undefined` if fewer than a majority answered with a log that is known to be complete.
  */
-export function acknowledgedThrough(replicas: readonly ProcessStatus[]): number | undefined {
+export function maxPossiblyAcknowledgedIndex(replicas: readonly ProcessStatus[]): number | undefined {
   const voters = replicas.filter(({ membership = "voter" }) => membership === "voter");
   const ends = voters
     .filter((row) => isCopyable(row) && row.silent !== true && row.inDoubt !== true)
@@ -63,7 +63,7 @@ export async function chooseBackupSources(status: () => Promise<ClusterStatus>):
     throwIfEntryCrashesReplicas(replicas);
     const through =
       engine === "embedded"
-        ? acknowledgedThrough(replicas)
+        ? maxPossiblyAcknowledgedIndex(replicas)
         : // Only the leader knows at once what the external engine has.
           replicas.find(({ name, silent }) => name === leader && silent !== true)?.lastIndex;
     // Only local replicas can be sources: other hosts do not accept this host's internal connections.

@@ -17,11 +17,11 @@ import { encodeRange } from "../store/row-ranges.ts";
 import { readTable } from "./tables/described-tables.ts";
 import {
   countersFromColumns,
-  readCopyMark,
   readLastPosition,
   readNextOrderNumber,
   readState,
   readStateRows,
+  readUnfinishedCopyHash,
   type StateBounds,
   type StateColumns,
 } from "./tables/tables.ts";
@@ -55,7 +55,7 @@ export function readItemsAfter(database: Database.Database, after: number): Uint
 }
 
 function readLoadedState(database: Database.Database, leftEmpty?: Table): LoadedState {
-  const copying = readCopyMark(database) !== undefined;
+  const copying = readUnfinishedCopyHash(database) !== undefined;
   const row = readState(database);
   const definition = database.prepare("SELECT definition FROM market").pluck().get() as string | null;
   if (row === undefined) {

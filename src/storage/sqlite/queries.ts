@@ -24,10 +24,10 @@ import {
 import {
   allOrderStates,
   countersFromColumns,
-  readCopyMark,
   readRowsFrom,
   readState,
   readStateRows,
+  readUnfinishedCopyHash,
   type StateBounds,
 } from "./tables/tables.ts";
 
@@ -175,7 +175,7 @@ function computeDigest(database: Database.Database, attempts = 3): Digest {
   const erasures = countErasures.get();
   const state = database.transaction(() => {
     const row = readState(database);
-    const copying = readCopyMark(database) !== undefined;
+    const copying = readUnfinishedCopyHash(database) !== undefined;
     if (copying || row === undefined) throw noStateFailure(copying);
     return { counters: countersFromColumns(row), ...readStateRows(database) };
   })();

@@ -15,7 +15,7 @@ import { storeFile } from "./file/damage.ts";
 import { openFromOtherProcess, setUpOrClose } from "./file/database.ts";
 import { toReadFailure } from "./file/file-failure.ts";
 import { readTable } from "./tables/described-tables.ts";
-import { allOrderStates, countersFromColumns, readCopyMark, readState } from "./tables/tables.ts";
+import { allOrderStates, countersFromColumns, readState, readUnfinishedCopyHash } from "./tables/tables.ts";
 
 export interface ReadOnlyView {
   /** The last log entry that the state includes. It and all entries before it are committed. */
@@ -96,7 +96,7 @@ function readView(database: Database.Database): ReadOnlyView | undefined {
     nextOrder,
     skippedOrders: [...readTable(database, skippedOrdersTable)],
     definition: JSON.parse(definition) as MarketDefinition,
-    copying: readCopyMark(database) !== undefined,
+    copying: readUnfinishedCopyHash(database) !== undefined,
     skus: new Map(database.prepare<[], [ItemId, string]>("SELECT item, sku FROM skus").raw().all()),
     hasReturns: database.prepare("SELECT 1 FROM returns LIMIT 1").get() !== undefined,
     hasLocations: database.prepare("SELECT 1 FROM locations LIMIT 1").get() !== undefined,

@@ -30,13 +30,13 @@ import { isNewestFormat } from "./tables/newest-format.ts";
 import { answersByKeySql } from "./tables/sql-schema.ts";
 import {
   countersFromColumns,
-  readCopyMark,
   readErasuresAfter,
   readLastPosition,
   readNextOrderNumber,
   readRowsFrom,
   readSessionAnswers,
   readState,
+  readUnfinishedCopyHash,
   type StateBounds,
 } from "./tables/tables.ts";
 import { appendOnlyWriters, sessionAnswersWriter, stateWriter } from "./write-group.ts";
@@ -82,7 +82,7 @@ export function copyWriter(database: Database.Database, orderIndex: OrderIndexWr
   });
   return {
     begin: inTransaction(() => {
-      if (readCopyMark(database) !== undefined) return;
+      if (readUnfinishedCopyHash(database) !== undefined) return;
       writeCopyMark(database, ownRowsHashSum(database));
       // Upgrade the file format before copying, so that the copied orders do not go into the old format's indexes. If
       // the copy fails, they then need not be removed from those indexes.
@@ -183,7 +183,7 @@ function writeCopyMark(database: Database.Database, sum: Hash128): void {
 }
 
 const copyMarkHashSum = (database: Database.Database): HashSum =>
-  new HashSum(present(readCopyMark(database), "the row in `copying`"));
+  new HashSum(present(readUnfinishedCopyHash(database), "the row in `copying`"));
 
 function stateInstaller(
   database: Database.Database,

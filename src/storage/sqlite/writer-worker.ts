@@ -25,7 +25,7 @@ import { orderIndexWriter } from "./indexes/order-index-writer.ts";
 import { type RevenueWriter, revenueWriter } from "./revenue/revenue-writer.ts";
 import { type SearchWriter, searchWriter } from "./search/search-writer.ts";
 import type { SealedGroup } from "./tables/entry-group.ts";
-import { readCopyMark, readState } from "./tables/tables.ts";
+import { readState, readUnfinishedCopyHash } from "./tables/tables.ts";
 import { CopyMismatch, type CopyWriter, copyWriter, type StateToInstall } from "./write-copy.ts";
 import { groupWriter } from "./write-group.ts";
 
@@ -88,7 +88,7 @@ const writerCalls = {
     for (const { name } of schema.featureTables)
       otherRows += Number(database.prepare(`SELECT count(*) FROM "${name}"`).pluck().get());
     const size = { items: (state?.next_item ?? 1) - 1, otherRows };
-    return { index, size, copying: readCopyMark(database) !== undefined };
+    return { index, size, copying: readUnfinishedCopyHash(database) !== undefined };
   },
   write(group: SealedGroup): void {
     writeGroup(group);
@@ -176,7 +176,7 @@ function executeCalls(): void {
         database?.pragma(`max_page_count = ${Atomics.load(options.pagesMax, 0) || 0xffff_fffe}`);
       const run = allCalls[call.name as keyof typeof allCalls] as (...args: readonly unknown[]) => unknown;
       const result = run(...call.args);
-      setFull(false);
+      setDiskFull(false);
       sendReport({ kind: "result", id: call.id, result });
       waitingCalls.shift();
     } catch (error) {
@@ -184,7 +184,7 @@ function executeCalls(): void {
         reportFailureAndExit(toStoreFailure(options.file, error, call.name === "open"));
         return;
       }
-      setFull(true);
+      setDiskFull(true);
       if (database !== undefined) {
         createWriters(database);
         checkpoint(database);
@@ -195,7 +195,7 @@ function executeCalls(): void {
   }
 }
 
-function setFull(full: boolean): void {
+function setDiskFull(full: boolean): void {
   if (full !== isDiskKnownFull) sendReport({ kind: "full", full });
   isDiskKnownFull = full;
 }

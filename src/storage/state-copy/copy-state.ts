@@ -162,7 +162,7 @@ class StateCopy {
     } catch (error) {
       // If the state hash does not match, this source is not necessarily at fault: the wrong rows may come from an
       // earlier source, or from before the copy. So give up only after every source has led to a mismatch.
-      if (!isWrongData(error)) throw error;
+      if (!isWrongDataFailure(error)) throw error;
       this.#mismatchedSources.add(source.name);
       if (this.#options.peers().every(({ name }) => this.#mismatchedSources.has(name))) throw error;
       throw new SourceFailed(error.message, true);
@@ -247,10 +247,10 @@ async function awaitRowsWritten(writing: Promise<void>): Promise<void> {
   try {
     await writing;
   } catch (error) {
-    throw isWrongData(error) ? new SourceFailed(error.message, true) : error;
+    throw isWrongDataFailure(error) ? new SourceFailed(error.message, true) : error;
   }
 }
 
-function isWrongData(error: unknown): error is OperatingFailure {
+function isWrongDataFailure(error: unknown): error is OperatingFailure {
   return error instanceof OperatingFailure && error.code === "wrong-data";
 }

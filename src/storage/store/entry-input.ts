@@ -16,7 +16,7 @@ import type { RequestId } from "../../market/values/request-id.ts";
 import type { Store } from "./port.ts";
 
 /** Decodes a log entry. The log verifies checksums, so an entry that cannot be decoded was written by a newer version. */
-export function readBatch(payload: Uint8Array, index: LogIndex): Batch<Command> {
+export function decodeLogEntry(payload: Uint8Array, index: LogIndex): Batch<Command> {
   try {
     return decodeBatch(payload);
   } catch (error) {

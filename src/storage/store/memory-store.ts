@@ -361,7 +361,7 @@ export class MemoryStore implements Store {
     const { counters } = state;
     if (counters.position < own.position)
       throw copyRefusal("the copied state is older than the state that this store already has");
-    this.#removeBeyond(counters);
+    this.#removeRowsBeyond(counters);
     if (nextOrderNumberOf(this.#rows.orders) < counters.nextOrder)
       throw copyRefusal("the copy has fewer orders than its state counts");
     const copied = { orders: [...this.#rows.orders], journal: [...this.#rows.journal] };
@@ -374,7 +374,7 @@ export class MemoryStore implements Store {
     const answers = [...this.#rows.answers];
     const { computed, stored } = recomputeStoreDigest({ state, orders, journal, answers });
     if (!equalHash(computed, stored)) {
-      this.#removeBeyond(own);
+      this.#removeRowsBeyond(own);
       throw copyRefusal("the rows do not match the state hash");
     }
     assert(index >= this.#index, "a store never goes back");
@@ -393,7 +393,7 @@ export class MemoryStore implements Store {
     for (const answer of [...answers, ...state.sessionAnswers]) this.#storeReply(answer);
   }
 
-  #removeBeyond({ nextOrder, position }: StateExtent): void {
+  #removeRowsBeyond({ nextOrder, position }: StateExtent): void {
     const { orders, cancellations, journal, answers } = this.#rows;
     orders.length = orderIndex(orders, nextOrder);
     while ((cancellations.at(-1)?.position ?? 0) > position)

@@ -39,7 +39,7 @@ export function matchesHistory(history: OrderHistory, filter: OrderFilter): bool
   return (
     (fulfillment === undefined || (state !== undefined && fulfillment.includes(state))) &&
     (search === undefined || matchesSearch(history, search)) &&
-    (uses === undefined || !shippingMissed || isShippingMissed(history, uses))
+    (uses === undefined || !shippingMissed || hasUnitsSoldWithoutShipping(history, uses))
   );
 }
 
@@ -59,7 +59,7 @@ function matchesSearch(history: OrderHistory, { text, items }: NonNullable<Order
  * Whether the order has units of this item that were sold as needing no shipping, and that the buyer has neither
  * cancelled nor returned. For a bundle, this considers its components, and its own stock if it has any.
  */
-function isShippingMissed(history: OrderHistory, item: number): boolean {
+function hasUnitsSoldWithoutShipping(history: OrderHistory, item: number): boolean {
   const { order, cancellation } = history;
   if (order.side === "sell" || cancellation !== undefined) return false;
   const isKept = unitsByLine(history).map((units) => units.unfulfilled.length + units.fulfilled.length > 0);

@@ -8,7 +8,7 @@ export interface ApiError {
 }
 
 const unknownOutcomeMessage = "It is not known whether this was done. Try again: it will not be done twice.";
-export const keyRefusedMessage =
+export const apiKeyRefusedMessage =
   "The market does not accept this key. Check that it is complete, and was not revoked.";
 const busyMessage = "The market does not answer at the moment. Try again in a few seconds.";
 
@@ -19,8 +19,8 @@ const messagesByReason: Readonly<Record<string, string>> = {
   internal: unknownOutcomeMessage,
   "import-unknown":
     "It is not known whether the file was imported. Choose it again: the preview shows what is still to do.",
-  unauthorized: keyRefusedMessage,
-  "invalid-token": keyRefusedMessage,
+  unauthorized: apiKeyRefusedMessage,
+  "invalid-token": apiKeyRefusedMessage,
   "difference-changed": "The amounts have changed meanwhile, so nothing was exchanged. Review them again.",
   "stock-changed": "The stock has changed since you opened this dialog. Close it, and count again.",
 };

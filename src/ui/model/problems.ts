@@ -145,7 +145,7 @@ function archiveProblems(cluster: ClusterStatus): readonly Problem[] {
 }
 
 /** Returns the error messages that processes report about etcd or PostgreSQL, without duplicates. */
-export function engineProblems({ engineProblem, processes }: ClusterStatus): readonly string[] {
+export function externalLogErrors({ engineProblem, processes }: ClusterStatus): readonly string[] {
   const all = [...processes.map((row) => row.engineProblem), engineProblem];
   return [...new Set(all.filter((words) => words !== undefined))];
 }
@@ -166,7 +166,7 @@ export function clockOffsetText({
 
 function engineAndClockProblems(cluster: ClusterStatus): readonly Problem[] {
   return [
-    ...engineProblems(cluster).map(
+    ...externalLogErrors(cluster).map(
       (words): Problem => ({
         topic: "engine",
         severity: cluster.leader === null ? "critical" : "warning",
@@ -354,7 +354,7 @@ function replicaProblem(row: ProcessRow, leaderPosition: number): readonly Probl
 }
 
 /** Lists the cut links, merging two opposite one-way cuts into one two-way cut. */
-export function distinctCuts(
+export function mergeOppositeLinkCuts(
   cuts: readonly LinkCut[],
 ): readonly (LinkCut & { readonly isOneWay: boolean })[] {
   return cuts.flatMap(({ from, to }, i) => {
@@ -368,7 +368,7 @@ function linkProblems({ links }: ClusterStatus): readonly Problem[] {
   const { cuts = [], slows = [] } = links ?? {};
   const meaning = "Data between them is held back, and arrives when the link is healed.";
   return [
-    ...distinctCuts(cuts).map(({ from, to, isOneWay }): Problem => {
+    ...mergeOppositeLinkCuts(cuts).map(({ from, to, isOneWay }): Problem => {
       const title = isOneWay
         ? `${from} cannot send to ${to}`
         : `${from} and ${to} are cut off from each other`;

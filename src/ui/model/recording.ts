@@ -59,13 +59,13 @@ export function orderRates({ orders }: Pick<Recording, "orders">): readonly Samp
   });
 }
 
-const roles = ["order", "catalog", "frontend"] as const;
+const processRoles = ["order", "catalog", "frontend"] as const;
 
 function initialProcessRow(name: string): ProcessRow {
   const [role, id] = name.split("-");
   return {
     name,
-    role: roles.find((each) => each === role) ?? "order",
+    role: processRoles.find((each) => each === role) ?? "order",
     id: Number(id),
     ...{ pid: null, address: "", port: 0, up: false, life: "down", restarts: 0 },
   };
@@ -135,7 +135,7 @@ export function clusterAfterEvents({ market, resource, events }: Recording, coun
     links = applyEventToLinks(links, recorded);
   }
   const processes = [...rows.values()].toSorted((a, b) => {
-    return roles.indexOf(a.role) - roles.indexOf(b.role) || a.id - b.id;
+    return processRoles.indexOf(a.role) - processRoles.indexOf(b.role) || a.id - b.id;
   });
   const [leader] = processes
     .filter(({ life, state }) => life === "ready" && state === "leader")

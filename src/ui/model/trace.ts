@@ -68,7 +68,7 @@ export function leaseHolders(
   return [...new Set(sessions.values())].sort();
 }
 
-const routineEventKinds = new Set([
+const normalOperationEventKinds = new Set([
   "entries-committed",
   "items-invalidated",
   "lease-granted",
@@ -89,7 +89,7 @@ export function explainOrderDelay({ timing, events }: Pick<OrderTrace, "timing" 
 
 /** Finds the failure or election in `events` that probably delayed a request, and describes it in words. */
 export function describeDelayCause(events: readonly FormattedEvent[]): string | undefined {
-  const during = events.filter(({ kind }) => !routineEventKinds.has(kind));
+  const during = events.filter(({ kind }) => !normalOperationEventKinds.has(kind));
   const cause = during.find(({ tone, kind }) => tone === "bad" || /paused|cut|slowed|transferred/.test(kind));
   const elected = during.find(({ kind, tone }) => kind === "state-changed" && tone === "good");
   if (cause !== undefined && elected !== undefined)

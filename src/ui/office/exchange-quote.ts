@@ -5,9 +5,9 @@
  */
 import { present } from "../../lib/assert.ts";
 import {
+  amountPaidForUnits,
   amountsPaidPerLine,
   type PricedLines,
-  shareOfUnits,
   splitByWeight,
   sum,
 } from "../../market/changes/line-shares.ts";
@@ -47,7 +47,7 @@ export function computeReturnedAmounts(order: PricedLines, returned: ReturnedLin
     ({
       kind: "return",
       refundId: from,
-      refundMinor: shareOfUnits(share, ordered, from, units),
+      refundMinor: amountPaidForUnits(share, ordered, from, units),
       lines: [{ line, quantity: units }],
     }) as const;
   const steps = withBreakdowns(order, [step(0, before), step(before, quantity)]);

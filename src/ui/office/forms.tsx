@@ -182,7 +182,7 @@ function Dialog(props: DialogProps & { closed(): void }): JSX.Element {
       }
     } catch (error) {
       // Discard the review only after a 409 conflict. After an unknown outcome, a retry must send the same request.
-      if (error instanceof RequestRefusedError && error.facts.code === 409) setReview(undefined);
+      if (error instanceof RequestRefusedError && error.details.code === 409) setReview(undefined);
       setFailure((error as Error).message);
     }
     setBusy(false);

@@ -165,7 +165,8 @@ function FileImport({ file }: { readonly file: File }): JSX.Element {
       setLatest(plan);
       return plan;
     } catch (error) {
-      const headings = error instanceof RequestRefusedError ? error.facts.problems?.[0]?.headings : undefined;
+      const headings =
+        error instanceof RequestRefusedError ? error.details.problems?.[0]?.headings : undefined;
       if (headings === undefined) throw error;
       setLatest((before) => before ?? { columns: {}, ignoredColumns: headings, format: "table" });
       throw new Error(`${(error as Error).message} Use the lists above to choose the column for each field.`);

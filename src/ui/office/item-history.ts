@@ -24,7 +24,10 @@ export interface FeedChange {
   readonly original?: Pick<FeedChange, "kind" | "order" | "returned" | "fulfillment" | "refund">;
 }
 
-export const unwrapCarriedChange = (change: FeedChange): FeedChange => ({ ...change, ...change.original });
+export const withOriginalChangeFields = (change: FeedChange): FeedChange => ({
+  ...change,
+  ...change.original,
+});
 
 const shownChangesMax = 50;
 /**
@@ -62,8 +65,8 @@ export async function readLatestItemChanges(
         found.push(...data.filter(({ position }) => position <= high));
         after = Number(next) > after ? Number(next) : high;
       } catch (error) {
-        if (!(error instanceof RequestRefusedError) || error.facts.next === undefined) throw error;
-        from = after = Number(error.facts.next);
+        if (!(error instanceof RequestRefusedError) || error.details.next === undefined) throw error;
+        from = after = Number(error.details.next);
       }
     }
     return { found, from, isQuick: pages === 1 };

@@ -14,8 +14,8 @@ import {
   DescriptionList,
   ExportButton,
   Heading,
+  itemLinkWithHiddenBadge,
   Link,
-  markedItemLink,
   type NameValuePairs,
   Pager,
   WhenLoaded,
@@ -185,7 +185,7 @@ export function ItemList(): JSX.Element {
                     "Item",
                     (item) => (
                       <>
-                        {markedItemLink(item)}
+                        {itemLinkWithHiddenBadge(item)}
                         {item.title !== item.name && <small>{item.title}</small>}
                       </>
                     ),

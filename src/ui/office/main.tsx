@@ -5,7 +5,7 @@
  */
 import { type ComponentChildren, type JSX, render, type TargetedEvent } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
-import { keyRefusedMessage } from "../model/plain-message.ts";
+import { apiKeyRefusedMessage } from "../model/plain-message.ts";
 import { useLoaded } from "../shared/market-data.ts";
 import { PageLayout, resetScrollAndFocus } from "../shared/page-layout.tsx";
 import { Field } from "./forms.tsx";
@@ -98,7 +98,7 @@ function SignedInApp({
     return () => removeEventListener("hashchange", moved);
   }, []);
   const api = useMemo(
-    () => createMarketApi(apiBasePath, secret, (status) => status === 401 && signOut(keyRefusedMessage)),
+    () => createMarketApi(apiBasePath, secret, (status) => status === 401 && signOut(apiKeyRefusedMessage)),
     [],
   );
   const loaded = useLoaded(secret, async () => (await api.request<Api["Caller"]>("GET", "caller")).data);

@@ -7,7 +7,7 @@ import {
   type FeedChange,
   movedUnitsText,
   readLatestItemChanges,
-  unwrapCarriedChange,
+  withOriginalChangeFields,
 } from "./item-history.ts";
 import { type Api, useOffice, useReloadedOnChange } from "./office.ts";
 import { actorText, DataTable, ExportButton, Link, WhenLoaded } from "./pieces.tsx";
@@ -35,7 +35,7 @@ function itemEditLabel({ counted, stock }: FeedChange): string {
 }
 
 function renderMovementReason(change: FeedChange): ComponentChildren {
-  const { kind, order, hold, returned, fulfillment, transfer, note } = unwrapCarriedChange(change);
+  const { kind, order, hold, returned, fulfillment, transfer, note } = withOriginalChangeFields(change);
   const number = (order ?? returned ?? fulfillment)?.number;
   const name = kind === "item-changed" ? itemEditLabel(change) : (movementLabelsByKind[kind] ?? kind);
   const moved = transfer && `Moved from ${transfer.from} to ${transfer.to}`;

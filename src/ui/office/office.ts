@@ -22,14 +22,14 @@ export interface Reply<Data> {
 
 /** A failed request. Its message can be shown to the user. */
 export class RequestRefusedError extends Error {
-  readonly facts: ApiError & {
+  readonly details: ApiError & {
     readonly next?: string;
     readonly problems?: readonly { readonly headings?: readonly string[] }[];
   };
 
-  constructor(facts: RequestRefusedError["facts"]) {
+  constructor(facts: RequestRefusedError["details"]) {
     super(plainMessage(facts));
-    this.facts = facts;
+    this.details = facts;
   }
 }
 

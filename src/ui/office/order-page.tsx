@@ -8,7 +8,7 @@ import { EraseCustomer } from "./erase-customer.tsx";
 import { ExchangeDialog } from "./exchange.tsx";
 import { type FormValues, noteFromForm, restockFromForm } from "./form-values.ts";
 import { DialogButton, Field, NoteField, WriteOffField } from "./forms.tsx";
-import { type FeedChange, unwrapCarriedChange } from "./item-history.ts";
+import { type FeedChange, withOriginalChangeFields } from "./item-history.ts";
 import { type Api, useApiGet, useOffice } from "./office.ts";
 import { fulfillmentBadge, netPayment, orderStatusLabel, returnedUnitsOfLine } from "./order-list.tsx";
 import {
@@ -203,7 +203,7 @@ export function OrderPage({ id }: { readonly id: string }): JSX.Element {
   const { money, trace } = useOffice();
   const loaded = useApiGet<Order>(`orders/${id}`, refreshMs);
   const refundOf = (order: Order, change: FeedChange): JSX.Element | false => {
-    const minor = refundMinor(order, unwrapCarriedChange(change));
+    const minor = refundMinor(order, withOriginalChangeFields(change));
     const state = change.original === undefined ? "to refund" : "recorded before the restore";
     return (
       minor !== undefined &&
@@ -285,7 +285,7 @@ export function OrderPage({ id }: { readonly id: string }): JSX.Element {
                       [
                         "Activity",
                         (change) => [
-                          historyEventText(order, unwrapCarriedChange(change)),
+                          historyEventText(order, withOriginalChangeFields(change)),
                           refundOf(order, change),
                         ],
                       ],

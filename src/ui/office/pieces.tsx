@@ -19,7 +19,7 @@ export function Link(props: {
 }
 
 /** Allows a line break before the `@`, so that a long email address fits into a table cell. */
-const withEmailBreak = (text: string): ComponentChildren =>
+const withLineBreakBeforeAtSign = (text: string): ComponentChildren =>
   text.split(/(?=@)/).map((part, i) => (
     <>
       {i > 0 && <wbr />}
@@ -28,7 +28,11 @@ const withEmailBreak = (text: string): ComponentChildren =>
   ));
 
 export const customerLink = (customer: string | undefined, path = "/orders"): ComponentChildren =>
-  customer === undefined ? "–" : <Link to={withQuery(path, { customer })}>{withEmailBreak(customer)}</Link>;
+  customer === undefined ? (
+    "–"
+  ) : (
+    <Link to={withQuery(path, { customer })}>{withLineBreakBeforeAtSign(customer)}</Link>
+  );
 
 export const itemLink = ({ id, name }: { readonly id: number; readonly name: string }): JSX.Element => (
   <Link to={`/items/${id}`}>{name}</Link>
@@ -165,7 +169,7 @@ export const Badge = ({ status }: { readonly status: string }): JSX.Element => (
 );
 
 /** Links to an item in a list, and marks a hidden item so that it does not look as if buyers could see it. */
-export const markedItemLink = (item: Api["Item"]): JSX.Element => (
+export const itemLinkWithHiddenBadge = (item: Api["Item"]): JSX.Element => (
   <>
     {itemLink(item)} {item.hidden && <Badge status="hidden" />}
   </>

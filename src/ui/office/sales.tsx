@@ -8,7 +8,15 @@ import { formatDateTime, toDateTimeInputValue } from "./days.ts";
 import { type FormValues, nonEmptyLines } from "./form-values.ts";
 import { DialogButton, Field } from "./forms.tsx";
 import { type Api, useApiGet, useOffice, useReloadedOnChange, withQuery } from "./office.ts";
-import { Badge, DataTable, DescriptionList, Heading, Link, markedItemLink, WhenLoaded } from "./pieces.tsx";
+import {
+  Badge,
+  DataTable,
+  DescriptionList,
+  Heading,
+  itemLinkWithHiddenBadge,
+  Link,
+  WhenLoaded,
+} from "./pieces.tsx";
 import { SaleWarnings } from "./sale-warnings.tsx";
 
 type Sale = Api["Sale"];
@@ -74,19 +82,19 @@ function SaleItemFields({ item, product }: Required<SaleTarget>): JSX.Element {
   );
 }
 
-const pacingLabels = {
+const admissionPacingLabels = {
   scarcest: "By the scarcest item: strictly in order",
   total: "By the total stock: fast",
 } as const;
 
-const PacingField = ({ value }: { readonly value?: string }): JSX.Element => (
+const AdmissionPacingField = ({ value }: { readonly value?: string }): JSX.Element => (
   <Field
     label="Pacing"
     name="pacing"
     value={value}
     options={Object.entries({
       ...(value === undefined && { "": "Choose later (fast until then)" }),
-      ...pacingLabels,
+      ...admissionPacingLabels,
     })}
     hint="For several items or sizes. In a fast sale, a later buyer can take the last of a size. In a strict one, a leftover size lets in one buyer at a time."
   />
@@ -126,7 +134,7 @@ export function NewSaleDialog({ item, product }: SaleTarget): JSX.Element | null
       <Field label="Name of the sale" name="name" required />
       <Field label="Opens at" name="opensAt" type="datetime-local" hint="Empty: now" />
       <SaleItemFields item={item ?? ""} product={product ?? ""} />
-      <PacingField />
+      <AdmissionPacingField />
       <Field
         label="Seconds to order, once it is a buyer's turn"
         name="seconds"
@@ -157,7 +165,7 @@ function SaleItems({ sale: { items, products } }: { readonly sale: Sale }): JSX.
             rows={rows}
             empty="It has no items."
             columns={[
-              ["Item", markedItemLink],
+              ["Item", itemLinkWithHiddenBadge],
               ["Available", ({ quantity }) => formatInteger(quantity), "number"],
               ["Held", ({ held }) => formatInteger(held), "number"],
               ["Sold", ({ unitsSold = 0 }) => formatInteger(unitsSold), "number"],
@@ -210,7 +218,7 @@ function SalePage({ name }: { readonly name: string }): JSX.Element {
         {isRunning && loaded.data?.unitsPerBuyer !== undefined && (
           <DialogButton label="Change the pacing" submit="Save" run={pace}>
             <p>Buyers keep their places and admissions.</p>
-            <PacingField value={loaded.data.pacing ?? "total"} />
+            <AdmissionPacingField value={loaded.data.pacing ?? "total"} />
           </DialogButton>
         )}
         {isRunning && <ActionButton label={label} run={async () => done(await change(action))} />}
@@ -256,7 +264,7 @@ function SalePage({ name }: { readonly name: string }): JSX.Element {
                   ["Opening", formatDateTime(sale.opensAt)],
                   ["An admission lasts", `${sale.admissionSeconds} seconds`],
                   ["Units per buyer", known(sale.unitsPerBuyer)],
-                  ["Pacing", sale.pacing && pacingLabels[sale.pacing]],
+                  ["Pacing", sale.pacing && admissionPacingLabels[sale.pacing]],
                 ]}
               />
             </div>

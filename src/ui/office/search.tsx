@@ -5,7 +5,7 @@ import { readFormValues } from "./form-values.ts";
 import { productLink, renderAvailableUnits } from "./item-list.tsx";
 import { type Api, RequestRefusedError, useOffice, useReloadedOnChange, withQuery } from "./office.ts";
 import { OrderTable } from "./order-list.tsx";
-import { DataTable, Heading, Link, markedItemLink, WhenLoaded } from "./pieces.tsx";
+import { DataTable, Heading, itemLinkWithHiddenBadge, Link, WhenLoaded } from "./pieces.tsx";
 
 const resultsPerQueryMax = 20;
 
@@ -39,7 +39,7 @@ function useSearchResults<Row>(paths: readonly string[], keyOf: (row: Row) => nu
     request<Row | Row[]>("GET", path).then(
       ({ data }) => (Array.isArray(data) ? data : [data]),
       (error: unknown) => {
-        if (error instanceof RequestRefusedError && /not-found$|^malformed$/.test(error.facts.reason ?? ""))
+        if (error instanceof RequestRefusedError && /not-found$|^malformed$/.test(error.details.reason ?? ""))
           return [];
         throw error;
       },
@@ -88,7 +88,7 @@ export function SearchResultsScreen(): JSX.Element {
               rows={rows}
               empty="No item matches."
               columns={[
-                ["Item", markedItemLink],
+                ["Item", itemLinkWithHiddenBadge],
                 ["Product", ({ product }) => productLink(product), "wraps extra"],
                 ["SKU", ({ sku }) => sku, "wraps extra"],
                 may("read") && [

@@ -18,8 +18,8 @@ import { jsonRequest, type Write } from "../../../sim/market/writes.ts";
 import type { Request } from "../../../sim/modules/http.ts";
 import { sum } from "./model-stock.ts";
 
-export type LinkedRead = RequestOf<"read" | "read-product" | "read-hold" | "read-holds">;
-export type LinkedWrite = Exclude<LinkedRequest, LinkedRead>;
+export type BundleOrLocationRead = RequestOf<"read" | "read-product" | "read-hold" | "read-holds">;
+export type BundleOrLocationWrite = Exclude<LinkedRequest, BundleOrLocationRead>;
 
 /**
  * Identifies the existing order or hold that a request refers to. For a return, `line` is the index of the returned
@@ -62,7 +62,11 @@ interface ReplyData {
 const namedLines = (lines: RequestOf<"order">["lines"]): readonly object[] =>
   lines.map(({ item: name, quantity }) => ({ name, quantity }));
 
-function buildWriteRequest(clients: Clients, change: LinkedWrite, { number, line }: RequestTarget): Request {
+function buildWriteRequest(
+  clients: Clients,
+  change: BundleOrLocationWrite,
+  { number, line }: RequestTarget,
+): Request {
   const { kind, ...fields } = change;
   switch (change.kind) {
     case "order":
@@ -108,7 +112,7 @@ function buildWriteRequest(clients: Clients, change: LinkedWrite, { number, line
   }
 }
 
-function buildReadUrl(clients: Clients, read: LinkedRead): string {
+function buildReadUrl(clients: Clients, read: BundleOrLocationRead): string {
   switch (read.kind) {
     case "read":
       return clients.itemPath(read.item);
@@ -136,7 +140,7 @@ function parseLines({ lines, totalMinor }: ReplyData): readonly Line[] {
   });
 }
 
-function parseLinkedItem(data: ReplyData): ObservedLinkedItem {
+function parseItemWithLinks(data: ReplyData): ObservedLinkedItem {
   const { name: item, priceMinor, product, uses, quantity, held, unitsSold } = data;
   const own = uses === undefined ? quantity : (data.ownQuantity ?? 0);
   const { locations = [{ name: "default", quantity: own, held }] } = data;
@@ -172,7 +176,7 @@ function parseAnswer({ kind }: LinkedRequest, body: unknown): LinkedAnswer {
     case "edit":
     case "read":
     case "read-product":
-      return { items: ([body].flat() as readonly ReplyData[]).map(parseLinkedItem) };
+      return { items: ([body].flat() as readonly ReplyData[]).map(parseItemWithLinks) };
     default:
       return {};
   }
@@ -193,7 +197,7 @@ const withoutPrices = (lines: RequestOf<"order">["lines"] = []): RequestOf<"orde
  * Returns the fields with which a write to bundles or locations is recorded in the history. Orders, confirmations and
  * cancellations are recorded as for ordinary items, so that the history checkers verify their order numbers.
  */
-function historyFields(change: LinkedWrite, { number = -1, lines }: RequestTarget): Write["asked"] {
+function historyFields(change: BundleOrLocationWrite, { number = -1, lines }: RequestTarget): Write["asked"] {
   if (change.kind === "order") return { op: "order", side: "buy", lines: change.lines };
   if (change.kind === "confirm")
     return { op: "confirm-hold", hold: change.hold, lines: withoutPrices(lines) };
@@ -205,10 +209,10 @@ function historyFields(change: LinkedWrite, { number = -1, lines }: RequestTarge
  * Sends a write, and repeats it until it is answered, because the reference model cannot continue past an unknown
  * outcome.
  */
-export async function writeLinked(
+export async function sendWriteUntilAnswered(
   clients: Clients,
   client: number,
-  request: LinkedWrite,
+  request: BundleOrLocationWrite,
   subject: RequestTarget = {},
 ): Promise<Operation> {
   const write: Write = {
@@ -231,11 +235,11 @@ export async function writeLinked(
 }
 
 /** Sends a read. Resolves to `undefined` if there was no answer. */
-export async function readLinked(
+export async function sendRead(
   clients: Clients,
   client: number,
   port: number,
-  request: LinkedRead,
+  request: BundleOrLocationRead,
 ): Promise<(LinkedAnswer & { readonly position: number; readonly isHit: boolean }) | undefined> {
   const { http } = clients;
   const start = http.nowNs;

@@ -7,13 +7,13 @@ import type { LinkedAnswer, LinkedInitialState, RequestOf } from "../../../check
 import type { Clients } from "../../../sim/market/clients.ts";
 import type { SimulationContext } from "../../../sim/market/simulated-feature.ts";
 import {
-  type LinkedRead,
-  type LinkedWrite,
+  type BundleOrLocationRead,
+  type BundleOrLocationWrite,
   type RequestTarget,
-  readLinked,
-  writeLinked,
+  sendRead,
+  sendWriteUntilAnswered,
 } from "./requests.ts";
-import { type LinkedSituation, situationsReachedBy } from "./situations.ts";
+import { type BundleOrLocationSituation, situationsReachedBy } from "./situations.ts";
 
 export const initialLinkedState: LinkedInitialState = {
   locations: [
@@ -36,13 +36,13 @@ export const initialLinkedState: LinkedInitialState = {
 
 export const itemNames = initialLinkedState.items.map(({ item }) => item);
 
-export const itemReads: readonly LinkedRead[] = [
-  ...itemNames.map((item): LinkedRead => ({ kind: "read", item })),
-  ...["Concert", "Air"].map((product): LinkedRead => ({ kind: "read-product", product })),
+export const itemReads: readonly BundleOrLocationRead[] = [
+  ...itemNames.map((item): BundleOrLocationRead => ({ kind: "read", item })),
+  ...["Concert", "Air"].map((product): BundleOrLocationRead => ({ kind: "read-product", product })),
 ];
 
 /** Reads of bundles, whose available quantity depends on the stock of other items. */
-const bundleReads: readonly LinkedRead[] = [
+const bundleReads: readonly BundleOrLocationRead[] = [
   { kind: "read", item: "Seat" },
   { kind: "read", item: "Table" },
   { kind: "read-product", product: "Concert" },
@@ -65,11 +65,11 @@ export class LinkedItemsShop {
   readonly sellingLocations = ["default", "north"];
   /** The ids of all holds that the clients have placed. */
   readonly holdIds: string[] = [];
-  readonly #reportSituation: SimulationContext<LinkedSituation>["reached"];
+  readonly #reportSituation: SimulationContext<BundleOrLocationSituation>["reached"];
   #damagedUnits = 0;
   #lastClientId = firstLinkedClientId;
 
-  constructor({ clients, reached }: SimulationContext<LinkedSituation>) {
+  constructor({ clients, reached }: SimulationContext<BundleOrLocationSituation>) {
     this.clients = clients;
     this.#reportSituation = reached;
   }
@@ -92,13 +92,17 @@ export class LinkedItemsShop {
    * Sends a write, and reads an item at every front-end before and after it, so that a missed cache invalidation is
    * noticed. Resolves to `undefined` if the clients have stopped.
    */
-  async write(client: number, change: LinkedWrite, subject?: RequestTarget): Promise<Operation | undefined> {
+  async write(
+    client: number,
+    change: BundleOrLocationWrite,
+    subject?: RequestTarget,
+  ): Promise<Operation | undefined> {
     const { clients } = this;
     if (clients.isStopped) return undefined;
     const read = clients.schedule.pick([...itemReads, ...bundleReads, ...bundleReads]);
     void this.readAtAllFrontends(client, read);
     await clients.waitToRetry(clients.schedule.random() * 10);
-    const operation = await writeLinked(clients, client, change, subject);
+    const operation = await sendWriteUntilAnswered(clients, client, change, subject);
     for (const situation of situationsReachedBy(change, operation.linked?.answer ?? {}))
       this.#reportSituation(situation);
     if (operation.status === 200) void this.readAtAllFrontends(client, read);
@@ -107,17 +111,17 @@ export class LinkedItemsShop {
 
   async read(
     client: number,
-    read: LinkedRead,
+    read: BundleOrLocationRead,
     port?: number,
   ): Promise<(LinkedAnswer & { position: number }) | undefined> {
     const { clients } = this;
-    const answer = await readLinked(clients, client, port ?? clients.schedule.pick(clients.ports), read);
+    const answer = await sendRead(clients, client, port ?? clients.schedule.pick(clients.ports), read);
     for (const situation of answer === undefined ? [] : situationsReachedBy(read, answer))
       this.#reportSituation(situation);
     return answer;
   }
 
-  readAtAllFrontends(client: number, read: LinkedRead): Promise<unknown> {
+  readAtAllFrontends(client: number, read: BundleOrLocationRead): Promise<unknown> {
     return Promise.all(this.clients.ports.map((port) => this.read(client, read, port)));
   }
 

@@ -8,14 +8,14 @@ import type { Simulation } from "../../../sim/market/simulated-feature.ts";
 import { Customers } from "./customers.ts";
 import { findOversoldItem, findUnaccountedUnits } from "./invariants.ts";
 import { initialLinkedState, itemNames, itemReads, LinkedItemsShop } from "./shop.ts";
-import { type LinkedSituation, situations } from "./situations.ts";
+import { type BundleOrLocationSituation, situations } from "./situations.ts";
 import { drawStaffChange, openLocation } from "./staff.ts";
 
 const shareOfRunsWithLinkedItems = 0.25;
-const linkedSalt = 0x6c_69705e;
+const linkedItemsSeedSalt = 0x6c_69705e;
 
 export const hasLinkedItems = (seed: number): boolean =>
-  seededRandom(seed ^ linkedSalt)() < shareOfRunsWithLinkedItems;
+  seededRandom(seed ^ linkedItemsSeedSalt)() < shareOfRunsWithLinkedItems;
 
 const items = initialLinkedState.items.map(
   ({ item: name, priceMinor, product, uses, free }): ItemDefinition => {
@@ -38,7 +38,7 @@ const items = initialLinkedState.items.map(
 
 const locations = initialLinkedState.locations.slice(1).map(({ location: name, sells }) => ({ name, sells }));
 
-export const simulation: Simulation<LinkedSituation> = {
+export const simulation: Simulation<BundleOrLocationSituation> = {
   situations,
   items: (seed) => (hasLinkedItems(seed) ? items : []),
   locations: (seed) => (hasLinkedItems(seed) ? locations : []),

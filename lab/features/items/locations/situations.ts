@@ -39,9 +39,12 @@ const situationConditions = {
   "a product's page was a hit": ({ kind }, { isHit }) => kind === "read-product" && isHit,
 } satisfies Record<string, (request: LinkedRequest, answer: Answer) => boolean | undefined>;
 
-export type LinkedSituation = keyof typeof situationConditions;
+export type BundleOrLocationSituation = keyof typeof situationConditions;
 
-export const situations = Object.keys(situationConditions) as readonly LinkedSituation[];
+export const situations = Object.keys(situationConditions) as readonly BundleOrLocationSituation[];
 
-export const situationsReachedBy = (request: LinkedRequest, answer: Answer): readonly LinkedSituation[] =>
+export const situationsReachedBy = (
+  request: LinkedRequest,
+  answer: Answer,
+): readonly BundleOrLocationSituation[] =>
   situations.filter((situation) => situationConditions[situation](request, answer));

@@ -3,7 +3,7 @@
  * the same items.
  */
 import type { RequestOf } from "../../../check/linked-history.ts";
-import type { LinkedWrite } from "./requests.ts";
+import type { BundleOrLocationWrite } from "./requests.ts";
 import { itemNames, type LinkedItemsShop } from "./shop.ts";
 
 const stockedItems = ["Hall", "Hall", "Wine", "Wine", "Box", "Poster", "Air-41", "Air-42"];
@@ -30,34 +30,34 @@ export function drawBundleEdit({ clients: { schedule } }: LinkedItemsShop): Requ
   };
 }
 
-export function drawStaffChange(shop: LinkedItemsShop): LinkedWrite {
+export function drawStaffChange(shop: LinkedItemsShop): BundleOrLocationWrite {
   const { schedule } = shop.clients;
-  const restock = (): LinkedWrite => {
+  const restock = (): BundleOrLocationWrite => {
     const delta = schedule.pick([-2, 2, 3, 4, 6]);
     const item = schedule.pick(schedule.chance(0.9) ? stockedItems : bundleNames);
     return { kind: "restock", item, location: shop.drawTargetLocation(Math.abs(delta)), delta };
   };
-  const transfer = (): LinkedWrite => {
+  const transfer = (): BundleOrLocationWrite => {
     const lines = shop.drawLines(stockedItems);
     const to = shop.drawTargetLocation(2 * lines.length);
     const from = schedule.pick([...shop.sellingLocations, "damaged"].filter((location) => location !== to));
     return { kind: "transfer", from, to, lines };
   };
-  const reprice = (): LinkedWrite => ({
+  const reprice = (): BundleOrLocationWrite => ({
     kind: "edit",
     item: schedule.pick(itemNames),
     priceMinor: schedule.between(100, 9_999),
   });
-  const regroup = (): LinkedWrite => ({
+  const regroup = (): BundleOrLocationWrite => ({
     kind: "edit",
     item: "Poster",
     product: schedule.pick(["Concert", null]),
   });
-  const limit = (): LinkedWrite => {
+  const limit = (): BundleOrLocationWrite => {
     const [maxPerOrder, maxPerCustomer] = [schedule.between(2, 4), schedule.between(1, 6)];
     return { kind: "limit", product: "Air", maxPerOrder, maxPerCustomer };
   };
-  const releaseMany = (): LinkedWrite => {
+  const releaseMany = (): BundleOrLocationWrite => {
     const [customer, item, holds] = [
       shop.drawCustomer(),
       schedule.pick(itemNames),

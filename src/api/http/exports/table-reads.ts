@@ -12,7 +12,7 @@ import { locationRow } from "../../../market/stock/locations.ts";
 import type { ItemRow, OrderRow, OrderState } from "../../../market/tables/rows.ts";
 import { stockSince } from "../../../market/versions.ts";
 import type { Query } from "../../../protocol/reads/read-request.ts";
-import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { readItemRows, readOrders, readRows } from "../reads/decoding.ts";
 import { freshnessAt, type ReadServices } from "../reads/read-services.ts";
 import { hasRulesVersion } from "../request/has-rules.ts";
@@ -49,7 +49,7 @@ export class TableReads {
 
   /** Creates a reader for the tables as of a log position that includes every change acknowledged before this call. */
   static async open(services: ReadServices): Promise<TableReads> {
-    const deadlineMs = services.now() + orderTimes.readDeadlineMs;
+    const deadlineMs = services.now() + requestTimeouts.readDeadlineMs;
     const at = await new Promise<Position | undefined>((resolve) =>
       services.barriers.getPosition(deadlineMs, resolve),
     );
@@ -59,7 +59,7 @@ export class TableReads {
 
   async #queryList(query: ListQuery): Promise<RowsResult> {
     const { replicas, now } = this.#services;
-    const deadlineMs = now() + orderTimes.readDeadlineMs;
+    const deadlineMs = now() + requestTimeouts.readDeadlineMs;
     const found = await new Promise<ReadResult>((resolve) =>
       replicas.askList(query, freshnessAt(this.#snapshotPosition), deadlineMs, resolve),
     );
@@ -84,7 +84,7 @@ export class TableReads {
   async #fetchItemRows(ids: readonly number[]): Promise<RowsResult> {
     const { replicas, now } = this.#services;
     const query = { kind: "matching", ids, names: [], skus: [] } as const;
-    const deadlineMs = now() + orderTimes.readDeadlineMs;
+    const deadlineMs = now() + requestTimeouts.readDeadlineMs;
     const found = await new Promise<ReadResult>((resolve) =>
       replicas.ask(query, freshnessAt(this.#snapshotPosition), "catalog", deadlineMs, resolve),
     );
@@ -105,7 +105,7 @@ export class TableReads {
         query,
         freshnessAt(this.#snapshotPosition),
         "replica",
-        now() + orderTimes.readDeadlineMs,
+        now() + requestTimeouts.readDeadlineMs,
         resolve,
       ),
     );
@@ -237,7 +237,13 @@ export class TableReads {
     after: number,
     limit: number,
   ): Promise<{ readonly rows: readonly ChangeRow<JournalChange>[]; readonly next: number | undefined }> {
-    const query = { kind: "changes", customer, after, limit, withinMs: orderTimes.readDeadlineMs } as const;
+    const query = {
+      kind: "changes",
+      customer,
+      after,
+      limit,
+      withinMs: requestTimeouts.readDeadlineMs,
+    } as const;
     const { rows, next } = await this.#queryList(query);
     if (next === undefined) throw new TableUnavailable();
     return { rows: readChanges(rows), next: next < this.#snapshotPosition ? next : undefined };
@@ -248,7 +254,7 @@ export class TableReads {
     let after = since > 0 ? await this.#findPositionBeforeTime(since) : 0;
     while (after < this.#snapshotPosition) {
       const query = { kind: "changes", after, limit: exportLimits.rowsPerPage } as const;
-      const { rows, next } = await this.#queryList({ ...query, withinMs: orderTimes.readDeadlineMs });
+      const { rows, next } = await this.#queryList({ ...query, withinMs: requestTimeouts.readDeadlineMs });
       if (next === undefined) throw new TableUnavailable();
       yield readChanges(rows).filter(
         ({ at, position }) => position <= this.#snapshotPosition && isInPeriod(period, at),
@@ -259,7 +265,7 @@ export class TableReads {
 }
 
 function ordersQuery(filter: OrderSelection & { readonly limit: number }): ListQuery {
-  return { kind: "orders", ...filter, withinMs: orderTimes.readDeadlineMs };
+  return { kind: "orders", ...filter, withinMs: requestTimeouts.readDeadlineMs };
 }
 
 const readChanges = (rows: Uint8Array): readonly ChangeRow<JournalChange>[] =>

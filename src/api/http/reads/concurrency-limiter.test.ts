@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { test } from "node:test";
-import { ChangeMonitor, pacingLimits } from "../../../lib/pacing.ts";
+import { pacingLimits, WriteLatencyMonitor } from "../../../lib/pacing.ts";
 import { NodeHttpContext, respondProblem } from "../request/http-context.ts";
 import { listLimits } from "../request/limits.ts";
 import { createMetrics } from "../request/metrics.ts";
-import { tooManyLists } from "../request/problem.ts";
+import { tooManyListRequests } from "../request/problem.ts";
 import { ConcurrencyLimiter } from "./concurrency-limiter.ts";
 
 class FakeRequest extends NodeHttpContext {
@@ -35,7 +35,7 @@ function callAtStackDepth(calls: number, act: () => void): void {
 }
 
 test("when every queued request is refused as soon as it starts, all of them are answered without a stack overflow", () => {
-  const turns = new ConcurrencyLimiter(listLimits, new ChangeMonitor());
+  const turns = new ConcurrencyLimiter(listLimits, new WriteLatencyMonitor());
   const requests = Array.from(
     { length: listLimits.concurrent + listLimits.waiting },
     () => new FakeRequest(0),
@@ -47,13 +47,13 @@ test("when every queued request is refused as soon as it starts, all of them are
   for (const each of running) turns.run(each, () => {});
   const waiting = others.slice(running.length);
   for (const each of waiting)
-    turns.run(each, () => callAtStackDepth(30, () => respondProblem(each, tooManyLists)));
-  respondProblem(first, tooManyLists);
+    turns.run(each, () => callAtStackDepth(30, () => respondProblem(each, tooManyListRequests)));
+  respondProblem(first, tooManyListRequests);
   for (const { statuses } of waiting) assert.deepEqual(statuses, [503]);
 });
 
 test("requests that have waited too long are refused, whatever their position in the queue", () => {
-  const turns = new ConcurrencyLimiter({ concurrent: 1, waiting: 3 }, new ChangeMonitor());
+  const turns = new ConcurrencyLimiter({ concurrent: 1, waiting: 3 }, new WriteLatencyMonitor());
   const [running, late, early, last] = [
     new FakeRequest(0),
     new FakeRequest(2_000),
@@ -67,13 +67,13 @@ test("requests that have waited too long are refused, whatever their position in
     [late, early, last].map(({ statuses }) => statuses),
     [[], [503], []],
   );
-  respondProblem(running, tooManyLists);
+  respondProblem(running, tooManyListRequests);
   assert.deepEqual(ran, [running, late]);
 });
 
 test("many expired requests are refused over several ticks instead of all at once, and none of them runs", () => {
   const count = 100;
-  const turns = new ConcurrencyLimiter({ concurrent: 1, waiting: count }, new ChangeMonitor());
+  const turns = new ConcurrencyLimiter({ concurrent: 1, waiting: count }, new WriteLatencyMonitor());
   const clock = { nowMs: 0 };
   const running = new FakeRequest(0, () => clock.nowMs);
   turns.run(running, () => {});
@@ -87,14 +87,14 @@ test("many expired requests are refused over several ticks instead of all at onc
   turns.run(new FakeRequest(clock.nowMs), () => {
     ran = true;
   });
-  respondProblem(running, tooManyLists);
+  respondProblem(running, tooManyListRequests);
   assert.ok(ran);
   for (let ticks = 0; ticks < 10; ticks++) turns.tick(clock.nowMs);
   assert.equal(refused(), count);
 });
 
-function monitorWithSlowWrites(): ChangeMonitor {
-  const changes = new ChangeMonitor();
+function monitorWithSlowWrites(): WriteLatencyMonitor {
+  const changes = new WriteLatencyMonitor();
   changes.submitted(0);
   changes.recordLatency(0, 1);
   changes.recordLatency(0, pacingLimits.slowMs);
@@ -102,12 +102,12 @@ function monitorWithSlowWrites(): ChangeMonitor {
 }
 
 test("a queued request that is about to expire is refused, and the next one with more time left runs", () => {
-  const turns = new ConcurrencyLimiter({ concurrent: 1, waiting: 2 }, new ChangeMonitor());
+  const turns = new ConcurrencyLimiter({ concurrent: 1, waiting: 2 }, new WriteLatencyMonitor());
   const requests = [0, 0, 1_000].map((startedMs) => new FakeRequest(startedMs));
   const ran: number[] = [];
   for (const [number, each] of requests.entries()) turns.run(each, () => ran.push(number));
   turns.tick(2_990);
-  respondProblem(requests[0] as FakeRequest, tooManyLists);
+  respondProblem(requests[0] as FakeRequest, tooManyListRequests);
   assert.deepEqual([ran, requests[1]?.statuses], [[0, 2], [503]]);
 });
 
@@ -133,7 +133,7 @@ test("while writes are slow, requests for order lists run one at a time, with a 
   for (const [number, each] of requests.entries()) turns.run(each, () => ran.push(number));
   assert.deepEqual(ran, [0]);
   clock.nowMs = 10;
-  respondProblem(requests[0] as FakeRequest, tooManyLists);
+  respondProblem(requests[0] as FakeRequest, tooManyListRequests);
   assert.deepEqual(ran, [0]);
   const resumedMs = 10 + pacingLimits.pauseFactor * 10;
   turns.tick(resumedMs - 1);

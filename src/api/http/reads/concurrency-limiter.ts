@@ -4,9 +4,9 @@
  * at once.
  */
 
-import { type ChangeMonitor, type PacedWork, Pacer } from "../../../lib/pacing.ts";
+import { type PacedWork, Pacer, type WriteLatencyMonitor } from "../../../lib/pacing.ts";
 import { type NodeHttpContext, readDeadlineMs, respondProblem } from "../request/http-context.ts";
-import { tooManyLists } from "../request/problem.ts";
+import { tooManyListRequests } from "../request/problem.ts";
 
 interface ConcurrencyLimits extends PacedWork {
   readonly waiting: number;
@@ -37,7 +37,7 @@ export class ConcurrencyLimiter {
   /** The queued requests, earliest deadline first. */
   readonly #queue: QueuedRequest[] = [];
 
-  constructor(limits: ConcurrencyLimits, changes: ChangeMonitor) {
+  constructor(limits: ConcurrencyLimits, changes: WriteLatencyMonitor) {
     this.#limits = limits;
     this.#pacer = new Pacer(changes, limits);
   }
@@ -50,7 +50,7 @@ export class ConcurrencyLimiter {
     const waiter = { http, handle, deadlineMs: readDeadlineMs(http) };
     if (this.#queue.length === 0 && this.#pacer.mayStart(http.now())) this.#startRequest(waiter);
     else if (this.#queue.length < this.#limits.waiting) this.#enqueue(waiter);
-    else respondProblem(http, tooManyLists);
+    else respondProblem(http, tooManyListRequests);
   }
 
   #enqueue(waiter: QueuedRequest): void {
@@ -91,7 +91,7 @@ export class ConcurrencyLimiter {
   tick(nowMs: number): void {
     if (this.#queue.length === 0) return;
     const late = this.#queue.splice(0, Math.min(refusalsPerTick, this.#countExpired(nowMs)));
-    for (const { http } of late) respondProblem(http, tooManyLists);
+    for (const { http } of late) respondProblem(http, tooManyListRequests);
     this.#startQueuedRequests(nowMs);
   }
 }

@@ -2,11 +2,11 @@
 
 import type { FeatureQuery } from "../../../app/schema.ts";
 import type { Codec } from "../../../lib/codec.ts";
-import type { ChangeMonitor } from "../../../lib/pacing.ts";
+import type { WriteLatencyMonitor } from "../../../lib/pacing.ts";
 import type { Position } from "../../../lib/units.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
 import type { Freshness } from "../../../protocol/reads/read-request.ts";
-import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import type { Restoration } from "../../../protocol/restoration.ts";
 import {
   addPositionHeader,
@@ -29,7 +29,7 @@ export interface ReadServices {
   /** A record of each time that the market was restored from a backup. */
   readonly restorations: readonly Restoration[];
   readonly renderer: Renderer;
-  readonly changeMonitor: ChangeMonitor;
+  readonly changeMonitor: WriteLatencyMonitor;
   /** Returns the monotonic time in milliseconds. */
   now(): number;
 }
@@ -43,7 +43,7 @@ export function freshnessAt(position: Position | undefined): Freshness {
 }
 
 /** Returns the requirement that a read must reflect at least the higher of the two log positions. */
-export function freshnessAtBoth(at: Position, atLeast: Position | undefined): Freshness {
+export function freshnessAtHigherPosition(at: Position, atLeast: Position | undefined): Freshness {
   return freshnessAt(atLeast !== undefined && atLeast > at ? atLeast : at);
 }
 
@@ -57,7 +57,9 @@ export function withLinearizableFreshness(
   then: (freshness: Freshness | undefined) => void,
 ): void {
   const reached = (at: Position | undefined): void => then(at === undefined ? undefined : freshnessAt(at));
-  lease.whenCurrent(now(), reached, () => barriers.getPosition(now() + orderTimes.readDeadlineMs, reached));
+  lease.whenCurrent(now(), reached, () =>
+    barriers.getPosition(now() + requestTimeouts.readDeadlineMs, reached),
+  );
 }
 
 /**

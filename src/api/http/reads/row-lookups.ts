@@ -15,13 +15,13 @@
 import { DecodeError } from "../../../lib/bytes.ts";
 import type { Position } from "../../../lib/units.ts";
 import type { Query } from "../../../protocol/reads/read-request.ts";
-import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { type NodeHttpContext, readDeadlineMs } from "../request/http-context.ts";
 import { queryLimits } from "../request/limits.ts";
 import type { HeldLease } from "../services/read-positions.ts";
 import type { ReadResult } from "../services/replica-client.ts";
 import type { Consistency } from "./consistency.ts";
-import { failRead, freshnessAt, freshnessAtBoth, type ReadServices } from "./read-services.ts";
+import { failRead, freshnessAt, freshnessAtHigherPosition, type ReadServices } from "./read-services.ts";
 
 export interface RowLookup<Row> {
   readonly http: NodeHttpContext;
@@ -92,7 +92,7 @@ export class RowLookups {
 
   #readLinearizable<Row>(lookup: RowLookup<Row>): void {
     const { http } = lookup;
-    const otherwise = (): void => this.#readBehindBarrier(lookup);
+    const otherwise = (): void => this.#readAtLeaderConfirmedPosition(lookup);
     const untilMs = http.startedMs + queryLimits.leasedOrderMs;
     const ask = (at: Position): void => {
       const answered = this.#lease.whileHeld(this.#createAnswerHandler(lookup, otherwise), otherwise);
@@ -101,12 +101,12 @@ export class RowLookups {
     this.#lease.whenCurrent(http.startedMs, ask, otherwise);
   }
 
-  #readBehindBarrier<Row>(lookup: RowLookup<Row>): void {
+  #readAtLeaderConfirmedPosition<Row>(lookup: RowLookup<Row>): void {
     const { replicas, barriers } = this.#services;
     const otherwise = (): void => this.#readLastKnown(lookup);
     // If this front-end has known no leader for some time, do not wait for a leader to confirm the current position.
     // Read the last known state instead.
-    if (replicas.leaderlessMs >= orderTimes.leaderlessMs) return otherwise();
+    if (replicas.leaderlessMs >= requestTimeouts.leaderlessMs) return otherwise();
     const untilMs = lookup.http.startedMs + queryLimits.currentOrderMs;
     return barriers.getPosition(untilMs, (at) => {
       if (at === undefined) otherwise();
@@ -121,7 +121,7 @@ export class RowLookups {
     untilMs: number,
     onAnswer: (found: ReadResult) => void,
   ): void {
-    const freshness = freshnessAtBoth(at, consistency.atLeast);
+    const freshness = freshnessAtHigherPosition(at, consistency.atLeast);
     this.#services.replicas.ask(query, freshness, "replica", untilMs, onAnswer);
   }
 

@@ -8,7 +8,7 @@ import type { Socket } from "node:net";
 import { setImmediate } from "node:timers/promises";
 import type { Position } from "../../../lib/units.ts";
 import { formatMinorUnits } from "../../../market/values/money.ts";
-import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import type { AccessLog, LoggedRequest } from "./access-log.ts";
 import type { AccessRule, Caller, Gate, Peer } from "./caller.ts";
 import { uncheckedCaller } from "./caller.ts";
@@ -272,7 +272,7 @@ export function isLastReplySent({ request }: Pick<NodeHttpContext, "request">): 
 
 /** The deadline of a read, including all its retries. */
 export function readDeadlineMs({ startedMs }: HttpContext): number {
-  return startedMs + orderTimes.readDeadlineMs;
+  return startedMs + requestTimeouts.readDeadlineMs;
 }
 
 export function addPositionHeader(headers: string[], position: Position): string[] {

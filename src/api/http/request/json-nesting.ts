@@ -21,7 +21,7 @@ export class JsonNestingChecker {
    * The byte offset of the last comma seen between two orders of a batch, where the list can be split. 0 if there was
    * none yet.
    */
-  lastMemberComma = 0;
+  lastBatchCommaOffset = 0;
   readonly #maxDepth: number;
   #depth = 0;
   #isInString = false;
@@ -55,7 +55,7 @@ export class JsonNestingChecker {
       } else if ((byte | braceBit) === closingBrace) {
         depth--;
       } else if (byte === comma && depth === batchOrderDepth) {
-        this.lastMemberComma = i;
+        this.lastBatchCommaOffset = i;
       }
     }
     this.#depth = depth;

@@ -4,13 +4,13 @@ import { test } from "node:test";
 import { wireLimits } from "../../../lib/net/frame-limits.ts";
 import { openSequencesMax } from "../../../market/tables/rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { leaseTimes } from "../../../replication/raft/lease-times.ts";
 import { batchLimits, cacheLimits, httpLimits, outboxLimits, queryLimits, sessionLimits } from "./limits.ts";
 
 const { slowAfterMs, leasedOrderMs, currentOrderMs, staleSwitches, catalogSwitches } = queryLimits;
 const { bodyBytes, ordersPerBatch, nameCodePoints } = requestLimits;
-const { readDeadlineMs, deadlineMs } = orderTimes;
+const { readDeadlineMs, deadlineMs } = requestTimeouts;
 /**
  * The size of the largest read request: a query for a page of orders, with three strings of maximum length in UTF-8.
  */

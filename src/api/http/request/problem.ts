@@ -180,7 +180,7 @@ export const stillStartingProblem = problem(
   "unavailable",
   "The front-end is starting. Nothing happened; try again shortly.",
 );
-export const tooManyLists = problem(
+export const tooManyListRequests = problem(
   "unavailable",
   "Too many list requests are in progress, and placing orders has priority. Try again shortly, with one request at a time.",
 );

@@ -36,11 +36,11 @@ export function withoutTrailingSlash(url: string): string {
   const mark = url.indexOf("?");
   const end = mark === -1 ? url.length : mark;
   let kept = end;
-  while (kept > 1 && url.charCodeAt(kept - 1) === slash) kept--;
+  while (kept > 1 && url.charCodeAt(kept - 1) === slashCharCode) kept--;
   return kept === end ? url : url.slice(0, kept) + url.slice(end);
 }
 
-const slash = "/".charCodeAt(0);
+const slashCharCode = "/".charCodeAt(0);
 
 function decodeComponent(text: string): string | undefined {
   try {

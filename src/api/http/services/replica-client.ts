@@ -5,7 +5,7 @@ import type { ServiceAddress } from "../../../lib/net/address.ts";
 import type { ItemReference } from "../../../market/items/item-reference.ts";
 import type { Freshness, Query } from "../../../protocol/reads/read-request.ts";
 import type { TracedRequest } from "../../../protocol/request-events.ts";
-import type { GateNotice, ReadReply, RulesNotice } from "../../../protocol/service.ts";
+import type { AccessSettingsNotice, ReadReply, RulesNotice } from "../../../protocol/service.ts";
 
 export type ListQuery = Extract<
   Query,
@@ -70,7 +70,7 @@ export interface ReplicaClient {
    * The market's access level, and when its access settings last changed, according to the newest report from any
    * replica.
    */
-  readonly gate: GateNotice;
+  readonly gate: AccessSettingsNotice;
   /**
    * Whether the market has bundles or locations, as the leader last reported. If so, one order line can take units from
    * several items or locations.

@@ -1,7 +1,7 @@
 /** The services that all write handlers share, and the views with which features render the market's answers. */
 
 import type { Decision, Refusal } from "../../../app/schema.ts";
-import type { ChangeMonitor } from "../../../lib/pacing.ts";
+import type { WriteLatencyMonitor } from "../../../lib/pacing.ts";
 import type { OrderNumber } from "../../../lib/units.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
 import type { Freshness } from "../../../protocol/reads/read-request.ts";
@@ -68,7 +68,7 @@ export type ViewContext = Pick<ChangeContext, "views" | "renderer" | "hasToken">
 export interface ChangeContext {
   readonly replicas: ReplicaClient;
   readonly batchWindow: BatchScheduler;
-  readonly changeMonitor: ChangeMonitor;
+  readonly changeMonitor: WriteLatencyMonitor;
   readonly sessionKeeper: SessionSource;
   readonly idempotencyKeys: IdempotencyKeys;
   readonly renderer: Renderer;

@@ -11,7 +11,7 @@ import type { Position } from "../../../lib/units.ts";
 import { changesAsOf } from "../../../market/changes/order-changes.ts";
 import type { Outcome } from "../../../market/state/reply.ts";
 import type { Freshness } from "../../../protocol/reads/read-request.ts";
-import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { tryReadOrder, tryReadReply } from "../reads/decoding.ts";
 import { type HttpContext, respondProblem } from "../request/http-context.ts";
 import type { ChangeCounts } from "../request/metrics.ts";
@@ -226,7 +226,7 @@ function fetchOrder(
   isCurrent: boolean,
   then: (reply: Decision | undefined) => void,
 ): void {
-  const deadlineMs = context.now() + orderTimes.readDeadlineMs;
+  const deadlineMs = context.now() + requestTimeouts.readDeadlineMs;
   context.replicas.ask({ kind: "order", number }, freshness, "replica", deadlineMs, (found) => {
     const state = found.kind === "rows" ? tryReadOrder(found.rows) : undefined;
     if (state === undefined) return then(undefined);
@@ -256,7 +256,7 @@ function replyIncludesKey(identity: RequestIdentity, status: number): boolean {
  * command of the request got no result, a client that has the idempotency key may repeat the whole request. In that
  * case the replies to all its commands are kept.
  */
-export function settleSequences(
+export function markRepliesKeptOrDelivered(
   identity: RequestIdentity,
   status: number,
   results: readonly ChangeStatus[],

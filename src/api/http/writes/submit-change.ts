@@ -21,10 +21,10 @@ import {
   countResult,
   determineResult,
   encodeCommand,
+  markRepliesKeptOrDelivered,
   orderNumberOf,
   rejectChange,
   renderResult,
-  settleSequences,
 } from "./change-result.ts";
 import { identifyRequest, type RequestIdentity, whenIdempotencyKeyReadable } from "./request-identity.ts";
 
@@ -128,5 +128,5 @@ export function answerChange(
     );
   // Let the market drop its stored reply only after the HTTP reply has been sent. If this request ends with a 500
   // instead, the client's retry will still need the stored reply.
-  settleSequences(identity, status, [result]);
+  markRepliesKeptOrDelivered(identity, status, [result]);
 }

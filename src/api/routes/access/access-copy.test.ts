@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { latestRules } from "../../../app/schema.ts";
 import { FakeMarket } from "../../../processes/frontend/testing/fake-replica.test-support.ts";
 import { stocks } from "../../../processes/frontend/testing/fake-world.test-support.ts";
-import { openGateNotice } from "../../../protocol/service.ts";
+import { openAccessNotice } from "../../../protocol/service.ts";
 import { AccessCopy } from "./access-copy.ts";
 
 /**
@@ -17,7 +17,7 @@ function simulateApiKeyUse(everyMs: number): { reads: number; waits: number } {
   const copy = new AccessCopy({
     now: () => nowMs,
     replicas: {
-      gate: openGateNotice,
+      gate: openAccessNotice,
       rules: { version: latestRules, earlierKeys: false },
       reached: [1],
       leaderlessMs: 0,

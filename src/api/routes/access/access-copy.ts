@@ -18,7 +18,7 @@ import {
 } from "../../../features/access/tables.ts";
 import type { Described } from "../../../lib/codec.ts";
 import { accessSince } from "../../../market/versions.ts";
-import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { leaseTimes } from "../../../replication/raft/lease-times.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
 import { hasRulesVersion } from "../../http/request/has-rules.ts";
@@ -90,7 +90,7 @@ export class AccessCopy {
     if (replicas.rules !== undefined) return true;
     return (
       this.savedLevel !== undefined &&
-      (replicas.reached.length > 0 || replicas.leaderlessMs >= orderTimes.leaderlessMs)
+      (replicas.reached.length > 0 || replicas.leaderlessMs >= requestTimeouts.leaderlessMs)
     );
   }
 
@@ -151,7 +151,7 @@ export class AccessCopy {
     this.#waiters.push({
       isMet,
       then,
-      untilMs: nowMs + refreshWaitMsMax + (this.isKnown ? 0 : orderTimes.leaderlessMs),
+      untilMs: nowMs + refreshWaitMsMax + (this.isKnown ? 0 : requestTimeouts.leaderlessMs),
     });
     return this.#readFromLeader(nowMs);
   }

@@ -48,17 +48,17 @@ const keyFields = {
 };
 const keyReply = namedSchema("Key", reply(keyFields));
 
-const limitField = (description: string) =>
+const accessLimitField = (description: string) =>
   describe(`${description} 0: no limit.`, integerIn(0, accessLimitMax));
 
 const accessFields = {
   kind: oneOfWords(...accessKinds),
-  requestsPerBuyer: limitField("Requests a second that a front-end takes from one buyer."),
-  requestsPerAddress: limitField(
+  requestsPerBuyer: accessLimitField("Requests a second that a front-end takes from one buyer."),
+  requestsPerAddress: accessLimitField(
     "Requests a second that a front-end takes from all strangers at one address.",
   ),
-  unitsPerBuyer: limitField("Units that a buyer can hold at once."),
-  secondsPerItem: limitField("For how long a buyer can keep an item by holding it anew."),
+  unitsPerBuyer: accessLimitField("Units that a buyer can hold at once."),
+  secondsPerItem: accessLimitField("For how long a buyer can keep an item by holding it anew."),
 };
 const hideSalesFigures = describe(
   "`true`: strangers and buyers are not told how much was sold (docs/access.md).",

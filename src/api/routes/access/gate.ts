@@ -29,7 +29,7 @@ export class AccessGate implements Gate {
   /** Whether any request has come through a proxy so far, and whether any came through a proxy that is not trusted. */
   readonly proxiesSeen = { proxy: false, untrustedProxy: false };
   readonly #context: RouteContext;
-  readonly #copy: AccessCopy;
+  readonly #accessCopy: AccessCopy;
   readonly #credentials: Credentials;
   readonly #addressResolver: AddressResolver;
   readonly #rateLimits = { buyers: new RateLimit(), strangers: new RateLimit(), wrong: new RateLimit() };
@@ -55,7 +55,7 @@ export class AccessGate implements Gate {
 
   constructor(context: RouteContext, copy: AccessCopy) {
     this.#context = context;
-    this.#copy = copy;
+    this.#accessCopy = copy;
     this.#credentials = new Credentials(context);
     this.#addressResolver = createAddressResolver(
       readSettingValues(accessSettings, context.config).trustedProxies,
@@ -76,7 +76,7 @@ export class AccessGate implements Gate {
   }
 
   get isOpen(): boolean {
-    return this.#copy.isKnown && this.#copy.kind === "open";
+    return this.#accessCopy.isKnown && this.#accessCopy.kind === "open";
   }
 
   pass(request: RequestHead, peer: Peer, allow: AccessRule): Caller | undefined {
@@ -94,7 +94,7 @@ export class AccessGate implements Gate {
   decide(request: RequestHead, peer: Peer, allow: AccessRule, then: (verdict: AccessVerdict) => void): void {
     const passed = this.pass(request, peer, allow);
     if (passed !== undefined) return then(passed);
-    const copy = this.#copy;
+    const copy = this.#accessCopy;
     const sinceMs = this.#context.now();
     const authorization = headerValue(request, "authorization") ?? "";
     const read = this.#credentials.parseHeader(authorization);
@@ -152,7 +152,7 @@ export class AccessGate implements Gate {
    * is limited to reads that give buyers and strangers the same reply.
    */
   #isGatewayToken({ isBuyer }: UnverifiedCredential, { strangers }: AccessRule): boolean {
-    return isBuyer && strangers === "shop" && this.isOpen && !this.#copy.mayHaveKeys;
+    return isBuyer && strangers === "shop" && this.isOpen && !this.#accessCopy.mayHaveKeys;
   }
 
   /**
@@ -161,19 +161,19 @@ export class AccessGate implements Gate {
   #identify(request: RequestHead, allow: AccessRule): Caller | undefined {
     const authorization = headerValue(request, "authorization");
     const read = authorization === undefined ? "none" : this.#credentials.parseHeader(authorization);
-    if (read === "none") return this.#copy.isKnown ? this.#anonymousCaller : undefined;
+    if (read === "none") return this.#accessCopy.isKnown ? this.#anonymousCaller : undefined;
     if (read === "foreign") return this.isOpen ? this.#foreignTokenCaller : undefined;
     if ("keyId" in read)
       return this.#isGatewayToken(read, allow)
         ? this.#presumedGatewayCaller
         : this.#tryVerifySync(authorization ?? "", read);
     const { id } = read.actor.key;
-    return id === 0 || this.#copy.canCheckKey(id, 0) ? this.#identityToCaller(read) : undefined;
+    return id === 0 || this.#accessCopy.canCheckKey(id, 0) ? this.#identityToCaller(read) : undefined;
   }
 
   #tryVerifySync(authorization: string, claim: UnverifiedCredential): Caller | undefined {
-    const key = this.#copy.key(claim.keyId);
-    if (key === undefined || !this.#copy.canCheckKey(key.id, this.#context.now())) return undefined;
+    const key = this.#accessCopy.key(claim.keyId);
+    if (key === undefined || !this.#accessCopy.canCheckKey(key.id, this.#context.now())) return undefined;
     const identity = this.#credentials.tryVerifySync(authorization, claim, key);
     return identity && this.#identityToCaller(identity);
   }
@@ -183,7 +183,7 @@ export class AccessGate implements Gate {
     if (known !== undefined) return known;
     const { actor } = identity;
     const { id } = actor.key;
-    const copy = this.#copy;
+    const copy = this.#accessCopy;
     const lacks = (allow: AccessRule): Problem | undefined =>
       id === 0 ? undefined : keyPermissionProblem(allow, actor, copy.key(id));
     const stillLacks = async (allow: AccessRule): Promise<Problem | undefined> => {
@@ -212,7 +212,7 @@ export class AccessGate implements Gate {
    * limit. Requests with an API key are not rate-limited.
    */
   #checkRateLimit({ actor }: Caller, request: RequestHead, peer: Peer): Problem | undefined {
-    const { kind, access } = this.#copy;
+    const { kind, access } = this.#accessCopy;
     if (kind === "open" || (actor !== undefined && actor.buyer === undefined)) return undefined;
     const nowMs = this.#context.now();
     const { requestsPerBuyer: perBuyer, requestsPerAddress: perAddress } = access;

@@ -30,7 +30,7 @@ export class Gatekeeper implements BackgroundHooks {
   readonly #accessFile: string | undefined;
   readonly #isUnencrypted: boolean;
   /** Whether the requested kind of access is only a minimum (`--min-access`), rather than exact (`--access`). */
-  readonly #isMinAccess: boolean;
+  readonly #isRequestedAccessAMinimum: boolean;
   #isSubmittingAccess = false;
   #isWritingAccessFile = false;
   #reportedWarnings: readonly string[] = [];
@@ -39,7 +39,7 @@ export class Gatekeeper implements BackgroundHooks {
     const { directory, run, isPublic, tls } = context.config;
     const { access: exact, minAccess, trustedProxies } = readSettingValues(accessSettings, context.config);
     const access = exact ?? minAccess;
-    this.#isMinAccess = exact === undefined;
+    this.#isRequestedAccessAMinimum = exact === undefined;
     this.#context = context;
     this.#isUnencrypted = isPublic === true && tls === undefined && trustedProxies.length === 0;
     this.accessCopy = new AccessCopy(context);
@@ -60,7 +60,7 @@ export class Gatekeeper implements BackgroundHooks {
   }
 
   get #isRulesVersionTooOld(): boolean {
-    const needed = this.#isMinAccess ? correctionsSince : accessSince;
+    const needed = this.#isRequestedAccessAMinimum ? correctionsSince : accessSince;
     const { rules } = this.#context.replicas;
     // An unknown rules version does not count as too old, so that the front-end keeps waiting for `--access` to take
     // effect.
@@ -102,7 +102,7 @@ export class Gatekeeper implements BackgroundHooks {
         requested !== undefined &&
         requested.level > this.accessCopy.level &&
         this.#isRulesVersionTooOld &&
-        `--${this.#isMinAccess ? "min-" : ""}access ${kind} holds only on this host: processes of an older version still serve the market openly. Upgrade them.`,
+        `--${this.#isRequestedAccessAMinimum ? "min-" : ""}access ${kind} holds only on this host: processes of an older version still serve the market openly. Upgrade them.`,
       this.accessCopy.hasSuspendedKeys &&
         "Keys are suspended after a restore, so requests that use these API keys are refused. See `bazaar key list`, and resume or revoke each.",
     ];
@@ -137,7 +137,10 @@ export class Gatekeeper implements BackgroundHooks {
       return;
     this.#isSubmittingAccess = true;
     const command = { kind: "start-access", access, run: requested.run } as const;
-    await submitCommand(this.#context, this.#isMinAccess ? { ...command, isMinimum: true } : command);
+    await submitCommand(
+      this.#context,
+      this.#isRequestedAccessAMinimum ? { ...command, isMinimum: true } : command,
+    );
     this.accessCopy.refreshUntil(
       () => this.accessCopy.requestedAccess === undefined,
       () => {

@@ -9,14 +9,14 @@ const trackedClientsMax = 100_000;
 export class RateLimit {
   /** When each client's allowance is fully replenished: at most `windowMs` after its last request. */
   readonly #replenishedAtMs = new RecentMap<number>(trackedClientsMax);
-  #nextGenerationAtMs = 0;
+  #nextCleanupAtMs = 0;
 
   /** Counts a request and returns true, or returns false if it exceeds the limit. A `perSecond` of 0 means no limit. */
   tryAdmit(client: string, perSecond: number, nowMs: number): boolean {
     if (perSecond === 0) return true;
-    if (nowMs >= this.#nextGenerationAtMs) {
+    if (nowMs >= this.#nextCleanupAtMs) {
       this.#replenishedAtMs.startNewGeneration();
-      this.#nextGenerationAtMs = nowMs + windowMs;
+      this.#nextCleanupAtMs = nowMs + windowMs;
     }
     const spentMs = Math.max(0, (this.#replenishedAtMs.get(client) ?? 0) - nowMs) + windowMs / perSecond;
     // The tolerance allows for floating-point error in the sum.

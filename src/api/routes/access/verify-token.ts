@@ -2,7 +2,7 @@
 import { errors, jwtVerify } from "jose";
 
 /** How many seconds the shop's clock may be ahead of this machine's when it sets a token's not-before time (`nbf`). */
-const clockTolerance = 60;
+const clockToleranceSeconds = 60;
 
 /** Verifies a buyer's token. Returns its claims, or a phrase that says what is wrong with it, such as "has expired". */
 export async function verifyToken(
@@ -12,7 +12,10 @@ export async function verifyToken(
 ): Promise<Readonly<Record<string, unknown>> | string> {
   try {
     const options = { algorithms: ["HS256"], requiredClaims: ["exp", "sub"], currentDate: new Date(nowMs) };
-    const { payload } = await jwtVerify(token, Buffer.from(secret), { ...options, clockTolerance });
+    const { payload } = await jwtVerify(token, Buffer.from(secret), {
+      ...options,
+      clockTolerance: clockToleranceSeconds,
+    });
     // Check the expiry again, because jose also applies the clock tolerance to `exp`, and would accept an expired
     // token.
     return Number(payload.exp) > Math.floor(nowMs / 1_000) ? payload : "has expired";

@@ -40,7 +40,7 @@ const orderHistoryRoute = route("GET /orders/:number/history", {
   handle: readOrderHistory,
 });
 
-const originalChangeSchema = reply(
+const changeBeforeRestoreSchema = reply(
   {
     position: describe("The position at which an earlier market made the change.", integer),
     kind: string,
@@ -65,7 +65,7 @@ export const api = featureApi({
     "change-carried": {
       original: describe(
         "A change of an order that a restore has carried over. Do not pay or ship it again.",
-        originalChangeSchema,
+        changeBeforeRestoreSchema,
       ),
     },
   },

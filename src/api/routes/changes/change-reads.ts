@@ -10,7 +10,7 @@
 import { type Position, position } from "../../../lib/units.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import type { Freshness } from "../../../protocol/reads/read-request.ts";
-import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { isLostPosition, type Restoration } from "../../../protocol/restoration.ts";
 import { linearizable } from "../../http/reads/consistency.ts";
 import {
@@ -29,7 +29,7 @@ import {
   respondProblem,
 } from "../../http/request/http-context.ts";
 import { changeFeedLimits } from "../../http/request/limits.ts";
-import { feedPositionLost, itemNotFound, tooManyLists } from "../../http/request/problem.ts";
+import { feedPositionLost, itemNotFound, tooManyListRequests } from "../../http/request/problem.ts";
 import { isDisconnected } from "../../http/request/unread-replies.ts";
 import type { Call } from "../../http/route.ts";
 import type { ListRenderer } from "../../http/route-context.ts";
@@ -97,7 +97,8 @@ export class ChangeReads {
     const { restorations } = this.#services;
     if (isLostPosition(restorations, after))
       return rejectRequest(http, feedPositionLost(after, lastSurvivingPosition(restorations, after)));
-    if (this.#activeReadCount >= changeFeedLimits.concurrent) return respondProblem(http, tooManyLists);
+    if (this.#activeReadCount >= changeFeedLimits.concurrent)
+      return respondProblem(http, tooManyListRequests);
     this.#activeReadCount++;
     http.onAnswered = () => this.#activeReadCount--;
     return this.#startRead({
@@ -117,8 +118,8 @@ export class ChangeReads {
 
   #requestPage(read: PendingChangesRead, freshness: Freshness): void {
     const { replicas, now } = this.#services;
-    const deadlineMs = now() + orderTimes.readDeadlineMs;
-    const query = { ...read.query, withinMs: orderTimes.readDeadlineMs };
+    const deadlineMs = now() + requestTimeouts.readDeadlineMs;
+    const query = { ...read.query, withinMs: requestTimeouts.readDeadlineMs };
     replicas.askList(query, freshness, deadlineMs, (found) => this.#handlePage(read, freshness, found));
   }
 
@@ -162,7 +163,7 @@ export class ChangeReads {
   #waitForNextPosition(read: PendingChangesRead, seen: Position): void {
     const { replicas, now } = this.#services;
     const freshness = freshnessAt(position(seen + 1));
-    const deadlineMs = Math.min(this.#waitUntilMs(read), now() + orderTimes.readDeadlineMs);
+    const deadlineMs = Math.min(this.#waitUntilMs(read), now() + requestTimeouts.readDeadlineMs);
     replicas.ask({ kind: "position" }, freshness, "replica", deadlineMs, ({ kind }) => {
       if (kind === "rows") this.#requestPage(read, freshness);
       else if (now() < this.#waitUntilMs(read) && !this.#isStopping) this.#waitForNextPosition(read, seen);

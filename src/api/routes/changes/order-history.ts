@@ -7,7 +7,7 @@ import { orderCancelled, orderPlaced, unitsReturned } from "../../../market/chan
 import type { Renderer } from "../../../market/changes/renderer.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import type { Freshness } from "../../../protocol/reads/read-request.ts";
-import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { protocolSince } from "../../../protocol/service.ts";
 import { renderChanges } from "../../http/pages/render-change-page.ts";
 import { failReadWith, uncachedHeaders, withLinearizableFreshness } from "../../http/reads/read-services.ts";
@@ -38,7 +38,7 @@ export function readOrderHistory({ context, http, parameter: order }: Call<Order
   if (!context.replicas.understand(protocolSince.reports)) return rejectRequest(http, replicasTooOld);
   const shown: string[] = [];
   const readPage = (freshness: Freshness, after: number, deadlineMs: number): void => {
-    const withinMs = orderTimes.readDeadlineMs;
+    const withinMs = requestTimeouts.readDeadlineMs;
     const query = { kind: "changes", order, after, limit: requestLimits.pageMax, withinMs } as const;
     context.replicas.askList(query, freshness, deadlineMs, (found) => {
       const page = found.kind === "rows" ? renderHistoryPage(context.renderer, order, found.rows) : undefined;
@@ -55,7 +55,7 @@ export function readOrderHistory({ context, http, parameter: order }: Call<Order
   return withLinearizableFreshness(context, context.lease, (freshness) =>
     freshness === undefined
       ? failReadWith(http, historyUnavailableProblem)
-      : readPage(freshness, 0, context.now() + orderTimes.readDeadlineMs),
+      : readPage(freshness, 0, context.now() + requestTimeouts.readDeadlineMs),
   );
 }
 

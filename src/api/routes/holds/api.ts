@@ -36,13 +36,13 @@ import { refusalToProblem } from "../../http/writes/change-result.ts";
 import { randomId } from "../../http/writes/random-id.ts";
 import { quantityErrorFields } from "../items/refusals.ts";
 import { orderCounter } from "../orders/api.ts";
-import { restockField, writeOffUnlessRestocked } from "../orders/restock.ts";
+import { buildWriteOffField, restockField } from "../orders/restock.ts";
 import { placedOrderReply } from "../orders/schemas.ts";
 import { invalidTicketError, withAdmission } from "../waiting-room/ticket.ts";
 import {
-  addedUnitsTimeLimit,
   buyerHoldSecondsMax,
   type HoldLimits,
+  holdTimeLimitForAddedUnits,
   longestHoldSeconds,
   readHoldLimits,
 } from "./limits.ts";
@@ -53,7 +53,7 @@ import {
   confirmationBody,
   holdChange,
   holdFilters,
-  holdInPath,
+  holdIdPathParameter,
   holdReply,
   newHold,
 } from "./schemas.ts";
@@ -166,14 +166,14 @@ const routes: readonly Route<HoldLimits>[] = [
     changes: { commands: ["release-holds"], counter: holdCounter },
     handle(call) {
       const { note, restock: isRestocked, ...filter } = call.body;
-      submit(call, { kind: "release-holds", ...filter, ...writeOffUnlessRestocked(isRestocked) }, { note });
+      submit(call, { kind: "release-holds", ...filter, ...buildWriteOffField(isRestocked) }, { note });
     },
   }),
   route("GET /holds/:id", {
     summary: "Look a hold up. Its id is its secret: whoever has it may see, extend, confirm and release it.",
     allow: { ...allowScopesOrOpenMarket("read", "checkout"), buyers: true },
     since: 4,
-    parameter: holdInPath,
+    parameter: holdIdPathParameter,
     query: freshnessParameters,
     reply: data(holdReply),
     errors: ["hold-not-found"],
@@ -183,7 +183,7 @@ const routes: readonly Route<HoldLimits>[] = [
     summary:
       "Extend a hold, so that it lasts for at least `expiresIn` seconds from now; it is never shortened. Or replace its `lines` in one step: units that stay keep their price, and a refusal leaves the hold as it was. Or change its `metadata`.",
     allow: { ...allowScopesOrOpenMarket("checkout"), buyers: true },
-    parameter: holdInPath,
+    parameter: holdIdPathParameter,
     body: holdChange,
     reply: data(holdReply),
     errors: [invalidTicketError],
@@ -199,7 +199,7 @@ const routes: readonly Route<HoldLimits>[] = [
           kind: "change-hold",
           hold,
           ...change,
-          ...addedUnitsTimeLimit(call),
+          ...holdTimeLimitForAddedUnits(call),
           unitsMax: limits.unitsMax,
         });
       }
@@ -217,7 +217,7 @@ const routes: readonly Route<HoldLimits>[] = [
     summary:
       "Release a hold, which returns its units to the stock. Only the scope `checkout` may write them off instead.",
     allow: { ...allowScopesOrOpenMarket("checkout"), buyers: true },
-    parameter: holdInPath,
+    parameter: holdIdPathParameter,
     body: object("a release", { restock: restockField }),
     reply: data(holdReply),
     changes: { commands: ["release-hold"], counter: holdCounter },
@@ -225,14 +225,14 @@ const routes: readonly Route<HoldLimits>[] = [
       const { http, body, parameter: hold } = call;
       const refused = body.restock === false ? http.caller.lacks(allowOperators("checkout")) : undefined;
       if (refused !== undefined) return rejectRequest(http, refused);
-      return submit(call, { kind: "release-hold", hold, ...writeOffUnlessRestocked(body.restock) });
+      return submit(call, { kind: "release-hold", hold, ...buildWriteOffField(body.restock) });
     },
   }),
   route("POST /holds/:id/confirm", {
     summary:
       "Turn a hold into an order, at the prices of the hold. `reference` replaces that of the hold, for example by the number of a payment. Once its lines have been changed, `version` is required. For a payment's callback, use `ifExpired`.",
     allow: allowScopesOrOpenMarket("checkout"),
-    parameter: holdInPath,
+    parameter: holdIdPathParameter,
     isDirect: true,
     body: confirmationBody,
     reply: data(placedOrderReply),

@@ -52,7 +52,7 @@ export function longestHoldSeconds(
  * Returns the longest time for which this caller may hold units that it adds to an existing hold. The shop itself has
  * no such limit.
  */
-export function addedUnitsTimeLimit({ context, http }: AnyCall): { readonly ticksMax?: number } {
+export function holdTimeLimitForAddedUnits({ context, http }: AnyCall): { readonly ticksMax?: number } {
   const isLimited =
     hasRulesVersion(context.replicas.rules, integritySince) &&
     http.caller.lacks(allowOperators("checkout")) !== undefined;

@@ -6,7 +6,7 @@ import { readChangeRow } from "../../../app/schema.ts";
 import type { HoldRow } from "../../../features/holds/tables.ts";
 import type { Hash128 } from "../../../lib/hash128.ts";
 import type { Position } from "../../../lib/units.ts";
-import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
 import { freshnessAt, type ReadServices } from "../../http/reads/read-services.ts";
 import { type HttpContext, readDeadlineMs } from "../../http/request/http-context.ts";
@@ -36,7 +36,7 @@ export function findRecordedHold(
   then: (search: RecordedHoldSearch | undefined) => void,
   before: RecordedHoldSearch = { searched: 0, recorded: 0, hold: undefined },
 ): void {
-  const withinMs = orderTimes.readDeadlineMs;
+  const withinMs = requestTimeouts.readDeadlineMs;
   const query = { kind: "changes", key, after: before.searched, limit: rowsPerPage, withinMs } as const;
   services.replicas.askList(query, freshnessAt(through), readDeadlineMs(http), (page) => {
     const rows = page.kind === "rows" ? tryReadRows(page.rows, { read: readChangeRow }) : undefined;

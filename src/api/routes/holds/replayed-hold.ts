@@ -10,7 +10,7 @@ import { setOrderTexts } from "../../../features/orders/place-order.ts";
 import type { PersonalRow } from "../../../market/changes/change.ts";
 import { personalRowOf } from "../../../market/changes/erased-rows.ts";
 import type { Freshness } from "../../../protocol/reads/read-request.ts";
-import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
 import type { ChangeContext } from "../../http/writes/change-context.ts";
 
@@ -26,7 +26,7 @@ export function completeReplayedHold<Reply extends { readonly hold: HoldRow }>(
   then: (reply: Reply | undefined) => void,
 ): void {
   const answered = reply.hold;
-  const withinMs = orderTimes.readDeadlineMs;
+  const withinMs = requestTimeouts.readDeadlineMs;
   const deadlineMs = now() + withinMs;
   const complete = (stored: (PersonalRow & Pick<HoldRow, "marks">) | undefined): void => {
     const hold = withMetadata(answered, stored?.marks?.metadata);

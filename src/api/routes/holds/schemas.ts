@@ -36,7 +36,7 @@ import { restockField } from "../orders/restock.ts";
 import { metadataReply, purchaseOptionalFields, purchaseRequiredFields, secret } from "../orders/schemas.ts";
 import { ticketField } from "../waiting-room/ticket.ts";
 
-export const holdInPath: PathParameter<Hash128> = {
+export const holdIdPathParameter: PathParameter<Hash128> = {
   schema: secret,
   read(given) {
     const value = parseHash(given);

@@ -19,7 +19,7 @@ import { nameKey } from "../../spreadsheets/columns/exported-item.ts";
 import { type ItemFileRow, optionsLabel, variantName } from "../../spreadsheets/columns/item-row.ts";
 import { hasOtherSku, isSameName, productNameOf } from "./item-likeness.ts";
 import { importLimits } from "./limits.ts";
-import { quoted } from "./quoted.ts";
+import { quoteCellText } from "./quote-cell-text.ts";
 import type { FindItems, FindSources } from "./source-lookup.ts";
 import { buildSpellingIndex, differInMarks } from "./spelling-index.ts";
 import { type StraySpelling, StraySpellings } from "./stray-spellings.ts";
@@ -73,13 +73,13 @@ function similarTitleQuestion({ row, item, titles, isVariant }: SimilarPair): Fi
   const [now, before] = titles && !isVariant ? titles : [row.name ?? "", item.name];
   return {
     line: row.line,
-    problem: `${quoted(now)} may be ${quoted(before)} with a corrected title, so its units may count twice. ${similarFlagAdvice}`,
+    problem: `${quoteCellText(now)} may be ${quoteCellText(before)} with a corrected title, so its units may count twice. ${similarFlagAdvice}`,
   };
 }
 
 const similarTitleWarning = ({ row, item }: SimilarPair, advice: string): FileWarning => ({
   line: row.line,
-  warning: `${quoted(row.name ?? "")} is added beside ${quoted(item.name)}, which is very similar. If both are the same goods, units may count twice or escape their sale. ${advice} If the import is done, retire one of them.`,
+  warning: `${quoteCellText(row.name ?? "")} is added beside ${quoteCellText(item.name)}, which is very similar. If both are the same goods, units may count twice or escape their sale. ${advice} If the import is done, retire one of them.`,
 });
 
 const spellingAdvice = "Use the market's spelling, or rename the item first.";
@@ -206,7 +206,7 @@ export class CorrectedTitles {
 
   #resolveStraySpelling({ line, stray, usual }: StraySpelling): FileWarning | FileProblem {
     if (this.#similarRowsMode === "same") this.corrections.titles.set(nameKey(stray), usual);
-    const doubt = `The file has both ${quoted(stray)} and ${quoted(usual)}, so units may count twice or escape their sale.`;
+    const doubt = `The file has both ${quoteCellText(stray)} and ${quoteCellText(usual)}, so units may count twice or escape their sale.`;
     return this.#refusesLikelyMatches
       ? { line, problem: `${doubt} ${similarFlagAdvice}` }
       : { line, warning: `${doubt} ${similarOptionAdvice}` };
@@ -231,7 +231,7 @@ export class CorrectedTitles {
     if (rival !== undefined)
       return {
         line: row.line,
-        problem: `${quoted(row.name ?? "")} may be ${quoted(item.name)} or ${quoted(rival.item.name)} with a corrected title. If it is one of them, use the market's spelling. If it is new, say --similar new.`,
+        problem: `${quoteCellText(row.name ?? "")} may be ${quoteCellText(item.name)} or ${quoteCellText(rival.item.name)} with a corrected title. If it is one of them, use the market's spelling. If it is new, say --similar new.`,
       };
     if (chosen === certain || this.#similarRowsMode === "same") {
       for (const { titles } of chosen) if (titles) this.corrections.titles.set(nameKey(titles[0]), titles[1]);

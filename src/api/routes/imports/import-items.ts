@@ -14,7 +14,7 @@ import { locationRow } from "../../../market/stock/locations.ts";
 import { itemsTable } from "../../../market/tables/rows.ts";
 import { accessSince, correctionsSince, integritySince, stockSince } from "../../../market/versions.ts";
 import type { Query } from "../../../protocol/reads/read-request.ts";
-import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { respondHandlerFailure } from "../../http/handler-failure.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
 import { freshnessAt } from "../../http/reads/read-services.ts";
@@ -186,7 +186,7 @@ export class ItemImports {
     // can be garbage-collected meanwhile.
     if (plan.corrections && earlier.length < importLimits.repeatedComparisons)
       return this.#importFile(http, bytes, options, [...earlier, plan.corrections]);
-    const early = plan.hasLinks
+    const early = plan.hasProductsBundlesOrLocations
       ? rulesVersionProblem(this.#context.replicas.rules, stockSince, "products, uses and locations")
       : undefined;
     if (early !== undefined) return respondProblem(http, early);
@@ -223,7 +223,7 @@ export class ItemImports {
    */
   #currentPosition(): Promise<Position | undefined> {
     const { barriers, now } = this.#context;
-    return new Promise((resolve) => barriers.getPosition(now() + orderTimes.readDeadlineMs, resolve));
+    return new Promise((resolve) => barriers.getPosition(now() + requestTimeouts.readDeadlineMs, resolve));
   }
 
   #readLocations(at: Position): Promise<ImportLocations | undefined> {
@@ -234,7 +234,7 @@ export class ItemImports {
         { kind: "locations" },
         freshnessAt(at),
         "replica",
-        now() + orderTimes.readDeadlineMs,
+        now() + requestTimeouts.readDeadlineMs,
         (found) => {
           const rows = found.kind === "rows" ? tryReadRows(found.rows, locationRow) : undefined;
           resolve(rows && new ImportLocations(rows));
@@ -261,7 +261,7 @@ export class ItemImports {
     const keyCount = Object.values(keys).flat().length;
     if (keyCount > importLimits.keysPerQuery) return await inHalves();
     const { replicas, now } = this.#context;
-    const deadlineMs = now() + orderTimes.readDeadlineMs;
+    const deadlineMs = now() + requestTimeouts.readDeadlineMs;
     const found = await new Promise<ReadResult>((resolve) => {
       replicas.ask(
         { kind, ...keys } as Query,

@@ -4,13 +4,13 @@
  */
 
 import type { ItemId } from "../../../lib/units.ts";
-import type { ProductRequest, UsesRequest } from "../../../market/items/item-links.ts";
+import type { ComponentsRequest, ProductRequest } from "../../../market/items/item-links.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { foldName } from "../../../market/values/names.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { nameKey } from "../../spreadsheets/columns/exported-item.ts";
 import type { NamedUse } from "./link-comparison.ts";
-import { quoted } from "./quoted.ts";
+import { quoteCellText } from "./quote-cell-text.ts";
 
 /** An item that a bundle may name in its `uses`. It has no id yet if this import adds it. */
 interface UsedItem {
@@ -61,16 +61,16 @@ export class ImportLinks {
    * Finds the items that a bundle's `uses` names, or returns an error message. `user` is the bundle's id, if it already
    * exists.
    */
-  resolveUses(uses: readonly NamedUse[], user: ItemId | undefined): UsesRequest | string {
+  resolveUses(uses: readonly NamedUse[], user: ItemId | undefined): ComponentsRequest | string {
     if (user !== undefined && uses.length > 0) this.#bundleIds.add(user);
-    const resolved: UsesRequest[number][] = [];
+    const resolved: ComponentsRequest[number][] = [];
     for (const { name, units } of uses) {
       const pool = this.#findUsedItem(name);
       if (pool === undefined)
-        return `The row uses ${quoted(name)}, but neither the market nor the file has such an item. Correct the name, or add a row for it.`;
+        return `The row uses ${quoteCellText(name)}, but neither the market nor the file has such an item. Correct the name, or add a row for it.`;
       const { id } = pool;
       if (pool.hasUses || (id !== undefined && this.#bundleIds.has(id)))
-        return `${quoted(pool.name)} cannot be used as a component, because it uses other items itself. List those items in the uses column instead.`;
+        return `${quoteCellText(pool.name)} cannot be used as a component, because it uses other items itself. List those items in the uses column instead.`;
       if (user !== undefined && this.#componentIds.has(user))
         return "This item cannot use other items, because an earlier row makes it a component of a bundle, and bundles cannot be nested. List these items in that row's uses column instead.";
       if (id !== undefined) this.#componentIds.add(id);
@@ -92,10 +92,10 @@ export class ImportLinks {
     const product = this.#products.get(key) ?? { variants: 0, first: request };
     this.#products.set(key, product);
     if (++product.variants === requestLimits.variantsPerProduct + 1)
-      return `The product ${quoted(request.name)} has more than ${requestLimits.variantsPerProduct} variants. Split it.`;
+      return `The product ${quoteCellText(request.name)} has more than ${requestLimits.variantsPerProduct} variants. Split it.`;
     const { terms } = product.first;
     if (request.terms !== undefined && JSON.stringify(request.terms) !== JSON.stringify(terms))
-      return `The product ${quoted(request.name)} has other terms of sale in its first row than in this one. Give the product terms only in the first row, or identically in all rows.`;
+      return `The product ${quoteCellText(request.name)} has other terms of sale in its first row than in this one. Give the product terms only in the first row, or identically in all rows.`;
     return terms === undefined ? request : { ...request, terms };
   }
 

@@ -6,8 +6,8 @@ import { newTextProblem, textProblem } from "../../../market/values/names.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { listHeadings } from "../../spreadsheets/columns/column-choice.ts";
 import { comparableText, nameKey } from "../../spreadsheets/columns/exported-item.ts";
-import type { FileLocation } from "../../spreadsheets/columns/store-columns.ts";
-import { quoted } from "./quoted.ts";
+import type { LocationInImportFile } from "../../spreadsheets/columns/store-columns.ts";
+import { quoteCellText } from "./quote-cell-text.ts";
 
 export class ImportLocations {
   readonly added: LocationDefinition[] = [];
@@ -30,20 +30,20 @@ export class ImportLocations {
   /** The error message for a location name that `find` does not know. */
   notFoundMessage(name: string): string {
     const names = Array.from(this.#locationsByName.values(), (location) => location.name);
-    return `There is no location ${quoted(name)}. Choose one of ${listHeadings(names)}, or add it with POST /locations.`;
+    return `There is no location ${quoteCellText(name)}. Choose one of ${listHeadings(names)}, or add it with POST /locations.`;
   }
 
   /** Finds a location that the file names, or adds it if it is new. Returns an error message if neither is possible. */
-  findOrAdd({ name: given, sells = true }: FileLocation): LocationDefinition | string {
+  findOrAdd({ name: given, sells = true }: LocationInImportFile): LocationDefinition | string {
     const known = this.find(given);
     if (known?.sells && !sells)
-      return `The location ${quoted(known.name)} holds stock that is for sale, but the file's heading marks it as not for sale. Rename the column.`;
+      return `The location ${quoteCellText(known.name)} holds stock that is for sale, but the file's heading marks it as not for sale. Rename the column.`;
     if (known !== undefined) return known;
     const name = comparableText(given);
     const wrong = textProblem(name) ?? newTextProblem(name);
-    if (wrong !== undefined) return `The location ${quoted(name)} ${wrong}.`;
+    if (wrong !== undefined) return `The location ${quoteCellText(name)} ${wrong}.`;
     if (this.#locationsByName.size === requestLimits.locationsMax)
-      return `The location ${quoted(name)} cannot be added, because a market has at most ${requestLimits.locationsMax}.`;
+      return `The location ${quoteCellText(name)} cannot be added, because a market has at most ${requestLimits.locationsMax}.`;
     this.added.push({ name, sells });
     return this.#register({ name, sells });
   }

@@ -26,12 +26,12 @@ import {
   compareRow,
   exponentWarning,
   type ItemDifference,
+  ignoredOptionColumnsWarning,
   type RowComparison,
-  unreadOptionsNote,
 } from "./item-comparison.ts";
 import { importLimits } from "./limits.ts";
 import { type ListedChange, listedChange } from "./listed-change.ts";
-import { quoted } from "./quoted.ts";
+import { quoteCellText } from "./quote-cell-text.ts";
 import { rowSaleWarnings, unshippedOrdersWarning } from "./sale-warnings.ts";
 import {
   type CandidateItems,
@@ -83,7 +83,7 @@ export class ImportPlan {
   /** Whether any row was exported from another market. The import cannot tell which cells of such a row were edited. */
   hasForeignRows = false;
   /** Whether the file has products, bundles (`uses`) or locations, which older rules versions do not support. */
-  hasLinks = false;
+  hasProductsBundlesOrLocations = false;
   problemCount = 0;
   warningCount = 0;
   readonly warnings: FileWarning[] = [];
@@ -226,7 +226,7 @@ export class ImportPlan {
     for (const location of this.#locations.added.slice(this.#locationsWritten)) {
       this.#writeImportRow({ kind: "add-location", ...location });
       this.#locationsWritten++;
-      this.hasLinks = true;
+      this.hasProductsBundlesOrLocations = true;
     }
     if (rows.length === 0) return true;
     const found = await lookUpCandidates(rows, find, this.#findSources, this.#findRelatives);
@@ -297,7 +297,7 @@ export class ImportPlan {
       added !== undefined &&
       row.exported?.hadUnitsBesides(rowQuantities(row).map(({ location }) => location))
     ) {
-      const problem = `The file adds the location ${quoted(added.name)}, and omits the quantity of a location that was exported, so units may count twice. If you renamed a location's heading, restore it: locations cannot be renamed. To move units, edit the columns of both locations.`;
+      const problem = `The file adds the location ${quoteCellText(added.name)}, and omits the quantity of a location that was exported, so units may count twice. If you renamed a location's heading, restore it: locations cannot be renamed. To move units, edit the columns of both locations.`;
       return void this.#reportProblem({ line, problem });
     }
     const { item: recognized, options } = this.#options.recognized?.get(line) ?? {};
@@ -345,7 +345,7 @@ export class ImportPlan {
 
   #notePossibleDuplicate(line: number, item: ItemRow): void {
     if (isRetired(item)) return;
-    const problem = `This row may duplicate the existing item ${quoted(item.name)}, so its units may count twice: the file lists that name with several skus or options, or with other options than before. If a row is about that item, give the row and the item the same sku. Otherwise add that item's row to the file, or retire it.`;
+    const problem = `This row may duplicate the existing item ${quoteCellText(item.name)}, so its units may count twice: the file lists that name with several skus or options, or with other options than before. If a row is about that item, give the row and the item the same sku. Otherwise add that item's row to the file, or retire it.`;
     this.#possibleDuplicates.set(item.id, { line, problem });
   }
 
@@ -373,7 +373,7 @@ export class ImportPlan {
       });
     } else {
       this.#correctedTitles.recordMatchedRow(row, compared.item);
-      const unread = unreadOptionsNote(row, compared, this.#file.possibleOptions);
+      const unread = ignoredOptionColumnsWarning(row, compared, this.#file.possibleOptions);
       if (unread !== undefined) this.#file.notes.add(line, unread);
       this.#addWarning(line, compared.warning);
       if (compared.keptStock) this.keptStocks++;
@@ -412,7 +412,8 @@ export class ImportPlan {
       named && this.#links.resolveUses(named, change.kind === "added" ? undefined : change.item.id);
     if (typeof uses === "string") return this.#reportProblem({ line, problem: uses });
     const { stocks } = change.kind === "added" ? change.item : change.edit;
-    this.hasLinks ||= product !== undefined || uses !== undefined || stocks !== undefined;
+    this.hasProductsBundlesOrLocations ||=
+      product !== undefined || uses !== undefined || stocks !== undefined;
     if (change.kind === "added")
       return this.#writeImportRow({
         kind: "add-item",

@@ -30,7 +30,7 @@ import { appendCodeToName } from "../../spreadsheets/item-names.ts";
 import { isSameName } from "./item-likeness.ts";
 import { changedTerms, saleDatesProblem } from "./item-terms.ts";
 import { changedLinks, type LinksChange } from "./link-comparison.ts";
-import { quoted } from "./quoted.ts";
+import { quoteCellText } from "./quote-cell-text.ts";
 import { compareStocks, newStockProblem, rowQuantities, type StockOptions } from "./stock-comparison.ts";
 
 export interface ComparisonOptions extends StockOptions {
@@ -120,11 +120,11 @@ export function compareRow(row: ItemFileRow, found: FoundItems, options: Compari
       (before.sku !== undefined && exported.had("sku", before.sku));
     if (!isExported)
       return refuseRow(
-        `${quoted(name ?? sku ?? "")} was renamed since this file was exported. Export again.`,
+        `${quoteCellText(name ?? sku ?? "")} was renamed since this file was exported. Export again.`,
       );
     if (bySku !== undefined && bySku !== before) return refuseRow(skuTakenProblem(bySku));
     if (name !== undefined && !exported.had("name", name) && byName !== undefined && byName !== before)
-      return refuseRow(`There is another item ${quoted(byName.name)} already. Choose another name.`);
+      return refuseRow(`There is another item ${quoteCellText(byName.name)} already. Choose another name.`);
     return compareItem(row, before, options);
   }
   if (bySku !== undefined && byName !== undefined && bySku !== byName)
@@ -140,7 +140,7 @@ export function compareRow(row: ItemFileRow, found: FoundItems, options: Compari
     !isEdited("name", name.toUpperCase(), item.name.toUpperCase(), foreign)
   )
     return compared;
-  const difference = `${quoted(sku ?? "")} belongs to ${quoted(item.name)}, but the row calls it ${quoted(name)}.`;
+  const difference = `${quoteCellText(sku ?? "")} belongs to ${quoteCellText(item.name)}, but the row calls it ${quoteCellText(name)}.`;
   if (options.hasMereIds)
     return refuseRow(
       `The id ${difference} If this column has your skus, confirm that with ${columnFlag("sku")}. Otherwise add ${columnFlag("sku", "")} to match items by name.`,
@@ -166,7 +166,7 @@ export function exponentWarning({ sku = "" }: ItemFileRow, found: FoundItems): s
   const [item] = scientificNotationCodes(sku).flatMap((code) => found.withSku(code) ?? []);
   return (
     item &&
-    `A spreadsheet may have turned the sku ${quoted(item.sku ?? "")} into the number ${quoted(sku)}. The item ${quoted(item.name)} keeps its sku. If so, format the column as text, and enter the codes again.`
+    `A spreadsheet may have turned the sku ${quoteCellText(item.sku ?? "")} into the number ${quoteCellText(sku)}. The item ${quoteCellText(item.name)} keeps its sku. If so, format the column as text, and enter the codes again.`
   );
 }
 
@@ -174,7 +174,7 @@ export function exponentWarning({ sku = "" }: ItemFileRow, found: FoundItems): s
  * Returns a warning if a row matched an item by name alone and changes its price or stock, although the file has
  * ignored columns (`unread`) that may distinguish variants.
  */
-export function unreadOptionsNote(
+export function ignoredOptionColumnsWarning(
   { sku }: ItemFileRow,
   { item, edit }: { readonly item: ItemRow; readonly edit: ItemEdit },
   unread: readonly string[],
@@ -189,10 +189,10 @@ export function unreadOptionsNote(
 }
 
 export const formerSkuQuestion = ({ name }: ItemRow): string =>
-  `The row's product id is the sku of ${quoted(name)}, so the row may duplicate that item. If the row is about that item, give the row and the item the same name or sku. If not, delete the column of ids.`;
+  `The row's product id is the sku of ${quoteCellText(name)}, so the row may duplicate that item. If the row is about that item, give the row and the item the same name or sku. If not, delete the column of ids.`;
 
 const skuTakenProblem = ({ sku = "", name }: ItemRow): string =>
-  `The sku ${quoted(sku)} belongs to ${quoted(name)}, but the row is about another item. Correct one of them.`;
+  `The sku ${quoteCellText(sku)} belongs to ${quoteCellText(name)}, but the row is about another item. Correct one of them.`;
 
 function planNewItem(row: ItemFileRow, options: ComparisonOptions): RowComparison {
   const { columns, shopFile } = options;
@@ -200,7 +200,7 @@ function planNewItem(row: ItemFileRow, options: ComparisonOptions): RowCompariso
   if (sku !== undefined && isCorruptedCode(sku)) return refuseRow(corruptedSkuProblem(sku));
   if (shopFile === "inventory")
     return refuseRow(
-      `There is no item ${name === undefined ? `with the sku ${quoted(sku ?? "")}` : quoted(name)}, and this file lists only stock levels, so it cannot add items. Import the shop's products first, or delete the row.`,
+      `There is no item ${name === undefined ? `with the sku ${quoteCellText(sku ?? "")}` : quoteCellText(name)}, and this file lists only stock levels, so it cannot add items. Import the shop's products first, or delete the row.`,
     );
   if (shopFile === "catalog" && priceMinor === undefined && columns.has("price"))
     return { kind: "skipped", note: "The row is skipped, because it has no price." };
@@ -208,11 +208,11 @@ function planNewItem(row: ItemFileRow, options: ComparisonOptions): RowCompariso
     `a new item needs a ${column}.${isFound ? "" : ` If a column has it, say ${columnFlag(column)}.`}`;
   if (name === undefined)
     return refuseRow(
-      `There is no item with the sku ${quoted(sku ?? "")}, and ${needs("name", columns.has("name"))}`,
+      `There is no item with the sku ${quoteCellText(sku ?? "")}, and ${needs("name", columns.has("name"))}`,
     );
   if (priceMinor === undefined)
     return refuseRow(
-      `There is no item ${quoted(name)}, and ${needs("price", columns.has("price") || columns.has("priceMinor"))}`,
+      `There is no item ${quoteCellText(name)}, and ${needs("price", columns.has("price") || columns.has("priceMinor"))}`,
     );
   const wrong =
     textFieldProblem("name", name) ??
@@ -250,15 +250,15 @@ function planNewItem(row: ItemFileRow, options: ComparisonOptions): RowCompariso
 const corruptedSkuProblem = (sku: string): string => corruptedTextProblem("sku", sku, "number");
 
 const corruptedTextProblem = (field: TextField, text: string, as: "number" | "date"): string =>
-  `The ${field} ${quoted(text)} was ${as === "date" ? "changed" : "shortened"} by a spreadsheet, which took it for a ${as}. Format the column as text, and enter the ${field === "sku" ? "codes" : "texts"} again.`;
+  `The ${field} ${quoteCellText(text)} was ${as === "date" ? "changed" : "shortened"} by a spreadsheet, which took it for a ${as}. Format the column as text, and enter the ${field === "sku" ? "codes" : "texts"} again.`;
 
 /** The error for a row whose sku differs from the item's. The file may contain a supplier's codes instead of the shop's. */
 const skuMismatchProblem = ({ name, sku = "" }: ItemRow, text: string): string =>
-  `${quoted(name)} has the sku ${quoted(sku)}, not ${quoted(text)}. If the skus are not yours, leave their column out with ${columnFlag("sku", "")}. To replace a sku, export the items and edit it there.`;
+  `${quoteCellText(name)} has the sku ${quoteCellText(sku)}, not ${quoteCellText(text)}. If the skus are not yours, leave their column out with ${columnFlag("sku", "")}. To replace a sku, export the items and edit it there.`;
 
 /** The error for a price that seems to confuse cents with whole currency units. */
 const priceUnitProblem = ({ name }: ItemRow, isHigher: boolean, factor: number): string =>
-  `The price of ${quoted(name)} would be exactly ${isHigher ? `${factor} times` : `1/${factor} of`} what it was. If the column is in ${isHigher ? "cents" : "whole amounts, not cents"}, say ${columnFlag(isHigher ? "priceMinor" : "price")}. If the price is right, change it by itself with PATCH, and leave it out here.`;
+  `The price of ${quoteCellText(name)} would be exactly ${isHigher ? `${factor} times` : `1/${factor} of`} what it was. If the column is in ${isHigher ? "cents" : "whole amounts, not cents"}, say ${columnFlag(isHigher ? "priceMinor" : "price")}. If the price is right, change it by itself with PATCH, and leave it out here.`;
 
 /** Returns an error message if the field's new text is invalid. */
 function textFieldProblem(field: TextField, text: string): string | undefined {
@@ -273,7 +273,7 @@ function textFieldProblem(field: TextField, text: string): string | undefined {
     field === "title" || field === "topic"
       ? ` Correct it, or leave the column out with ${columnFlag(field, "")}.`
       : "";
-  return wrong && `The ${field} ${quoted(value)} ${wrong}.${advice}`;
+  return wrong && `The ${field} ${quoteCellText(value)} ${wrong}.${advice}`;
 }
 
 const priceProblem = ({ priceMinor = 0 }: ItemFileRow): string | undefined =>
@@ -291,7 +291,7 @@ function compareItem(row: ItemFileRow, item: ItemRow, options: ComparisonOptions
     if (field === "name" && row.exported === undefined) continue;
     if (text === undefined) {
       if (options.columns.has(field) && current !== undefined && row.exported?.had(field, current) === true)
-        return refuseRow(`The ${field} of ${quoted(item.name)} cannot be removed, only replaced.`);
+        return refuseRow(`The ${field} of ${quoteCellText(item.name)} cannot be removed, only replaced.`);
       continue;
     }
     if (!isEdited(field, text, current, row)) continue;

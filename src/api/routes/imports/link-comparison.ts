@@ -15,7 +15,7 @@ import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
 import { formatLinkCell, formatPairsCell, type LinkColumn } from "../../spreadsheets/columns/link-columns.ts";
 import { type SaleTermColumn, saleTermColumns } from "../../spreadsheets/columns/term-columns.ts";
 import { changedTerms, saleDatesProblem } from "./item-terms.ts";
-import { quoted } from "./quoted.ts";
+import { quoteCellText } from "./quote-cell-text.ts";
 
 export interface NamedUse {
   readonly name: string;
@@ -73,10 +73,10 @@ function changedProduct(
       ? "The row has options or product terms, but no product. Fill in its product column."
       : undefined;
   if (!joins && hasTerms)
-    return `An import cannot change the terms of the product ${quoted(name)}. Change them with PATCH /product-groups, and undo the edit here, or delete the column "product terms".`;
+    return `An import cannot change the terms of the product ${quoteCellText(name)}. Change them with PATCH /product-groups, and undo the edit here, or delete the column "product terms".`;
   if (!joins && !hasOptions) return undefined;
   const wrong = joins ? (textProblem(name) ?? newNameProblem(name)) : undefined;
-  if (wrong !== undefined) return `The product ${quoted(name)} ${wrong}.`;
+  if (wrong !== undefined) return `The product ${quoteCellText(name)} ${wrong}.`;
   const options = hasOptions ? readOptions(row.options ?? []) : undefined;
   if (typeof options === "string") return options;
   const terms = joins && row.productTerms !== undefined ? readProductTerms(row.productTerms) : undefined;
@@ -92,9 +92,9 @@ function readOptions(pairs: readonly Pair[]): readonly Pair[] | string {
   }));
   for (const { name, value } of options) {
     if (name === "" || value === "")
-      return `The option ${quoted(name + value)} needs a name and a value, as in "size=42; color=red".`;
+      return `The option ${quoteCellText(name + value)} needs a name and a value, as in "size=42; color=red".`;
     const wrong = textProblem(name) ?? newTextProblem(name) ?? textProblem(value) ?? newTextProblem(value);
-    if (wrong !== undefined) return `The option ${quoted(`${name}=${value}`)} ${wrong}.`;
+    if (wrong !== undefined) return `The option ${quoteCellText(`${name}=${value}`)} ${wrong}.`;
   }
   return hasRepeatedName(options.map(({ name }) => name))
     ? "The row has an option twice. Delete one."
@@ -106,7 +106,7 @@ function readProductTerms(pairs: readonly Pair[]): ItemTerms | undefined | strin
   for (const { name, value } of pairs) {
     const column = saleTermColumns.find((one) => one === findColumnByName(name));
     if (column === undefined || column === "unit" || (column.startsWith("max") && !/^\d+$/.test(value)))
-      return `${quoted(`${name}=${value}`)} is not a product term. Write terms as in "max per customer=1; retired=no".`;
+      return `${quoteCellText(`${name}=${value}`)} is not a product term. Write terms as in "max per customer=1; retired=no".`;
     terms[column] = value;
   }
   const row = { line: 0, terms };
@@ -126,7 +126,7 @@ function readUses(pairs: readonly Pair[]): readonly NamedUse[] | string {
   }));
   const wrong = uses.find(({ name, units }) => name === "" || units < 1 || units > quantityMax);
   if (wrong !== undefined)
-    return `The use of ${quoted(wrong.name)} needs an item's name and from 1 to ${quantityMax} units. Separate uses by semicolons, as in "Hall=4; Ribbon=1".`;
+    return `The use of ${quoteCellText(wrong.name)} needs an item's name and from 1 to ${quantityMax} units. Separate uses by semicolons, as in "Hall=4; Ribbon=1".`;
   return hasRepeatedName(uses.map(({ name }) => comparableText(name)))
     ? "The row uses an item twice. List it once in the uses column, with the sum of the units."
     : uses;

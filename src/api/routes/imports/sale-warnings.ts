@@ -2,7 +2,7 @@
 import { onHand } from "../../../market/items/item-stock.ts";
 import { requiresShipping } from "../../../market/items/item-table.ts";
 import type { ItemDifference } from "./item-comparison.ts";
-import { quoted } from "./quoted.ts";
+import { quoteCellText } from "./quote-cell-text.ts";
 
 /**
  * Returns the warnings for an imported row. The texts do not mention the item, so that equal warnings of many rows can
@@ -35,5 +35,5 @@ export function unshippedOrdersWarning(change: ItemDifference): string | undefin
   // than were supplied.
   const wasSold = item.volume > 0 || item.supplied > onHand(item);
   if (!wasSold || requiresShipping(item)) return undefined;
-  return `${quoted(item.name)} now requires shipping, but its earlier orders are not listed as orders to ship. Find them with GET /orders?uses=${encodeURIComponent(item.name)}&shippingMissed=true.`;
+  return `${quoteCellText(item.name)} now requires shipping, but its earlier orders are not listed as orders to ship. Find them with GET /orders?uses=${encodeURIComponent(item.name)}&shippingMissed=true.`;
 }

@@ -18,7 +18,7 @@ import type { ItemFile } from "../../spreadsheets/item-file.ts";
 import { genericTableSystem } from "../../spreadsheets/table-variant.ts";
 import { formerSkuQuestion } from "./item-comparison.ts";
 import { hasOtherSku, isSameName, productNameOf } from "./item-likeness.ts";
-import { quoted } from "./quoted.ts";
+import { quoteCellText } from "./quote-cell-text.ts";
 import type { CandidateItems } from "./source-lookup.ts";
 import { isSimilarSpelling } from "./spelling-index.ts";
 
@@ -136,7 +136,7 @@ export class SourceMatcher {
     item ??=
       this.#matchByName(row, source, found) ??
       this.#findUnmatchedItemNamed(row.otherName ?? "", source, found) ??
-      this.#variantQuestion(row, siblings, found);
+      this.#possibleDuplicateQuestion(row, siblings, found);
     if (typeof item === "string") return item;
     const byId = item || row.formerSku === undefined ? undefined : found.items.withSku(row.formerSku);
     if (byId && !sourceInSameSystem(byId, source, found)) return formerSkuQuestion(byId);
@@ -212,7 +212,7 @@ export class SourceMatcher {
     const item = similar ?? items.find((one) => !isRetired(one));
     return (
       item &&
-      `The row has the id of ${quoted(item.name)}, but another title. If it is about that item, give both the same sku, or rename the item to ${quoted(plain.name)} first. If it is from another shop, give both different skus.`
+      `The row has the id of ${quoteCellText(item.name)}, but another title. If it is about that item, give both the same sku, or rename the item to ${quoteCellText(plain.name)} first. If it is from another shop, give both different skus.`
     );
   }
 
@@ -227,7 +227,7 @@ export class SourceMatcher {
     const keepsTitle = isSameName(item.name, plain.name) || isSameName(productNameOf(item), plain.product);
     if (handle === undefined || before.handle === stored.handle || keepsTitle) return item;
     if (this.#file.shop?.hasNoIds && hasSameOrCorrectedTitle(row, source, item)) return item;
-    return `The sku ${quoted(sku)} belongs to ${quoted(item.name)}, which has another handle and another title. If the row is about that item, rename the item to ${quoted(plain.name)} first. Otherwise change or empty the row's sku.`;
+    return `The sku ${quoteCellText(sku)} belongs to ${quoteCellText(item.name)}, which has another handle and another title. If the row is about that item, rename the item to ${quoteCellText(plain.name)} first. Otherwise change or empty the row's sku.`;
   }
 
   #findUnmatchedItemNamed(name: string, source: RowSource, found: CandidateItems): ItemRow | undefined {
@@ -276,14 +276,14 @@ export class SourceMatcher {
         ? []
         : claims.filter(({ priceMinor }) => priceMinor === item.priceMinor);
     if (only !== undefined && other === undefined) return only.line === row.line ? item : undefined;
-    return `The row may be about ${quoted(item.name)}, or about another product with that title. If it is about that item, give both the same sku, or rename the item to ${quoted(coded.name)}. If no row is, give the item any other name.`;
+    return `The row may be about ${quoteCellText(item.name)}, or about another product with that title. If it is about that item, give both the same sku, or rename the item to ${quoteCellText(coded.name)}. If no row is, give the item any other name.`;
   }
 
   /**
    * Returns a question for the user if a new row may duplicate an existing variant that the file omits. A variant whose
    * option was renamed looks like a new one, and its units would count twice.
    */
-  #variantQuestion(
+  #possibleDuplicateQuestion(
     row: ItemFileRow,
     siblings: readonly ItemRow[],
     found: CandidateItems,
@@ -294,14 +294,14 @@ export class SourceMatcher {
         ? siblings.find((item) => productNameOf(item) && !isRetired(item) && !this.#isInFile(item, found))
         : undefined;
     if (whole !== undefined)
-      return `The row is a product, and the file lacks its variant ${quoted(whole.name)}, so units may count twice. Add the rows of its variants, or delete this row. If it no longer has variants, retire them.`;
+      return `The row is a product, and the file lacks its variant ${quoteCellText(whole.name)}, so units may count twice. Add the rows of its variants, or delete this row. If it no longer has variants, retire them.`;
     if (row.source?.handle === undefined) return undefined;
     const missing = siblings.find(
       (item) => !this.#isInFile(item, found) && !isRetired(item) && !(item.sku && row.sku),
     );
     return (
       missing &&
-      `The row may be a new variant, or ${quoted(missing.name)} with other options. If it is that item, give both the same sku. Otherwise add that item's row to the file, or retire it.`
+      `The row may be a new variant, or ${quoteCellText(missing.name)} with other options. If it is that item, give both the same sku. Otherwise add that item's row to the file, or retire it.`
     );
   }
 

@@ -15,7 +15,7 @@ import { nameKey } from "../../spreadsheets/columns/exported-item.ts";
 import type { FileStock, ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
 import { columnFlag } from "../../spreadsheets/columns/named-columns.ts";
 import type { QuantityMeaning } from "../../spreadsheets/columns/quantity-meaning.ts";
-import { quoted } from "./quoted.ts";
+import { quoteCellText } from "./quote-cell-text.ts";
 
 export interface StockOptions {
   /**
@@ -98,7 +98,7 @@ export function compareStocks(
   const given = rowQuantities(row);
   if (given.some(isTooLarge)) return quantityTooLargeMessage;
   const isCount = setStock && row.exported === undefined && given.length > 0;
-  const count = isCount ? countedStocks(row, item, options) : { stocks: given };
+  const count = isCount ? replacementQuantities(row, item, options) : { stocks: given };
   if (typeof count === "string") return count;
   const { stocks } = count;
   let { note } = count;
@@ -108,10 +108,11 @@ export function compareStocks(
   for (const { location, quantity } of stocks) {
     const place = stockAt(item, location);
     const about =
-      quoted(item.name) + (location === defaultLocation && !item.places ? "" : ` at ${quoted(location)}`);
+      quoteCellText(item.name) +
+      (location === defaultLocation && !item.places ? "" : ` at ${quoteCellText(location)}`);
     const meaning = options.meaningAt?.(location) ?? "onHand";
     const delta = isCount
-      ? deltaFromCount(row, quantity, meaning, place, about)
+      ? deltaToReachQuantity(row, quantity, meaning, place, about)
       : deltaFromEditedExport(row, quantity, { ...place, supplied: adjustedUnits(item, location) }, about);
     if (typeof delta === "string") return delta;
     keptStock ||= delta === undefined;
@@ -122,7 +123,7 @@ export function compareStocks(
     if (isCount && onHand(place) > place.quantity && (delta < 0 || meaning !== "onHand"))
       note ??= meaning === "onHand" ? readAsOnHandNote : readAsAvailableNote;
     if (item.links?.hasNoStock)
-      return `${quoted(item.name)} has no stock of its own. Empty its quantity, and change that of the items that it uses.`;
+      return `${quoteCellText(item.name)} has no stock of its own. Empty its quantity, and change that of the items that it uses.`;
     if (place.quantity + delta < 0)
       return `There are only ${place.quantity} units of ${about}, so ${-delta} cannot be removed.`;
     changes.push({ location, delta, supplied: place.supplied });
@@ -132,7 +133,7 @@ export function compareStocks(
     note ??=
       "The count raises the stock. If parcels have left since the count, their units would be sold again.";
   if (added > 0 && !isCount && setStock && item.committed)
-    return `For ${quoted(item.name)}, ${item.committed} units are sold and not yet shipped, and an export's quantity leaves them out. If you counted the shelf, delete the column "as exported", and replace "quantity" in the headings by "on hand". To add units, import without --set-stock.`;
+    return `For ${quoteCellText(item.name)}, ${item.committed} units are sold and not yet shipped, and an export's quantity leaves them out. If you counted the shelf, delete the column "as exported", and replace "quantity" in the headings by "on hand". To add units, import without --set-stock.`;
   if (added > 0 && !isCount && item.committed !== undefined)
     note ??=
       "The quantity of an export is what can be bought. It must leave out the committed units on the shelf.";
@@ -154,7 +155,7 @@ export function compareStocks(
  * Shop systems export the same units twice: as one total in the products file, which is imported at the location
  * `default`, and by store in the inventory file. Importing both files must not double the stock.
  */
-function countedStocks(
+function replacementQuantities(
   row: ItemFileRow,
   item: ItemRow,
   { listsAllStores, mayHaveTotals }: StockOptions,
@@ -165,7 +166,7 @@ function countedStocks(
   const elsewhere = onHand(item) - atDefault;
   if (row.stocks === undefined && elsewhere > 0) {
     if (mayHaveTotals && row.quantity !== atDefault)
-      return `${quoted(item.name)} has ${elsewhere} units at other locations than "default", and the file's quantity may include them. Say where its units are, as in --location default, or leave them out with ${columnFlag("quantity", "")}.`;
+      return `${quoteCellText(item.name)} has ${elsewhere} units at other locations than "default", and the file's quantity may include them. Say where its units are, as in --location default, or leave them out with ${columnFlag("quantity", "")}.`;
     const note =
       'The quantity replaces only the stock at "default". The item keeps its units at other locations.';
     return { stocks, note };
@@ -177,9 +178,9 @@ function countedStocks(
       note: 'The item also keeps its units at "default", for which the file has no quantity.',
     };
   if (committed > 0)
-    return `For ${quoted(item.name)}, ${committed} units are committed at "default", and the stores' quantities would count them again. Import the file when these orders are shipped.`;
+    return `For ${quoteCellText(item.name)}, ${committed} units are committed at "default", and the stores' quantities would count them again. Import the file when these orders are shipped.`;
   if (held > 0)
-    return `For ${quoted(item.name)}, ${held} units are held at "default", and the stores' quantities would count them again. Import the file when these holds have ended, or release them first.`;
+    return `For ${quoteCellText(item.name)}, ${held} units are held at "default", and the stores' quantities would count them again. Import the file when these holds have ended, or release them first.`;
   return {
     stocks: [{ location: defaultLocation, quantity: 0 }, ...stocks],
     note: `The stores' quantities replace the units that the item had at "default".`,
@@ -187,7 +188,7 @@ function countedStocks(
 }
 
 /** Returns how many units to add at a location so that its stock matches a counted quantity, or an error message. */
-function deltaFromCount(
+function deltaToReachQuantity(
   row: ItemFileRow,
   quantity: number,
   meaning: QuantityMeaning,

@@ -17,7 +17,7 @@ import { appendCodeToName } from "../../spreadsheets/item-names.ts";
 import { genericTableSystem, optionDigests, storedOptionDigests } from "../../spreadsheets/table-variant.ts";
 import { ItemFamily, type ItemsByOptionsMatch } from "./item-family.ts";
 import { hasOtherSku, isSameName, productNameOf } from "./item-likeness.ts";
-import { quoted } from "./quoted.ts";
+import { quoteCellText } from "./quote-cell-text.ts";
 import type { CandidateItems } from "./source-lookup.ts";
 
 export interface TableMatch {
@@ -76,7 +76,7 @@ export class TableMatcher {
       return undefined;
     if (item === undefined) return this.#planNewItem(search);
     if (row.isPool && variants.length > 0 && !isRetired(item))
-      return `The row is ambiguous: it may describe the item ${quoted(item.name)}, or a stock that the variants of that name share. Give the variants quantities, or delete their rows.`;
+      return `The row is ambiguous: it may describe the item ${quoteCellText(item.name)}, or a stock that the variants of that name share. Give the variants quantities, or delete their rows.`;
     this.#matchedIds.add(item.id);
     // Detect an item that an earlier import created while ignoring the options column, with the sku appended to its
     // name. Such an item keeps its name, and does not join the product.
@@ -174,7 +174,7 @@ export class TableMatcher {
     const isTaken = found.items.withName(row.name ?? "") !== undefined;
     const mayBeProduct = variants.length > 0 && (!row.sku || (beside?.variants ?? 0) < variants.length);
     if ((options.length === 0 && mayBeProduct) || (isTaken && !row.sku))
-      return `The market has ${quoted(variant.name)} in variants with options such as a size, and the row does not say which variant it means. Add its options. If it is another item, give it another name; if it is the whole product, delete it.`;
+      return `The market has ${quoteCellText(variant.name)} in variants with options such as a size, and the row does not say which variant it means. Add its options. If it is another item, give it another name; if it is the whole product, delete it.`;
     return {
       row: isTaken ? { ...row, name: appendCodeToName(variant.name, row.sku ?? "") } : row,
       source: isSameName(row.name, variant.name) ? this.#reserveSource(search) : undefined,

@@ -18,7 +18,13 @@ import {
   optional,
 } from "../../http/schemas/reader.ts";
 import { nullable } from "../../http/schemas/replies.ts";
-import { locationStocksField, optionsField, readLinks, readStocks, usesField } from "./link-fields.ts";
+import {
+  componentsField,
+  locationStocksField,
+  optionsField,
+  readInitialStock,
+  readLinks,
+} from "./link-fields.ts";
 
 const { stockMax } = requestLimits;
 const stockQuantity = integerIn(0, stockMax);
@@ -116,7 +122,7 @@ function newItemSchema({ name, other }: TextSchemas): Reader<ItemDefinition & Wi
     locations: optional(locationStocksField),
     product: optional(newText),
     options: optional(optionsField),
-    uses: optional(usesField),
+    uses: optional(componentsField),
     ...termFields,
     ...noteField,
   });
@@ -140,7 +146,7 @@ function newItemSchema({ name, other }: TextSchemas): Reader<ItemDefinition & Wi
       ...(note && { note }),
     };
     const links = readLinks(fields);
-    const units = readStocks(fields);
+    const units = readInitialStock(fields);
     if (links instanceof Invalid) return links;
     if (units instanceof Invalid) return units;
     const { product, uses: used } = links;
@@ -182,7 +188,7 @@ function itemChangeSchema({ other }: TextSchemas): Reader<ItemChange & WithNote>
     location: optional(describe("The location of `delta` or of a stocktake. By default `default`.", text)),
     product: removableField("The product of which it is a variant (docs/stock.md).", newText),
     options: optional(optionsField),
-    uses: removableField("Each unit that is sold also takes these units of other items.", usesField),
+    uses: removableField("Each unit that is sold also takes these units of other items.", componentsField),
     ...termFields,
   };
   const read = (body: ValuesOf<typeof fields>): ItemChange | Invalid => {

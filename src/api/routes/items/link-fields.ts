@@ -82,7 +82,7 @@ export const optionsField = field<Required<ProductRequest>["options"]>(
   },
 );
 
-export const usesField = describe(
+export const componentsField = describe(
   "Each unit that is sold also takes these units of other items.",
   list(
     "items",
@@ -132,7 +132,7 @@ interface StockFields extends Pick<LinkFields, "uses"> {
 }
 
 /** Reads the initial stock of a new item. */
-export function readStocks({
+export function readInitialStock({
   quantity,
   location,
   locations,

@@ -23,7 +23,7 @@ const transferReply = namedSchema(
   reply({ from: string, to: string, lines: array(reply({ id: integer, name: string, quantity: integer })) }),
 );
 
-const sellsField = optional(
+const isSellableField = optional(
   describe("`false`: its units cannot be bought, as for damaged or incoming goods.", flag),
 );
 
@@ -74,7 +74,7 @@ export const api = featureApi({
       summary: "Add a location. It cannot be changed or removed later.",
       allow: allowOperators("stock"),
       since: stockSince,
-      body: annotate(object("a location", { name: newText, sells: sellsField }), {
+      body: annotate(object("a location", { name: newText, sells: isSellableField }), {
         title: "NewLocation",
         examples: [{ name: "north" }],
       }),

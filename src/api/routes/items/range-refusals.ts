@@ -6,10 +6,10 @@ import { importRules } from "../../../features/imports/rules.ts";
 import type { OutOfRangeValue } from "../../../market/stock/stock-refusals.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 
-const withLatestRules = { rules: rulesOf(latestRules) };
-const { itemsMax, stockMax } = withLatestRules.rules;
-const { purchaseCountsMax } = customerRules.of(withLatestRules);
-const { importBytesMax, importRemovalsMax } = importRules.of(withLatestRules);
+const marketWithLatestRules = { rules: rulesOf(latestRules) };
+const { itemsMax, stockMax } = marketWithLatestRules.rules;
+const { purchaseCountsMax } = customerRules.of(marketWithLatestRules);
+const { importBytesMax, importRemovalsMax } = importRules.of(marketWithLatestRules);
 const { locationsMax, variantsPerProduct, partsPerOrder, linesPerOrder } = requestLimits;
 const formatCount = (limit: number): string => limit.toLocaleString("en-US");
 const safeIntegerText = formatCount(Number.MAX_SAFE_INTEGER);

@@ -23,7 +23,7 @@ export const saleTermsReplyFields = {
   requiresShipping: describe("Sold units count as `committed` until they are shipped.", boolean),
 };
 
-const shelfFields = {
+const physicalStockFields = {
   committed: describe(
     "Sold units that are not shipped yet. Only for items that ship, and absent like `volume`.",
     integer,
@@ -38,7 +38,7 @@ const stockReply = namedSchema(
   "LocationStock",
   reply(
     { name: string, quantity: integer, held: integer },
-    { sells: describe("Only if it is false.", boolean), ...shelfFields },
+    { sells: describe("Only if it is false.", boolean), ...physicalStockFields },
   ),
 );
 
@@ -67,7 +67,7 @@ export const itemReply = namedSchema(
       topic: string,
       sku: describe("The seller's own identifier for the item, such as a barcode.", string),
       ...saleTermsReplyFields,
-      ...shelfFields,
+      ...physicalStockFields,
       unit: describe("What one unit is, such as `g`.", string),
       product: string,
       options: rawJsonSchema({ type: "object", additionalProperties: string }),

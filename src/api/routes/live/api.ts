@@ -13,12 +13,12 @@ import { parameter } from "../../http/schemas/url.ts";
 import { LiveStreams } from "./live-streams.ts";
 import { eventStreamType } from "./open-pages.ts";
 
-const events = describe(
+const eventStreamSchema = describe(
   'Events whose data is `{"items":[{"name":…,"available":…,"held":…}]}`. Variants also have `options`. `"stale":true` is added while the figures cannot be confirmed.',
   string,
 );
 
-const nameOrProductRequired = malformed("give either name or product, such as /live?name=Rare");
+const nameOrProductRequiredProblem = malformed("give either name or product, such as /live?name=Rare");
 
 export const api = featureApi<LiveStreams>({
   start: (context) => new LiveStreams(context),
@@ -32,7 +32,7 @@ export const api = featureApi<LiveStreams>({
         name: parameter("The item. Give this or `product`.", text),
         product: parameter("All variants of this product, except retired ones.", text),
       },
-      reply: { [eventStreamType]: events },
+      reply: { [eventStreamType]: eventStreamSchema },
       errors: ["item-not-found", "product-not-found"],
       handle({ http, query: { name, product } }, streams: LiveStreams) {
         const viewer = { isPublic: isPublicCaller(http.caller) };
@@ -40,7 +40,7 @@ export const api = featureApi<LiveStreams>({
           streams.watch(http, { kind: "item", name, ...viewer });
         else if (product !== undefined && name === undefined)
           streams.watch(http, { kind: "product", name: product, ...viewer });
-        else rejectRequest(http, nameOrProductRequired);
+        else rejectRequest(http, nameOrProductRequiredProblem);
       },
     }),
   ],

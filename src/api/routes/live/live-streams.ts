@@ -16,18 +16,18 @@ import { addPositionHeader, type NodeHttpContext, respondProblem } from "../../h
 import { itemNotFound, type Problem, problem } from "../../http/request/problem.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { liveLimits } from "./limits.ts";
-import { encodeEvent, endOfStreamEvent, OpenPages, type WatchingPage } from "./open-pages.ts";
+import { encodeEvent, endOfStreamEvent, OpenPages, type StreamConnection } from "./open-pages.ts";
 import { readStock, type StockSnapshot, type WatchTarget } from "./read-stock.ts";
 
 interface StockStream {
   readonly key: string;
   readonly subject: WatchTarget;
-  readonly pages: Set<WatchingPage>;
+  readonly pages: Set<StreamConnection>;
   /**
    * The browser pages that have connected but have not had their first event. Each maps to the number of the last
    * update round that began before it connected.
    */
-  readonly joining: Map<WatchingPage, number>;
+  readonly joining: Map<StreamConnection, number>;
   stock: StockSnapshot | undefined;
   /** The position of the newest state that was read for this stream. */
   atLeast: Position;
@@ -53,7 +53,7 @@ function targetNotFoundProblem({ kind, name }: WatchTarget): Problem {
 }
 
 /** The position of the command that bootstraps a market. */
-const firstPosition = position(1);
+const bootstrapPosition = position(1);
 
 export class LiveStreams implements BackgroundHooks {
   readonly #context: RouteContext;
@@ -138,13 +138,13 @@ export class LiveStreams implements BackgroundHooks {
   #openStream(key: string, subject: WatchTarget): StockStream {
     const stream: StockStream = {
       ...{ key, subject, pages: new Set(), joining: new Map() },
-      ...{ stock: undefined, atLeast: firstPosition, isStale: false, event: endOfStreamEvent },
+      ...{ stock: undefined, atLeast: bootstrapPosition, isStale: false, event: endOfStreamEvent },
     };
     this.#streams.set(key, stream);
     return stream;
   }
 
-  #unsubscribe(stream: StockStream, page: WatchingPage): void {
+  #unsubscribe(stream: StockStream, page: StreamConnection): void {
     stream.pages.delete(page);
     stream.joining.delete(page);
     if (stream.pages.size === 0) this.#streams.delete(stream.key);
@@ -206,7 +206,7 @@ export class LiveStreams implements BackgroundHooks {
   async #readStreamStock(stream: StockStream, at: Position | undefined, deadlineMs: number): Promise<void> {
     const { replicas, now } = this.#context;
     if (stream.pages.size === 0) return;
-    const atLeast = position(Math.max(at ?? firstPosition, stream.atLeast));
+    const atLeast = position(Math.max(at ?? bootstrapPosition, stream.atLeast));
     const isInTime = now() < deadlineMs;
     if (isInTime) this.#readCount++;
     const stock = isInTime ? await readStock(replicas, stream.subject, atLeast, deadlineMs) : undefined;
@@ -226,7 +226,7 @@ export class LiveStreams implements BackgroundHooks {
       this.#pages.begin(page, this.#replyHeaders(page, stock.oldest, isStale));
   }
 
-  #replyHeaders({ http }: WatchingPage, at: Position, isStale: boolean): string[] {
+  #replyHeaders({ http }: StreamConnection, at: Position, isStale: boolean): string[] {
     return addPositionHeader(uncachedHeaders(this.#context, http, isStale), at);
   }
 
@@ -253,8 +253,8 @@ export class LiveStreams implements BackgroundHooks {
    * Removes and returns the waiting subscribers who connected before the current update round began. Later subscribers
    * must wait for the next round, because they may already know of a change that this round has missed.
    */
-  #takeWaitingPages({ joining }: StockStream): readonly WatchingPage[] {
-    const pages: WatchingPage[] = [];
+  #takeWaitingPages({ joining }: StockStream): readonly StreamConnection[] {
+    const pages: StreamConnection[] = [];
     for (const [page, round] of joining) {
       if (round === this.#roundNumber) break;
       joining.delete(page);

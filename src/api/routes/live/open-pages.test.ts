@@ -10,7 +10,7 @@ import { NodeHttpContext } from "../../http/request/http-context.ts";
 import { httpLimits } from "../../http/request/limits.ts";
 import { createMetrics } from "../../http/request/metrics.ts";
 import { liveLimits } from "./limits.ts";
-import { encodeEvent, OpenPages, type WatchingPage } from "./open-pages.ts";
+import { encodeEvent, OpenPages, type StreamConnection } from "./open-pages.ts";
 
 const rawRequest = "GET / HTTP/1.1\r\nHost: a\r\n\r\n";
 
@@ -25,7 +25,7 @@ async function connectOneClient(t: TestContext) {
     expiresMs: Number.POSITIVE_INFINITY,
     lacks: () => undefined,
   } satisfies Caller;
-  const added = Promise.withResolvers<WatchingPage>();
+  const added = Promise.withResolvers<StreamConnection>();
   const { port } = await openTestListener(t, {
     answer(incoming, response) {
       response.setHeader("Connection", "close");

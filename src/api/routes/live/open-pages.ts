@@ -16,19 +16,19 @@ import { liveLimits } from "./limits.ts";
 export const eventStreamType = "text/event-stream";
 
 /** Provides a stream's newest event. All connections that watch the stream are sent the same bytes. */
-export interface PageEventSource {
+export interface StreamEventSource {
   readonly event: Uint8Array;
 }
 
-export interface WatchingPage {
+export interface StreamConnection {
   readonly http: NodeHttpContext;
-  readonly source: PageEventSource;
+  readonly source: StreamEventSource;
   /**
    * Who may see the stream's events. If the market starts to require API keys, anonymous callers lose any stream that
    * may include hidden items.
    */
   readonly allow: AccessRule;
-  readonly onClosed: (page: WatchingPage) => void;
+  readonly onClosed: (page: StreamConnection) => void;
   /** The response headers to send. Set by `begin`, and cleared once they are written. */
   headers: string[] | undefined;
   sent: Uint8Array | undefined;
@@ -50,13 +50,13 @@ export class OpenPages {
    */
   endsStreams = false;
   readonly #now: () => number;
-  readonly #pages = new Set<WatchingPage>();
+  readonly #pages = new Set<StreamConnection>();
   /**
    * The connections waiting to be written to: those that need their first event, which go first, and those that need an
    * update.
    */
-  readonly #awaitingFirstEvent = new Set<WatchingPage>();
-  readonly #awaitingUpdate = new Set<WatchingPage>();
+  readonly #awaitingFirstEvent = new Set<StreamConnection>();
+  readonly #awaitingUpdate = new Set<StreamConnection>();
   #isWriting = false;
   #nextCheckAtMs = 0;
 
@@ -72,9 +72,13 @@ export class OpenPages {
    * Registers a connection. Nothing is sent until `begin` or `refuse`. `onClosed` is called once, whichever side closes
    * it.
    */
-  add(http: NodeHttpContext, source: PageEventSource, onClosed: WatchingPage["onClosed"]): WatchingPage {
+  add(
+    http: NodeHttpContext,
+    source: StreamEventSource,
+    onClosed: StreamConnection["onClosed"],
+  ): StreamConnection {
     const allow = isPublicCaller(http.caller) ? allowVisitors : allowStaff;
-    const page: WatchingPage = {
+    const page: StreamConnection = {
       http,
       source,
       allow,
@@ -91,18 +95,18 @@ export class OpenPages {
     return page;
   }
 
-  begin(page: WatchingPage, headers: string[]): void {
+  begin(page: StreamConnection, headers: string[]): void {
     page.headers = headers;
     this.#enqueue(this.#awaitingFirstEvent, page);
   }
 
   /** Answers a connection with an error instead of a stream. Only valid before anything has been sent on it. */
-  refuse(page: WatchingPage, why: Problem, headers?: string[]): void {
+  refuse(page: StreamConnection, why: Problem, headers?: string[]): void {
     if (this.#remove(page)) respondProblem(page.http, why, headers);
   }
 
   /** Schedules a write to this connection, because its stream has a new event or it needs a heartbeat. */
-  scheduleWrite(page: WatchingPage): void {
+  scheduleWrite(page: StreamConnection): void {
     if (page.sent !== undefined) this.#enqueue(this.#awaitingUpdate, page);
   }
 
@@ -128,28 +132,28 @@ export class OpenPages {
     }
   }
 
-  #enqueue(queue: Set<WatchingPage>, page: WatchingPage): void {
+  #enqueue(queue: Set<StreamConnection>, page: StreamConnection): void {
     queue.add(page);
     if (this.#isWriting) return;
     this.#isWriting = true;
-    setImmediate(this.#writeSlice);
+    setImmediate(this.#writeForOneTimeSlice);
   }
 
-  readonly #writeSlice = (): void => {
+  readonly #writeForOneTimeSlice = (): void => {
     const untilMs = this.#now() + liveLimits.sliceMs;
     for (const queue of [this.#awaitingFirstEvent, this.#awaitingUpdate]) {
       for (const page of queue) {
         queue.delete(page);
         this.#write(page);
         if (this.#now() < untilMs) continue;
-        setTimeout(this.#writeSlice, liveLimits.pauseMs);
+        setTimeout(this.#writeForOneTimeSlice, liveLimits.pauseMs);
         return;
       }
     }
     this.#isWriting = false;
   };
 
-  #write(page: WatchingPage): void {
+  #write(page: StreamConnection): void {
     const { http, source, headers } = page;
     const { request, response, caller } = http;
     if (headers === undefined) {
@@ -175,20 +179,20 @@ export class OpenPages {
     return void response.end();
   }
 
-  #mustEnd(page: WatchingPage): boolean {
+  #mustEnd(page: StreamConnection): boolean {
     return this.endsStreams || !mayWatch(page);
   }
 
-  #end(page: WatchingPage): void {
+  #end(page: StreamConnection): void {
     if (isWriteBlocked(page)) this.#drop(page);
     else if (this.#remove(page)) page.http.response.end();
   }
 
-  #drop(page: WatchingPage): void {
+  #drop(page: StreamConnection): void {
     if (this.#remove(page)) page.http.request.socket.destroy();
   }
 
-  #remove(page: WatchingPage): boolean {
+  #remove(page: StreamConnection): boolean {
     if (!this.#pages.delete(page)) return false;
     this.#awaitingFirstEvent.delete(page);
     this.#awaitingUpdate.delete(page);
@@ -198,9 +202,9 @@ export class OpenPages {
 }
 
 /** Whether part of the last write is still waiting for the operating system, because the client is not reading. */
-const isWriteBlocked = ({ http }: WatchingPage): boolean => http.response.writableLength > 0;
+const isWriteBlocked = ({ http }: StreamConnection): boolean => http.response.writableLength > 0;
 
-function mayWatch({ http: { caller }, allow }: WatchingPage): boolean {
+function mayWatch({ http: { caller }, allow }: StreamConnection): boolean {
   const { expiresMs } = caller;
   return caller.lacks(allow) === undefined && (expiresMs === undefined || Date.now() < expiresMs);
 }

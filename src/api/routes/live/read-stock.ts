@@ -84,7 +84,9 @@ export async function readStock(
   const usedById = new Map(used.map((row) => [row.id, row]));
   return {
     items:
-      visible.length === 0 ? undefined : JSON.stringify(visible.map((row) => toEventItem(row, usedById))),
+      visible.length === 0
+        ? undefined
+        : JSON.stringify(visible.map((row) => toStockEventItem(row, usedById))),
     dependencies: [...rows.map(({ id }) => id), ...usedIds],
     oldest: oldest ?? newest,
     newest,
@@ -95,7 +97,7 @@ export async function readStock(
  * Builds an item's entry in a stock event. `held` is how many more units could be bought if all holds were released,
  * including holds on a bundle's components.
  */
-function toEventItem(row: ItemRow, usedById: ReadonlyMap<ItemId, ItemRow>): object {
+function toStockEventItem(row: ItemRow, usedById: ReadonlyMap<ItemId, ItemRow>): object {
   const product = row.links?.product;
   const stocks = stocksTakenPerUnit(row).map(({ id, units }) => {
     return { item: id === row.id ? row : present(usedById.get(id), "a used item"), units };

@@ -23,7 +23,7 @@ import { lookUpOrder } from "./order-reads.ts";
 import { placeBatch } from "./place-batch.ts";
 import { ordersProblem, orderTraits } from "./place-order.ts";
 import { orderRefusals } from "./refusals.ts";
-import { restockField, writeOffUnlessRestocked } from "./restock.ts";
+import { buildWriteOffField, restockField } from "./restock.ts";
 import { orderEventSchemas, orderInPath, orderReply, placedOrderReply, secret } from "./schemas.ts";
 
 export const orderCounter: ChangeCounter = {
@@ -32,7 +32,7 @@ export const orderCounter: ChangeCounter = {
   done: "placed",
 };
 
-const sellOrderNote = "An order of type `sell` may need the token: `--guard-sells`.";
+const sellOrderDocsNote = "An order of type `sell` may need the token: `--guard-sells`.";
 
 function startOrderBackgroundWork(context: RouteContext) {
   const lists = new OrderLists(context, context.lease, context.pages);
@@ -79,7 +79,7 @@ export const api = featureApi({
   start: startOrderBackgroundWork,
   routes: [
     route("POST /orders", {
-      summary: `Place an order: either all of its lines are executed or none. ${sellOrderNote}`,
+      summary: `Place an order: either all of its lines are executed or none. ${sellOrderDocsNote}`,
       allow: allowScopesOrOpenMarket("checkout"),
       isDirect: true,
       body: orderBody,
@@ -95,7 +95,7 @@ export const api = featureApi({
       },
     }),
     route("POST /orders/batch", {
-      summary: `Place many orders, each independently of the others. The reply has one element for each, in the same order. ${sellOrderNote}`,
+      summary: `Place many orders, each independently of the others. The reply has one element for each, in the same order. ${sellOrderDocsNote}`,
       allow: allowScopesOrOpenMarket("checkout"),
       unreadBody: replySchemasByMediaType(batchBody),
       reply: data(array(rawJsonSchema({ oneOf: [data(placedOrderReply), anyError] }))),
@@ -139,7 +139,7 @@ export const api = featureApi({
       handle: (call) =>
         submit(
           call,
-          { kind: "cancel", order: call.parameter, ...writeOffUnlessRestocked(call.body.restock) },
+          { kind: "cancel", order: call.parameter, ...buildWriteOffField(call.body.restock) },
           { note: call.body.note },
         ),
     }),

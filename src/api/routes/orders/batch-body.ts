@@ -61,7 +61,7 @@ class BatchBuilder implements ParsedBatch {
   hasAdjustments = false;
   adjustsShipping = false;
   hasMetadata = false;
-  readonly #turn = new EventLoopTurn();
+  readonly #eventLoopTurn = new EventLoopTurn();
   readonly #pause: Pause;
   readonly #checkTicket: CheckTicket;
 
@@ -86,7 +86,7 @@ class BatchBuilder implements ParsedBatch {
       this.hasAdjustments ||= hasAdjustments;
       this.adjustsShipping ||= adjustsShipping;
       this.hasMetadata ||= hasMetadata;
-      if (this.#turn.shouldYieldAfter(this.orders.add(order))) await this.#pause();
+      if (this.#eventLoopTurn.shouldYieldAfter(this.orders.add(order))) await this.#pause();
     }
     return undefined;
   }
@@ -116,7 +116,7 @@ async function parseInParts(
   for (let looked = partBytes; !isLast; looked += partBytes) {
     if (nesting.exceedsLimit(bytes.subarray(0, looked))) return undefined;
     isLast = looked >= bytes.length;
-    const to = isLast ? bytes.length - end.length : nesting.lastMemberComma;
+    const to = isLast ? bytes.length - end.length : nesting.lastBatchCommaOffset;
     // The bytes scanned in this step contain no end of an order, because an order can be longer than `partBytes`. Scan
     // further.
     if (to < from) continue;

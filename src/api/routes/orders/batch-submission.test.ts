@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { idempotencyKeyId, named, openShop, order } from "../../../app/fixture.test-support.ts";
 import { type Command, encodeReply } from "../../../app/schema.ts";
-import { orderTimes } from "../../../protocol/request-deadlines.ts";
-import { views } from "../index.ts";
+import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
+import { replyRenderers } from "../index.ts";
 import { BatchSubmission } from "./batch-submission.ts";
 
 test("each retry of a timed-out batch places more of its orders, even if replaying the already placed ones is slow", async () => {
@@ -11,13 +11,13 @@ test("each retry of a timed-out batch places more of its orders, even if replayi
   let nowMs = 0;
   const context = {
     now: () => nowMs,
-    views,
+    views: replyRenderers,
     config: { market: { resource: "goods" } },
     batchWindow: { reserve() {}, release() {} },
     replicas: {
       admission: () => "open",
       submit(_: number, command: Command, settle: (result: object) => void) {
-        nowMs += orderTimes.deadlineMs / 2;
+        nowMs += requestTimeouts.deadlineMs / 2;
         settle({ outcome: { kind: "reply", reply: encodeReply(shop.runOne(command)) } });
       },
     },
@@ -29,7 +29,12 @@ test("each retry of a timed-out batch places more of its orders, even if replayi
     command: (place: number) => order(idempotencyKeyId(place), "buy", named("Lamp", 11)),
   };
   for (const decided of [2, 4, 5]) {
-    const batch = { work: 5, unfinishedWork: 5, startedMs: nowMs, deadlineMs: nowMs + orderTimes.deadlineMs };
+    const batch = {
+      work: 5,
+      unfinishedWork: 5,
+      startedMs: nowMs,
+      deadlineMs: nowMs + requestTimeouts.deadlineMs,
+    };
     const submission = new BatchSubmission(
       context as never,
       { id: idempotencyKeyId } as never,

@@ -7,7 +7,7 @@
 import { setImmediate } from "node:timers/promises";
 import type { EncodedOrders } from "../../../features/orders/encoded-orders.ts";
 import type { Actor } from "../../../market/changes/actor.ts";
-import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import type { TracedRequest } from "../../../protocol/request-events.ts";
 import { notSubmitted, renderProblem } from "../../http/request/problem.ts";
 import type { AdmittedBatch } from "../../http/services/batch-scheduler.ts";
@@ -122,7 +122,7 @@ export class BatchSubmission {
 
   #handleResult(place: number, result: ChangeResult): void {
     const { position, replayed } = result;
-    if (replayed) this.#deadlineMs = this.#context.now() + orderTimes.deadlineMs;
+    if (replayed) this.#deadlineMs = this.#context.now() + requestTimeouts.deadlineMs;
     if (result.kind === "problem") return this.#recordResult(place, result, renderProblem(result.problem));
     const number = this.orderNumbers && orderNumberOf(result);
     if (number !== undefined) this.orderNumbers?.push(number);

@@ -22,7 +22,7 @@ const integerCodec = varint();
  * Increases each order's estimated processing cost to account for bundle components and stock locations. Resolves to an
  * error if the batch must be refused.
  */
-export async function addStockWork(
+export async function addStockCostEstimates(
   context: ChangeContext,
   http: HttpContext,
   orders: EncodedOrders,
@@ -49,7 +49,7 @@ export async function addStockWork(
       work += orders.workOf(place);
       if (work > batchLimits.work && !isRepeated) {
         const begun = hasKey && (await wasBatchAcceptedBefore(context, http, orders, deadlineMs));
-        if (begun !== true) return begun === false ? tooMuchWorkProblem(place) : begun;
+        if (begun !== true) return begun === false ? batchTooCostlyProblem(place) : begun;
         isRepeated = true;
       }
       place++;
@@ -58,7 +58,7 @@ export async function addStockWork(
   return undefined;
 }
 
-function tooMuchWorkProblem(fitting: number): Problem {
+function batchTooCostlyProblem(fitting: number): Problem {
   return problem(
     "too-large",
     `This batch could not finish in time, because its lines take units of too many items and locations. No order was placed. Split it: the first ${fitting} orders fit into one batch.`,

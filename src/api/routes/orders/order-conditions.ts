@@ -58,7 +58,7 @@ export function toOrderSelection(conditions: OrderConditions): OrderSelection {
     uses,
     shippingMissed,
     ...others
-  } = withNumberAsRange(conditions);
+  } = convertNumberSearchToRange(conditions);
   const time = {
     ...(since !== undefined && { since }),
     ...(until !== undefined && { until }),
@@ -74,7 +74,7 @@ export function toOrderSelection(conditions: OrderConditions): OrderSelection {
   };
 }
 
-function withNumberAsRange(conditions: OrderConditions): OrderConditions {
+function convertNumberSearchToRange(conditions: OrderConditions): OrderConditions {
   const { q = "", ...others } = conditions;
   if (!/^#\d{1,15}$/.test(q)) return conditions;
   const number = Number(q.slice(1));

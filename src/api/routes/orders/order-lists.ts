@@ -18,7 +18,7 @@ import { tryReadOrder } from "../../http/reads/decoding.ts";
 import {
   failRead,
   freshnessAt,
-  freshnessAtBoth,
+  freshnessAtHigherPosition,
   type ReadServices,
   uncachedHeaders,
   whenPositionReached,
@@ -103,7 +103,7 @@ export class OrderLists {
     if (stale) return this.#requestPage(list, freshnessAt(atLeast));
     const leaseLost = (): void => this.#readBehindBarrier(list);
     const ask = (at: Position): void => {
-      const freshness = freshnessAtBoth(at, atLeast);
+      const freshness = freshnessAtHigherPosition(at, atLeast);
       const answer = (found: ReadResult): void => this.#handlePage(list, freshness, found);
       this.#requestPage(list, freshness, this.#lease.whileHeld(answer, leaseLost));
     };
@@ -113,7 +113,7 @@ export class OrderLists {
   #readBehindBarrier(list: PendingOrdersRead): void {
     this.#services.barriers.getPosition(readDeadlineMs(list.http), (at) => {
       if (at === undefined) failRead(list.http, list.consistency);
-      else this.#requestPage(list, freshnessAtBoth(at, list.consistency.atLeast));
+      else this.#requestPage(list, freshnessAtHigherPosition(at, list.consistency.atLeast));
     });
   }
 

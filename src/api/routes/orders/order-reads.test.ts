@@ -12,7 +12,7 @@ import {
   until,
   type World,
 } from "../../../processes/frontend/testing/fake-world.test-support.ts";
-import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 
 interface CancelledOrder {
   readonly path: string;
@@ -97,11 +97,14 @@ describe("reading an order through a front-end that has no lease", () => {
     freezeReplicasAt(world.replicas, before);
     const [status, age] = statusAndAge(await world.get(path));
     assert.equal(status, "filled");
-    assert.ok(Number(age) >= Math.floor(orderTimes.leaderlessMs / 1_000));
+    assert.ok(Number(age) >= Math.floor(requestTimeouts.leaderlessMs / 1_000));
     const startedMs = performance.now();
     assert.equal((await world.get("/orders/99999")).status, 503);
     assert.equal((await world.get(path)).body.data.status, "filled");
-    assert.ok(performance.now() - startedMs < orderTimes.leaderlessMs, "nobody waits for a leader for ever");
+    assert.ok(
+      performance.now() - startedMs < requestTimeouts.leaderlessMs,
+      "nobody waits for a leader for ever",
+    );
     // Restore a leader, because the front-end then shuts down faster.
     world.replicas[2]?.lead(2, 3, true);
   });

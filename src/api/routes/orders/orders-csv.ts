@@ -60,17 +60,17 @@ export function csvHeader({
  * Matches texts that must be quoted in CSV. Leading and trailing spaces count, because some programs trim unquoted
  * cells.
  */
-const needsQuotes = /[",\r\n]|^ | $/;
+const needsQuotesPattern = /[",\r\n]|^ | $/;
 
 /**
  * Matches each place in a text where a spreadsheet would start a formula. Buyers choose these texts, and a malicious
  * formula could send them the sheet's contents. A formula can also start after a semicolon: in locales with a decimal
  * comma, spreadsheets split cells at semicolons, even inside quotes.
  */
-const formulaStart = /(^|[;\t\r\n])(?=\s*[=+\-@＝＋－＠])/g;
+const formulaStartPattern = /(^|[;\t\r\n])(?=\s*[=+\-@＝＋－＠])/g;
 
 function quoteCell(text: string): string {
-  return needsQuotes.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
+  return needsQuotesPattern.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 }
 
 /**
@@ -78,7 +78,7 @@ function quoteCell(text: string): string {
  * as text.
  */
 export function neutralizeFormula(text: string): string {
-  return quoteCell(text.replace(formulaStart, "$1'"));
+  return quoteCell(text.replace(formulaStartPattern, "$1'"));
 }
 
 /** Formats the locations that a line's units come from, as in `north: 2, south: 1`. */

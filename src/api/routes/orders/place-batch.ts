@@ -21,8 +21,8 @@ import {
   type ChangeStatus,
   changeHeaders,
   countResult,
+  markRepliesKeptOrDelivered,
   rejectChange,
-  settleSequences,
 } from "../../http/writes/change-result.ts";
 import {
   identifyRequest,
@@ -32,7 +32,7 @@ import {
 import { withAdmission } from "../waiting-room/ticket.ts";
 import { readBatchBody } from "./batch-body.ts";
 import { BatchSubmission } from "./batch-submission.ts";
-import { addStockWork } from "./batch-work.ts";
+import { addStockCostEstimates } from "./batch-work.ts";
 import { ordersProblem } from "./place-order.ts";
 
 export function placeBatch(call: Call): void {
@@ -60,7 +60,12 @@ export function placeBatch(call: Call): void {
     if (refused !== undefined) return rejectRequest(http, refused);
     const { orders } = batch;
     const { startedMs } = http;
-    const unfit = await addStockWork(context, http, orders, context.batchWindow.deadline(startedMs, turnMs));
+    const unfit = await addStockCostEstimates(
+      context,
+      http,
+      orders,
+      context.batchWindow.deadline(startedMs, turnMs),
+    );
     if (unfit !== undefined) return rejectChange(context, http, unfit, getOutcomeCounts(call), orders.count);
     const { count, work } = orders;
     const identity = identifyRequest(context, http, context.now(), {
@@ -122,7 +127,7 @@ async function answerBatch(
   const status = failure?.status ?? 200;
   let position = 0;
   let replayed = true;
-  settleSequences(identity, status, statuses);
+  markRepliesKeptOrDelivered(identity, status, statuses);
   for (const order of statuses) {
     countResult(counts, order);
     if (failure === undefined && order.problem !== undefined) countError(context.metrics, order.problem);

@@ -12,5 +12,5 @@ export const restockField = optional(
 /**
  * Builds a command's `writeOff` field. It is absent by default, so that older rules versions can decode the command.
  */
-export const writeOffUnlessRestocked = (isRestocked = true): { readonly writeOff?: true } =>
+export const buildWriteOffField = (isRestocked = true): { readonly writeOff?: true } =>
   isRestocked ? {} : { writeOff: true };

@@ -5,7 +5,7 @@
  */
 import type { Refusal } from "../../../app/schema.ts";
 import { linesToShip } from "../../../features/orders/fulfillments.ts";
-import { repeatsLine } from "../../../features/orders/returns.ts";
+import { hasDuplicateLine } from "../../../features/orders/returns.ts";
 import { type OrderNumber, position } from "../../../lib/units.ts";
 import { fulfillmentStateOf } from "../../../market/changes/order-units.ts";
 import { isFullyRefunded, packingOrder } from "../../../market/changes/packing-order.ts";
@@ -32,7 +32,7 @@ const concurrentOrdersMax = 32;
 function buildFulfillCommand(state: OrderState, rows: readonly ParcelRow[]) {
   const { order, tracking = "", location } = rows[0] as ParcelRow;
   const lines = rows.flatMap(({ units }) => units ?? []);
-  if (repeatsLine(lines) || (lines.length > 0 && lines.length < rows.length))
+  if (hasDuplicateLine(lines) || (lines.length > 0 && lines.length < rows.length))
     return "Several rows with this tracking text ship the same line of the order. Give each line exactly one row.";
   const isOneLocation = new Set(rows.map((row) => foldName(row.location ?? ""))).size === 1;
   const { parts } = packingOrder(state);

@@ -24,7 +24,7 @@ import {
   zeroTaxTotals,
 } from "../../../market/revenue/tax-totals.ts";
 import { correctionsSince, integritySince } from "../../../market/versions.ts";
-import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { protocolSince } from "../../../protocol/service.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
 import { failReadWith, uncachedHeaders, withLinearizableFreshness } from "../../http/reads/read-services.ts";
@@ -35,7 +35,7 @@ import {
   respondData,
   respondProblem,
 } from "../../http/request/http-context.ts";
-import { problem, replicasTooOld, tooManyLists } from "../../http/request/problem.ts";
+import { problem, replicasTooOld, tooManyListRequests } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";
 import { type reportQuery, requestedPeriods } from "./report-query.ts";
@@ -52,7 +52,7 @@ export class RevenueReports {
   #activeReportCount = 0;
 
   read({ context, http, query }: Call<undefined, ValuesOf<typeof reportQuery>>): void {
-    if (this.#activeReportCount >= concurrentReportsMax) return respondProblem(http, tooManyLists);
+    if (this.#activeReportCount >= concurrentReportsMax) return respondProblem(http, tooManyListRequests);
     const bounds = requestedPeriods(query, marketNow());
     if ("status" in bounds) return rejectRequest(http, bounds);
     if (!context.replicas.understand(protocolSince.reports)) return rejectRequest(http, replicasTooOld);
@@ -65,7 +65,7 @@ export class RevenueReports {
     };
     return withLinearizableFreshness(context, context.lease, (freshness) => {
       if (freshness === undefined) return answer();
-      const withinMs = orderTimes.readDeadlineMs;
+      const withinMs = requestTimeouts.readDeadlineMs;
       const withCash = hasRulesVersion(context.replicas.rules, integritySince);
       const withTaxes = hasRulesVersion(context.replicas.rules, correctionsSince);
       const asked = {

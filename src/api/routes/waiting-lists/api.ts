@@ -38,7 +38,7 @@ import { limit, parameter, queryInteger } from "../../http/schemas/url.ts";
 import { refusalToProblem } from "../../http/writes/change-result.ts";
 import { randomId } from "../../http/writes/random-id.ts";
 import { type HoldLimits, longestHoldSeconds, readHoldLimits } from "../holds/limits.ts";
-import { expiresInField, holdInPath, holdReply } from "../holds/schemas.ts";
+import { expiresInField, holdIdPathParameter, holdReply } from "../holds/schemas.ts";
 import { quote } from "../items/refusals.ts";
 import { secret } from "../orders/schemas.ts";
 import { offersReply, operatorRoutes, waitingListCounter } from "./operator-routes.ts";
@@ -192,7 +192,7 @@ const routes: readonly Route<HoldLimits>[] = [
     summary: "An entry with its place, or the offer that it has become.",
     allow: { ...allowScopesOrOpenMarket("read", "checkout"), buyers: true },
     since: salesSince,
-    parameter: holdInPath,
+    parameter: holdIdPathParameter,
     query: {},
     reply: data(rawJsonSchema({ oneOf: [entryReply, offerReply] })),
     errors: ["entry-not-found"],
@@ -215,7 +215,7 @@ const routes: readonly Route<HoldLimits>[] = [
     summary: "Leave the waiting list. To decline an offer, release its hold.",
     allow: waitingListAccess,
     since: salesSince,
-    parameter: holdInPath,
+    parameter: holdIdPathParameter,
     body: noBody,
     reply: data(entryReply),
     changes: { commands: ["leave-waiting-list"], counter: waitingListCounter },

@@ -15,7 +15,7 @@ import type { SaleView } from "../../../features/waiting-room/queries.ts";
  * sale, N is `perUnit` times the available units, clamped between `crowded` and `usual`, so that buyers poll less often
  * when few units are left.
  */
-const placesPerSecond = { usual: 200, crowded: 50, perUnit: 0.1 } as const;
+const queuePlacesPerPauseSecond = { usual: 200, crowded: 50, perUnit: 0.1 } as const;
 /**
  * Buyers who arrived before a sale opens do not all poll at the moment of the opening. Their polls are spread out to
  * this many per second.
@@ -74,7 +74,7 @@ export function pauseInQueue(
   rank: number,
   place: number,
 ): number {
-  const { usual, crowded, perUnit } = placesPerSecond;
+  const { usual, crowded, perUnit } = queuePlacesPerPauseSecond;
   const isCrowded = Number.isFinite(lowestBlockedRank(view.sale, view.ticks));
   const speed = isCrowded ? Math.min(usual, Math.max(crowded, perUnit * view.available)) : usual;
   return computePauseSeconds(view, ageMs, jitter, rank, place / speed);

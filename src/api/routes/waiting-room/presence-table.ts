@@ -5,9 +5,9 @@
  */
 import {
   allRanks,
+  buildCensus,
   type Census,
   nextRankSelection,
-  takeCensus,
 } from "../../../features/waiting-room/census.ts";
 
 /** Maximum number of rows. Further buyers are not stored. */
@@ -96,7 +96,7 @@ export class PresenceTable {
   }
 
   #sampleAndCount(nowMs: number, rankMin: number, threshold: number): Census {
-    const census = takeCensus(this.#selectRanks(nowMs, rankMin), threshold, this.#selection);
+    const census = buildCensus(this.#selectRanks(nowMs, rankMin), threshold, this.#selection);
     this.#selection = nextRankSelection(census, threshold);
     return census;
   }

@@ -6,7 +6,7 @@ import { type SaleView, type saleQueries, saleView } from "../../../features/wai
 import type { Position } from "../../../lib/units.ts";
 import type { OneOf } from "../../../market/state/reply.ts";
 import { foldName } from "../../../market/values/names.ts";
-import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 
@@ -33,7 +33,7 @@ export class SaleReads {
 
   ask(query: OneOf<typeof saleQueries>, then: OnSalesRead): void {
     const { replicas, now } = this.#context;
-    replicas.ask(query, { kind: "latest" }, "leader", now() + orderTimes.readDeadlineMs, (found) => {
+    replicas.ask(query, { kind: "latest" }, "leader", now() + requestTimeouts.readDeadlineMs, (found) => {
       const views = found.kind === "rows" ? tryReadRows(found.rows, saleView) : undefined;
       then(
         found.kind === "rows" && views !== undefined

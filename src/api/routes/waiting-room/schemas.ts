@@ -1,6 +1,6 @@
 /** The schemas of sales and their queues in URL paths, request bodies and replies. */
 
-import { pacings, saleLimits } from "../../../features/waiting-room/tables.ts";
+import { admissionPacingModes, saleLimits } from "../../../features/waiting-room/tables.ts";
 import { flag, integerIn, newName, oneOfWords, text, time } from "../../http/schemas/fields.ts";
 import {
   annotate,
@@ -32,10 +32,10 @@ export const saleInPath: PathParameter<string> = {
   read: (given) => readValue(text, given, "the sale's name"),
 };
 
-const pacingField = optional(
+const admissionPacingField = optional(
   describe(
     "`scarcest` keeps `unitsPerBuyer` of every item for each admitted buyer, which can be slow. `total`, the default, counts all items together.",
-    oneOfWords(...pacings),
+    oneOfWords(...admissionPacingModes),
   ),
 );
 
@@ -53,7 +53,7 @@ const saleFields = object("a sale", {
       integerIn(1, saleLimits.unitsPerBuyerMax),
     ),
   ),
-  pacing: pacingField,
+  pacing: admissionPacingField,
   admissionSeconds: optional(
     describe(
       `How long an admitted buyer has to order or to make a hold; by default ${admissionSecondsByDefault}.`,
@@ -85,7 +85,7 @@ export const saleChange = annotate(
   convert(
     object("a change of a sale", {
       opensAt: optional(describe("A past time means now.", time)),
-      pacing: pacingField,
+      pacing: admissionPacingField,
     }),
     (body) => {
       if (body.opensAt !== undefined && body.pacing === undefined)
@@ -150,7 +150,10 @@ export const saleReply = namedSchema(
       ),
       ...saleStockFields,
       unitsPerBuyer: describe("How many units one admission can take, if that is limited.", integer),
-      pacing: describe("Absent until one is chosen; `total` applies meanwhile.", stringEnum(...pacings)),
+      pacing: describe(
+        "Absent until one is chosen; `total` applies meanwhile.",
+        stringEnum(...admissionPacingModes),
+      ),
       issued: describe("Only in a presale: how many admissions the shop's server has issued.", integer),
       waiting: describe("An estimate of the buyers in the queue.", integer),
       admitsIn: describe(
@@ -161,7 +164,7 @@ export const saleReply = namedSchema(
   ),
 );
 
-export const placeReply = namedSchema(
+export const queuePlaceReply = namedSchema(
   "Place",
   reply(
     {

@@ -5,7 +5,7 @@
  */
 import { hash } from "node:crypto";
 import type { Admission } from "../../../features/orders/admission.ts";
-import { lotDigits } from "../../../features/waiting-room/admission.ts";
+import { lotteryHexDigits } from "../../../features/waiting-room/admission.ts";
 import { formatHash, type Hash128, parseHash } from "../../../lib/hash128.ts";
 import { hmacWith, isSameSignature } from "../../../lib/hmac.ts";
 import { salesSince } from "../../../market/versions.ts";
@@ -18,13 +18,15 @@ type SecretSource = Pick<RouteContext["idempotencyKeys"], "secretFor">;
 const ticketCharactersMax = 1_000;
 const signatureBytes = 16;
 
-const ticketText = field({ type: "string", minLength: 1, maxLength: ticketCharactersMax }, (value) =>
+const ticketTextSchema = field({ type: "string", minLength: 1, maxLength: ticketCharactersMax }, (value) =>
   typeof value === "string" && value.length > 0 && value.length <= ticketCharactersMax
     ? value
     : mustBe("a ticket, as it came from the sale's queue", value),
 );
 
-export const ticketField = { ticket: optional(describe("The ticket from a sale's queue.", ticketText)) };
+export const ticketField = {
+  ticket: optional(describe("The ticket from a sale's queue.", ticketTextSchema)),
+};
 
 export type WithTicket<T> = T & { readonly ticket?: string };
 
@@ -52,7 +54,7 @@ export const hashOfSeed = (seed: string): string => hash("sha256", seed);
  */
 export function createLotDrawer(seed: string): (customer: string) => number {
   const hmac = hmacWith(seed);
-  return (customer) => Number.parseInt(hmac(customer).slice(0, lotDigits), 16);
+  return (customer) => Number.parseInt(hmac(customer).slice(0, lotteryHexDigits), 16);
 }
 
 export const drawLot = (seed: string, customer: string): number => createLotDrawer(seed)(customer);

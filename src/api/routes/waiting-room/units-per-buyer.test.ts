@@ -9,7 +9,7 @@ import { goods, inSession, named, openShop } from "../../../app/fixture.test-sup
 import { apply, commandsProposedWithTick, schema } from "../../../app/schema.ts";
 import { lotBits } from "../../../features/orders/admission.ts";
 import { rankOf } from "../../../features/waiting-room/admission.ts";
-import { takeCensus } from "../../../features/waiting-room/census.ts";
+import { buildCensus } from "../../../features/waiting-room/census.ts";
 import { admissionStatusOf, admissionThresholdOf, findSale } from "../../../features/waiting-room/tables.ts";
 import { present } from "../../../lib/assert.ts";
 import { byDepth } from "../../../lib/depth.test-support.ts";
@@ -73,7 +73,7 @@ function simulateQueue(units: number, buyers: number, unitsPerBuyer: number | un
     wait(seconds: number): number {
       for (let i = 0; i < seconds; i++) {
         const threshold = admissionThresholdOf(sale());
-        const census = takeCensus(
+        const census = buildCensus(
           ranks.filter((rank) => rank >= threshold),
           threshold,
         );

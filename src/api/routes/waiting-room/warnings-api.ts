@@ -17,7 +17,7 @@ import { quote } from "../items/refusals.ts";
 const recreateSaleAdvice = (units: number | undefined): string =>
   `End the sale and create it again with ${units} as its units per buyer (unitsPerBuyer). Buyers who wait lose their places.`;
 
-const pacingAdvice = (sale: string, pacing: string): string =>
+const changeAdmissionPaceAdvice = (sale: string, pacing: string): string =>
   `Use the sale's page in the back office, or \`bazaar sale pace ${quoteForShell(sale)} --pacing ${pacing}\`. Nobody loses their place.`;
 
 const warningTexts: Readonly<
@@ -41,13 +41,13 @@ const warningTexts: Readonly<
   "separate-stocks": ({ name, item }) => ({
     title: `The sale ${quote(name)} reserves units for each admitted buyer, but not of each separate item`,
     meaning: `Of the buyers who are admitted together, a later one can take the last ${quote(item)}.`,
-    advice: `Choose the sale's pacing: "scarcest" serves buyers in queue order for every item but can take hours, and "total" stays fast. ${pacingAdvice(name, "scarcest")}`,
+    advice: `Choose the sale's pacing: "scarcest" serves buyers in queue order for every item but can take hours, and "total" stays fast. ${changeAdmissionPaceAdvice(name, "scarcest")}`,
   }),
   "slow-pacing": ({ name, item }) => ({
     title: `${quote(item)} slows the sale ${quote(name)} down`,
     meaning:
       "Only as many buyers are admitted as could all get this item, and none while its last units are held. The sale may take hours.",
-    advice: `Retire the item for now. Bring it back before the other items run out, because otherwise buyers are told that the sale is sold out. Or change the pacing to "total", which lets buyers who are admitted together compete for it. ${pacingAdvice(name, "total")}`,
+    advice: `Retire the item for now. Bring it back before the other items run out, because otherwise buyers are told that the sale is sold out. Or change the pacing to "total", which lets buyers who are admitted together compete for it. ${changeAdmissionPaceAdvice(name, "total")}`,
   }),
   "bypassed-terms": ({ name, item }) => ({
     title: `Bundles bypass the limits or sale dates of ${quote(name)}`,

@@ -4,7 +4,7 @@
  */
 
 import { randomInt } from "node:crypto";
-import { overlapSeconds } from "../../../features/webhooks/overlap.ts";
+import { secretOverlapSeconds } from "../../../features/webhooks/overlap.ts";
 import { webhookSettings } from "../../../features/webhooks/settings.ts";
 import type { WebhookRow } from "../../../features/webhooks/tables.ts";
 import { currentSecretPosition, urlCharactersMax, webhookRow } from "../../../features/webhooks/tables.ts";
@@ -205,7 +205,7 @@ export const api = featureApi({
       allow: allowOperators(),
       parameter: webhookIdParameter,
       body: object("a rotation", {
-        overlapSeconds: optional(describe("Default: a day.", integerIn(0, overlapSeconds.max))),
+        overlapSeconds: optional(describe("Default: a day.", integerIn(0, secretOverlapSeconds.max))),
       }),
       reply: data(reply({ ...webhookFields, secret: string, overlapEndsAt }, failureFields)),
       changes: { commands: ["rotate-webhook"], counter: webhookChangeCounter },
@@ -213,7 +213,7 @@ export const api = featureApi({
         submit(call, {
           kind: "rotate-webhook",
           webhook: call.parameter,
-          overlapSeconds: call.body.overlapSeconds ?? overlapSeconds.default,
+          overlapSeconds: call.body.overlapSeconds ?? secretOverlapSeconds.default,
         }),
     }),
   ],

@@ -13,7 +13,7 @@ import type { Random } from "../../../lib/random.ts";
 import { type Position, position } from "../../../lib/units.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
 import type { ProcessEvent } from "../../../protocol/process.ts";
-import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import type { FeatureSample } from "../../http/feature-api.ts";
 import type { ChangePage } from "../../http/pages/render-change-page.ts";
 import { tryReadReply, tryReadRows } from "../../http/reads/decoding.ts";
@@ -249,7 +249,7 @@ export class Deliveries {
 
   #readWebhooks(): Promise<readonly WebhookRow[] | undefined> {
     const { replicas, now } = this.#host;
-    const deadlineMs = now() + orderTimes.readDeadlineMs;
+    const deadlineMs = now() + requestTimeouts.readDeadlineMs;
     return new Promise((resolve) => {
       replicas.ask(
         { kind: "webhooks" },
@@ -307,7 +307,7 @@ export class Deliveries {
 
   async #readLatest(after: Position): Promise<ChangePage | undefined> {
     const { replicas, now } = this.#host;
-    const deadlineMs = now() + orderTimes.readDeadlineMs;
+    const deadlineMs = now() + requestTimeouts.readDeadlineMs;
     const barrier = await new Promise<ReadResult>((resolve) =>
       replicas.ask({ kind: "position" }, { kind: "latest" }, "leader", deadlineMs, resolve),
     );
@@ -319,7 +319,7 @@ export class Deliveries {
   /** Reads a page of changes from a state that includes the position `atLeast`. */
   #readPage(after: Position, limit: number, atLeast: Position): Promise<ChangePage | undefined> {
     const { replicas, now } = this.#host;
-    const withinMs = orderTimes.readDeadlineMs;
+    const withinMs = requestTimeouts.readDeadlineMs;
     const query = { kind: "changes", after, limit, withinMs } as const;
     return new Promise((resolve) => {
       replicas.askList(query, freshnessAt(atLeast), now() + withinMs, (found) => {

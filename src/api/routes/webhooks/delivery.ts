@@ -167,7 +167,7 @@ export class Delivery {
   async #deliver(rendered: RenderedChange): Promise<void> {
     const { post, now, random, onFailing, onRecovered } = this.#host;
     while (!this.#stopped) {
-      const latest = namesCustomer(rendered) ? await this.#rereadChange(rendered) : rendered;
+      const latest = hasPersonalData(rendered) ? await this.#rereadChange(rendered) : rendered;
       if (latest === undefined || this.#stopped) {
         await this.#pause(webhookLimits.idleMs);
         continue;
@@ -218,7 +218,7 @@ export class Delivery {
  * Whether a change in the feed contains a customer's personal data. A note attached to the change also counts as
  * personal data, because erasing a customer erases the notes on their orders.
  */
-const namesCustomer = ({ row, change }: RenderedChange): boolean =>
+const hasPersonalData = ({ row, change }: RenderedChange): boolean =>
   row.changes.some(
     (each) =>
       (each === change || each.kind === "acted") && personalRowOf(schema, each)?.customer !== undefined,

@@ -1,7 +1,7 @@
 /** Columns with the quantity at one location, as exports write them: `quantity @ north`, `not for sale @ damaged`. */
 import { restoreFormulas } from "../cells/formula-text.ts";
 
-export interface FileLocation {
+export interface LocationInImportFile {
   readonly name: string;
   /**
    * Whether the stock at this location is for sale. If the file does not say, a newly created location defaults to
@@ -10,11 +10,11 @@ export interface FileLocation {
   readonly sells?: boolean;
 }
 
-export function formatLocationHeading({ name, sells }: FileLocation): string {
+export function formatLocationHeading({ name, sells }: LocationInImportFile): string {
   return `${sells === false ? "not for sale" : "quantity"} @ ${name}`;
 }
 
-export function parseLocationHeading(heading: string): FileLocation | undefined {
+export function parseLocationHeading(heading: string): LocationInImportFile | undefined {
   const [, aside, name] =
     /^(?:quantity|available|counted|on[ _]?hand|(not[ _]for[ _]sale))[ _]?@[ _]?(.+)$/is.exec(heading) ?? [];
   return name === undefined ? undefined : { name: restoreFormulas(name), ...(aside && { sells: false }) };

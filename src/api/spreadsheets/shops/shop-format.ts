@@ -152,7 +152,7 @@ export function requiresShippingFromType(given: string): string {
 }
 
 /** Reads columns such as `Option1 Name` and `Option1 Value`, for the numbers from 1 to `count`. */
-export function numberedPairs(count: number, pairOf: (n: number) => Pair): readonly Pair[] {
+export function readNumberedColumnPairs(count: number, pairOf: (n: number) => Pair): readonly Pair[] {
   return Array.from({ length: count }, (_, i) => pairOf(i + 1)).filter(({ value }) => value !== "");
 }
 

@@ -1,6 +1,6 @@
 /** Recognises the files of other shop systems by their headings. */
 import { normalizeHeading } from "../columns/heading-meaning.ts";
-import { describedShops } from "./described-shops.ts";
+import { declaredShopFormats } from "./declared-shop-formats.ts";
 import { magentoCatalog, magentoSources } from "./magento.ts";
 import { prestaShop } from "./prestashop.ts";
 import type { ShopFormat } from "./shop-format.ts";
@@ -13,7 +13,7 @@ import { wooCommerce } from "./woocommerce.ts";
 const shopFormats: readonly ShopFormat[] = [
   ...[shopifyInventoryRows, shopifyInventoryColumns, shopifyProducts],
   ...[wooCommerce, magentoCatalog, magentoSources, square, prestaShop, vendure],
-  ...describedShops,
+  ...declaredShopFormats,
 ];
 
 export const shopNames: readonly string[] = [...new Set(shopFormats.map(({ name }) => name))];

@@ -7,8 +7,8 @@
 import { normalizeHeading } from "../columns/heading-meaning.ts";
 import type { ColumnCells } from "../columns/item-columns.ts";
 import {
-  numberedPairs,
   parseIntegerCell,
+  readNumberedColumnPairs,
   retiredCellConverter,
   type ShopFormat,
   type ShopReader,
@@ -31,7 +31,7 @@ function createReader(): ShopReader {
     item(row, cells) {
       const handle = handleOf(row, cells);
       const product = products.get(handle);
-      const options = numberedPairs(optionNumbers.length, (n) => ({
+      const options = readNumberedColumnPairs(optionNumbers.length, (n) => ({
         name: product?.optionNames[n - 1] || row(`Option${n} Name`) || `Option ${n}`,
         value: row(`Option${n} Value`),
       }));
@@ -126,7 +126,8 @@ export const shopifyInventoryRows: ShopFormat = {
 };
 
 /** In Shopify's inventory export, any heading that does not match this pattern is the name of a location. */
-const nonStoreHeading = /^(?:handle|title|sku|barcode|price|hscode|coo|binname|(?:option\d|variant).*)$/;
+const nonLocationHeadingPattern =
+  /^(?:handle|title|sku|barcode|price|hscode|coo|binname|(?:option\d|variant).*)$/;
 
 export const shopifyInventoryColumns: ShopFormat = {
   ...inventoryFormatBase,
@@ -134,6 +135,6 @@ export const shopifyInventoryColumns: ShopFormat = {
   columns: itemIdentityColumns,
   values: { sku: cleanSku },
   storeOf: (heading) =>
-    nonStoreHeading.test(normalizeHeading(heading).replaceAll(" ", "")) ? undefined : heading,
+    nonLocationHeadingPattern.test(normalizeHeading(heading).replaceAll(" ", "")) ? undefined : heading,
   storeValue: blankIfNotStocked,
 };

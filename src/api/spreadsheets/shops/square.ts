@@ -3,7 +3,7 @@
  */
 import { cleanName } from "../../../market/values/names.ts";
 import {
-  numberedPairs,
+  readNumberedColumnPairs,
   type ShopFormat,
   type ShopReader,
   type ShopRow,
@@ -29,7 +29,7 @@ function createReader(): ShopReader {
       const [id, label] = [row("Token"), row("Variation Name")];
       warnAboutIgnoredPrice(row, note, "Online Sale Price");
       if (!products.has(product)) return { id, otherName: `${product} - Regular` };
-      const named = numberedPairs(optionsMax, (n) => ({
+      const named = readNumberedColumnPairs(optionsMax, (n) => ({
         name: row(`Option Name ${n}`) || `Option ${n}`,
         value: row(`Option Value ${n}`),
       }));

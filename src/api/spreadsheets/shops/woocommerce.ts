@@ -8,7 +8,7 @@
 import { stripIdDecimals } from "../cells/spoiled-codes.ts";
 import type { ColumnCells } from "../columns/item-columns.ts";
 import {
-  numberedPairs,
+  readNumberedColumnPairs,
   requiresShippingFromType,
   retiredCellConverter,
   type ShopFormat,
@@ -75,7 +75,7 @@ function createReader(): ShopReader {
         return { id, hint: row("ID"), cells: { quantity } };
       }
       const { name: product = "", sku, title = "", topic = "", retired, maxPerOrder } = parent.cells;
-      const options = numberedPairs(attributesMax, (n) => ({
+      const options = readNumberedColumnPairs(attributesMax, (n) => ({
         name: row(`Attribute ${n} name`),
         value: row(`Attribute ${n} value(s)`).replaceAll("\\,", ","),
       }));

@@ -5,8 +5,8 @@ import { lowerThreadPriority } from "../../../lib/threads/thread-priority.ts";
 import { readSheetTexts } from "./workbook-sheets.ts";
 
 lowerThreadPriority();
-const outcome = await readSheetTexts((workerData as ThreadData<Uint8Array>).data);
+const sheetsOrProblem = await readSheetTexts((workerData as ThreadData<Uint8Array>).data);
 parentPort?.postMessage(
-  outcome,
-  "problem" in outcome ? [] : outcome.slice(0, 1).map(({ bytes }) => bytes.buffer),
+  sheetsOrProblem,
+  "problem" in sheetsOrProblem ? [] : sheetsOrProblem.slice(0, 1).map(({ bytes }) => bytes.buffer),
 );

@@ -71,7 +71,7 @@ export class Links<P extends Peer> {
         host.opened(peer);
       },
       frame: (kind, body) => host.frame(peer, kind, body),
-      lost: () => this.#lost(peer),
+      lost: () => this.#handleLinkClosed(peer),
       refused: () => {},
     });
     this.#peers = [...this.#peers, peer];
@@ -82,10 +82,10 @@ export class Links<P extends Peer> {
     this.#dialers.get(peer)?.close();
     this.#dialers.delete(peer);
     this.#peers = this.#peers.filter((each) => each !== peer);
-    if (peer.link !== 0) this.#lost(peer);
+    if (peer.link !== 0) this.#handleLinkClosed(peer);
   }
 
-  #lost(peer: P & { link: number }): void {
+  #handleLinkClosed(peer: P & { link: number }): void {
     const { link } = peer;
     this.#byLink.delete(link);
     peer.link = 0;

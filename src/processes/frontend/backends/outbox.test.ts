@@ -3,11 +3,11 @@ import { describe, test } from "node:test";
 import fc from "fast-check";
 import { outboxLimits } from "../../../api/http/request/limits.ts";
 import { type FailureCode, failures } from "../../../lib/failure.ts";
-import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { step, weighted } from "../testing/steps.test-support.ts";
 import { Outbox, type Settlement } from "./outbox.ts";
 
-const { deadlineMs, leaderlessMs } = orderTimes;
+const { deadlineMs, leaderlessMs } = requestTimeouts;
 const reply = new Uint8Array([9]);
 
 /** An outbox with a clock that the test sets, and a record of what was sent. */

@@ -15,7 +15,7 @@ import { outboxLimits } from "../../../api/http/request/limits.ts";
 import type { Admission, Outcome } from "../../../api/http/services/replica-client.ts";
 import { assert } from "../../../lib/assert.ts";
 import { failures } from "../../../lib/failure.ts";
-import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import type { SubmissionOutcome } from "../../../protocol/service.ts";
 import { CorrelationTable } from "./correlation-table.ts";
 
@@ -85,7 +85,7 @@ export class Outbox<T> {
   admission(nowMs: number, orders: number): Admission {
     if (this.#pending.size + orders > outboxLimits.pendingOrders || this.#bytes > outboxLimits.pendingBytes)
       return "full";
-    if (this.#leader === undefined && nowMs - this.#leaderlessSinceMs >= orderTimes.leaderlessMs)
+    if (this.#leader === undefined && nowMs - this.#leaderlessSinceMs >= requestTimeouts.leaderlessMs)
       return "leaderless";
     return "open";
   }
@@ -99,7 +99,7 @@ export class Outbox<T> {
       correlationId: this.#pending.next,
       command,
       request,
-      deadlineMs: nowMs + orderTimes.deadlineMs,
+      deadlineMs: nowMs + requestTimeouts.deadlineMs,
       sent: false,
       link: undefined,
       maybeExecuted: false,
@@ -197,8 +197,8 @@ export class Outbox<T> {
     pending.link = undefined;
     if (!failures[result.code].definite) pending.maybeExecuted = true;
     const refused = result.code === "unavailable";
-    const waitedMs = nowMs - (pending.deadlineMs - orderTimes.deadlineMs);
-    if (refused && !pending.maybeExecuted && waitedMs >= orderTimes.leaderlessMs) {
+    const waitedMs = nowMs - (pending.deadlineMs - requestTimeouts.deadlineMs);
+    if (refused && !pending.maybeExecuted && waitedMs >= requestTimeouts.leaderlessMs) {
       // Fail now instead of at the deadline: a leader that has been refusing for this long, for example because its
       // disk is full, is unlikely to accept a retry.
       this.#remove(pending);

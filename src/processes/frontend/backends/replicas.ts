@@ -32,14 +32,14 @@ import {
   isSupportedByProtocol,
   readRequests,
 } from "../../../protocol/reads/read-request.ts";
-import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import type { TracedRequest } from "../../../protocol/request-events.ts";
-import type { GateNotice } from "../../../protocol/service.ts";
+import type { AccessSettingsNotice } from "../../../protocol/service.ts";
 import {
   type LeadershipNotice,
   latestProtocol,
-  newerGateNotice,
-  openGateNotice,
+  newerAccessNotice,
+  openAccessNotice,
   protocolSince,
   type ReadReply,
   type RulesNotice,
@@ -151,7 +151,7 @@ export class Replicas implements ReplicaClient {
   #rulesNotice: RulesNotice | undefined;
   #hasWork = false;
   #hasParts = false;
-  #gate = openGateNotice;
+  #gate = openAccessNotice;
   /** Callbacks that wait until the version of the market's rules is known. */
   #rulesVersionWaiters: (() => void)[] = [];
 
@@ -235,7 +235,7 @@ export class Replicas implements ReplicaClient {
     );
   }
 
-  get gate(): GateNotice {
+  get gate(): AccessSettingsNotice {
     return this.#gate;
   }
 
@@ -252,7 +252,7 @@ export class Replicas implements ReplicaClient {
   }
 
   whenRulesKnown(then: () => void): void {
-    if (this.#rulesNotice !== undefined || this.leaderlessMs >= orderTimes.leaderlessMs) then();
+    if (this.#rulesNotice !== undefined || this.leaderlessMs >= requestTimeouts.leaderlessMs) then();
     else this.#rulesVersionWaiters.push(then);
   }
 
@@ -426,7 +426,7 @@ export class Replicas implements ReplicaClient {
   }
 
   #rulesReceived({ link }: Replica, { leading, rules, hasWork, gate, hasParts }: LeadershipNotice): void {
-    this.#gate = newerGateNotice(this.#gate, gate);
+    this.#gate = newerAccessNotice(this.#gate, gate);
     if (leading) {
       this.#rulesNotice = rules ?? { version: 1, earlierKeys: false };
       this.#hasWork = hasWork === true;

@@ -76,7 +76,7 @@ export interface CacheSlot<Reply> extends LruNode<CacheSlot<Reply>> {
 }
 
 /** The limits on the number of slots and on their estimated memory. Either may be infinite. */
-export interface Capacity {
+export interface CacheCapacity {
   readonly entries: number;
   readonly bytes: number;
 }
@@ -118,7 +118,7 @@ function dependencyItemIds(key: CacheKey, { rows }: ItemReadResult): readonly It
 
 export class ReplyCache<Reply> {
   observer: CacheObserver | undefined;
-  readonly #capacity: Capacity;
+  readonly #capacity: CacheCapacity;
   readonly #urlsOf: CachedUrlsFunction;
   readonly #slots = new Map<CacheKey, CacheSlot<Reply>>();
   readonly #slotsByUrl = new Map<string, CacheSlot<Reply>>();
@@ -145,7 +145,7 @@ export class ReplyCache<Reply> {
   #bytes = 0;
   #evictions = 0;
 
-  constructor(capacity: Capacity, urlsOf: CachedUrlsFunction) {
+  constructor(capacity: CacheCapacity, urlsOf: CachedUrlsFunction) {
     this.#capacity = capacity;
     this.#urlsOf = urlsOf;
   }

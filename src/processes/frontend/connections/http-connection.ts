@@ -248,7 +248,7 @@ export class HttpConnection implements Peer {
     this.#directRequest = head;
     this.#updateIdleState();
     if (isWaitingRoomPoll(head))
-      this.#host.polls.add(() => this.#answerOrForward(head, chunk, this.#sendAfterPollSlice));
+      this.#host.polls.add(() => this.#answerOrForward(head, chunk, this.#sendThroughPollQueue));
     else this.#answerOrForward(head, chunk, this.#sendDirectly);
     return true;
   }
@@ -263,7 +263,7 @@ export class HttpConnection implements Peer {
     this.#passToServer(chunk);
   }
 
-  readonly #sendAfterPollSlice: SendReply = (head, body, encoding) =>
+  readonly #sendThroughPollQueue: SendReply = (head, body, encoding) =>
     this.#host.polls.reply(() => this.#sendDirectly(head, body, encoding));
 
   readonly #sendDirectly: SendReply = (head, body, encoding) => {

@@ -12,7 +12,7 @@ import { OperatingFailure, systemErrorCode } from "../../../lib/failure.ts";
 import type { Address } from "../../../lib/net/address.ts";
 import type { ClientConnections, ConnectionSlot } from "./client-connections.ts";
 import { type AnswerDirectly, HttpConnection, type RequestHandler } from "./http-connection.ts";
-import { connectReply, parserErrorReply, timeoutReply } from "./parser-errors.ts";
+import { connectMethodReply, parserErrorReply, timeoutReply } from "./parser-errors.ts";
 import { PollQueue } from "./poll-queue.ts";
 import { TlsHandshakes, type TlsOptions } from "./tls-handshakes.ts";
 
@@ -99,7 +99,7 @@ export async function openHttpListener(options: ListenerOptions): Promise<HttpLi
     serve(request, response, refusing(unsupportedExpectation)),
   );
   http.on("clientError", (error, stream) => attached.get(stream)?.connection.reject(parserErrorReply(error)));
-  http.on("connect", (_request, stream) => attached.get(stream)?.connection.reject(connectReply));
+  http.on("connect", (_request, stream) => attached.get(stream)?.connection.reject(connectMethodReply));
 
   const tryDirectAnswer: AnswerDirectly | undefined =
     answerDirectly &&

@@ -16,7 +16,7 @@ function rawReply(refused: Problem, headers = ""): string {
 
 const allMethods = "DELETE, GET, HEAD, PATCH, POST";
 
-export const connectReply = rawReply(
+export const connectMethodReply = rawReply(
   problem("method-not-allowed", `CONNECT is not allowed here; use ${allMethods}.`),
   `Allow: ${allMethods}\r\n`,
 );

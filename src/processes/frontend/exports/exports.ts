@@ -19,7 +19,7 @@ import {
 } from "../../../api/http/request/http-context.ts";
 import { exportLimits, httpLimits } from "../../../api/http/request/limits.ts";
 import { recordReplyDuration } from "../../../api/http/request/metrics.ts";
-import { readTimedOut, rulesVersionProblem, tooManyLists } from "../../../api/http/request/problem.ts";
+import { readTimedOut, rulesVersionProblem, tooManyListRequests } from "../../../api/http/request/problem.ts";
 import { isDisconnected } from "../../../api/http/request/unread-replies.ts";
 import type { Exporter } from "../../../api/http/route-context.ts";
 import type { ChangeContext } from "../../../api/http/writes/change-context.ts";
@@ -39,7 +39,7 @@ export class Exports implements Exporter {
   send<Options>(http: NodeHttpContext, table: ExportTable<Options>, options: Options & ExportOptions): void {
     const refused =
       rulesVersionProblem(this.#context.replicas.rules, 4, "exports") ??
-      (this.#runningExports >= exportLimits.concurrent ? tooManyLists : undefined);
+      (this.#runningExports >= exportLimits.concurrent ? tooManyListRequests : undefined);
     if (refused !== undefined) return respondProblem(http, refused);
     this.#runningExports++;
     void this.#send(table, http, options).finally(() => this.#runningExports--);

@@ -68,7 +68,7 @@ function formatServerTiming(ms: number): string {
   return precomputedTimings[Math.round(ms * 1_000)] ?? `frontend;dur=${ms.toFixed(3)}`;
 }
 
-function pageQuery(key: string): string {
+function queryStringForPage(key: string): string {
   if (key.startsWith(productPagePrefix))
     return `?product=${encodeURIComponent(key.slice(productPagePrefix.length))}`;
   return key === "" ? "" : `?topic=${encodeURIComponent(key)}`;
@@ -84,7 +84,7 @@ export function cachedUrls(resource: string): CachedUrlsFunction {
     const endings =
       typeof key === "number"
         ? [`/${encodeURIComponent(rows[0]?.name ?? key)}`, `/${key}`]
-        : [pageQuery(key.slice(prefix.length))];
+        : [queryStringForPage(key.slice(prefix.length))];
     return [`/${resource}`, `/api/${resource}`, "/api/-/items"].flatMap((path) =>
       endings.map((ending) => [prefix, path, ending].join("")),
     );

@@ -18,7 +18,7 @@ import type { RequestHead } from "../connections/request-head.ts";
 import type { FindCachedReply } from "../reads/cached-replies.ts";
 import type { Router } from "./router.ts";
 
-interface DirectAnswerHost extends HttpServices {
+interface FastPathServices extends HttpServices {
   readonly router: Router;
   readonly gate: Gate;
   readonly cors: Cors | undefined;
@@ -34,10 +34,10 @@ interface DirectAnswerHost extends HttpServices {
  * The largest request body that the fast path accepts. Larger requests may produce large replies, whose memory
  * unread-replies.ts must track.
  */
-const directBodyBytesMax = 1_024;
+const fastPathBodyBytesMax = 1_024;
 
 export function createDirectAnswers(
-  host: DirectAnswerHost,
+  host: FastPathServices,
   findCachedReply: FindCachedReply,
 ): AnswerDirectly {
   const { router, cors, isTranslated, accessLog } = host;
@@ -75,7 +75,7 @@ export function createDirectAnswers(
       return true;
     }
     const found = head.method === "POST" ? router.findDirect(head.url) : undefined;
-    if (found === undefined || body.length > directBodyBytesMax) return false;
+    if (found === undefined || body.length > fastPathBodyBytesMax) return false;
     // Leave empty POSTs from web pages to Node's server, where json-body.ts checks their origin.
     if (body.length === 0 && headerValue(head, "origin") !== undefined) return false;
     const caller = host.gate.pass(head, peer, found.route.allow);

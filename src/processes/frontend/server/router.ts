@@ -58,7 +58,7 @@ function segmentFromEnd(path: string, place: number): string {
  * A built-in route such as `/keys` may collide with a market's own path for items. If the route was added in this rules
  * version or later, the item routes win, and it is served only under `/api/-`.
  */
-const minRulesForYieldingToItems = 6;
+const minRulesForItemRoutePrecedence = 6;
 
 const directUrlsMax = 1_000;
 /**
@@ -94,7 +94,7 @@ export class Router {
     // A market may name its item resource `keys`. `DELETE /keys/5` then refers to an item, and must not revoke an API
     // key. So the item routes take precedence, except over older routes, which keep their paths for compatibility.
     const yieldsToItems = ({ path, since = 1 }: ServedRoute): boolean =>
-      since >= minRulesForYieldingToItems &&
+      since >= minRulesForItemRoutePrecedence &&
       itemRoutes.some((route) => firstSegment(route.path) === firstSegment(path));
     this.#routeTable = [
       ...[...itemRoutes, ...others.filter((route) => !yieldsToItems(route))].map((route) => entry(route, "")),

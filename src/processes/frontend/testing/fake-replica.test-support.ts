@@ -50,10 +50,10 @@ import { helloFrame, readHello } from "../../../protocol/hello.ts";
 import { queryItems } from "../../../protocol/reads/item-queries.ts";
 import type { Query, ReadRequest } from "../../../protocol/reads/read-request.ts";
 import { isItemQuery, readRequests } from "../../../protocol/reads/read-request.ts";
-import type { GateNotice } from "../../../protocol/service.ts";
+import type { AccessSettingsNotice } from "../../../protocol/service.ts";
 import {
   latestProtocol,
-  openGateNotice,
+  openAccessNotice,
   type ReadReply,
   type RulesNotice,
   type Submission,
@@ -118,8 +118,8 @@ export class FakeMarket {
   scannedRowsMax = Number.POSITIVE_INFINITY;
   wallClock = 1_767_225_600_000;
 
-  get gate(): GateNotice {
-    return schema.gate?.state(this.#market) ?? openGateNotice;
+  get gate(): AccessSettingsNotice {
+    return schema.gate?.state(this.#market) ?? openAccessNotice;
   }
 
   get webhooks(): readonly WebhookRow[] {

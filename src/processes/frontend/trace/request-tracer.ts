@@ -72,8 +72,8 @@ export interface RequestTracerHost {
 
 export class RequestTracer implements CacheObserver {
   readonly #host: RequestTracerHost;
-  readonly #samplesRequest: () => boolean;
-  readonly #samplesCacheChange: () => boolean;
+  readonly #shouldSampleRequest: () => boolean;
+  readonly #shouldSampleCacheChange: () => boolean;
   /** Maps a newly cached value to the values that were evicted to make room for it. */
   readonly #evictedByContent = new WeakMap<ItemReadResult, readonly CachedValue[]>();
   #tracedCount = 0;
@@ -87,8 +87,8 @@ export class RequestTracer implements CacheObserver {
 
   constructor(host: RequestTracerHost) {
     this.#host = host;
-    this.#samplesRequest = createSampler(host.now);
-    this.#samplesCacheChange = createSampler(host.now);
+    this.#shouldSampleRequest = createSampler(host.now);
+    this.#shouldSampleCacheChange = createSampler(host.now);
   }
 
   get isActive(): boolean {
@@ -101,7 +101,7 @@ export class RequestTracer implements CacheObserver {
    */
   begin(): TracedRequest | undefined {
     if (!this.isActive) return undefined;
-    if (!this.#samplesRequest()) {
+    if (!this.#shouldSampleRequest()) {
       this.#skippedCount++;
       return undefined;
     }
@@ -150,7 +150,7 @@ export class RequestTracer implements CacheObserver {
   invalidated(position: Position, values: readonly CachedValue[]): void {
     // Report a sample of invalidations even if this front-end has no traced write pending. The log entry that caused
     // them may contain a request that another front-end is tracing.
-    if (!this.#host.hasTracedCommands() && !this.#samplesCacheChange()) return;
+    if (!this.#host.hasTracedCommands() && !this.#shouldSampleCacheChange()) return;
     this.#invalidatedAt = position;
     this.#host.process.emit({
       kind: "cache-invalidated",
@@ -169,7 +169,7 @@ export class RequestTracer implements CacheObserver {
   }
 
   emptied(): void {
-    if (this.#samplesCacheChange()) this.#host.process.emit({ kind: "cache-emptied" });
+    if (this.#shouldSampleCacheChange()) this.#host.process.emit({ kind: "cache-emptied" });
   }
 
   tick(nowMs: number): void {

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { batchLimits } from "../../../api/http/request/limits.ts";
 import type { AdmittedBatch } from "../../../api/http/services/batch-scheduler.ts";
-import { ChangeMonitor, pacingLimits } from "../../../lib/pacing.ts";
+import { pacingLimits, WriteLatencyMonitor } from "../../../lib/pacing.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { orderWork } from "../../../market/values/work.ts";
-import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { BatchWindow, type BatchWindowHost, estimateWork } from "./batch-window.ts";
 
 const { windowWork, partWork } = batchLimits;
@@ -16,7 +16,7 @@ const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(reso
 /** Creates a `BatchWindow` with a clock that the test sets. */
 function createWindow(waiting: Bodies = []) {
   const clock = { nowMs: 0 };
-  const changes = new ChangeMonitor();
+  const changes = new WriteLatencyMonitor();
   const window = new BatchWindow({
     now: () => clock.nowMs,
     changeMonitor: changes,
@@ -126,14 +126,17 @@ test("a throttled batch meets its deadline, even if other large batches are queu
     const alone = createWindow();
     alone.changes.submitted(0);
     const aloneMs = (await submitParts(alone, alone.window.begin(work, 0), partMs)).at(-1) ?? 0;
-    assert.ok(aloneMs < orderTimes.deadlineMs, `${aloneMs} ms with parts of ${partMs} ms`);
+    assert.ok(aloneMs < requestTimeouts.deadlineMs, `${aloneMs} ms with parts of ${partMs} ms`);
     assert.ok(aloneMs > 2 * parts * partMs, "it paused");
 
     const first = createWindow([last, last]);
     first.changes.submitted(0);
     first.window.hurry();
     const firstMs = (await submitParts(first, first.window.begin(work, 0), partMs)).at(-1) ?? 0;
-    assert.ok(firstMs + 2 * parts * partMs < orderTimes.deadlineMs, "the others need no pause to be in time");
+    assert.ok(
+      firstMs + 2 * parts * partMs < requestTimeouts.deadlineMs,
+      "the others need no pause to be in time",
+    );
   }
 });
 
@@ -146,7 +149,7 @@ test("queued batches shorten the running batch's throttling pauses only after a 
     return (await submitParts(world, world.window.begin(estimateWork(waiting.bytes), 0), 15)).at(-1) ?? 0;
   };
   assert.equal(Math.round((await endMs([waiting, waiting], false)) / 1_000), 8);
-  assert.ok((await endMs([waiting, waiting], true)) < orderTimes.deadlineMs / 3);
+  assert.ok((await endMs([waiting, waiting], true)) < requestTimeouts.deadlineMs / 3);
 });
 
 test("a batch's deadline is extended by its time in the queue, unless the market stopped answering meanwhile", () => {

@@ -8,15 +8,15 @@
 import { setImmediate, setTimeout } from "node:timers/promises";
 import { batchLimits } from "../../../api/http/request/limits.ts";
 import type { AdmittedBatch, BatchScheduler } from "../../../api/http/services/batch-scheduler.ts";
-import { type ChangeMonitor, Pacer, pacingLimits, type UnfinishedWork } from "../../../lib/pacing.ts";
+import { Pacer, pacingLimits, type UnfinishedWork, type WriteLatencyMonitor } from "../../../lib/pacing.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { orderWork } from "../../../market/values/work.ts";
-import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 
 export interface BatchWindowHost {
   /** Returns the time of a monotonic clock, in milliseconds. */
   now(): number;
-  readonly changeMonitor: ChangeMonitor;
+  readonly changeMonitor: WriteLatencyMonitor;
   /** Returns the large request bodies that are queued to be parsed after the batches in progress, in queue order. */
   waitingBodies(): readonly { readonly bytes: number; readonly startedMs: number }[];
 }
@@ -26,7 +26,7 @@ export interface BatchWindowHost {
  * request bodies until `turnMs`. That wait extends the deadline, up to a limit.
  */
 function batchDeadlineMs(startedMs: number, turnMs: number): number {
-  return Math.min(turnMs, startedMs + batchLimits.queuedMsMax) + orderTimes.deadlineMs;
+  return Math.min(turnMs, startedMs + batchLimits.queuedMsMax) + requestTimeouts.deadlineMs;
 }
 
 /**
@@ -44,7 +44,7 @@ export class BatchWindow implements BatchScheduler {
   #admittedWork = 0;
   readonly #batches = new Set<AdmittedBatch>();
   readonly #waitingParts: { readonly work: number; readonly admit: () => void }[] = [];
-  #hurriesUntilMs = 0;
+  #shortPausesUntilMs = 0;
   #lastUnansweredMs = Number.NEGATIVE_INFINITY;
 
   constructor(host: BatchWindowHost) {
@@ -73,7 +73,7 @@ export class BatchWindow implements BatchScheduler {
 
   get #isThrottled(): boolean {
     const nowMs = this.#host.now();
-    return nowMs >= this.#hurriesUntilMs && this.#host.changeMonitor.isContended(nowMs);
+    return nowMs >= this.#shortPausesUntilMs && this.#host.changeMonitor.isContended(nowMs);
   }
 
   deadline(startedMs: number, turnMs: number): number {
@@ -94,7 +94,7 @@ export class BatchWindow implements BatchScheduler {
    * send it again.
    */
   hurry(): void {
-    this.#hurriesUntilMs = this.#host.now() + batchLimits.hurryMs;
+    this.#shortPausesUntilMs = this.#host.now() + batchLimits.hurryMs;
   }
 
   markUnanswered(): void {
@@ -153,7 +153,7 @@ export class BatchWindow implements BatchScheduler {
         deadlineMs: batchDeadlineMs(startedMs, Number.POSITIVE_INFINITY),
       })),
     ];
-    if (nowMs >= this.#hurriesUntilMs) return queue;
+    if (nowMs >= this.#shortPausesUntilMs) return queue;
     return queue.map((each) => ({ ...each, deadlineMs: batchDeadlineMs(each.startedMs, each.startedMs) }));
   }
 }

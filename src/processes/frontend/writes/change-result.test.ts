@@ -2,12 +2,12 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { notSubmitted, outcomeUnknown } from "../../../api/http/request/problem.ts";
-import { settleSequences } from "../../../api/http/writes/change-result.ts";
+import { markRepliesKeptOrDelivered } from "../../../api/http/writes/change-result.ts";
 import { sessionRequestId } from "../../../api/http/writes/idempotency-keys.ts";
 import { encodeCommand } from "../../../app/schema.ts";
 import { present } from "../../../lib/assert.ts";
 import { sessionId } from "../../../lib/units.ts";
-import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import {
   type Answer,
   shareWorld,
@@ -124,7 +124,7 @@ describe("replies to orders after a failure", () => {
     // its shutdown.
     replica.disconnect();
     assert.equal(status, 503);
-    assert.ok(tookMs < orderTimes.readDeadlineMs * 1.5, `${tookMs} ms`);
+    assert.ok(tookMs < requestTimeouts.readDeadlineMs * 1.5, `${tookMs} ms`);
   });
 });
 
@@ -134,8 +134,11 @@ test("a generated idempotency key stays valid after a 504, but is discarded afte
   const firstSequence = session.allocate(3);
   const id = () => sessionRequestId(session.id, firstSequence);
   const identity = { key: "", keySent: false, id, session, firstSequence };
-  settleSequences(identity, 504, [{ ...unavailable, problem: outcomeUnknown }]);
-  settleSequences({ ...identity, firstSequence: firstSequence + 1 }, 503, [unavailable, unavailable]);
+  markRepliesKeptOrDelivered(identity, 504, [{ ...unavailable, problem: outcomeUnknown }]);
+  markRepliesKeptOrDelivered({ ...identity, firstSequence: firstSequence + 1 }, 503, [
+    unavailable,
+    unavailable,
+  ]);
   assert.deepEqual(session.acknowledge(0, true)?.open, [firstSequence]);
 });
 

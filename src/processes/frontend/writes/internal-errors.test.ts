@@ -7,7 +7,7 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { type TestContext, test } from "node:test";
 import { IdempotencyKeys } from "../../../api/http/writes/idempotency-keys.ts";
-import { ChangeMonitor } from "../../../lib/pacing.ts";
+import { WriteLatencyMonitor } from "../../../lib/pacing.ts";
 import { statusAndReason, until, withIdempotencyKey, worldFor } from "../testing/fake-world.test-support.ts";
 import { BatchWindow } from "./batch-window.ts";
 
@@ -32,7 +32,7 @@ function captureFatalErrors(t: TestContext): readonly unknown[] {
 }
 
 const injectBugBeforeSubmission = (t: TestContext) =>
-  t.mock.method(ChangeMonitor.prototype, "submitted", throwInjectedError, { times: 1 });
+  t.mock.method(WriteLatencyMonitor.prototype, "submitted", throwInjectedError, { times: 1 });
 
 const cases = [
   ["an order that was not submitted", "/orders", fishOrder, injectBugBeforeSubmission],

@@ -6,7 +6,7 @@ import { sessionLimits } from "../../../api/http/request/limits.ts";
 import type { SubmissionCallback } from "../../../api/http/services/replica-client.ts";
 import { decodeCommand, encodeCommand, encodeReply } from "../../../app/schema.ts";
 import { position, sessionId } from "../../../lib/units.ts";
-import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { Outbox } from "../backends/outbox.ts";
 import { Session } from "./session.ts";
 import { SessionKeeper } from "./session-keeper.ts";
@@ -166,7 +166,7 @@ describe("the session keeper", () => {
     let nowMs: number = acknowledgeMs;
     for (let outage = 0; outage < 3; outage++) {
       world.keeper.tick(nowMs);
-      nowMs += orderTimes.deadlineMs;
+      nowMs += requestTimeouts.deadlineMs;
       world.timeOutSubmissions(nowMs);
     }
     assert.equal(world.keeper.finish(nowMs), true);
@@ -183,7 +183,7 @@ describe("the session keeper", () => {
     world.openSession(0);
     world.session.markDelivered(world.session.allocate());
     world.keeper.tick(acknowledgeMs);
-    const nowMs = acknowledgeMs + orderTimes.deadlineMs;
+    const nowMs = acknowledgeMs + requestTimeouts.deadlineMs;
     world.timeOutSubmissions(nowMs);
     world.keeper.tick(nowMs);
     world.reply(nowMs, encodeReply({ kind: "done", position: position(9) }));

@@ -19,16 +19,16 @@ export class Session implements OpenSession {
    * All requests with a lower sequence number have finished. Their replies were either delivered, or are kept for
    * retries (`#openSequences`).
    */
-  #endedBelow = 1;
+  #allFinishedBelow = 1;
   /** The sequence numbers of requests that have finished while an earlier request is still pending. */
-  readonly #endedOutOfOrder = new Set<number>();
+  readonly #finishedOutOfOrder = new Set<number>();
   readonly #openSequences = new Set<number>();
   /**
    * The limit that the last `acknowledge` command sent. The market has forgotten the replies with lower sequence
    * numbers, except those that the command listed to be kept.
    */
   #acknowledgedBelow = 1;
-  #endedSinceAcknowledgement = 0;
+  #finishedSinceAcknowledgement = 0;
   #lastAcknowledgementMs: number;
 
   constructor(id: SessionId, nowMs: number) {
@@ -50,7 +50,7 @@ export class Session implements OpenSession {
   }
 
   markDelivered(sequence: number): void {
-    if (!this.#openSequences.has(sequence)) this.#endSequence(sequence);
+    if (!this.#openSequences.has(sequence)) this.#markFinished(sequence);
   }
 
   keepAnswer(sequence: number): void {
@@ -61,19 +61,19 @@ export class Session implements OpenSession {
     )
       return;
     this.#openSequences.add(sequence);
-    this.#endSequence(sequence);
+    this.#markFinished(sequence);
   }
 
-  #endSequence(sequence: number): void {
-    if (sequence < this.#endedBelow || sequence >= this.#nextSequence) return;
-    this.#endedSinceAcknowledgement++;
-    if (sequence !== this.#endedBelow) {
-      this.#endedOutOfOrder.add(sequence);
+  #markFinished(sequence: number): void {
+    if (sequence < this.#allFinishedBelow || sequence >= this.#nextSequence) return;
+    this.#finishedSinceAcknowledgement++;
+    if (sequence !== this.#allFinishedBelow) {
+      this.#finishedOutOfOrder.add(sequence);
       return;
     }
-    this.#endedBelow++;
-    while (this.#endedOutOfOrder.size > 0 && this.#endedOutOfOrder.delete(this.#endedBelow))
-      this.#endedBelow++;
+    this.#allFinishedBelow++;
+    while (this.#finishedOutOfOrder.size > 0 && this.#finishedOutOfOrder.delete(this.#allFinishedBelow))
+      this.#allFinishedBelow++;
   }
 
   /**
@@ -81,7 +81,7 @@ export class Session implements OpenSession {
    * Always false once `isExhausted` is true, because the session then sends no more such commands.
    */
   get hasUnacknowledged(): boolean {
-    return this.#endedSinceAcknowledgement > 0 && !this.isExhausted;
+    return this.#finishedSinceAcknowledgement > 0 && !this.isExhausted;
   }
 
   /**
@@ -94,13 +94,13 @@ export class Session implements OpenSession {
     const waitedMs = nowMs - this.#lastAcknowledgementMs;
     const due =
       force ||
-      this.#endedSinceAcknowledgement >= sessionLimits.acknowledgeEvery ||
-      (this.#endedSinceAcknowledgement > 0 && waitedMs >= sessionLimits.acknowledgeMs) ||
+      this.#finishedSinceAcknowledgement >= sessionLimits.acknowledgeEvery ||
+      (this.#finishedSinceAcknowledgement > 0 && waitedMs >= sessionLimits.acknowledgeMs) ||
       waitedMs >= sessionLimits.refreshMs;
     if (!due) return undefined;
-    this.#endedSinceAcknowledgement = 0;
+    this.#finishedSinceAcknowledgement = 0;
     this.#lastAcknowledgementMs = nowMs;
-    const below = this.#endedBelow;
+    const below = this.#allFinishedBelow;
     this.#acknowledgedBelow = below;
     const open = [...this.#openSequences].filter((sequence) => sequence < below).sort((a, b) => a - b);
     return { kind: "acknowledge", session: this.id, below, open };
@@ -111,6 +111,6 @@ export class Session implements OpenSession {
    * the same requests.
    */
   acknowledgementLost(): void {
-    this.#endedSinceAcknowledgement++;
+    this.#finishedSinceAcknowledgement++;
   }
 }

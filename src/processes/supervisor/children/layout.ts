@@ -17,7 +17,7 @@ import type { Tokens } from "../data-directory/access-token.ts";
 import { isLoopback } from "../data-directory/access-token.ts";
 import type { CertificateFiles } from "../data-directory/certificate-files.ts";
 import type { Engine } from "../data-directory/cluster-file.ts";
-import { type OpenedCluster, orderName } from "../data-directory/data-directory.ts";
+import { type OpenedCluster, orderReplicaName } from "../data-directory/data-directory.ts";
 import { firstProcessIdOfHost } from "../data-directory/host-record.ts";
 import type { Child } from "./child.ts";
 import { type HostOutput, ProcessLog } from "./process-log.ts";
@@ -66,7 +66,7 @@ export interface RunSettings {
 }
 
 /** Starts a role in the supervisor's process. `directory` is the data directory. */
-export type StartInline = (plan: ProcessPlan, directory: string) => Child;
+export type StartInSupervisorProcess = (plan: ProcessPlan, directory: string) => Child;
 
 export interface LayoutOptions {
   /** The data directory. */
@@ -84,7 +84,7 @@ export interface LayoutOptions {
   readonly runSettings: RunSettings;
   readonly output: HostOutput;
   /** If set, the market is standalone, and its roles are started with this function. */
-  readonly startInline?: StartInline | undefined;
+  readonly startInline?: StartInSupervisorProcess | undefined;
 }
 
 export interface InterHostAddress {
@@ -213,7 +213,7 @@ export async function planReplica(
   orders: readonly ServiceAddress[],
 ): Promise<{ readonly address: ServiceAddress; readonly plan: ProcessPlan; readonly config: OrderConfig }> {
   const port = await ports.choose(internalHost, publicAddress.port);
-  const address = { id, name: orderName(id), host: internalHost, port };
+  const address = { id, name: orderReplicaName(id), host: internalHost, port };
   const outside = await allocateInterHostAddress(options, ports);
   if (outside !== undefined) outsides.set(address.name, outside);
   const config = orderConfig(options, cluster, [...orders, address], address, outside);

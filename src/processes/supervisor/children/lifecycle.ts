@@ -41,7 +41,7 @@ export const restartTimes = {
   exitsBeforeReadyMax: 5,
 } as const;
 
-const noExits = { delayMs: 0, exitsBeforeReady: 0 } as const;
+const initialExitCounters = { delayMs: 0, exitsBeforeReady: 0 } as const;
 
 export const neverStarted: Lifecycle = {
   state: "down",
@@ -49,7 +49,7 @@ export const neverStarted: Lifecycle = {
   restarts: 0,
   readyAtMs: undefined,
   failure: undefined,
-  ...noExits,
+  ...initialExitCounters,
 };
 
 export function afterSpawn(lifecycle: Lifecycle): Lifecycle {
@@ -62,7 +62,7 @@ export function afterReady(lifecycle: Lifecycle, nowMs: number): Lifecycle {
 
 /** Records that an operator has asked to start the process. This resets its restart delay and its count of exits. */
 export function afterStartRequest(lifecycle: Lifecycle): Lifecycle {
-  return { ...lifecycle, desired: "running", ...noExits };
+  return { ...lifecycle, desired: "running", ...initialExitCounters };
 }
 
 /**

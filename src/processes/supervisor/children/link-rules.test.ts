@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { noLinkRules } from "../../../lib/net/link-faults.ts";
-import { areLinked, linkRulesForProcess, withCut, withSlow } from "./link-rules.ts";
+import { areLinked, linkRulesForProcess, withCut, withSlowLinks } from "./link-rules.ts";
 
 test("cutting a link blocks both directions unless the cut is one-way, and cutting it again changes nothing", () => {
   const oneWay = withCut(noLinkRules, "order-1", "order-2", true);
@@ -17,19 +17,19 @@ test("cutting a link blocks both directions unless the cut is one-way, and cutti
 });
 
 test("slowing a process's links replaces its earlier delay rule, and a delay of 0 removes the rule", () => {
-  const first = withSlow(noLinkRules, { name: "order-1", delayMs: 10, loss: 0 });
-  const both = withSlow(first, { name: "order-2", delayMs: 0, loss: 0.1 });
-  const changed = withSlow(both, { name: "order-1", delayMs: 20, loss: 0 });
+  const first = withSlowLinks(noLinkRules, { name: "order-1", delayMs: 10, loss: 0 });
+  const both = withSlowLinks(first, { name: "order-2", delayMs: 0, loss: 0.1 });
+  const changed = withSlowLinks(both, { name: "order-1", delayMs: 20, loss: 0 });
   assert.deepEqual(changed.slows, [
     { name: "order-2", delayMs: 0, loss: 0.1 },
     { name: "order-1", delayMs: 20, loss: 0 },
   ]);
-  assert.deepEqual(withSlow(first, { name: "order-1", delayMs: 0, loss: 0 }).slows, []);
+  assert.deepEqual(withSlowLinks(first, { name: "order-1", delayMs: 0, loss: 0 }).slows, []);
 });
 
 test("each process is told only about the cut links that involve it, and only about its own network delay", () => {
   const cut = withCut(noLinkRules, "order-1", "order-2", true);
-  const rules = withSlow(cut, { name: "order-2", delayMs: 10, loss: 0 });
+  const rules = withSlowLinks(cut, { name: "order-2", delayMs: 10, loss: 0 });
   assert.deepEqual(linkRulesForProcess(rules, "order-1"), cut);
   assert.deepEqual(linkRulesForProcess(rules, "order-2"), rules);
   assert.equal(linkRulesForProcess(rules, "order-3"), noLinkRules);

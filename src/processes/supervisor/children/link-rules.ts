@@ -3,7 +3,7 @@
  * until the `heal` subcommand. These functions add rules, and select those that concern one process.
  * lib/net/link-faults.ts applies them.
  */
-import { type LinkRules, type LinkSlow, noLinkRules } from "../../../lib/net/link-faults.ts";
+import { type LinkRules, type LinkSlowdown, noLinkRules } from "../../../lib/net/link-faults.ts";
 import type { ProcessConfig } from "../../../protocol/process.ts";
 
 type Role = ProcessConfig["role"];
@@ -26,7 +26,7 @@ export function withCut(rules: LinkRules, a: string, b: string, oneWay: boolean)
  * Returns the rules with a new delay and loss rate for one process, replacing its earlier ones. If both are 0, the
  * process's rule is removed.
  */
-export function withSlow(rules: LinkRules, slow: LinkSlow): LinkRules {
+export function withSlowLinks(rules: LinkRules, slow: LinkSlowdown): LinkRules {
   const others = rules.slows.filter(({ name }) => name !== slow.name);
   const isSlow = slow.delayMs > 0 || slow.loss > 0;
   return { ...rules, slows: isSlow ? [...others, slow] : others };

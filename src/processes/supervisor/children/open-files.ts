@@ -1,7 +1,7 @@
 /** The limit on this process's open files. Node raises the soft limit to the hard one when it starts. */
 import { readTextFile } from "../../../lib/files/text-file.ts";
 
-interface Limits {
+interface DiagnosticReportLimits {
   readonly userLimits?: { readonly open_files?: { readonly soft?: number | string } };
 }
 
@@ -22,7 +22,7 @@ function reportedLimit(): number | string | undefined {
   const { excludeNetwork } = report;
   report.excludeNetwork = true;
   try {
-    return (report.getReport() as Limits).userLimits?.open_files?.soft;
+    return (report.getReport() as DiagnosticReportLimits).userLimits?.open_files?.soft;
   } finally {
     report.excludeNetwork = excludeNetwork;
   }

@@ -87,7 +87,7 @@ export class SupervisedHost implements ProcessHost {
   #watched = false;
   #supervisorHandlesSignals = false;
   #runningRole: RunningProcess | undefined;
-  #scratch: ScratchRole | undefined;
+  #warmUpRole: ScratchRole | undefined;
   #stopping = false;
   /** The addresses of the order replicas, if the supervisor has sent an update since this process started. */
   #replicaAddresses: readonly ServiceAddress[] | undefined;
@@ -249,7 +249,7 @@ export class SupervisedHost implements ProcessHost {
       }
       case "scratch": {
         const answer = { kind: "scratch-answered", ticket: message.ticket } as const;
-        this.#setScratch(message.config).then(
+        this.#setWarmUpRole(message.config).then(
           () => this.#send(answer),
           (error: unknown) => this.#send({ ...answer, error: String(error) }),
         );
@@ -280,10 +280,10 @@ export class SupervisedHost implements ProcessHost {
     else await this.#stop();
   }
 
-  async #setScratch(config: ProcessConfig | undefined): Promise<void> {
-    const earlier = this.#scratch;
-    this.#scratch = config && startScratchRole((host) => this.#startRole(config, host));
-    await Promise.all([this.#scratch?.started, earlier?.stop()]);
+  async #setWarmUpRole(config: ProcessConfig | undefined): Promise<void> {
+    const earlier = this.#warmUpRole;
+    this.#warmUpRole = config && startScratchRole((host) => this.#startRole(config, host));
+    await Promise.all([this.#warmUpRole?.started, earlier?.stop()]);
   }
 
   /**

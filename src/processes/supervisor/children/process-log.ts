@@ -10,7 +10,7 @@ import { formatLogLine, type LogLevel } from "../../../protocol/log-record.ts";
 import { eventLogLevel, type TimelineEvent } from "../../../protocol/timeline.ts";
 import { LogFile } from "./log-file.ts";
 
-const tailBytesMax = 2_048;
+const lastOutputBytesMax = 2_048;
 
 /** Writes to the standard output of `bazaar up`. None of its methods blocks. */
 export interface HostOutput {
@@ -26,7 +26,7 @@ export class ProcessLog {
   readonly #process: string;
   readonly #file: LogFile;
   readonly #output: HostOutput | undefined;
-  #tail = "";
+  #lastOutput = "";
 
   /**
    * `path` is the log file, and `process` is the name of the process that it belongs to. `output` receives the lines
@@ -53,7 +53,7 @@ export class ProcessLog {
    */
   logOutput(chunk: Buffer): void {
     const text = chunk.toString("utf8");
-    this.#tail = (this.#tail + text).slice(-tailBytesMax);
+    this.#lastOutput = (this.#lastOutput + text).slice(-lastOutputBytesMax);
     const line = this.#write(Date.now(), "error", "printed", { text: text.trimEnd() });
     this.#output?.printed(line);
   }
@@ -84,11 +84,11 @@ export class ProcessLog {
 
   /** Discards the last output lines that are kept in memory. Call this when the process restarts. */
   clearTail(): void {
-    this.#tail = "";
+    this.#lastOutput = "";
   }
 
   lastLines(count: number): readonly string[] {
-    return this.#tail
+    return this.#lastOutput
       .split("\n")
       .filter((line) => line.trim() !== "")
       .slice(-count);

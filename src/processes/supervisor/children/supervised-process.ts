@@ -274,7 +274,7 @@ export class SupervisedProcess {
    * Stops the temporary role (replica, catalog or front-end) that this process runs to warm up its code. Returns that
    * role's error if it has failed. A paused process stops the role when it is resumed.
    */
-  async stopScratch(withinMs: number): Promise<string | undefined> {
+  async stopWarmUpRole(withinMs: number): Promise<string | undefined> {
     if (this.#lifecycle.state !== "ready") this.#send({ kind: "scratch", ticket: 0 });
     return (await this.ask("scratch", {}, withinMs))?.error;
   }

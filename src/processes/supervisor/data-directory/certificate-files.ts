@@ -22,7 +22,7 @@ type Problem = { readonly problem: string };
 
 const pollEveryMs = 1_000;
 
-async function readPair(paths: CertificatePaths): Promise<Certificate | Problem> {
+async function readCertificateAndKey(paths: CertificatePaths): Promise<Certificate | Problem> {
   const texts = { cert: "", key: "" };
   for (const name of ["cert", "key"] as const) {
     try {
@@ -35,7 +35,7 @@ async function readPair(paths: CertificatePaths): Promise<Certificate | Problem>
 }
 
 /** Checks that a TLS server can use this certificate and key. */
-async function validatePair(
+async function validateCertificateAndKey(
   pair: Certificate | Problem,
   paths: CertificatePaths,
 ): Promise<Certificate | Problem> {
@@ -99,7 +99,7 @@ export class CertificateFiles {
   /** Throws `CommandFailure` if the files cannot be used. */
   static async open({ cert, key }: CertificatePaths): Promise<CertificateFiles> {
     const paths = { cert: resolve(cert), key: resolve(key) };
-    const first = await validatePair(await readPair(paths), paths);
+    const first = await validateCertificateAndKey(await readCertificateAndKey(paths), paths);
     if ("problem" in first) throw usageFailure(first.problem, "docs/tls.md says what the two files contain.");
     return new CertificateFiles(paths, first);
   }
@@ -132,10 +132,10 @@ export class CertificateFiles {
     };
     const poll = async (): Promise<void> => {
       const before = seen;
-      seen = await readPair(this.#paths);
+      seen = await readCertificateAndKey(this.#paths);
       if (isDeepStrictEqual(seen, before) && !isDeepStrictEqual(seen, handled)) {
         handled = seen;
-        found = await validatePair(seen, this.#paths);
+        found = await validateCertificateAndKey(seen, this.#paths);
       }
       const problem = adopt();
       const warning =

@@ -8,7 +8,7 @@ import { usageFailure } from "../../../lib/command-line/command-failure.ts";
 import { OperatingFailure, systemErrorCode } from "../../../lib/failure.ts";
 import { poll } from "../../../lib/waiting.ts";
 import { type DirectoryLock, lockDirectory } from "../../../storage/sqlite/file/directory-lock.ts";
-import { orderName } from "./data-directory.ts";
+import { orderReplicaName } from "./data-directory.ts";
 import { readSupervisorFile, removeSocketDirectory } from "./supervisor-file.ts";
 
 /** How long to wait for the lock of a supervisor that was just killed and has not exited yet. */
@@ -20,7 +20,7 @@ const supervisorLockTimeoutMs = 500;
 const replicaLockTimeoutMs = 3_000;
 const lockPollMs = 20;
 
-function lockWithin(directory: string, withinMs: number): Promise<DirectoryLock | undefined> {
+function tryLockWithTimeout(directory: string, withinMs: number): Promise<DirectoryLock | undefined> {
   return poll({ withinMs, everyMs: lockPollMs }, () => {
     try {
       return lockDirectory(directory);
@@ -33,7 +33,7 @@ function lockWithin(directory: string, withinMs: number): Promise<DirectoryLock 
 
 /** Locks the data directory. Throws `CommandFailure` if another process holds the lock. */
 export async function lockDataDirectory(directory: string): Promise<DirectoryLock> {
-  const lock = await lockWithin(directory, supervisorLockTimeoutMs);
+  const lock = await tryLockWithTimeout(directory, supervisorLockTimeoutMs);
   if (lock !== undefined) return lock;
   const holder = readSupervisorFile(directory);
   const user =
@@ -50,8 +50,8 @@ export async function waitForEarlierProcesses(data: string, orders: readonly num
   if (former === undefined) return;
   if (!isRunning(former.pid)) removeSocketDirectory(former.socket);
   for (const id of orders) {
-    const directory = join(data, orderName(id));
-    const lock = await lockWithin(directory, replicaLockTimeoutMs);
+    const directory = join(data, orderReplicaName(id));
+    const lock = await tryLockWithTimeout(directory, replicaLockTimeoutMs);
     if (lock === undefined) {
       throw usageFailure(
         `${directory} is still in use by a process from an earlier start.`,

@@ -43,7 +43,7 @@ import {
 } from "./cluster-file.ts";
 import { firstProcessIdOfHost } from "./host-record.ts";
 
-export const orderName = (id: number): string => `order-${id}`;
+export const orderReplicaName = (id: number): string => `order-${id}`;
 /**
  * The folder for the temporary market in which `up --warm-up` places orders, so that V8 optimises the code before
  * buyers arrive.
@@ -322,7 +322,7 @@ async function buildCluster(
   writeDurably(join(directory, secretFile), `${secret}\n`);
   const bootstrapIds = replicaIds(orders, host);
   const replicas = bootstrapIds.map((replica) => {
-    return { cluster, replica, bootstrapIds, directory: join(directory, orderName(replica)) };
+    return { cluster, replica, bootstrapIds, directory: join(directory, orderReplicaName(replica)) };
   });
   const { format, engine, ...others } = await build(replicas);
   syncDirectory(directory);

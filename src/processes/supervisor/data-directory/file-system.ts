@@ -27,9 +27,9 @@ const problemsByType: ReadonlyMap<number, string> = new Map([
   [0x01021994, inMemoryProblem], // tmpfs
 ]);
 
-const typeOf = (directory: string): number => statfsSync(directory).type;
+const fileSystemTypeOf = (directory: string): number => statfsSync(directory).type;
 
 /** Explains why a directory's file system is unsuitable. Returns `undefined` if no problem is known. */
-export function fileSystemProblem(directory: string, type = typeOf): string | undefined {
+export function fileSystemProblem(directory: string, type = fileSystemTypeOf): string | undefined {
   return process.platform === "linux" ? problemsByType.get(type(directory)) : undefined;
 }

@@ -20,7 +20,7 @@ import {
   refused,
 } from "../control/control.ts";
 import { ControlServer } from "../control/control-server.ts";
-import { orderName } from "../data-directory/data-directory.ts";
+import { orderReplicaName } from "../data-directory/data-directory.ts";
 import { type HostRecord, replicaAddressesOfHost } from "../data-directory/host-record.ts";
 import { type ControlledMarket, handleControlRequest } from "../requests/control-requests.ts";
 import { clockToleranceMs } from "./fitness.ts";
@@ -215,7 +215,7 @@ export class HostGroup implements RemoteHosts {
       if (isCurrent) supervisor.recordReachedPosition(record.highestPosition ?? 0);
     const before = this.#eligibility.obstacle;
     for (const [id, fitness] of this.#eligibility.evaluate(self, hosts))
-      supervisor.process(orderName(id))?.set({ kind: "fitness", fitness });
+      supervisor.process(orderReplicaName(id))?.set({ kind: "fitness", fitness });
     const { obstacle } = this.#eligibility;
     if (obstacle !== undefined && obstacle !== before) this.#warn(name, obstacle);
     const states = JSON.stringify(

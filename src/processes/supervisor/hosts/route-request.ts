@@ -5,7 +5,7 @@
 
 import { noLinkRules } from "../../../lib/net/link-faults.ts";
 import type { ClusterStatus } from "../../../protocol/process.ts";
-import { withSlow } from "../children/link-rules.ts";
+import { withSlowLinks } from "../children/link-rules.ts";
 import { processesNamed } from "../children/process-selection.ts";
 import {
   type ControlKind,
@@ -77,7 +77,7 @@ export async function routeRequest(
       const rows = selectStatusRows(await supervisor.statusOfAllHosts(), request.name);
       if (typeof rows === "string") return refused(rows);
       await applyLinks(
-        rows.reduce((rules, { name }) => withSlow(rules, { name, delayMs, loss }), supervisor.links),
+        rows.reduce((rules, { name }) => withSlowLinks(rules, { name, delayMs, loss }), supervisor.links),
       );
       const names = rows.map(({ name }) => name).join(", ");
       return done(

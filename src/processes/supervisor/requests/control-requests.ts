@@ -1,7 +1,7 @@
 /** Carries out the requests that arrive on the control socket. A request that cannot be carried out gets the reply `refused`. */
 import type { NamedProcess } from "../../../lib/command-line/process-groups.ts";
 import { type LinkRules, noLinkRules } from "../../../lib/net/link-faults.ts";
-import { areLinked, linkRulesForProcess, withCut, withSlow } from "../children/link-rules.ts";
+import { areLinked, linkRulesForProcess, withCut, withSlowLinks } from "../children/link-rules.ts";
 import { selectProcesses } from "../children/process-selection.ts";
 import type { SupervisedProcess } from "../children/supervised-process.ts";
 import type { Supervisor } from "../children/supervisor.ts";
@@ -38,7 +38,7 @@ type Handler<Kind extends HandledKind> = (
 
 const membershipUnavailableMessage =
   "Members can be changed only after the market has started, and not in a market with --log course.";
-const untilHeal = "until `heal`";
+const untilHealText = "until `heal`";
 
 /**
  * Builds a handler that runs `act` on each process that the request's `name` selects. The request is refused only if
@@ -103,10 +103,10 @@ const handlers: { readonly [Kind in HandledKind]: Handler<Kind> } = {
   slow: forEachProcess(async (process, { delayMs, loss }, supervisor) => {
     const { name } = process;
     process.emit({ kind: "link-slowed", delayMs, loss });
-    await supervisor.setLinks(withSlow(supervisor.links, { name, delayMs, loss }));
+    await supervisor.setLinks(withSlowLinks(supervisor.links, { name, delayMs, loss }));
     if (delayMs === 0 && loss === 0) return done(`traffic of ${name} is no longer slowed`);
     const lossy = loss === 0 ? "" : `, with a loss probability of ${loss},`;
-    return done(`traffic of ${name} is delayed by ${delayMs} ms${lossy} ${untilHeal}`);
+    return done(`traffic of ${name} is delayed by ${delayMs} ms${lossy} ${untilHealText}`);
   }),
   cut: async ({ supervisor }, { a, b, oneWay }) => {
     const [ones = [], others = []] = await selectProcesses(supervisor, a, b);
@@ -207,8 +207,8 @@ export async function cutLinks(
   await apply(rules);
   const lines = linked.map(({ from, to }) =>
     oneWay
-      ? `traffic from ${from} to ${to} is blocked ${untilHeal}`
-      : `${from} and ${to} are cut off from each other ${untilHeal}`,
+      ? `traffic from ${from} to ${to} is blocked ${untilHealText}`
+      : `${from} and ${to} are cut off from each other ${untilHealText}`,
   );
   return done(lines.join("\n"));
 }

@@ -34,11 +34,11 @@ import {
   type ReplicaRecord,
   replicasOf,
 } from "../data-directory/cluster-file.ts";
-import { orderName, rewriteCluster } from "../data-directory/data-directory.ts";
+import { orderReplicaName, rewriteCluster } from "../data-directory/data-directory.ts";
 import { firstProcessIdOfHost } from "../data-directory/host-record.ts";
 
 const pollMs = 100;
-const retryRecordMs = 5_000;
+const retryInterruptedChangeMs = 5_000;
 /**
  * How long the supervisor waits for a membership change before it replies to the subcommand. The change then continues
  * in the background.
@@ -81,7 +81,8 @@ export function removeUnfinishedReplicas(directory: string, file: ClusterFile): 
   const records = replicasOf(file);
   const forming = records.filter(({ standing }) => standing === "forming");
   if (forming.length === 0) return file;
-  for (const { id } of forming) rmSync(join(directory, orderName(id)), { recursive: true, force: true });
+  for (const { id } of forming)
+    rmSync(join(directory, orderReplicaName(id)), { recursive: true, force: true });
   const kept = { ...file, replicas: records.filter((record) => !forming.includes(record)) };
   rewriteCluster(directory, kept);
   return kept;
@@ -109,7 +110,8 @@ export class ReplicaChanges {
     if (pending.length === 0) return;
     void this.#exclusively(async () => {
       for (const record of pending)
-        while (!(await this.#continueChange(record))) await sleep(retryRecordMs, undefined, { ref: false });
+        while (!(await this.#continueChange(record)))
+          await sleep(retryInterruptedChangeMs, undefined, { ref: false });
     });
   }
 
@@ -127,7 +129,7 @@ export class ReplicaChanges {
       if (systemErrorCode(error) === undefined) throw error;
       const change = standing === "joining" ? "addition" : "removal";
       const message = `its ${change} cannot be recorded and is retried: ${(error as Error).message}`;
-      this.#host.supervisor.emit(orderName(id), { kind: "warning", message });
+      this.#host.supervisor.emit(orderReplicaName(id), { kind: "warning", message });
       return false;
     }
   }
@@ -151,15 +153,15 @@ export class ReplicaChanges {
     return await this.#runWithReplyTimeout(async () => {
       const id = await this.#createReplica();
       await this.#join(id);
-      return done(`${orderName(id)} was added and votes now`);
+      return done(`${orderReplicaName(id)} was added and votes now`);
     }, "The new replica is still catching up. It becomes a voting member when that is done; see `status`.");
   }
 
   async remove(name: string): Promise<ControlReply> {
     if (this.#busy) return refused("Another membership change is in progress; see `status`.");
-    const record = replicasOf(this.#file).find(({ id }) => orderName(id) === name);
+    const record = replicasOf(this.#file).find(({ id }) => orderReplicaName(id) === name);
     if (record === undefined) {
-      const names = replicasOf(this.#file).map(({ id }) => orderName(id));
+      const names = replicasOf(this.#file).map(({ id }) => orderReplicaName(id));
       return refused(`${name} is not an order replica; the order replicas are ${names.join(", ")}.`);
     }
     if (!this.#host.usesEmbeddedLog && replicasOf(this.#file).length === 1)
@@ -239,7 +241,7 @@ export class ReplicaChanges {
       return refusal;
     }
     const { supervisor } = this.#host;
-    await supervisor.remove(orderName(id));
+    await supervisor.remove(orderReplicaName(id));
     this.#rewriteClusterFile({
       ...this.#file,
       replicas: replicasOf(this.#file).filter((record) => record.id !== id),
@@ -286,7 +288,7 @@ export class ReplicaChanges {
     const left = members.filter(
       ({ id, role }) => role === "voter" && (change.kind === "add" || id !== change.id),
     );
-    const names = left.map(({ id }) => orderName(id)).join(", ");
+    const names = left.map(({ id }) => orderReplicaName(id)).join(", ");
     return `After this change no majority of the members (${names}) would respond. First start the replicas that are down.`;
   }
 

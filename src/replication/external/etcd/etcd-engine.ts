@@ -130,8 +130,8 @@ export class EtcdEngine implements Engine {
       // has compacted.
       if (isEtcdError(cause, "compacted")) return;
       if (!isEtcdError(cause, "not-permitted")) throw cause;
-      const message = `etcd refuses to compact: ${cause.words}; ${compactionAdvice}`;
-      const error = new EtcdError(cause.kind, message, cause.words, cause);
+      const message = `etcd refuses to compact: ${cause.etcdMessage}; ${compactionAdvice}`;
+      const error = new EtcdError(cause.kind, message, cause.etcdMessage, cause);
       this.#refusedCompaction = { error, at: performance.now() };
       throw error;
     }

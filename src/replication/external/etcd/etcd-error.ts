@@ -44,12 +44,12 @@ export class EtcdError extends Error {
   override readonly name = "EtcdError";
   readonly kind: EtcdErrorKind;
   /** etcd's error message; `undefined` if etcd did not answer. */
-  readonly words: string | undefined;
+  readonly etcdMessage: string | undefined;
 
   constructor(kind: EtcdErrorKind, message: string, words?: string, cause?: unknown) {
     super(message, { cause });
     this.kind = kind;
-    this.words = words;
+    this.etcdMessage = words;
   }
 }
 

@@ -22,7 +22,7 @@ import {
   uncheckedVerdict,
 } from "./compare-folder.ts";
 import { listArchiveEnd } from "./compare-log.ts";
-import { type ComparedLocation, legacyOverrideTimeMs, readFolderNote } from "./comparison-notes.ts";
+import { type ComparedLocation, legacyMarketRecreationTimeMs, readFolderNote } from "./comparison-notes.ts";
 import { lastIgnoredIndex } from "./ignored.ts";
 
 export interface ComparisonContext {
@@ -180,7 +180,7 @@ async function legacyAcceptedLossIndex(
   { id, objects }: MarketFolder,
 ): Promise<number> {
   const restoration = data?.origin.restorations.findLast(({ accepted }) => accepted === undefined);
-  const chosenMs = restoration ? restoredAtMs(restoration) : await legacyOverrideTimeMs(notes, id);
+  const chosenMs = restoration ? restoredAtMs(restoration) : await legacyMarketRecreationTimeMs(notes, id);
   if (chosenMs === 0) return 0;
   const { copies, segments } = await listArchiveInventory(objects);
   const isEarlier = ({ atMs }: { readonly atMs: number }): boolean => atMs <= chosenMs;

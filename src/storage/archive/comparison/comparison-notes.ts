@@ -53,7 +53,7 @@ export const writeFolderNote = (
  * Version 0.4 could create a new local market although the archive already held another market. If it did so for the
  * archived market `id`, returns when that happened, in Unix milliseconds. Otherwise returns 0.
  */
-export async function legacyOverrideTimeMs(notes: MarketObjects, id: string): Promise<number> {
+export async function legacyMarketRecreationTimeMs(notes: MarketObjects, id: string): Promise<number> {
   const note = await readNote<{ atMs: number; checked: readonly string[] }>(notes, "creation.json");
   return note?.checked.includes(id) ? note.atMs : 0;
 }

@@ -4,7 +4,7 @@
  */
 import { firstIndexWhere } from "../../../lib/binary-search.ts";
 import type { ReadOnlyView } from "../../sqlite/read-only-view.ts";
-import { readBatch } from "../../store/entry-input.ts";
+import { decodeLogEntry } from "../../store/entry-input.ts";
 import type { ReadStoredLog } from "./compare-log.ts";
 
 export interface StoredReplica {
@@ -51,7 +51,7 @@ async function readReplicaHistory({ readLog, database }: StoredReplica) {
   const base = await readLog(storedIndex + 1, ({ index, payload }) => {
     if (index !== ++lastIndex) return false;
     if (payload.length === 0) return true;
-    const { at, commands } = readBatch(payload, index);
+    const { at, commands } = decodeLogEntry(payload, index);
     batches.push({ at, lastPosition: (batches.at(-1)?.lastPosition ?? storedPosition) + commands.length });
     return true;
   });

@@ -37,7 +37,7 @@ export function describeMissingSales({ orders, holds, others, untilMs, problem }
 }
 
 /** Whether the comparison found definite missing sales, as opposed to only suspecting that some are missing. */
-export function hasCountedSales(verdict: FolderVerdict): boolean {
+export function hasDefiniteMissingSales(verdict: FolderVerdict): boolean {
   if (verdict.kind === "missing") return hasSales(verdict.sales);
   return verdict.kind === "unrelated" && (verdict.summary.orders > 0 || verdict.summary.hasHolds === true);
 }
@@ -69,7 +69,7 @@ export function warningForFinding({
   const sales =
     verdict.kind === "missing" ? describeMissingSales(verdict.sales) : describeOrderCount(verdict.summary);
   return {
-    title: `${hasCountedSales(verdict) ? "has" : "may have"} sales that this market lacks, so units may be sold twice`,
+    title: `${hasDefiniteMissingSales(verdict) ? "has" : "may have"} sales that this market lacks, so units may be sold twice`,
     meaning: `${location} has ${sales}.${of === "own" ? "" : " `up` refuses this data directory until you acknowledge that the market continues without those sales."}`,
     advice: `To continue from those sales instead, export this market's orders, stop it, and run \`bazaar restore ${quoteForShell(location)} --data DIR\`.`,
     ...(of === "other" && end !== undefined && { accepts: { id, index: end } }),

@@ -8,7 +8,7 @@ import { type FullCopy, hasAllParts } from "../objects/full-copy.ts";
 import type { MarketObjects } from "../objects/objects.ts";
 import { listSegments, type Segment } from "../objects/segment.ts";
 import type { MaintenanceFindings } from "./findings.ts";
-import { type ArchiveInventory, surveyInventory } from "./inventory.ts";
+import { type ArchiveInventory, summarizeRestorability } from "./inventory.ts";
 import { verifyCopies } from "./verification.ts";
 
 /**
@@ -43,7 +43,7 @@ export async function examineArchive(
   const copies = all.filter(({ folder }) => !(folder in damaged));
   const inventory = { copies, unfinished, segments: await listIntactSegments(objects, findings, copies) };
   const [newestDamage, damagedIndex = 0] = Object.entries(damaged).sort((a, b) => b[1] - a[1])[0] ?? [];
-  const byKeys = surveyInventory(inventory, Math.max(through, damagedIndex));
+  const byKeys = summarizeRestorability(inventory, Math.max(through, damagedIndex));
   findings.survey = {
     ...byKeys,
     // A damaged log segment after the newest full copy makes the archive unrestorable. That holds even if another

@@ -44,7 +44,7 @@ export interface MaintenanceFindings {
  * Returns findings that make the next maintenance run verify the archive from the start. Only `surveyors`, `damaged`
  * and `unreadableSinceMs` are kept from the given findings.
  */
-export const freshFindings = ({
+export const resetFindings = ({
   surveyors = [],
   damaged = {},
   unreadableSinceMs,
@@ -59,7 +59,7 @@ export const freshFindings = ({
 export async function readFindings(objects: MarketObjects): Promise<MaintenanceFindings> {
   const read = async (): Promise<MaintenanceFindings> =>
     JSON.parse(gunzipSync(await objects.get(findingsKey)).toString());
-  return (await readWithRetries(objects, read)) ?? freshFindings();
+  return (await readWithRetries(objects, read)) ?? resetFindings();
 }
 
 export const writeFindings = (objects: MarketObjects, findings: MaintenanceFindings): Promise<void> =>

@@ -69,7 +69,7 @@ export function describeSpans(spans: readonly RestorableSpan[], logEnd: number):
  * `through`. The caller must supply that index, because the archive's listing does not show whether the newest entries
  * were skipped.
  */
-export function surveyInventory(inventory: ArchiveInventory, through: number): ArchiveSurvey {
+export function summarizeRestorability(inventory: ArchiveInventory, through: number): ArchiveSurvey {
   const spans = restorableSpans(inventory);
   const newest = inventory.copies.findLast(hasAllParts);
   // Gaps count only up to the log index `end`. Beyond it, the newest full copy may be briefly ahead of the archived

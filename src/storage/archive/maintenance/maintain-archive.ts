@@ -17,7 +17,7 @@ import { keyBeforeSegment, segmentsFolder } from "../objects/segment.ts";
 import { endCopyRequest, isCopyRequested } from "../shipping/copy-request.ts";
 import type { MaintenanceRun } from "../shipping/maintenance-schedule.ts";
 import { type ArchiveExamination, examineArchive } from "./examination.ts";
-import { freshFindings, type MaintenanceFindings, readFindings, writeFindings } from "./findings.ts";
+import { type MaintenanceFindings, readFindings, resetFindings, writeFindings } from "./findings.ts";
 import { checkFolderMarker } from "./folder-marker.ts";
 import { readWithRetries } from "./read-with-retries.ts";
 import { verifySegments } from "./verification.ts";
@@ -26,7 +26,7 @@ import { verifySegments } from "./verification.ts";
  * The maximum length of `surveyors`, the stored list of replicas that have examined the archive. No market has this
  * many replicas.
  */
-const rememberedSurveyorsMax = 32;
+const rememberedExaminingReplicasMax = 32;
 /** An unfinished copy is deleted when nothing was written to it for this long. */
 const abandonedCopyAgeMs = 60 * 60_000;
 
@@ -57,14 +57,14 @@ export async function maintainArchive(maintenance: MaintenanceOptions): Promise<
   const { objects, folder, notes, keepDays, through, surveyor, now, report } = maintenance;
   const stored = await readFindings(objects);
   const isTrusted = stored.surveyors.includes(surveyor) && !(await isCopyRequested(notes));
-  const findings = isTrusted ? { ...stored } : freshFindings(stored);
-  const shared = reusableSurvey(findings, maintenance);
+  const findings = isTrusted ? { ...stored } : resetFindings(stored);
+  const shared = reusableExaminationResult(findings, maintenance);
   if (shared !== undefined) {
     await checkFolderMarker(objects, notes, folder);
     return report(shared);
   }
   findings.surveyors = [...stored.surveyors.filter((each) => each !== surveyor), surveyor].slice(
-    -rememberedSurveyorsMax,
+    -rememberedExaminingReplicasMax,
   );
   let examined = await verifyAndExamine(maintenance, findings, stored);
   // Report an unrestorable archive at once, because the writes below may fail.
@@ -106,7 +106,7 @@ async function verifyAndExamine(
  * examine the archive itself. To avoid duplicate work, only the replica that examined the archive last keeps examining
  * it. The others reuse its result, unless the result is outdated or shows a problem.
  */
-function reusableSurvey(
+function reusableExaminationResult(
   { surveyors, survey }: MaintenanceFindings,
   { surveyor, keepDays, now }: MaintenanceOptions,
 ): ArchiveSurvey | undefined {

@@ -13,7 +13,7 @@ import { findArchiveDamage } from "../restore/check-archive.ts";
 import { isCopyRequested, requestCopy } from "../shipping/copy-request.ts";
 import { readStandingWarnings } from "../shipping/local-notes.ts";
 import { countRestoredOrders, isArchiveHealthy, SimulatedMarket } from "../simulated-market.test-support.ts";
-import { freshFindings } from "./findings.ts";
+import { resetFindings } from "./findings.ts";
 import { checkFolderMarker } from "./folder-marker.ts";
 import { describeSpans, listArchiveInventory, restorableSpans } from "./inventory.ts";
 import { verifySegments } from "./verification.ts";
@@ -81,7 +81,7 @@ test("verification reads the newest segments first, stays within its read budget
     read.push(key);
     throw missing;
   });
-  const findings = freshFindings();
+  const findings = resetFindings();
   for (const [minutes, count] of [
     [0, 1_500],
     [1, 1_500],

@@ -14,7 +14,10 @@ export function maxPerKey(all: readonly Readonly<Record<string, number>>[]): Rec
  * `position`, and any changes of other markets that were carried over or undone when this market was restored from a
  * backup.
  */
-export function handledBranches(restorations: readonly Restoration[], position: number): HistoryBranches {
+export function accountedForPositionRanges(
+  restorations: readonly Restoration[],
+  position: number,
+): HistoryBranches {
   const starts = [0, ...restorations.map(({ resumedAfter }) => resumedAfter)];
   return maxPerKey([
     ...starts.map((start, i) => ({ [start]: restorations[i]?.backupPosition ?? position })),

@@ -16,7 +16,7 @@ export async function findArchiveDamage({
 }: ArchivedMarket): Promise<ReadonlyMap<string, string>> {
   const found = new Map<string, string>();
   for (const copy of inventory.copies) {
-    const damage = await findCopyDamage(objects, copy).catch(ignorePruning);
+    const damage = await findCopyDamage(objects, copy).catch(ignoreObjectPrunedError);
     if (damage !== undefined) found.set(copy.folder, `${copy.folder}: ${damage}`);
   }
   for (let next = 0; ; ) {
@@ -27,7 +27,7 @@ export async function findArchiveDamage({
       }
       return found;
     } catch (error) {
-      ignorePruning(error);
+      ignoreObjectPrunedError(error);
       const [oldest] = (await listCopies(objects)).copies;
       next =
         Math.max(
@@ -38,6 +38,6 @@ export async function findArchiveDamage({
   }
 }
 
-function ignorePruning(error: unknown): undefined {
+function ignoreObjectPrunedError(error: unknown): undefined {
   if (!(error instanceof ObjectPruned)) throw error;
 }

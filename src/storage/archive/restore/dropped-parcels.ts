@@ -108,7 +108,7 @@ export async function findDroppedParcels(
         .filter(({ id }) => id <= lastSharedItem)
         .map((part) => ({
           ...part,
-          locations: [...part.locations, ...drainedLocations(moment, source, part.id)],
+          locations: [...part.locations, ...locationsWithReducedStock(moment, source, part.id)],
         }));
       found.push({
         origin: originalPosition(row),
@@ -133,7 +133,11 @@ export async function findDroppedParcels(
  * Returns the locations where the item's stock was reduced other than by orders. Compares the restore point (`moment`)
  * with the later state (`source`).
  */
-function drainedLocations(moment: ReplayedMarket, source: ReplayedMarket, id: ItemId): readonly string[] {
+function locationsWithReducedStock(
+  moment: ReplayedMarket,
+  source: ReplayedMarket,
+  id: ItemId,
+): readonly string[] {
   const item = moment.market.items[id - 1];
   return (item === undefined ? [] : stockByLocation(item))
     .filter(({ location, supplied }) => stockAt(itemWithId(source.market, id), location).supplied < supplied)
@@ -164,7 +168,7 @@ function unreturnedUnits(
  * shipped or cancelled. Returns the units that left the warehouse with such a shipment, but are not recorded on the
  * order.
  */
-export async function findExcessParcel(
+export async function findUnrecordedParcel(
   restored: ReplayedMarket,
   later: LaterChange,
 ): Promise<DroppedParcel | undefined> {

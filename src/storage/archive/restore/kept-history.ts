@@ -6,7 +6,7 @@ import { isoTime } from "../../../lib/iso-time.ts";
 import { position } from "../../../lib/units.ts";
 import type { AnyCommand } from "../../../market/core/command.ts";
 import type { HistoryBranches, Restoration } from "../../../protocol/restoration.ts";
-import { handledBranches } from "./branches.ts";
+import { accountedForPositionRanges } from "./branches.ts";
 import { type DroppedShipping, findDroppedParcels } from "./dropped-parcels.ts";
 import {
   findLaterChanges,
@@ -73,7 +73,7 @@ async function readKeptHistory(
     used: await findUsedNumbers(history, end),
     changes: await findLaterChanges(moment, end, shared),
     ...(await findDroppedParcels(moment, end, shared)),
-    branches: handledBranches(history.restorations, end.market.position),
+    branches: accountedForPositionRanges(history.restorations, end.market.position),
     ...(end.problem !== undefined && {
       beyondDamage: await findRequestsBeyondDamage(moment, history, end),
     }),

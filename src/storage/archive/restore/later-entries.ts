@@ -3,7 +3,7 @@
  * damaged segments.
  */
 import type { Batch } from "../../../market/core/apply.ts";
-import { readBatch } from "../../store/entry-input.ts";
+import { decodeLogEntry } from "../../store/entry-input.ts";
 import { lastArchivedIndex } from "../maintenance/inventory.ts";
 import { readSegments } from "../maintenance/read-segments.ts";
 import type { ArchivedMarket } from "./replay.ts";
@@ -23,7 +23,7 @@ export async function* readEntriesAfter(
     for (const { index, payload } of read.contents.entries.filter((entry) => entry.index > through)) {
       if (index > through + 1) yield { missing: index - through - 1 };
       through = index;
-      if (payload.length > 0) yield { index, ...readBatch(payload, index) };
+      if (payload.length > 0) yield { index, ...decodeLogEntry(payload, index) };
     }
   }
   if (through < lastArchivedIndex(inventory)) yield { missing: lastArchivedIndex(inventory) - through };

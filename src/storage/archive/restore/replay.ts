@@ -11,7 +11,7 @@ import { EntryError } from "../../../protocol/crash.ts";
 import type { EntryId } from "../../../replication/log/port.ts";
 import { BackupDamaged } from "../../backup/chunks.ts";
 import { type CheckedBackup, checkBackup, fillStore } from "../../backup/restore.ts";
-import { loadRowsForEntries, readBatch } from "../../store/entry-input.ts";
+import { decodeLogEntry, loadRowsForEntries } from "../../store/entry-input.ts";
 import type { Store } from "../../store/port.ts";
 import { type ArchiveInventory, lastArchivedIndex } from "../maintenance/inventory.ts";
 import { readSegments } from "../maintenance/read-segments.ts";
@@ -114,7 +114,7 @@ async function applySegment(
     .filter(({ index }) => index > replayed.last.index)
     .map(({ payload, ...id }) => ({
       id,
-      batch: payload.length === 0 ? undefined : readBatch(payload, id.index),
+      batch: payload.length === 0 ? undefined : decodeLogEntry(payload, id.index),
     }));
   const known = await loadRowsForEntries(replayed, decoded);
   let beyond: Market | undefined;

@@ -11,7 +11,7 @@ import type { FilledStoreState } from "../../backup/restored-replicas.ts";
 import { newRestoration, restoredAtMs, restoredState } from "../../backup/restored-state.ts";
 import type { Store } from "../../store/port.ts";
 import { lastArchivedIndex } from "../maintenance/inventory.ts";
-import { branchesContain, handledBranches, maxPerKey } from "./branches.ts";
+import { accountedForPositionRanges, branchesContain, maxPerKey } from "./branches.ts";
 import { type CarryOverSummary, carryOverChanges, summarizeCarryOver } from "./carry.ts";
 import {
   type HistoryReadOptions,
@@ -119,7 +119,7 @@ export async function fillFromArchive(
     ),
     ...histories.flatMap((history) => history.commands),
   ];
-  const known = handledBranches(copy.backup.origin.restorations, moment.market.position);
+  const known = accountedForPositionRanges(copy.backup.origin.restorations, moment.market.position);
   const restoration = newRestoration(counters(moment.market));
   const state = restoredState(marketState(moment.market), restoration);
   await store.flush();

@@ -21,9 +21,9 @@ import { readEntriesAfter } from "./later-entries.ts";
 import { readChangePages, readChangesAfter } from "./newest-state.ts";
 import { type ArchivedMarket, appendEntry, type ReplayedMarket } from "./replay.ts";
 
-const featureRewinds = schema.features.flatMap(({ rewind }) => rewind ?? []);
-const finalChangeHandlers = new Map(
-  featureRewinds.flatMap(({ final = [] }) => final.map((each) => [each.change.name, each])),
+const featureRestoreHooks = schema.features.flatMap(({ rewind }) => rewind ?? []);
+const irreversibleChangeHandlers = new Map(
+  featureRestoreHooks.flatMap(({ final = [] }) => final.map((each) => [each.change.name, each])),
 );
 
 /** Receives the changes and commands that a restore drops, oldest first. */
@@ -38,7 +38,7 @@ export interface DroppedHistorySink {
 }
 
 const commandsToRepeat = (market: Market, command: AnyCommand): readonly AnyCommand[] =>
-  featureRewinds.flatMap(({ repeat }) => repeat?.(market, command) ?? []);
+  featureRestoreHooks.flatMap(({ repeat }) => repeat?.(market, command) ?? []);
 
 /**
  * Collects the commands from after the restore point that the restored market must repeat, because they protect it or
@@ -53,7 +53,7 @@ export async function collectProtectingCommands(
 ): Promise<{ readonly commands: readonly AnyCommand[]; readonly isComplete: boolean }> {
   const { market } = moment;
   const [replayedThrough, through] = [newest.last.index, newest.market.position];
-  const commands = featureRewinds.flatMap(({ carryOver }) => carryOver?.(market, newest.market) ?? []);
+  const commands = featureRestoreHooks.flatMap(({ carryOver }) => carryOver?.(market, newest.market) ?? []);
   let isComplete = true;
   for await (const entry of readEntriesAfter(archive, moment.last.index)) {
     if ("missing" in entry) {
@@ -73,7 +73,7 @@ export async function collectProtectingCommands(
   // erasures collected above, which must not affect the rows that these commands create.
   for await (const rows of readChangePages(newest.store, { after: market.position, through })) {
     dropped?.changes(rows);
-    commands.push(...(await commandsForFinalChanges(moment, decodeChanges(rows))));
+    commands.push(...(await commandsForIrreversibleChanges(moment, decodeChanges(rows))));
   }
   return { commands, isComplete };
 }
@@ -97,7 +97,7 @@ export async function collectIrreversibleCommands(
 ): Promise<readonly AnyCommand[]> {
   const commands: AnyCommand[] = [];
   for await (const { changes } of readChangesAfter(relative, after))
-    commands.push(...(await commandsForFinalChanges(moment, changes.map(anonymizeChange))));
+    commands.push(...(await commandsForIrreversibleChanges(moment, changes.map(anonymizeChange))));
   return commands;
 }
 
@@ -108,13 +108,13 @@ function anonymizeChange(change: AnyChange): AnyChange {
     : { ...change, [schema.personalField(change) as string]: withoutCustomer(row) };
 }
 
-async function commandsForFinalChanges(
+async function commandsForIrreversibleChanges(
   moment: ReplayedMarket,
   changes: readonly AnyChange[],
 ): Promise<readonly AnyCommand[]> {
   const commands: AnyCommand[] = [];
   for (const change of changes) {
-    const final = finalChangeHandlers.get(change.kind);
+    const final = irreversibleChangeHandlers.get(change.kind);
     if (final === undefined) continue;
     const key = final.change.key?.(change);
     const own: AnyChange[] = [];

@@ -31,7 +31,7 @@ import { applyCarriedChange, type CarryOutcomes } from "./carry.ts";
 import {
   type DroppedParcel,
   type DroppedShipping,
-  findExcessParcel,
+  findUnrecordedParcel,
   type ShippedUnits,
 } from "./dropped-parcels.ts";
 import type { LaterChange, UncarriedChange } from "./later-changes.ts";
@@ -73,7 +73,7 @@ export async function writeOffParcels(
   const { market } = restored;
   const parcels = [...dropped.parcels];
   for (const [later, outcome] of outcomes) {
-    const excess = outcome === "conflict" && (await findExcessParcel(restored, later));
+    const excess = outcome === "conflict" && (await findUnrecordedParcel(restored, later));
     if (excess) parcels.push(excess);
   }
   if (parcels.length === 0) return { units: 0, endedHolds: 0, uncarried: [] };

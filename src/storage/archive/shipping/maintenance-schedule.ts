@@ -43,7 +43,7 @@ export class MaintenanceSchedule {
   #retryPauseMs: number = maintenanceTimings.retryMs[0];
   #failure: string | undefined;
   #isCopyRequested = false;
-  #recomparePauseMs: number = maintenanceTimings.retryMs[0];
+  #comparisonRetryPauseMs: number = maintenanceTimings.retryMs[0];
   /**
    * Whether the check for lost sales could not yet compare some folder of the archive with this host's data.
    * Maintenance is then retried with exponential backoff.
@@ -90,10 +90,10 @@ export class MaintenanceSchedule {
   }
 
   #nextPauseMs(): number {
-    this.#recomparePauseMs = this.hasUncomparedFolder
-      ? Math.min(2 * this.#recomparePauseMs, this.#intervalMs)
+    this.#comparisonRetryPauseMs = this.hasUncomparedFolder
+      ? Math.min(2 * this.#comparisonRetryPauseMs, this.#intervalMs)
       : maintenanceTimings.retryMs[0];
-    return this.hasUncomparedFolder ? this.#recomparePauseMs : this.#intervalMs;
+    return this.hasUncomparedFolder ? this.#comparisonRetryPauseMs : this.#intervalMs;
   }
 
   /** Requests another run soon, because the archive has a new gap that a run in progress may have missed. */

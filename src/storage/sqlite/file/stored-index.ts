@@ -1,6 +1,6 @@
 /** Lets another process read the last log index that a replica's database includes. */
 import { statSync } from "node:fs";
-import { readCopyMark, readState } from "../tables/tables.ts";
+import { readState, readUnfinishedCopyHash } from "../tables/tables.ts";
 import { storeFile } from "./damage.ts";
 import { openFromOtherProcess } from "./database.ts";
 import { toReadFailure } from "./file-failure.ts";
@@ -15,7 +15,7 @@ export function readStoredIndex(dir: string): number {
   try {
     const database = openFromOtherProcess(file);
     try {
-      return readCopyMark(database) === undefined ? (readState(database)?.log_index ?? 0) : 0;
+      return readUnfinishedCopyHash(database) === undefined ? (readState(database)?.log_index ?? 0) : 0;
     } finally {
       database.close();
     }

@@ -13,7 +13,7 @@ export type DescendingList = (before: number) => Iterable<number>;
  * How many numbers a cursor skips one by one before it seeks instead, by reopening its list at the number that it is
  * looking for.
  */
-const skippedMax = 50;
+const linearSkipsMax = 50;
 
 class ListCursor {
   readonly #list: DescendingList;
@@ -31,7 +31,7 @@ class ListCursor {
    */
   advanceTo(most: number): number | undefined {
     for (let passed = 0; this.#current > most; passed++) {
-      if (passed === skippedMax) this.#numbers = this.#list(most + 1)[Symbol.iterator]();
+      if (passed === linearSkipsMax) this.#numbers = this.#list(most + 1)[Symbol.iterator]();
       const { done, value } = this.#numbers.next();
       if (done === true) return undefined;
       this.#current = value;

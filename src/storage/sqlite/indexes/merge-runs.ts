@@ -22,7 +22,7 @@ import {
   entriesPerBlock,
   entryBytes,
   entryHashAt,
-  entryPlaceAt,
+  entryOrderOffsetAt,
   type IndexRun,
   liveRunsReader,
 } from "./order-runs.ts";
@@ -82,7 +82,7 @@ class RunCursor {
     do {
       if (this.#nextEntryIndex * entryBytes === this.#block.byteLength && !this.#readNextBlock()) return;
       this.hash = entryHashAt(this.#block, this.#nextEntryIndex);
-      this.place = entryPlaceAt(this.#block, this.#nextEntryIndex) + this.#placeOffset;
+      this.place = entryOrderOffsetAt(this.#block, this.#nextEntryIndex) + this.#placeOffset;
       this.#nextEntryIndex++;
       // Skip entries of orders that a copy removed.
     } while (this.place - this.#placeOffset >= this.run.next - this.run.first);
@@ -91,7 +91,7 @@ class RunCursor {
   #readNextBlock(): boolean {
     const begun = this.#block.byteLength > 0;
     const block = this.#nextBlock(
-      begun ? [entryHashAt(this.#block, 0), entryPlaceAt(this.#block, 0)] : [-1, -1],
+      begun ? [entryHashAt(this.#block, 0), entryOrderOffsetAt(this.#block, 0)] : [-1, -1],
     );
     if (block === undefined) {
       this.hash = Number.POSITIVE_INFINITY;

@@ -12,7 +12,7 @@ import { itemOrdersReader } from "./item-orders.ts";
 import {
   blockView,
   entryHashAt,
-  entryPlaceAt,
+  entryOrderOffsetAt,
   hashOfItem,
   hashOfText,
   type IndexRun,
@@ -35,7 +35,7 @@ export const numbersPerChunk = 100;
 type ReadChunk<Value> = (value: Value, after: number, before: number) => OrderNumber[];
 
 export function orderFinder(database: Database.Database): OrderFinder {
-  const inRuns = runsReader(database);
+  const inRuns = indexRunsReader(database);
   const finder = <Value>(hashOf: (value: Value) => number, earlier: FindOrders<Value>): FindOrders<Value> =>
     function* (value, after, before) {
       let next = before;
@@ -48,7 +48,7 @@ export function orderFinder(database: Database.Database): OrderFinder {
       yield* earlier(value, after, next);
     };
   const spelledAs = finder((text) => hashOfText("customer", text), legacyOrderFinder(database, "customer"));
-  const spelledOtherwise = variantSpellingFinder(database);
+  const spelledOtherwise = unnormalisedCustomerFinder(database);
   return {
     ofItem: finder(hashOfItem, itemOrdersReader(database)),
     ofCustomer: (customer, after, before) => {
@@ -93,7 +93,7 @@ function legacyOrderFinder(
  * (customer-spellings.ts). The join with `orders` skips index rows whose orders no longer exist, which an abandoned
  * copy of another replica's state can leave behind.
  */
-function variantSpellingFinder(database: Database.Database): FindOrders<string> {
+function unnormalisedCustomerFinder(database: Database.Database): FindOrders<string> {
   const select = database
     .prepare(
       "SELECT number FROM customer_spellings CROSS JOIN orders USING (number) " +
@@ -122,9 +122,9 @@ export function* mergeDescending(a: Iterable<OrderNumber>, b: Iterable<OrderNumb
  * sorted runs, as in an LSM tree (order-runs.ts). Each chunk is read in its own transaction, because runs may be merged
  * between chunks.
  */
-function runsReader(database: Database.Database): ReadChunk<number> {
+function indexRunsReader(database: Database.Database): ReadChunk<number> {
   const live = liveRunsReader(database);
-  const walk = runWalker(database);
+  const walk = indexRunScanner(database);
   return database.transaction((hash: number, after: number, before: number) => {
     const found: OrderNumber[] = [];
     for (const run of live().toReversed()) {
@@ -136,9 +136,15 @@ function runsReader(database: Database.Database): ReadChunk<number> {
   });
 }
 
-type WalkRun = (run: IndexRun, hash: number, after: number, before: number, found: OrderNumber[]) => void;
+type ScanIndexRun = (
+  run: IndexRun,
+  hash: number,
+  after: number,
+  before: number,
+  found: OrderNumber[],
+) => void;
 
-function runWalker(database: Database.Database): WalkRun {
+function indexRunScanner(database: Database.Database): ScanIndexRun {
   const blockUpTo = database
     .prepare(
       "SELECT entries FROM order_blocks WHERE run = +? AND (hash, place) <= (+?, +?) ORDER BY hash DESC, place DESC LIMIT 1",
@@ -150,11 +156,11 @@ function runWalker(database: Database.Database): WalkRun {
       if (bytes === undefined) return;
       const block = blockView(bytes);
       for (let at = lastEntryUpTo(block, hash, upTo); at >= 0; at--) {
-        const number = run.first + entryPlaceAt(block, at);
+        const number = run.first + entryOrderOffsetAt(block, at);
         if (entryHashAt(block, at) !== hash || number <= after || found.length === numbersPerChunk) return;
         found.push(number as OrderNumber);
       }
-      upTo = entryPlaceAt(block, 0) - 1;
+      upTo = entryOrderOffsetAt(block, 0) - 1;
     }
   };
 }

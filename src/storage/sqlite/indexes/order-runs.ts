@@ -57,7 +57,7 @@ export const blockView = (block: Uint8Array): DataView =>
 
 export const entryHashAt = (block: DataView, index: number): number =>
   block.getUint32(index * entryBytes, true);
-export const entryPlaceAt = (block: DataView, index: number): number =>
+export const entryOrderOffsetAt = (block: DataView, index: number): number =>
   block.getUint32(index * entryBytes + 4, true);
 
 /**
@@ -66,7 +66,7 @@ export const entryPlaceAt = (block: DataView, index: number): number =>
  */
 export function lastEntryUpTo(block: DataView, hash: number, place: number): number {
   const isGreater = (index: number): boolean =>
-    (entryHashAt(block, index) - hash || entryPlaceAt(block, index) - place) > 0;
+    (entryHashAt(block, index) - hash || entryOrderOffsetAt(block, index) - place) > 0;
   return firstIndexWhere(0, block.byteLength / entryBytes, isGreater) - 1;
 }
 
@@ -90,7 +90,8 @@ export function blockWriter(database: Database.Database): BlockWriter {
   let of = 0;
   let length = 0;
   const end = (): void => {
-    if (length > 0) insert.run(of, entryHashAt(view, 0), entryPlaceAt(view, 0), block.subarray(0, length));
+    if (length > 0)
+      insert.run(of, entryHashAt(view, 0), entryOrderOffsetAt(view, 0), block.subarray(0, length));
     length = 0;
   };
   return {

@@ -11,7 +11,7 @@ import {
   RevenueReportBuilder,
 } from "../../../market/revenue/revenue-report.ts";
 import { storedRevenueReader } from "./revenue-tables.ts";
-import { emptySumsFrom, revenueWorkLimits, unsummedReader } from "./unsummed-revenue.ts";
+import { createRevenueSummer, emptySumsFrom, revenueWorkLimits } from "./unsummed-revenue.ts";
 
 /**
  * Returns a function that reads a revenue report. That function returns `undefined` while too many orders and refunds
@@ -21,7 +21,7 @@ export function revenueQuery(
   database: Database.Database,
 ): (bounds: PeriodBounds) => RevenueReport | undefined {
   const stored = storedRevenueReader(database);
-  const read = unsummedReader(database);
+  const read = createRevenueSummer(database);
   const positionNow = database.prepare("SELECT position FROM state").pluck();
   const nameOf = database.prepare("SELECT name FROM items WHERE id = +?").pluck();
   return database.transaction((bounds: PeriodBounds) => {

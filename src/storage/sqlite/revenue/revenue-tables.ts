@@ -26,7 +26,7 @@ import { addTaxTotals, type TaxEntry, zeroTaxTotals } from "../../../market/reve
  * How far the revenue sums reach: the number of the first order that is not summed, and the positions of the last
  * summed return, cancellation and refund.
  */
-export interface RevenueMark {
+export interface RevenueWatermark {
   readonly nextOrder: number;
   readonly returns: number;
   readonly cancellations: number;
@@ -41,7 +41,7 @@ export interface RevenueMark {
 const spansPerLevel = 16;
 const topSpanLevel = 3;
 
-const piecesPerSpanMax = 16;
+const rowsPerSpanMax = 16;
 
 /** A sum as stored in SQLite: a number, or text if it exceeds JavaScript's safe integers. */
 type SumColumn = number | string;
@@ -74,10 +74,10 @@ const taxFromColumns = ([quarter, label, included, collected, refunded]: TaxColu
  */
 export interface StoredRevenue {
   /**
-   * Returns the last order, return, cancellation and refund that the stored sums include, as a `RevenueMark`. Returns
+   * Returns the last order, return, cancellation and refund that the stored sums include, as a `RevenueWatermark`. Returns
    * `undefined` if there are no valid sums.
    */
-  mark(): RevenueMark | undefined;
+  mark(): RevenueWatermark | undefined;
   cash(first: number, end: number): Iterable<readonly [quarter: number, cash: CashTotals]>;
   totals(first: number, end: number): Iterable<readonly [quarter: number, totals: RevenueTotals]>;
   taxes(first: number, end: number): Iterable<TaxEntry>;
@@ -113,7 +113,7 @@ export function storedRevenueReader(database: Database.Database): StoredRevenue 
   }
 
   return {
-    mark: () => mark.get() as RevenueMark | undefined,
+    mark: () => mark.get() as RevenueWatermark | undefined,
     *cash(first, end) {
       for (const [quarter, sums] of cash.iterate(first, end) as Iterable<[number, Uint8Array]>)
         yield [quarter, cashTotals.read(new ByteReader(sums))];
@@ -133,7 +133,9 @@ export function storedRevenueReader(database: Database.Database): StoredRevenue 
  * Returns a function that adds `sums` to the stored revenue totals, and stores `mark`, which says how far orders and
  * refunds have now been summed. Call that function inside a transaction.
  */
-export function revenueAdder(database: Database.Database): (sums: RevenueSums, mark: RevenueMark) => void {
+export function revenueAdder(
+  database: Database.Database,
+): (sums: RevenueSums, mark: RevenueWatermark) => void {
   const setMark = database.prepare(
     "REPLACE INTO sales_mark VALUES (1, $nextOrder, $returns, $cancellations)",
   );
@@ -184,7 +186,7 @@ export function revenueAdder(database: Database.Database): (sums: RevenueSums, m
 
   function addToSpan(level: number, span: number, piece: Uint8Array): void {
     const pieces = [piece];
-    if ((countPieces.get(level, span) as number) >= piecesPerSpanMax) {
+    if ((countPieces.get(level, span) as number) >= rowsPerSpanMax) {
       pieces.push(...(getPieces.all(level, span) as Uint8Array[]));
       removePieces.run(level, span);
     }

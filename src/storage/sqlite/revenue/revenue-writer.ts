@@ -9,7 +9,7 @@ import Database from "better-sqlite3";
 import type { OrderRow } from "../../../market/tables/rows.ts";
 import { toReadFailure } from "../file/file-failure.ts";
 import { revenueAdder, storedRevenueReader } from "./revenue-tables.ts";
-import { addNextOrder, emptySumsFrom, revenueWorkLimits, unsummedReader } from "./unsummed-revenue.ts";
+import { addNextOrder, createRevenueSummer, emptySumsFrom, revenueWorkLimits } from "./unsummed-revenue.ts";
 
 /** Maintains the stored revenue sums. After a failed transaction, discard this writer and create a new one. */
 export interface RevenueWriter {
@@ -25,7 +25,7 @@ export function revenueWriter(
   database: Database.Database,
   work: Readonly<Record<"stored" | "step", number>> = revenueWorkLimits,
 ): RevenueWriter {
-  const read = unsummedReader(database);
+  const read = createRevenueSummer(database);
   const store = revenueAdder(database);
   let unsummed = emptySumsFrom(storedRevenueReader(database).mark());
   let isBehind = false;

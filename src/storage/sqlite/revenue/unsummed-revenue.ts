@@ -23,7 +23,7 @@ import {
   orderStateFromColumns,
 } from "../tables/columns.ts";
 import { orderChangesLoader, type StateBounds } from "../tables/tables.ts";
-import type { RevenueMark } from "./revenue-tables.ts";
+import type { RevenueWatermark } from "./revenue-tables.ts";
 
 /**
  * Limits on the work of summing revenue. One unit of work is roughly one order line or one component of a bundle (see
@@ -49,12 +49,12 @@ export const revenueWorkLimits = {
  */
 export interface UnsummedRevenue {
   readonly sums: RevenueSums;
-  readonly mark: { -readonly [Name in keyof RevenueMark]: number };
+  readonly mark: { -readonly [Name in keyof RevenueWatermark]: number };
   work: number;
 }
 
 export const emptySumsFrom = (
-  mark: RevenueMark = { nextOrder: 0, returns: 0, cancellations: 0, refunds: 0 },
+  mark: RevenueWatermark = { nextOrder: 0, returns: 0, cancellations: 0, refunds: 0 },
 ): UnsummedRevenue => ({
   sums: new RevenueSums(),
   mark: { ...mark },
@@ -109,7 +109,7 @@ const orderNumberOf = (row: RefundColumns): number =>
  * sums. Call that function in a transaction. It stops after about `workMax` order lines, and returns whether it has
  * caught up. It ignores the rows of a snapshot that is still being copied.
  */
-export function unsummedReader(
+export function createRevenueSummer(
   database: Database.Database,
 ): (unsummed: UnsummedRevenue, workMax: number) => boolean {
   const state = database.prepare("SELECT next_order AS nextOrder, position FROM state");

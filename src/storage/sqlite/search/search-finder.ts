@@ -9,7 +9,7 @@ import type { OrderFilter } from "../../store/port.ts";
 import { type FindOrders, iterateInChunks, numbersPerChunk } from "../indexes/order-finder.ts";
 import { type JournalColumns, journalFromColumns } from "../tables/columns.ts";
 import { readRowsFrom, type StateBounds } from "../tables/tables.ts";
-import { customerHash, indexExtentReader, toSingleLine } from "./search-tables.ts";
+import { customerHash, searchIndexCoverageReader, toSingleLine } from "./search-tables.ts";
 
 /** How many blocks of the search index (rows of `order_texts`) one query reads. */
 const blocksPerRead = 8;
@@ -66,7 +66,7 @@ export interface SearchFinder {
 }
 
 export function searchFinder(database: Database.Database): SearchFinder {
-  const extent = indexExtentReader(database);
+  const extent = searchIndexCoverageReader(database);
   const selectNumbers = database
     .prepare(
       `SELECT number FROM orders WHERE number > +? AND number < +? ORDER BY number DESC LIMIT ${numbersPerChunk}`,
@@ -132,7 +132,7 @@ export function searchFinder(database: Database.Database): SearchFinder {
 export function journalFinder(
   database: Database.Database,
 ): (customer: string, after: number, bounds: StateBounds) => Iterable<JournalRow> {
-  const extent = indexExtentReader(database);
+  const extent = searchIndexCoverageReader(database);
   const selectPositions = database
     .prepare(
       "SELECT position FROM journal_customers WHERE position > +? AND position <= +? AND hash = +? ORDER BY position",

@@ -21,7 +21,7 @@ import { EntryGroup } from "../tables/entry-group.ts";
 import { allTablesSql } from "../tables/sql-schema.ts";
 import { groupWriter } from "../write-group.ts";
 import { searchFinder } from "./search-finder.ts";
-import { indexExtentReader } from "./search-tables.ts";
+import { searchIndexCoverageReader } from "./search-tables.ts";
 import { searchWriter } from "./search-writer.ts";
 
 const scratch = new Scratch();
@@ -163,7 +163,7 @@ function openDatabase(t: TestContext) {
 test("order searches return the same results before, during and after the search index catches up with earlier orders", async (t) => {
   const { database, store, write } = openDatabase(t);
   write(0, entriesUnderOldRules).step();
-  assert.deepEqual(indexExtentReader(database)(), { nextOrder: 0, position: 0 });
+  assert.deepEqual(searchIndexCoverageReader(database)(), { nextOrder: 0, position: 0 });
   const index = write(entriesUnderOldRules, entriesThroughAdoption);
   await assertMatchesMemoryStore(store, entriesThroughAdoption, [searchFilter("l_1")]);
   index.step();

@@ -58,17 +58,17 @@ export function eventSearchText(event: OrderEvent): string {
 
 export const customerHash = (customer: string): number => hashOfText("customer", customerKey(customer)) | 0;
 
-export interface IndexExtent {
+export interface SearchIndexCoverage {
   /** The search index covers all orders with a number below this one. */
   readonly nextOrder: number;
   /** The journal is indexed up to this position. */
   readonly position: number;
 }
 
-export function indexExtentReader(database: Database.Database): () => IndexExtent {
+export function searchIndexCoverageReader(database: Database.Database): () => SearchIndexCoverage {
   const select = database.prepare(
     "SELECT ifnull((SELECT next FROM order_texts ORDER BY first DESC LIMIT 1), 0) AS nextOrder, " +
       "ifnull((SELECT position FROM search_mark), 0) AS position",
   );
-  return () => select.get() as IndexExtent;
+  return () => select.get() as SearchIndexCoverage;
 }

@@ -18,9 +18,9 @@ import { readRowsFrom, type StateBounds } from "../tables/tables.ts";
 import {
   customerHash,
   eventSearchText,
-  indexExtentReader,
   orderItemIdsText,
   orderSearchText,
+  searchIndexCoverageReader,
 } from "./search-tables.ts";
 
 /** A block of the search index is written when it reaches either of these limits. */
@@ -29,7 +29,7 @@ const blockLimits = { orders: 256, characters: 64 * 1024 } as const;
  * How many changes or order lines the search index reads in one step while it catches up with the database. One step
  * takes some tens of milliseconds.
  */
-const workPerStep = 2_000;
+const changesOrLinesPerCatchUpStep = 2_000;
 
 /**
  * Maintains the search index. Call its methods in a transaction. Create a new writer after a transaction has failed,
@@ -57,13 +57,13 @@ export function searchWriter(database: Database.Database): SearchWriter {
   const stateToIndex = database.prepare<[], StateBounds>(
     `SELECT next_order AS nextOrder, position FROM state, rules WHERE version >= ${correctionsSince}`,
   );
-  const extent = indexExtentReader(database);
+  const extent = searchIndexCoverageReader(database);
   const blocks = searchBlockWriter(database, extent().nextOrder);
   const indexJournal = journalIndexer(database);
   let isCurrent = false;
 
   /**
-   * Indexes some of the rows that the index lacks, up to `workPerStep`. Returns whether the index has then caught up
+   * Indexes some of the rows that the index lacks, up to `changesOrLinesPerCatchUpStep`. Returns whether the index has then caught up
    * with `state`.
    */
   function catchUp(state: StateBounds): boolean {
@@ -72,15 +72,15 @@ export function searchWriter(database: Database.Database): SearchWriter {
     for (const row of readRowsFrom(database, "journal", extent().position, state)) {
       rows.push(row);
       work += row.entries.length;
-      if (work >= workPerStep) break;
+      if (work >= changesOrLinesPerCatchUpStep) break;
     }
     indexJournal(rows);
     for (const order of readRowsFrom(database, "orders", blocks.next(), state)) {
-      if (work >= workPerStep) break;
+      if (work >= changesOrLinesPerCatchUpStep) break;
       blocks.add(order);
       work += order.lines.length;
     }
-    return work < workPerStep;
+    return work < changesOrLinesPerCatchUpStep;
   }
 
   return {

@@ -20,7 +20,7 @@ import { erasuresIn } from "../../../market/changes/erased-rows.ts";
 import { orderEventsIn } from "../../../market/changes/event-changes.ts";
 import { returnsIn } from "../../../market/changes/order-changes.ts";
 import type { MarketDefinition } from "../../../market/definition/definition.ts";
-import { firstWord, isStoredUnderKey } from "../../../market/state/replies-by-key.ts";
+import { first32BitsOfKey, isStoredUnderKey } from "../../../market/state/replies-by-key.ts";
 import type { StoredReply } from "../../../market/state/reply.ts";
 import type { RowChanges } from "../../../market/state/state.ts";
 import type { TableChanges } from "../../../market/tables/keyed-rows.ts";
@@ -169,7 +169,7 @@ export class EntryGroup {
       answers.set(id.sequence, answer);
       return;
     }
-    const [word, offset] = [firstWord(id.key), this.#answerBytes.length];
+    const [word, offset] = [first32BitsOfKey(id.key), this.#answerBytes.length];
     schema.answer.write(this.#answerBytes, answer);
     const others = this.#replyOffsetsByKeyWord.get(word);
     if (others === undefined) this.#replyOffsetsByKeyWord.set(word, offset);
@@ -179,7 +179,7 @@ export class EntryGroup {
 
   /** The group's newest stored reply for this idempotency key, if there is one. */
   answer(key: Hash128): StoredReply | undefined {
-    const offsets = this.#replyOffsetsByKeyWord.get(firstWord(key));
+    const offsets = this.#replyOffsetsByKeyWord.get(first32BitsOfKey(key));
     if (offsets === undefined) return undefined;
     return [offsets]
       .flat()

@@ -50,7 +50,7 @@ CREATE VIEW IF NOT EXISTS reference_orders AS
   SELECT reference, number FROM orders WHERE reference IS NOT NULL;
 `;
 
-const runTablesSql = `
+const orderIndexRunTablesSql = `
 CREATE TABLE IF NOT EXISTS order_runs (
   id INTEGER PRIMARY KEY,
   level INTEGER NOT NULL,
@@ -75,7 +75,7 @@ CREATE UNIQUE INDEX IF NOT EXISTS order_blocks_by_place ON order_blocks (run, ha
  * - `returns` repeats the journal's returns of units, so that they can be found by order.
  * - `erasures` has the positions of the journal rows that erase customers.
  */
-const salesTablesSql = `
+const clockAndJournalTablesSql = `
 CREATE TABLE IF NOT EXISTS clock (
   one INTEGER PRIMARY KEY CHECK (one = 1),
   at INTEGER NOT NULL
@@ -252,7 +252,7 @@ CREATE TABLE IF NOT EXISTS batches (
   position INTEGER PRIMARY KEY,
   place INTEGER NOT NULL
 ) STRICT;
-${runTablesSql}${legacyOrderIndexesSql}${salesTablesSql}${detailTablesSql}${journalKeysSql}${orderIndexesSql}${searchIndexSql}${revenueSumsSql}${schema.tables.map(createTableSql).join("")}`;
+${orderIndexRunTablesSql}${legacyOrderIndexesSql}${clockAndJournalTablesSql}${detailTablesSql}${journalKeysSql}${orderIndexesSql}${searchIndexSql}${revenueSumsSql}${schema.tables.map(createTableSql).join("")}`;
 
 /**
  * The index of stored replies by idempotency key. It is dropped while a state is copied into an empty database, and

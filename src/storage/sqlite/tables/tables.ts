@@ -80,7 +80,7 @@ export function readState(database: Database.Database): StateColumns | undefined
  * While the database is being copied from another replica, returns the sum of the hashes of the rows in its append-only
  * tables so far. Returns `undefined` if no copy is in progress.
  */
-export function readCopyMark(database: Database.Database): Hash128 | undefined {
+export function readUnfinishedCopyHash(database: Database.Database): Hash128 | undefined {
   const text = database.prepare("SELECT hash FROM copying").pluck().get() as string | undefined;
   return text === undefined ? undefined : parseStoredHash(text);
 }
@@ -153,7 +153,10 @@ export interface StateBounds {
 }
 
 /** Bounds that include all rows, even those received so far while the database is being copied from another replica. */
-const unboundedState: StateBounds = { nextOrder: Number.MAX_SAFE_INTEGER, position: Number.MAX_SAFE_INTEGER };
+const boundsOfAllRows: StateBounds = {
+  nextOrder: Number.MAX_SAFE_INTEGER,
+  position: Number.MAX_SAFE_INTEGER,
+};
 
 const rowsPerRead = 250;
 /**
@@ -201,7 +204,7 @@ export function* readRowsFrom<Table extends AppendOnlyTable>(
   database: Database.Database,
   table: Table,
   cursor: number,
-  { nextOrder, position: through } = unboundedState,
+  { nextOrder, position: through } = boundsOfAllRows,
 ): Iterable<AppendOnlyRows[Table]> {
   const rows =
     table === "orders"

@@ -22,7 +22,7 @@ const markLegendLabels = { fault: "fault", end: "healed", leader: "new leader" }
 const markLabelDistance = 0.012;
 const arrowKeyStepMs = 1_000;
 
-interface FrozenCharts {
+interface PausedChartData {
   readonly samples: readonly Sample[];
   readonly events: readonly FormattedEvent[];
   readonly to: number;
@@ -30,9 +30,9 @@ interface FrozenCharts {
 
 export function Charts({ state }: { readonly state: ViewState }): JSX.Element {
   const [seconds, setSeconds] = useState<number>(60);
-  const [frozen, setFrozen] = useState<FrozenCharts>();
+  const [frozen, setFrozen] = useState<PausedChartData>();
   const [pointed, setPointed] = useState<number>();
-  const now: FrozenCharts = {
+  const now: PausedChartData = {
     samples: state.samples,
     events: state.events,
     to: state.samples.at(-1)?.at ?? state.at,

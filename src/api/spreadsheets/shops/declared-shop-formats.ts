@@ -173,4 +173,4 @@ const shopDescriptions: readonly ShopDescription[] = [
   },
 ];
 
-export const describedShops: readonly ShopFormat[] = shopDescriptions.map(createShopFormat);
+export const declaredShopFormats: readonly ShopFormat[] = shopDescriptions.map(createShopFormat);
