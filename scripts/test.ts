@@ -169,9 +169,12 @@ function printSummary(rows: readonly GroupResult[], seconds: number): boolean {
 }
 
 const { only, all, full } = values;
-const longProgramsByGroup = full ? proveProgramsByGroup(Number(values["torture-minutes"])) : {};
+const longTestProgramsByGroup = full ? proveProgramsByGroup(Number(values["torture-minutes"])) : {};
 const quickGroupNames = ["check", ...quickStages.flatMap((stage) => stage.groups)];
-const slowGroupNames = [...Object.keys(longProgramsByGroup), ...slowStages.flatMap((stage) => stage.groups)];
+const slowGroupNames = [
+  ...Object.keys(longTestProgramsByGroup),
+  ...slowStages.flatMap((stage) => stage.groups),
+];
 const proveGroupNames = full ? proveStages.flatMap((stage) => stage.groups) : [];
 const allGroupNames = [...quickGroupNames, ...slowGroupNames, ...proveGroupNames];
 const unknownGroups = only?.filter((name) => !allGroupNames.includes(name)) ?? [];
@@ -207,7 +210,7 @@ if (positionals.length > 0) {
     if (isCi) process.exit(1);
   }
   if (selectedGroups.has("check")) groupResults.push(await runStaticChecks());
-  for (const [group, commands] of Object.entries(longProgramsByGroup)) {
+  for (const [group, commands] of Object.entries(longTestProgramsByGroup)) {
     const jobs = commands.map(
       (name): Job => ({ names: [name], group, run: () => runProgram(name, fullDepthTimeLimitMs) }),
     );

@@ -110,7 +110,7 @@ test("a linearizability search that reaches its limit of explored states reports
   }
 });
 
-test("a violation in one item makes the history illegal even if the search for another item reaches its limit", () => {
+test("a violation in one item makes the history illegal, even if the checker gives up on the operations of another item", () => {
   const { header, operations } = generateRandomHistory(seededRandom(3), {
     operations: 300,
     unknown: 0.3,

@@ -324,7 +324,7 @@ test("the example shop turns every payment into one order or one refund", async 
   );
 
   await t.test(
-    "an exchange's extra cost is not charged while it is below Stripe's minimum, but is once a later exchange raises it",
+    "the extra cost of exchanges is charged only once their sum reaches Stripe's minimum amount",
     async () => {
       const { buyer, number } = await buy();
       const dearer = await exchange(number, 14_930);

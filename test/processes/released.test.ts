@@ -120,14 +120,14 @@ for (const { format, rules } of [
   // Unless the tests run at full depth, skip this directory. Another directory of format 7 is still tested, and so is
   // the archive of "7-stocks".
   if (format === "7-stocks" && !isFullDepth) continue;
-  test(`a data directory written in the released format ${format} can still be opened, and gives its recorded replies`, (t) =>
+  test(`a data directory written in the released format ${format} can still be opened, and answers requests as that release did`, (t) =>
     testReleasedDataDirectory(t, format, rules));
 }
 
 // Unless the tests run at full depth, restore only the backup of format 2. The archive tests below cover the later
 // formats, because an archive begins with a backup.
 for (const format of isFullDepth ? ([2, 6, 7, "7-stocks", 8] as const) : [2]) {
-  test(`a market restored from a backup in the released format ${format} gives its recorded replies`, async (t) => {
+  test(`a market restored from a backup in the released format ${format} answers requests as that release did`, async (t) => {
     const backup = join(temporaryDirectory(t), "market.backup");
     writeFileSync(backup, gunzipSync(readFileSync(releasedFile(format, "market.backup.gz"))));
     const market = await restoreAndStartMarket(t, backup);
@@ -137,7 +137,7 @@ for (const format of isFullDepth ? ([2, 6, 7, "7-stocks", 8] as const) : [2]) {
 }
 
 for (const format of isFullDepth ? ([6, 7, "7-stocks", 8] as const) : ([6, "7-stocks", 8] as const)) {
-  test(`a market restored from an archive in the released format ${format} gives its recorded replies`, async (t) => {
+  test(`a market restored from an archive in the released format ${format} answers requests as that release did`, async (t) => {
     const archive = join(temporaryDirectory(t), "archive");
     unpackReleasedData(format, archive, "archive.tar.gz");
     const market = await restoreAndStartMarket(t, archive);

@@ -7,7 +7,7 @@ import { choice, type Flag } from "../../lib/command-line/flags.ts";
 import {
   type EngineScheme,
   engineSchemes,
-  isEngineUrl,
+  looksLikeUrl,
   parseEngineUrl,
 } from "../../replication/external/port/engine-url.ts";
 
@@ -22,7 +22,7 @@ const embeddedLog: LogChoice = { engine: "embedded" };
 export function logFlag(help: string): Flag<LogChoice> {
   const protocol = choice(["embedded", "course"], help);
   const parse = (name: string, text: string): LogChoice => {
-    if (isEngineUrl(text)) return parseUrl(name, text);
+    if (looksLikeUrl(text)) return parseUrl(name, text);
     // Text that contains ":", "." or "=" is probably an incomplete URL. The generic error for an invalid choice would
     // suggest a protocol name, and would quote the text, which may contain a password.
     if (/[:.=]/.test(text))

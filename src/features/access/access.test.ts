@@ -6,7 +6,7 @@ import type { Hash128 } from "../../lib/hash128.ts";
 import { position } from "../../lib/units.ts";
 import type { Actor } from "../../market/changes/actor.ts";
 import { counters, marketState, rowsOf } from "../../market/state/market.ts";
-import { buyersTable } from "./buyer-holds.ts";
+import { buyerHoldsTable } from "./buyer-holds.ts";
 import { access } from "./feature.ts";
 import { accessSettingsOf, apiKeysMax, apiKeysTable } from "./tables.ts";
 
@@ -159,7 +159,7 @@ test("releasing a hold gives its unused time back to the buyer's time limit, exc
   assert.equal(granted, 10);
   assert.deepEqual(counters(restoreMarket(marketState(shop.market))), counters(shop.market));
   wait(11);
-  assert.equal(rowsOf(shop.market, buyersTable).size, 0);
+  assert.equal(rowsOf(shop.market, buyerHoldsTable).size, 0);
 });
 
 test("a buyer cannot reset their time limit for holding an item by holding many other items", () => {

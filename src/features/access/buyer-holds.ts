@@ -60,7 +60,7 @@ class BuyerIndex implements TableIndex<BuyerRow> {
   }
 }
 
-export const buyersTable = table({
+export const buyerHoldsTable = table({
   name: "buyer_holds",
   since: accessSince,
   code: 14,
@@ -77,7 +77,7 @@ function isUnexpired(market: Market, { until }: ItemHoldTime): boolean {
 
 /** Returns the records of how long this buyer has held each item, keyed by item id. Expired records are left out. */
 export function holdTimesOf(market: Market, customer: string): Map<ItemId, ItemHoldTime> {
-  const { items = [] } = indexOf(market, buyersTable).byCustomer.get(customer) ?? {};
+  const { items = [] } = indexOf(market, buyerHoldsTable).byCustomer.get(customer) ?? {};
   return new Map(items.filter((item) => isUnexpired(market, item)).map((item) => [item.id, item]));
 }
 
@@ -86,19 +86,19 @@ export function storeHoldTimes(
   customer: string,
   kept: ReadonlyMap<ItemId, ItemHoldTime>,
 ): void {
-  const { byCustomer, byPosition } = indexOf(transaction.market, buyersTable);
+  const { byCustomer, byPosition } = indexOf(transaction.market, buyerHoldsTable);
   const replaced =
     byCustomer.get(customer) ?? (byPosition.size >= buyersMax ? byPosition.values().next().value : undefined);
-  if (replaced !== undefined) removeRows(transaction, buyersTable, replaced.position);
+  if (replaced !== undefined) removeRows(transaction, buyerHoldsTable, replaced.position);
   const items = [...kept.values()];
-  putRow(transaction, buyersTable, { position: transaction.market.position, customer, items });
+  putRow(transaction, buyerHoldsTable, { position: transaction.market.position, customer, items });
 }
 
 export function forgetIdleBuyers(transaction: Transaction): void {
   const { market } = transaction;
   let left = evictionsPerTick;
-  for (const { position, items } of indexOf(market, buyersTable).byPosition.values()) {
+  for (const { position, items } of indexOf(market, buyerHoldsTable).byPosition.values()) {
     if (left-- === 0 || items.some((item) => isUnexpired(market, item))) return;
-    removeRows(transaction, buyersTable, position);
+    removeRows(transaction, buyerHoldsTable, position);
   }
 }

@@ -20,7 +20,7 @@ import { putRow, recordChange, removeRows, type Transaction } from "../../market
 import { hash } from "../../market/values/field-codecs.ts";
 import { smallWork } from "../../market/values/work.ts";
 import { accessSince, correctionsSince, integritySince } from "../../market/versions.ts";
-import { buyersTable, forgetIdleBuyers } from "./buyer-holds.ts";
+import { buyerHoldsTable, forgetIdleBuyers } from "./buyer-holds.ts";
 import { accessEvents, accessSettings, accessSubcommands } from "./operation.ts";
 import {
   accessChanged,
@@ -233,7 +233,7 @@ function commandsToKeepAfterRestore(market: Market, newest: Market): readonly An
 
 export const access = {
   name: "access",
-  tables: [accessTable, apiKeysTable, buyersTable],
+  tables: [accessTable, apiKeysTable, buyerHoldsTable],
   commands: [addKey, changeKey, setAccess, applyStartupAccessFlag],
   queries: [accessQuery],
   subcommands: accessSubcommands,

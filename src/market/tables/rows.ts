@@ -248,8 +248,8 @@ export const orderStateRow: Codec<OrderState> = {
 };
 
 /**
- * When a front-end acknowledges the replies of its session, it may exempt some requests, whose replies the market must
- * keep. This is the maximum number of exempted requests.
+ * The market stores the reply to each numbered request of a front-end until that front-end says that it no longer needs it.
+ * Such a notice lists the numbers of the requests that are still open. This is the maximum length of that list.
  */
 export const openSequencesMax = 65_536;
 

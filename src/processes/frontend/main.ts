@@ -116,7 +116,10 @@ function parseServedMarket(market: unknown): ServedMarket {
     if (typeof resource === "string" && typeof currency === "string")
       return { resource, currency, maxQuantity, ...(typeof decimals === "number" && { decimals }) };
   }
-  throw new OperatingFailure("wrong-data", "the market's definition lacks a valid resource or currency");
+  throw new OperatingFailure(
+    "wrong-data",
+    "the market definition in cluster.json needs a string in each of its fields resource and currency",
+  );
 }
 
 /** Creates the components that the features build on, and starts connecting to the replicas. */

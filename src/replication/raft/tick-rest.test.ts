@@ -26,7 +26,7 @@ test("a follower no longer pauses its tick timer once the leader's process has e
   assert.equal(allowedTickSleepMs(replica.raft), 0);
 });
 
-test("the tick timer is not paused while a disk write is pending, and an earlier pause does not count as time waiting for the disk", () => {
+test("a replica keeps ticking while a disk write is pending, and measures the write's duration from its start", () => {
   const replica = followerWithLeader();
   replica.fastDisk = false;
   replica.now += 90;

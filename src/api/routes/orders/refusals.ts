@@ -83,7 +83,7 @@ export const orderRefusals: Views["refusals"] = {
     status: 409,
     meaning: "The order is of type `sell`, so its cancellation frees no units.",
     message:
-      "This order is of type sell, so cancelling it returns no units that could be written off. Leave out the field restock.",
+      "This order is of type sell, so cancelling it brings no units back, and restock does not apply. Leave out the field restock.",
   },
   "already-cancelled": {
     status: 409,

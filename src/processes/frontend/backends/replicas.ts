@@ -292,11 +292,12 @@ export class Replicas implements ReplicaClient {
   }
 
   /**
-   * Submits a command to the leader. Check `admission` first. `settled` is called exactly once with the outcome, at the
-   * latest at the command's deadline.
+   * Submits a command to the leader. The caller must first ask `admission` whether there is room for it. `settled` is
+   * called exactly once with the outcome, at the latest at the command's deadline.
    *
    * `toClaim` is an optional optimisation, and must list every item that the command changes. The front-end then
-   * acknowledges the cache invalidation of those items in advance, with the first attempt only.
+   * tells the leader that it has already invalidated those items in its cache, so the leader need not wait for that.
+   * Retries of the command do not repeat this claim.
    */
   submit(
     nowMs: number,

@@ -16,8 +16,9 @@ import type { Position } from "../../../lib/units.ts";
 import type { LeaseGrant, LeaseRequest } from "../../../protocol/lease.ts";
 import { leaseTimes } from "../../../replication/raft/lease-times.ts";
 
-/** The leader's link and term. A link, one established connection, has a number that is never reused. */
+/** The leader from which the front-end requests its lease. */
 export interface LeaseLeader {
+  /** The number of the connection to the leader. Each new connection gets a new number. */
   readonly link: number;
   readonly term: number;
 }

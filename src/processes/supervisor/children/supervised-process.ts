@@ -137,7 +137,7 @@ export class SupervisedProcess {
   #child: Child | undefined;
   #lifecycle = neverStarted;
   /** True while `kill --stay-down` has sent SIGKILL, but the process has not exited yet. */
-  #killed = false;
+  #isBeingKilled = false;
   #isLogLost = false;
   /** The last crash that the process reported, with the child process (incarnation) that reported it. */
   #crash: (Crash & { readonly child: Child }) | undefined;
@@ -215,7 +215,7 @@ export class SupervisedProcess {
     const [program, ...args] = this.plan.command;
     assert(program !== undefined, "a command has a program");
     this.#lifecycle = afterSpawn(this.#lifecycle);
-    this.#killed = false;
+    this.#isBeingKilled = false;
     this.#isLogLost = false;
     this.#failedEntry = undefined;
     this.#lastStatus = undefined;
@@ -307,7 +307,7 @@ export class SupervisedProcess {
       if (this.#child === undefined) this.#setState("down");
     }
     if (this.#child === undefined) return;
-    this.#killed ||= stayDown;
+    this.#isBeingKilled ||= stayDown;
     this.emit({ kind: "process-killed" });
     this.#child.kill("SIGKILL");
   }
@@ -317,7 +317,7 @@ export class SupervisedProcess {
    * was just killed, it is started as soon as it has exited. Returns false if it is already running.
    */
   restart(): boolean {
-    if (this.#child !== undefined && !this.#killed) return false;
+    if (this.#child !== undefined && !this.#isBeingKilled) return false;
     this.#lifecycle = afterStartRequest(this.#lifecycle);
     this.#crash = undefined;
     this.#settings.delete("repeated-crash");
@@ -345,7 +345,7 @@ export class SupervisedProcess {
   /** Do not restart the process when it exits. */
   disableRestart(): void {
     this.#lifecycle = { ...this.#lifecycle, desired: "down" };
-    this.#killed = false;
+    this.#isBeingKilled = false;
     clearTimeout(this.#restartTimer);
   }
 

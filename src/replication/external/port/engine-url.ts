@@ -39,7 +39,7 @@ const unescapedCharacterProblem =
   "has an @ or a / in its user or password, or an @ in an option: write %40 for @, and %2F for /";
 
 /** Whether the text looks like a URL, and so is meant as the address of etcd or PostgreSQL. It may still be invalid. */
-export function isEngineUrl(text: string): boolean {
+export function looksLikeUrl(text: string): boolean {
   return text.includes("://");
 }
 

@@ -49,7 +49,7 @@ export async function findRelatedMarkets(
     (error: unknown): readonly never[] => {
       if (!(error instanceof ArchiveFailure)) throw error;
       warn(
-        `${place} cannot be read: ${error.message}. If it contains another restore of this market, that restore's order numbers may be used again, and its shipments and refunds are unknown.`,
+        `${place} cannot be read: ${error.message}. If it holds another restored copy of this market, the new market could reuse that copy's order numbers, and repeat its shipments and refunds. Make it readable, and restore again.`,
       );
       return [];
     };

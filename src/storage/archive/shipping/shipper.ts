@@ -233,7 +233,7 @@ export class Shipper {
       return;
     }
     const knowsEnd = this.#isVerified && this.lagMs < shippingDelays.followerMs;
-    if (!isFlush && !log.leadership.leading) await this.#followLeader();
+    if (!isFlush && !log.leadership.leading) await this.#skipEntriesArchivedByLeader();
     else if (isFlush || !knowsEnd || now() >= this.#lastListedMs + listingIntervals.leaderMs)
       await this.#followArchive();
     const goal = applied().index;
@@ -248,7 +248,7 @@ export class Shipper {
    * Runs on a follower: asks the leader which segments it has archived, and advances `#cursor` past them. If the
    * leader's answer cannot be relied on, or entries are still overdue for archiving, it lists the archive itself.
    */
-  async #followLeader(): Promise<void> {
+  async #skipEntriesArchivedByLeader(): Promise<void> {
     const { log, now, writtenByLeader } = this.#host;
     const { term } = log.leadership;
     const written = await writtenByLeader();

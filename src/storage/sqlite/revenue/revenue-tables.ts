@@ -41,6 +41,7 @@ export interface RevenueWatermark {
 const spansPerLevel = 16;
 const topSpanLevel = 3;
 
+/** When one time span has this many rows of sums, they are merged into one row. */
 const rowsPerSpanMax = 16;
 
 /** A sum as stored in SQLite: a number, or text if it exceeds JavaScript's safe integers. */
