@@ -245,8 +245,8 @@ test("the example programs of docs/own-shop.md work as documented, even while le
       },
     );
   }
-  const paid = (totalMinor: number): string =>
-    `(${JSON.stringify({ reference: "payment-17", totalMinor, version: 1 })})`;
+  const paid = (totalMinor: number, isRefunded = false): string =>
+    `(${JSON.stringify({ reference: "payment-17", totalMinor, version: 1, isRefunded })})`;
   await t.test(
     "the example server.mjs refunds a payment from an earlier attempt if the basket's total has grown since",
     async () => {
@@ -287,6 +287,12 @@ test("the example programs of docs/own-shop.md work as documented, even while le
       );
     },
   );
+  await t.test("the example server.mjs places no order for a payment that was already refunded", async () => {
+    assert.deepEqual(await checkOut('console.log("charged")', "", "", paid(2430, true)), {
+      said: "the payment was refunded\n",
+      orders: [],
+    });
+  });
   for (const [what, from, to, answer] of dishonestRequests) {
     await t.test(
       `the example server.mjs neither charges nor places an order when the browser sends ${what}`,
