@@ -22,6 +22,7 @@ test('searching the manual for a common term, such as "refund", ranks a heading 
     refund: "docs/amounts.md",
     backup: "docs/backups.md",
     upgrade: "docs/upgrade.md",
+    HTTPS: "docs/tls.md",
     WSL: "docs/install.md",
     "disk full": "docs/troubleshooting.md",
     "API key": "docs/access.md",
@@ -31,6 +32,10 @@ test('searching the manual for a common term, such as "refund", ranks a heading 
     assert.equal(path, expected, query);
     assert.ok(htmlAt(path).includes(` id="${anchor}">`), query);
   }
+});
+
+test("a filler word such as `after` is searched for if it is the whole query", () => {
+  assert.notEqual(search("after").length, 0);
 });
 
 test("a question in everyday words finds its answer among the first three results", () => {

@@ -37,8 +37,8 @@ export function createSearch(
     fields: ["page", "topics", "heading", "text"],
     storeFields: ["page", "heading", "text"],
     tokenize: (text) => words(text).flatMap((word) => (/[-_]/.test(word) ? [word, ...parts(word)] : word)),
-    // Drop filler words. Strip a final "s", so that a plural matches its singular.
-    processTerm: (word) => (stopWord.test(word) ? null : word.toLowerCase().replace(/(?<=\w{3})s$/, "")),
+    // Strip a final "s", so that a plural matches its singular. "https" is not a plural.
+    processTerm: (word) => word.toLowerCase().replace(/(?<=\w{3})(?<!http)s$/, ""),
     searchOptions: {
       prefix: (term) => term.length > 1,
       boost: { page: 2, topics: 2, heading: 3 },
@@ -47,8 +47,12 @@ export function createSearch(
   index.addAll(passages);
   return (typed) => {
     const query = typed.slice(0, 100).toLowerCase();
-    const exact = index.search(query, { tokenize: words, combineWith: "AND" });
-    const found = exact.length > 0 ? exact : index.search(query, { tokenize: parts, combineWith: "OR" });
+    const subject =
+      words(query)
+        .filter((word) => !stopWord.test(word))
+        .join(" ") || query;
+    const exact = index.search(subject, { tokenize: words, combineWith: "AND" });
+    const found = exact.length > 0 ? exact : index.search(subject, { tokenize: parts, combineWith: "OR" });
     for (const hit of found) {
       if (background.test(hit.id)) hit.score *= 0.4;
       // Boost passages that contain the query as an exact phrase, and more so if it is near the start, where a passage
