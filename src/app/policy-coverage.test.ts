@@ -1,5 +1,5 @@
 /**
- * A policy is a check that wraps a command. Holds and orders are normally created by the commands `hold`, `place` and
+ * A policy is middleware around a command. Holds and orders are normally created by the commands `hold`, `place` and
  * `confirm-hold`, but there are four other ways. The lists in this file say how each policy of those three commands is
  * enforced for the other ways. The lists follow the order of policies.ts, and the type check fails until a new policy
  * is listed.

@@ -27,7 +27,7 @@ function buildConfirmation({
   if (typeof reference !== "string" || reference === "")
     throw wrong("reference", "the payment's id as a string", reference);
   if (!Number.isSafeInteger(totalMinor))
-    throw wrong("totalMinor", "the amount paid as an integer", totalMinor);
+    throw wrong("totalMinor", "the amount paid for the goods, before adjustments, as an integer", totalMinor);
   if (!Number.isSafeInteger(version))
     throw wrong("version", "the hold's version when the payment began, as an integer", version);
   return { ifExpired: "retake", reference, totalMinor, version, adjustments, grandTotalMinor, metadata };

@@ -60,14 +60,14 @@ type Handler = (request: IncomingMessage, response: ServerResponse) => void;
 
 class ServerResponse extends EventEmitter {
   headersSent = false;
-  readonly #exchange: HttpExchange;
+  readonly #roundTrip: HttpRoundTrip;
   statusCode = 0;
   readonly #body: Buffer[] = [];
   readonly #headers = new Map<string, string>();
 
-  constructor(roundTrip: HttpExchange) {
+  constructor(roundTrip: HttpRoundTrip) {
     super();
-    this.#exchange = roundTrip;
+    this.#roundTrip = roundTrip;
   }
 
   /** Does nothing: simulated clients read replies immediately, so a reply never times out. */
@@ -104,13 +104,13 @@ class ServerResponse extends EventEmitter {
   end(body = "", encoding: BufferEncoding = "utf8"): this {
     const hasText = this.#body.length === 0 && encoding === "utf8";
     const text = hasText ? body : Buffer.concat([...this.#body, Buffer.from(body, encoding)]).toString();
-    this.#exchange.reply(this.statusCode, this.#headers, text);
+    this.#roundTrip.reply(this.statusCode, this.#headers, text);
     this.emit("close");
     return this;
   }
 }
 
-class HttpExchange {
+class HttpRoundTrip {
   readonly #client: Machine;
   readonly #request: Request;
   readonly #onOutcome: (outcome: Outcome) => void;
@@ -235,5 +235,5 @@ export function createServer(_options: unknown, handler: Handler): Server {
 
 /** Send a request to the server on a port. `done` is called at most once; never if the connection stays cut. */
 export function send(from: Machine, port: number, request: Request, done: (outcome: Outcome) => void): void {
-  new HttpExchange(from, currentNetwork().machineAt(port), request, done).send(port);
+  new HttpRoundTrip(from, currentNetwork().machineAt(port), request, done).send(port);
 }

@@ -213,11 +213,11 @@ function changeSchema(apis: readonly FeatureApi[]): Reader {
       reply(
         {
           id: describe("The item's id.", integer),
-          quantity: describe("The change of the units that can be bought.", integer),
+          quantity: describe("The change in available units.", integer),
         },
         {
-          held: describe("The change of the units that holds reserve.", integer),
-          committed: describe("The change of the sold units that are not shipped yet.", integer),
+          held: describe("The change in held units.", integer),
+          committed: describe("The change in sold, unshipped units.", integer),
           displaced: describe(
             "A further change of the location's `onHand`: held or committed units that are booked at another location than their shelf.",
             integer,

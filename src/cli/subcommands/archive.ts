@@ -73,7 +73,7 @@ async function readArchiveProblem(data: string): Promise<string | undefined> {
   if (reports.length > 0) return reports.find(({ problem }) => problem !== undefined)?.problem;
   throw new CommandFailure(
     exitCodes.failure,
-    "No archive is being written on this host. The market runs without --archive, or its order replicas here are down or run an older version.",
+    "No order replica on this host can take a full copy on request. The market runs without --archive, or its order replicas here are down or run an older version.",
     ["Start the market with `up --archive`, or write a file with `bazaar backup`."],
   );
 }

@@ -43,7 +43,7 @@ export async function run(
     );
   if (orders === 0 && !flags.json)
     console.error(
-      "This customer has no orders. Any holds and waiting-list entries of the customer were erased. Customer names are case-sensitive, except for e-mail addresses.",
+      "No order matches this name, so check its spelling. Names are case-sensitive, except for e-mail addresses. Any holds and waiting-list entries under this name were erased.",
     );
   return exitCodes.ok;
 }

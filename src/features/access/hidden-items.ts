@@ -1,5 +1,5 @@
 /**
- * Policies (checks that wrap commands) that make a hidden item look nonexistent to buyers. They run before all other
+ * Policies (command middleware) that make a hidden item look nonexistent to buyers. They run before all other
  * policies, because any other refusal would reveal the item. Anonymous callers need no such check: they can send
  * commands only to a market that requires no API keys. Items can be hidden since rules version 9.
  */

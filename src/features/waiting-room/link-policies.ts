@@ -1,5 +1,5 @@
 /**
- * Policies (checks that wrap a command) for every command that can change an item's product or components. They refuse
+ * Policies (command middleware) for every command that can change an item's product or components. They refuse
  * edits that would free an item from its sale, its purchase limits or its shared stock. link-plan.ts has the checks.
  */
 import type { Hash128 } from "../../lib/hash128.ts";

@@ -53,12 +53,12 @@ const accessLimitField = (description: string) =>
 
 const accessFields = {
   kind: oneOfWords(...accessKinds),
-  requestsPerBuyer: accessLimitField("Requests a second that a front-end takes from one buyer."),
+  requestsPerBuyer: accessLimitField("Requests per second that a front-end accepts from one buyer."),
   requestsPerAddress: accessLimitField(
-    "Requests a second that a front-end takes from all strangers at one address.",
+    "Requests per second that a front-end accepts from all strangers at one address.",
   ),
   unitsPerBuyer: accessLimitField("Units that a buyer can hold at once."),
-  secondsPerItem: accessLimitField("For how long a buyer can keep an item by holding it anew."),
+  secondsPerItem: accessLimitField("How long a buyer can keep an item through repeated holds."),
 };
 const hideSalesFigures = describe(
   "`true`: strangers and buyers are not told how much was sold (docs/access.md).",

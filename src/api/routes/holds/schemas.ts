@@ -48,7 +48,7 @@ export const holdIdPathParameter: PathParameter<Hash128> = {
 };
 
 export const expiresInField = describe(
-  "For how many seconds the units are held.",
+  "The hold's duration in seconds.",
   integerIn(1, holdRequestLimits.ticksMax),
 );
 const durationFields = { expiresIn: optional(expiresInField) };
@@ -66,7 +66,7 @@ export const newHold = publishAs(
 );
 
 const expectedVersionField = optional(
-  describe("The hold's `version` as you know it. If it has another, nothing happens.", integerIn(1)),
+  describe("The hold's expected `version`. If it differs, the request is refused.", integerIn(1)),
 );
 
 /** The body of a change to a hold: an extension, new lines, or new metadata. */
@@ -114,7 +114,7 @@ export const confirmationBody = namedSchema(
     reference: optional(text),
     version: expectedVersionField,
     totalMinor: optional(
-      describe("The total of the goods. If the hold has another, nothing happens.", integerIn(0)),
+      describe("The goods' expected total. If it differs, the request is refused.", integerIn(0)),
     ),
     adjustments: optional(adjustmentsField),
     grandTotalMinor: optional(
@@ -184,17 +184,17 @@ export const holdReply = namedSchema(
         secret,
       ),
       status: stringEnum("active", "confirmed", "released", "expired"),
-      version: describe("1 at first. It rises with each change of the lines.", integer),
+      version: describe("Starts at 1, and increases whenever the lines change.", integer),
       ...purchaseRequiredFields,
-      expiresAt: describe("Until when it can be confirmed.", timestamp),
+      expiresAt: describe("The deadline for confirming the hold.", timestamp),
     },
     {
       ...purchaseOptionalFields,
       metadata: metadataReply,
       endedAt: timestamp,
-      offer: describe("The market has made it for an entry of the waiting list.", boolean),
+      offer: describe("The hold is an offer to a customer on a waiting list.", boolean),
       settled: describe("It was confirmed with `ifExpired` and a `reference`, which its order has.", boolean),
-      refundDue: describe("It was paid for after its end, and could not be taken again.", boolean),
+      refundDue: describe("The payment arrived after the hold ended, and its units could not be retaken.", boolean),
       order: describe("The number of the order that a confirmed hold became.", integer),
     },
   ),

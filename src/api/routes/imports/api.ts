@@ -52,7 +52,7 @@ const importSummarySchema = namedSchema(
         array(namedSchema("FileWarning", reply({ warning: string }, { line: integer }))),
       ),
       format: describe(
-        `Whose file it is: ${shopNames.map((name) => `\`${name}\``).join(", ")}, \`bazaar\` for an export, or \`table\` for any other.`,
+        `The file's format: ${shopNames.map((name) => `\`${name}\``).join(", ")}, \`bazaar\` for an export, or \`table\` for any other.`,
         string,
       ),
       encoding: string,

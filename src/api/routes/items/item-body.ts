@@ -42,8 +42,8 @@ export const saleTermFields = {
     "Units that one `customer` may buy or hold, over all orders that are not cancelled. Orders must then name their customer. Orders from before the limit was first set do not count.",
     integerIn(1, stockMax),
   ),
-  availableFrom: removableField("From when it can be bought.", time),
-  availableUntil: removableField("Until when it can be bought; not before `availableFrom`.", time),
+  availableFrom: removableField("When the item goes on sale.", time),
+  availableUntil: removableField("When its sales end; not before `availableFrom`.", time),
   hidden: removableField(
     "`true`: it does not exist for buyers, nor for strangers unless the market is open.",
     flag,
@@ -114,11 +114,11 @@ function newItemSchema({ name, other }: TextSchemas): Reader<ItemDefinition & Wi
     priceMinor: itemPrice,
     quantity: optional(
       describe(
-        "The units at first. It may be absent with `uses`: then the item has no stock of its own.",
+        "The initial stock. If omitted with `uses`, the item has no stock of its own.",
         stockQuantity,
       ),
     ),
-    location: optional(describe("Where `quantity` is. By default at `default`.", text)),
+    location: optional(describe("The location of `quantity`. Default: `default`.", text)),
     locations: optional(locationStocksField),
     product: optional(newText),
     options: optional(optionsField),

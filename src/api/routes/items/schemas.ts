@@ -38,7 +38,7 @@ const stockReply = namedSchema(
   "LocationStock",
   reply(
     { name: string, quantity: integer, held: integer },
-    { sells: describe("Only if it is false.", boolean), ...physicalStockFields },
+    { sells: describe("Present only when false.", boolean), ...physicalStockFields },
   ),
 );
 
@@ -52,7 +52,7 @@ export const itemReply = namedSchema(
       priceMinor: integer,
       currency: string,
       quantity: describe("Units that can be bought now.", integer),
-      held: describe("Units that holds reserve.", integer),
+      held: describe("Units reserved by holds.", integer),
     },
     {
       volume: describe(
@@ -77,7 +77,7 @@ export const itemReply = namedSchema(
       ),
       uses: array(reply({ id: integer, name: string, units: integer })),
       ownQuantity: describe("The free units of the item's own stock, if it also has `uses`.", integer),
-      locations: describe("Absent if the item was never anywhere but at `default`.", array(stockReply)),
+      locations: describe("Absent if the item's only location has always been `default`.", array(stockReply)),
     },
   ),
 );

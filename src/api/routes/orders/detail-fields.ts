@@ -50,7 +50,7 @@ export const adjustmentsField = list("adjustments", adjustmentSchema, adjustment
 export const metadataChangeField = field<MetadataChange>(
   {
     type: "object",
-    description: `The shop's own texts, of at most ${metadataLimits.bytes} bytes with their keys.`,
+    description: `The shop's key-value strings, at most ${metadataLimits.bytes} bytes with their keys.`,
     maxProperties: metadataLimits.keys,
     propertyNames: { minLength: 1, maxLength: metadataLimits.keyCodePoints },
     additionalProperties: { type: ["string", "null"], maxLength: metadataLimits.valueCodePoints },

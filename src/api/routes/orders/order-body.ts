@@ -39,7 +39,7 @@ const itemFields = {
 const lineFields = { ...itemFields, id: optional(itemIdentifierFields.id) };
 export const orderTextFields = {
   reference: optional(describe("Your own label, by which orders can be listed.", text)),
-  customer: optional(describe("Who orders, for lists, limits and erasure (docs/api.md#customers).", text)),
+  customer: optional(describe("Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers).", text)),
   metadata: optional(metadataField),
 };
 
@@ -47,7 +47,7 @@ export const purchaseFields = {
   ...ticketField,
   from: optional(
     describe(
-      "The units come from the first of these locations that has everything, otherwise from one after another. By default all that sell.",
+      "The first listed location with enough stock supplies everything; otherwise they are used in order. Default: all selling locations.",
       list("locations", text, locationsMax),
     ),
   ),
@@ -188,7 +188,7 @@ export function orderSchemas(side: Side, more: Entries = {}): readonly Reader[] 
   const forms = [
     itemReferenceFields(side, "name"),
     itemReferenceFields(side, "sku"),
-    { lines: describe("Several items, each with its own limit of the price.", linesSchema(side)) },
+    { lines: describe("Several items, each with its own price limit.", linesSchema(side)) },
   ];
   return forms.map((form) => object("an order", { ...form, ...common }));
 }

@@ -42,7 +42,7 @@ export const returnedLines = distinctLinesSchema(object("a returned line", retur
 
 export const returnFields = {
   restock: restockField,
-  location: optional(describe("Where the returned units go. By default to where they came from.", text)),
+  location: optional(describe("The location for returned units. Default: their original location.", text)),
   refundMinor: optional(
     describe("By default the returned units' price, with their share of discounts and tax.", integerIn(0)),
   ),

@@ -100,7 +100,7 @@ export const returnedUnitsFields = {
 };
 
 export const returnDestinationFields = {
-  location: describe("Absent: the units went to where they came from.", string),
+  location: describe("Absent if the units returned to their original location.", string),
   refundMinor: describe(
     "What the return refunds. The feed lacks it for returns from before 0.4, which refunded the price of their units.",
     integer,
@@ -123,7 +123,7 @@ const refundBreakdownSchema = describe(
 );
 
 const refundCommonFields = {
-  refundId: describe("An order numbers its returns, refunds and cancellation together, from 1.", integer),
+  refundId: describe("An order's returns, refunds and cancellation share one sequence, from 1.", integer),
   breakdown: refundBreakdownSchema,
   reversedAt: describe("When the refund was reversed.", timestamp),
 };

@@ -21,7 +21,7 @@ const salesFields = { revenueMinor: integer, orders: integer, units: integer };
 
 const taxSchema = reply(
   { included: boolean, collectedMinor: integer, refundedMinor: integer, netMinor: integer },
-  { label: string, other: describe("It sums the taxes beyond the 100 largest.", boolean) },
+  { label: string, other: describe("This row sums all taxes except the 100 largest.", boolean) },
 );
 
 /**
@@ -36,11 +36,11 @@ const paymentFields = {
   taxMinor: optionalAmount("Tax on top of the prices, before refunds."),
   includedTaxMinor: optionalAmount("Tax that the prices contain, before refunds."),
   paidMinor: optionalAmount(
-    "What was paid for the orders of this time. An exchange counts with its difference.",
+    "Payments for this period's orders. An exchange counts with its difference.",
   ),
-  refundedMinor: optionalAmount("What was refunded in this time, for orders of any time, less reversals."),
-  netMinor: optionalAmount("Paid less refunded."),
-  taxes: optional(describe("Each tax that was collected or refunded in this time.", array(taxSchema))),
+  refundedMinor: optionalAmount("Refunds in this period, for orders of any date, minus reversals."),
+  netMinor: optionalAmount("Payments minus refunds."),
+  taxes: optional(describe("Each tax that was collected or refunded in this period.", array(taxSchema))),
 };
 
 const salesReportSchema = reply({

@@ -49,9 +49,9 @@ const entryFields = object("an entry", {
   quantity: optional(
     describe("By default 1. An offer has all of them.", integerIn(1, waitingListLimits.quantity)),
   ),
-  customer: optional(describe("Needed unless a buyer calls.", text)),
+  customer: optional(describe("Required without a buyer's token.", text)),
   reference: optional(describe("The offer gets this reference.", text)),
-  expiresIn: optional(describe("For how many seconds the offer lasts. Only for keys.", expiresInField)),
+  expiresIn: optional(describe("The offer's duration in seconds. Requires an API key.", expiresInField)),
 });
 
 const newEntry = annotate(

@@ -43,7 +43,7 @@ const saleFields = object("a sale", {
   name: newName,
   items: optional(list("items", text, saleLimits.items)),
   products: optional(
-    describe("All their variants, also later ones.", list("products", text, saleLimits.products)),
+    describe("Products whose variants are all included, even future ones.", list("products", text, saleLimits.products)),
   ),
   opensAt: optional(describe("By default now. Whoever comes earlier gets a random place.", time)),
   presale: optional(describe("Whether the shop's server may issue admissions.", flag)),
@@ -145,7 +145,7 @@ export const saleReply = namedSchema(
       ),
       buyers: describe("How many of them have ordered or made a hold. Absent like `admitted`.", integer),
       seed: describe(
-        "What the lots are drawn from. It is shown from two seconds after the opening on.",
+        "The seed of the queue's lottery, revealed two seconds after the opening.",
         string,
       ),
       ...saleStockFields,
@@ -170,11 +170,11 @@ export const queuePlaceReply = namedSchema(
     {
       ticket: describe("Send it with the next call, and with the order or hold.", string),
       status: describe(
-        "`missed`: the ticket is a new one, at the end.",
+        "`missed`: the buyer missed their turn, and is now last.",
         stringEnum("waiting", "admitted", "missed", "sold-out"),
       ),
       retryIn: describe(
-        "Seconds after which to ask again, in a long queue several minutes. A buyer who does not counts as gone.",
+        "Seconds until the next poll; several minutes in a long queue. A buyer who stops polling counts as gone.",
         decimal,
       ),
       sale: saleStatus,
@@ -182,7 +182,7 @@ export const queuePlaceReply = namedSchema(
     },
     {
       opensIn: describe("Seconds until the opening.", decimal),
-      rank: describe("Lower ones are admitted first. It follows from the arrival and the seed.", integer),
+      rank: describe("Lower values are admitted first. Derived from the arrival time and the seed.", integer),
       place: describe("An estimate. 1 is next.", integer),
       expiresIn: describe("Seconds for which the admission lasts.", integer),
     },
