@@ -124,6 +124,9 @@ if (values.markdown !== undefined) {
   // single date and commit.
   if (comparisons.length === headline.length)
     writePages(values.markdown, { table: summaryTable, plot: ratioPlot(comparisons) });
-  else console.error("The page keeps its headline: this run has only some of the rows.");
+  else
+    console.error(
+      "The headline table in the docs was not updated, because this run measured only some of its rows.",
+    );
 }
 if (failures.length > 0) process.exitCode = 1;

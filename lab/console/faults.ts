@@ -44,7 +44,9 @@ export async function loseDisk(
   // Refuse unless all replicas work. With a lost disk and another replica down, the cluster could not recover by
   // itself, and orders could be lost.
   if (replicas < 3 || connected < replicas)
-    throw new Error("Heal everything first: a disk can be lost safely only while all replicas work.");
+    throw new Error(
+      "Heal everything first: a disk can be lost safely only if the market has at least three replicas, and all of them work.",
+    );
   await ask(directory, { verb: "kill", name: row.name, stayDown: true });
   await eventually(`${row.name} to be down`, async () => {
     const now = (await askStatus(directory)).processes.find((each) => each.name === row.name);

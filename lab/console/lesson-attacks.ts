@@ -44,7 +44,7 @@ class LessonDriver {
     const found = items.find(({ quantity, maxPerCustomer }) => quantity > 10 && maxPerCustomer === undefined);
     if (found === undefined)
       throw new Error(
-        "The lesson needs an item without a sale or a waiting list, of which more than ten are in stock.",
+        "The lesson needs an item with more than ten units in stock, and no sale, waiting list or limit per customer. Add or restock one.",
       );
     this.#item = found.name;
   }

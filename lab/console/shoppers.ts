@@ -194,7 +194,9 @@ export class Shoppers {
     if (this.#rate === 0) return;
     if (this.#errorsLastExpectedAt < begunAt)
       this.#findings = { ...this.#findings, errors: this.#findings.errors + 1 };
-    this.#notify(`The shoppers try again: ${error instanceof Error ? error.message : error}`);
+    this.#notify(
+      `A round of simulated shopping failed, and will be retried: ${error instanceof Error ? error.message : error}`,
+    );
   }
 
   #notify(message: string): void {
@@ -209,7 +211,9 @@ export class Shoppers {
     // Bundles and other items that use another item's stock are left out, because the recording could not be verified.
     const names = items.filter(({ uses }) => uses === undefined).map(({ name }) => name);
     if (hasQueues && names.length === 0)
-      throw new Error("they need an item that shares no stock with a sale or a waiting list.");
+      throw new Error(
+        "no item can be ordered without taking stock from a sale or a waiting list. Add another item.",
+      );
     const shop = startShop({
       ...(hasQueues && { items: names }),
       ...{ url, token, clients: clientCount, record, seconds: roundSeconds, rate: this.#rate, seed },

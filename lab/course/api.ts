@@ -68,7 +68,11 @@ export class CourseApi {
       const update = readItemUpdate(body);
       return "status" in update ? update : await frontEnd.update(this.#resolveItemName(second), update);
     }
-    return errorAnswer(405, "method-not-allowed", "Only GET, POST /orders, and PATCH of an item.");
+    return errorAnswer(
+      405,
+      "method-not-allowed",
+      "This market supports only GET requests, POST /orders, and PATCH of an item.",
+    );
   }
 
   async #read([first, second]: readonly string[], query: URLSearchParams): Promise<Answer> {

@@ -76,7 +76,7 @@ function rethrowWithAdvice(where: string, error: unknown): never {
   if (error.code === "not-authorised") {
     throw usageFailure(
       `${where} refuses this caller: ${error.message.trim()}`,
-      "Set BAZAAR_TOKEN to the market's token, or to a key with the scope checkout. Two markets need the same token.",
+      "Set BAZAAR_TOKEN to the market's token, or to a key with the scope `checkout`. If you measure two markets, both must accept it.",
     );
   }
   const advice =
@@ -129,7 +129,7 @@ async function detectCachedMarket(
   if (markets.length === 2 && cached.size !== 1) {
     throw usageFailure(
       `Both markets have their cache ${cached.size === 0 ? "off" : "on"}, so no order was placed.`,
-      "Start exactly one of them with --cache off, or give only one --url.",
+      "Start exactly one of them with `--cache off`, or give only one --url.",
     );
   }
   return markets.map((market) => ({ ...market, cache: cached.has(market) ? "cached" : "uncached" }));

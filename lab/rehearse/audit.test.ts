@@ -73,11 +73,11 @@ test("the rehearsal audit adds restocked units to the balance, and does not coun
 });
 
 const discrepancies: readonly (readonly [Partial<AuditEvidence>, string])[] = [
-  [{ after: [hallItem(5)] }, "Hall had 10 units, but orders have 4 and 5 are left"],
+  [{ after: [hallItem(5)] }, "Hall had 10 units, but 4 were sold and 5 are left"],
   [{ after: [hallItem(6, 2)] }, "2 units of Hall are still held"],
   [
     { changes: [{ ...orderPlacedChange, stock: [] }, refundDueChange] },
-    "by the feed 10 units of Hall are left, by the item 6",
+    "the change feed says that 10 units of Hall are left, but the item has 6",
   ],
   [{ changes: [refundDueChange] }, "order 7 is in the feed 0 times"],
   [{ orders: [] }, "order 7 is in the feed, but not in the list of orders"],

@@ -91,9 +91,11 @@ function auditUnits({ before, after, orders, changes }: AuditEvidence, problems:
       sum((rows?.get(id) ?? []).map(({ quantity }) => quantity));
     const [sold, moved, restocked] = [total(takenOf), total(movedOf), total(restockedOf)];
     if (left < 0 || first + restocked !== sold + left)
-      problems.push(`${name} had ${first + restocked} units, but orders have ${sold} and ${left} are left`);
+      problems.push(`${name} had ${first + restocked} units, but ${sold} were sold and ${left} are left`);
     if (first + moved !== left)
-      problems.push(`by the feed ${first + moved} units of ${name} are left, by the item ${left}`);
+      problems.push(
+        `the change feed says that ${first + moved} units of ${name} are left, but the item has ${left}`,
+      );
     return [{ item: name, before: first, restocked, sold, left }];
   });
 }

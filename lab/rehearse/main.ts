@@ -37,7 +37,8 @@ async function fetchOrdersAfter(client: BazaarClient, number: number): Promise<O
 
 async function fetchSale(client: BazaarClient, name: string): Promise<SaleState> {
   const result = await client.sale(name);
-  if (result.kind === "missing") throw rehearsalFailure("its sale is gone");
+  if (result.kind === "missing")
+    throw rehearsalFailure("the sale no longer exists in the copy of the market");
   return result.sale;
 }
 

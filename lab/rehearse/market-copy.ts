@@ -38,7 +38,7 @@ async function backupFlags(data: string): Promise<readonly string[]> {
   if (cluster === undefined) {
     throw usageFailure(
       `There is no market in ${resolve(data)} to copy.`,
-      "Give its data directory with --data DIR, or rehearse on a new market, such as --market stocks.",
+      "Give its data directory with --data DIR, or rehearse on a new market, for example with `--market stocks`.",
     );
   }
   try {

@@ -137,7 +137,7 @@ export async function prepareGoods(client: BazaarClient, options: RehearsalOptio
   if (options.units !== undefined && stocked.length === 0)
     throw usageFailure(
       "--units needs an item with stock of its own.",
-      "Add the items that these use, with --item.",
+      "The chosen items are all bundles. Add their components with --item NAME.",
     );
   if (options.units !== undefined) for (const item of stocked) await setStock(client, item, options.units);
   else if (offered.every(({ quantity }) => quantity === 0))

@@ -95,7 +95,7 @@ function withoutBundles(chosen: readonly ReportedItem[], areNamed: boolean): rea
   const bundle = chosen.find(({ uses }) => uses !== undefined);
   if (bundle === undefined || (items.length > 0 && !areNamed)) return items;
   throw new RangeError(
-    `${bundle.name} uses other items, so a recording of its orders cannot be verified; shop for items without uses, or without a recording`,
+    `${bundle.name} uses other items, so a recording of its orders cannot be verified; shop for items that are not bundles, or without a recording`,
   );
 }
 

@@ -32,7 +32,7 @@ export async function signBuyerToken({
     customer !== customer.normalize()
   )
     throw new TypeError(
-      `customer must be a string of 1 to ${customerCharactersMax} characters in Unicode's form NFC.`,
+      `customer must be a string of 1 to ${customerCharactersMax} characters in Unicode's form NFC, which customer.normalize() returns.`,
     );
   if (!Number.isInteger(expiresIn) || expiresIn < 1 || expiresIn > tokenLifetimeSecondsMax)
     throw new TypeError(

@@ -65,7 +65,7 @@ export async function startMarket({
   const advanceTime = async (ms: number): Promise<void> => {
     if (!(ms >= 0 && ms <= advanceDaysMax * dayMs))
       throw new RangeError(
-        `advanceTime takes milliseconds between 0 and ${advanceDaysMax} days, but got ${ms}.`,
+        `advanceTime takes 0 to ${advanceDaysMax * dayMs} milliseconds (${advanceDaysMax} days), but got ${ms}.`,
       );
     await running.advance(Math.ceil(ms / 1_000));
   };

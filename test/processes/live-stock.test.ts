@@ -67,7 +67,7 @@ describe("the live stock stream", { concurrency: true, timeout: 200_000 }, () =>
     await open(streams);
     await assertRefused(`Seat${streams}`, /2000 different items/);
     await open(100);
-    await assertRefused("Seat0", /2100 pages/);
+    await assertRefused("Seat0", /2100 clients/);
     await buyOne(url, `Seat${streams - 1}`);
     await pages[streams - 1]?.until(stockEvent(`Seat${streams - 1}`, 1));
     pages[streams - 1]?.close();

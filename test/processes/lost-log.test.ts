@@ -92,7 +92,7 @@ test("after etcd loses its data, neither a new host nor a wiped replica creates 
   await waitForReplicaFailure(b, "order-11");
   assert.doesNotMatch(JSON.stringify(dataOf(await call(`${a.url}/cluster`))), /failure|engineProblem/);
 
-  assert.match((await b.run("member", "add")).stderr, /The log is lost, and a new replica would fail too/);
+  assert.match((await b.run("member", "add")).stderr, /No replica can be added, because .* has lost/);
   await assert.rejects(startFirstHost(t, etcd.url()), /has lost a market's data/);
   emptyDirectory(b.replicaDirectory("order-11"));
   await b.start("order-11");

@@ -36,11 +36,11 @@ const invalidCommandLines: readonly (readonly [words: string, expected: RegExp])
   ["up --cache 100001", /--cache must be an integer from 0 to 100000, or off/],
   ["up --log-segment 0", /--log-segment must be a number from 0.0625/],
   ["up --dialect pigmy", /one of asterix, toystore, pygmy, flask[\s\S]*Did you mean --dialect pygmy\?/],
-  ["up --frontends 2 --log course", /--log course supports only one front-end/],
+  ["up --frontends 2 --log course", /`--log course` supports only one front-end/],
   ["up extra", /does not take "extra"/],
   ["up --market stoks", /Did you mean --market stocks\?/],
   ["statsu", /Did you mean `status`\?/],
-  ["kill", /kill needs NAME/],
+  ["kill", /`kill` needs NAME/],
 ];
 
 test("misspelt flags and subcommands, and values out of range, are refused with a hint at the correct usage", async () => {

@@ -339,5 +339,5 @@ test("the example market file with products and bundles in docs/market-files.md 
     "0",
   );
   assert.equal(course.code, 2);
-  assert.match(course.stderr, /--log course does not support products, uses or locations/);
+  assert.match(course.stderr, /`--log course` does not support products, bundles or locations/);
 });

@@ -288,10 +288,10 @@ const invalidCommandCases: readonly (readonly [code: number, said: RegExp, ...wo
   [1, /order-1 cannot be cut off from itself/, "cut", "order-1", "order-1"],
   [1, /catalog-1 and catalog-2 do not communicate/, "cut", "catalog-1", "catalog-2"],
   [1, /There is no process nobody/, "slow", "nobody", "5"],
-  [2, /MS must be an integer from 0 to 60000, not 1\.5/, "slow", "order-1", "1.5"],
-  [2, /MS must be/, "slow", "order-1", "60001"],
+  [2, /delay in milliseconds must be an integer from 0 to 60000, not 1\.5/, "slow", "order-1", "1.5"],
+  [2, /delay in milliseconds must be/, "slow", "order-1", "60001"],
   [2, /--loss must be a number from 0 to 0\.9/, "slow", "order-1", "5", "--loss", "1"],
-  [2, /cut needs B/, "cut", "order-1"],
+  [2, /`cut` needs B/, "cut", "order-1"],
   [2, /unknown topic elections.*\n.*election, replication, leases/, "watch", "--only", "elections"],
   [0, /no link was cut or slowed/, "heal"],
 ];

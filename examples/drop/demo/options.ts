@@ -36,11 +36,14 @@ export function readOptions(): Options | undefined {
   if (values.help) return undefined;
   const crowd = parseIntegerFlag("crowd", values.crowd, 0, 500);
   const { STRIPE_SECRET_KEY: key = "", STRIPE_WEBHOOK_SECRET: secret } = process.env;
-  if (values.stripe && crowd > 0) throw new Error("--crowd pays only at the stand-in. Leave out --stripe.");
+  if (values.stripe && crowd > 0)
+    throw new Error(
+      "The simulated buyers of --crowd can pay only at the local mock of Stripe. Leave out --stripe.",
+    );
   if (values.stripe && !(/^[sr]k_test_/.test(key) && secret))
     throw new Error(
       "--stripe needs a test key (sk_test_…) in STRIPE_SECRET_KEY, and STRIPE_WEBHOOK_SECRET. Live keys are refused, " +
-        "because this market is removed in the end.",
+        "because the demo's market and its orders are temporary.",
     );
   return {
     port: parseIntegerFlag("port", values.port, 1, 65_535),

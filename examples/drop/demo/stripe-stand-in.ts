@@ -169,7 +169,11 @@ export class StripeStandIn {
     if (status === "refused") return errorReply(400, "charge_disputed", `${payment} is disputed.`);
     const left = netBalanceMinor([session]);
     if (!(amount > 0 && amount <= left))
-      return errorReply(400, "amount_too_large", `${left} is left of ${payment}.`);
+      return errorReply(
+        400,
+        "amount_too_large",
+        `Only ${left} minor units of ${payment} are left to refund.`,
+      );
     const refund = { id: newId("re"), object: "refund", payment_intent: payment, amount, currency, status };
     session.refunds.push(refund);
     if (amount === left && status === "succeeded") session.state = "refunded";

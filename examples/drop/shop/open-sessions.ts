@@ -61,6 +61,8 @@ function enqueueWithRetries(task: () => Promise<void>): void {
   stripeRequestQueue = stripeRequestQueue.then(task);
   for (const ms of retryPausesMs) stripeRequestQueue = stripeRequestQueue.catch(() => sleep(ms).then(task));
   stripeRequestQueue = stripeRequestQueue.catch((error: unknown) =>
-    console.error(`payment pages stay open until they time out: ${error}`),
+    console.error(
+      `some Stripe payment pages could not be closed, and stay open until they time out: ${error}`,
+    ),
   );
 }

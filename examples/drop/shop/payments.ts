@@ -150,7 +150,9 @@ async function orderOrRefund(
   const earlier = grandTotalMinor === 0 ? [] : await listRefunds(reference);
   if (earlier[0] !== undefined && (await findOrderByPayment(market, reference)) === undefined) {
     if (sumRefundAmounts(earlier) >= grandTotalMinor) return refundOutcome(earlier[0]);
-    console.error(`settle ${reference} by hand: it is partly refunded, and no order names it`);
+    console.error(
+      `settle ${reference} by hand: it is partly refunded, and no order has this payment as its reference`,
+    );
     return "refund-failed";
   }
   const settled = await market.settlePayment(hold, paid);

@@ -51,7 +51,7 @@ function openReportFile(directory: string): ReportFile {
     if (code === undefined) throw error;
     if (created > 0) discard();
     if (code === "EEXIST" || code === "ENOTDIR") {
-      throw usageFailure(`--out must be a directory, but ${directory} is or contains a file.`);
+      throw usageFailure(`--out must be a directory, but ${directory} or one of its parents is a file.`);
     }
     throw new CommandFailure(exitCodes.failure, `${path} cannot be written: ${(error as Error).message}.`);
   }
@@ -75,7 +75,8 @@ async function announceAndConfirm(text: string, signal: AbortSignal): Promise<vo
   const lines = createInterface({ input: process.stdin, signal });
   const { value: answer = "" } = await lines[Symbol.asyncIterator]().next();
   lines.close();
-  if (!/^y(es)?$/i.test(answer.trim())) throw new CommandFailure(exitCodes.failure, "No order was placed.");
+  if (!/^y(es)?$/i.test(answer.trim()))
+    throw new CommandFailure(exitCodes.failure, "The evaluation was cancelled. No order was placed.");
 }
 
 export async function run({ url: urls, out, quick, json }: FlagsOf<"evaluate">): Promise<ExitCode> {

@@ -50,7 +50,8 @@ export async function run(flags: FlagsOf<"lesson">, [number]: readonly string[])
   if (number === undefined) return await printLessonOverview(flags.data);
   const i = Number(number) - 1;
   const chosen = lessons[i];
-  if (chosen === undefined) throw usageFailure(`There are lessons 1 to ${lessons.length}.`);
+  if (chosen === undefined)
+    throw usageFailure(`There is no such lesson. Choose one from 1 to ${lessons.length}.`);
   const [steps = []] = await waitForMarketSteps(
     flags.data,
     [lessonOrderReference(i)],

@@ -26,7 +26,7 @@ export async function run({ out }: FlagsOf<"playground">): Promise<ExitCode> {
   const built = new URL("dist/playground.html", programFolder);
   if (!existsSync(built))
     throw new CommandFailure(exitCodes.failure, "The playground is not built.", [
-      "In a checkout, run `npm ci`.",
+      "Run `npm ci` in Bazaar's source directory.",
     ]);
   try {
     if (existsSync(out) && !isPlaygroundFile(out))

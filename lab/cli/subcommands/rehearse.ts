@@ -30,7 +30,7 @@ function buyerSharesFromFlags(flags: Flags): BuyerShares {
     if (names.reduce((sum, name) => sum + flags[name], 0) <= 1 + 1e-9) continue;
     const given = names.map((name) => `--${name} ${flags[name]}`).join(" and ");
     throw usageFailure(
-      `${given} add up to more than all buyers.`,
+      `${given} are shares of the buyers, and add up to more than 1.`,
       "Lower them until their sum is at most 1.",
     );
   }
@@ -47,7 +47,10 @@ async function rehearsalOptionsFromFlags(
   if (market !== undefined && settings.some(({ name, source }) => name === "data" && source === "flag"))
     throw usageFailure("--market and --data cannot be used together.", "Leave one of them out.");
   if (sale !== undefined && items.length + products.length > 0)
-    throw usageFailure("--sale has its own items.", "Leave out either --sale, or --item and --product.");
+    throw usageFailure(
+      "--sale names an existing sale, whose items are already chosen.",
+      "Leave out either --sale, or --item and --product.",
+    );
   // Validate the market file now: its errors would be harder to read in the output of the `up` child process.
   if (market !== undefined) await chooseMarket(market);
   return {

@@ -62,7 +62,8 @@ function parseQuantityFlag(text: string): ShopOptions["quantity"] {
 function parseItemsFlag(text: string): ShopOptions["items"] {
   if (text === "uniform" || text === "zipf") return text;
   const names = text.split(",").map((name) => name.trim());
-  if (names.includes("")) throw usageFailure("--items must be uniform, zipf or names separated by commas.");
+  if (names.includes(""))
+    throw usageFailure("--items must be `uniform`, `zipf`, or item names separated by commas.");
   return names;
 }
 

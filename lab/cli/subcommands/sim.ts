@@ -26,7 +26,7 @@ const defaultSecondsByLog = { embedded: 120, course: 20 } as const;
 
 export async function run(flags: FlagsOf<"sim">): Promise<ExitCode> {
   if (flags["fault-model"] !== undefined && (flags.log !== "course" || flags["no-faults"]))
-    throw usageFailure("--fault-model needs --log course, and cannot be combined with --no-faults.");
+    throw usageFailure("--fault-model needs `--log course`, and cannot be combined with --no-faults.");
   if (flags.log === "course") return await simulateCourseProtocol(flags);
   const { seed, seeds, minutes, seconds = defaultSecondsByLog.embedded, json } = flags;
   const from = flags.from ?? randomFirstSeed();
@@ -58,7 +58,7 @@ export async function run(flags: FlagsOf<"sim">): Promise<ExitCode> {
  */
 async function simulateCourseProtocol(flags: FlagsOf<"sim">): Promise<ExitCode> {
   const { seed, from = 1, seeds, seconds = defaultSecondsByLog.course, minutes, json } = flags;
-  if (minutes !== undefined) throw usageFailure("--log course does not support --minutes; use --seeds.");
+  if (minutes !== undefined) throw usageFailure("`--log course` does not support --minutes; use --seeds.");
   const options: ViolationSearchOptions = {
     from: seed ?? from,
     seeds,

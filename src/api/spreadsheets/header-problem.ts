@@ -52,9 +52,9 @@ export function headerProblem(
     if (unclear === undefined) continue;
     const cents =
       column === "price"
-        ? ` If they are in cents, name it "price cents", or say ${columnFlag("priceMinor", heading)}.`
+        ? ` If they are in cents, name it "price cents", or use ${columnFlag("priceMinor", heading)}.`
         : "";
-    const problem = `${about} says ${JSON.stringify(unclear)}, which may change what its numbers mean. If the numbers are per single unit, name it "${itemColumns[column][0]}", or say ${columnFlag(column, heading)}.${cents}`;
+    const problem = `${about} says ${JSON.stringify(unclear)}, which may change what its numbers mean. If the numbers are per single unit, name it "${itemColumns[column][0]}", or use ${columnFlag(column, heading)}.${cents}`;
     return { line, problem };
   }
   return undefined;

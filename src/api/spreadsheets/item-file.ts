@@ -268,7 +268,7 @@ function dropLocationColumn(header: TableHeader): TableHeader {
   const columns = new Map(header.columns);
   const heading = header.headings[columns.get("location") ?? -1];
   columns.delete("location");
-  const doubt = `${JSON.stringify(heading)} was not read, because the market has no locations. To add those that it names, say ${columnFlag("location", heading)}.`;
+  const doubt = `${JSON.stringify(heading)} was not read, because the market has no locations. To add those that it names, use ${columnFlag("location", heading)}.`;
   return { ...header, columns, doubts: [...header.doubts, doubt] };
 }
 

@@ -47,7 +47,7 @@ function unknownFlagFailure(subcommand: string, flags: SubcommandSpec["flags"], 
   const names = Object.keys(flags);
   const suggestion = nearest(name, [...names, "help"]);
   return usageFailure(
-    `${subcommand} has no flag --${name.slice(0, 80)}.`,
+    `\`${subcommand}\` has no flag --${name.slice(0, 80)}.`,
     ...(suggestion === undefined ? [] : [`Did you mean --${suggestion}?`]),
     `Its flags are ${names.map((known) => `--${known}`).join(", ")}; see \`${subcommand} --help\`.`,
   );
@@ -103,10 +103,10 @@ function checkOperands(subcommand: string, names: readonly string[], operands: r
   const missing = names[operands.length];
   const usage = `Usage: bazaar ${[subcommand, ...names].join(" ")}`;
   if (missing !== undefined && !missing.startsWith("["))
-    throw usageFailure(`${subcommand} needs ${missing}.`, usage);
+    throw usageFailure(`\`${subcommand}\` needs ${missing}.`, usage);
   const extra = operands[names.length];
   if (extra !== undefined)
-    throw usageFailure(`${subcommand} does not take ${quoteForMessage(extra)}.`, `${usage} [flags]`);
+    throw usageFailure(`\`${subcommand}\` does not take ${quoteForMessage(extra)}.`, `${usage} [flags]`);
 }
 
 /**

@@ -18,7 +18,9 @@ function processGroupSubcommand(name: "start" | "pause" | "resume", summary: str
 function parseDelay(text: string): number {
   const delayMs = /^\d{1,9}$/.test(text) ? Number(text) : Number.NaN;
   if (delayMs <= linkLimits.delayMsMax) return delayMs;
-  throw usageFailure(`MS must be an integer from 0 to ${linkLimits.delayMsMax}, not ${text}.`);
+  throw usageFailure(
+    `The delay in milliseconds must be an integer from 0 to ${linkLimits.delayMsMax}, not ${text}.`,
+  );
 }
 
 export const processSubcommands = {

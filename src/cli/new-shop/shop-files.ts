@@ -47,7 +47,7 @@ export function requireNoShop(directory: string): void {
   if (taken === undefined) return;
   const path = join(directory, taken);
   throw usageFailure(
-    `${path} already exists, and init does not overwrite files.`,
+    `${path} already exists, and \`init\` does not overwrite files.`,
     taken === shopPaths.settings
       ? `Start that shop with \`bazaar up --config ${quoteForShell(path)} --office\`, or name another directory.`
       : "Name another directory.",

@@ -38,7 +38,7 @@ async function resolveAnswer(
     if (problem === undefined) return answer;
     throw given === undefined
       ? usageFailure(
-          `init needs --${flag}, because it is not running in a terminal and cannot ask: ${prompt}`,
+          `\`init\` needs --${flag}, because it is not running in a terminal and cannot ask: ${prompt}`,
         )
       : usageFailure(`--${flag} ${quoteForMessage(given)} ${problem}.`);
   }

@@ -87,7 +87,7 @@ function processNotes(row: ProcessRow, cluster: ClusterStatus): readonly string[
   if (state === "recovering") lines.push(`${name} is recovering${recovering ? `: ${recovering}` : ""}\n`);
   if (inDoubt === true)
     lines.push(
-      `${name} is in doubt, because the end of its log was damaged: until it has caught up, its vote counts only if all replicas agree\n`,
+      `${name} may have lost log entries, because the end of its log was damaged: until it has caught up, its vote for a leader counts only in a unanimous election\n`,
     );
   if (diskFull === true)
     lines.push(`${name}: the disk is full; it accepts no new entries until there is free space\n`);

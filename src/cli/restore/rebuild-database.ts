@@ -60,7 +60,7 @@ export async function rebuildDatabases(
       exitCodes.verification,
       `The log of ${first.directory} is lost or damaged, so it cannot be kept. Nothing was changed.`,
       [
-        "Start the market to see how to rescue its database, or restore into an empty directory without --keep-log.",
+        "Start the market, which then reports how to rescue its database. Or restore into an empty directory without --keep-log.",
       ],
     );
   const neededThrough = Math.max(...logs.map(({ base }) => base.index));

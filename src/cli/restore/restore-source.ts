@@ -191,7 +191,7 @@ async function openArchiveSource(
       if (damage.length === 0) return;
       throw new CommandFailure(
         exitCodes.verification,
-        "The archive is damaged. This state can be restored, but perhaps not every earlier one.",
+        "The archive is damaged. The state shown above can still be restored, but some earlier points in time may be lost. This was only a check: nothing was restored.",
         copy.copy === archive.inventory.copies.at(-1) && current !== undefined ? [] : [newFullCopyAdvice],
       );
     },

@@ -17,6 +17,6 @@ export function parseUndoFlag(values: readonly string[]): ReadonlySet<string> {
   if (invalid === undefined) return new Set(words);
   throw usageFailure(
     `--undo cannot undo ${JSON.stringify(invalid)}.`,
-    `Name ${changeGroups.join(", ")}, an order's number, or the id of another market in the archive.`,
+    `Give a kind of change (${changeGroups.join(", ")}), an order's number, or the id of another market in the archive.`,
   );
 }

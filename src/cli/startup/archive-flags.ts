@@ -14,7 +14,8 @@ export function archiveConfigFromFlags(flags: FlagsOf<"up">): ArchiveConfig | un
   if (archive === undefined && flags["auto-restore"])
     throw usageFailure("--auto-restore needs --archive.", "Name the archive, or leave --auto-restore out.");
   if (archive === undefined) return undefined;
-  if (flags.log.engine === "course") throw usageFailure("--log course has no archive; leave --archive out.");
+  if (flags.log.engine === "course")
+    throw usageFailure("`--log course` does not support archives; leave --archive out.");
   const data = resolve(flags.data);
   if (isUrl(archive)) {
     parseBucket(archive, process.env);

@@ -140,7 +140,7 @@ async function chooseMarketToRestore(
   if ((await readCurrentMetadata(market.objects)) !== undefined) return market;
   throw usageFailure(
     `${market.location}/market.json is missing or damaged, so the market's token is unknown.`,
-    `Run \`bazaar restore ${quoteForShell(market.location)} --data ${quoteForShell(data)}\`, and start with BAZAAR_TOKEN if it had one.`,
+    `Run \`bazaar restore ${quoteForShell(market.location)} --data ${quoteForShell(data)}\`. If the market had a token, set BAZAAR_TOKEN when you start it.`,
   );
 }
 

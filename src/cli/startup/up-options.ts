@@ -20,7 +20,7 @@ import type { FlagsOf } from "../arguments/subcommand-table.ts";
 /** Throws `CommandFailure` for a flag that `--log course`, the teaching protocol, does not support. */
 export function requireCourseSupportsFlags(flags: FlagsOf<"up">): void {
   const refuse = (what: string): never => {
-    throw usageFailure(`--log course ${what}`);
+    throw usageFailure(`\`--log course\` ${what}`);
   };
   if (flags.frontends > 1) refuse("supports only one front-end, because the front-end chooses the leader.");
   if (flags["guard-sells"]) refuse("does not support tokens; leave --guard-sells out.");
@@ -41,7 +41,7 @@ export function requireCourseSupportsFlags(flags: FlagsOf<"up">): void {
 export function requireCourseSupportsMarket({ items, locations = [] }: MarketDefinition): void {
   if (locations.length === 0 && !items.some(hasStockFields)) return;
   throw usageFailure(
-    "--log course does not support products, uses or locations, and the market file has some.",
+    "`--log course` does not support products, bundles or locations, and the market file has some.",
     "Remove them from the file, or leave --log out.",
   );
 }
@@ -108,7 +108,7 @@ export function requireTokenFlags(
   if (kinds.some((kind = "open") => kind !== "open")) return;
   throw usageFailure(
     "--guard-sells needs a token, and this market has none.",
-    "Set BAZAAR_TOKEN to a secret of your choice, add --access shop, or leave --guard-sells out.",
+    "Set BAZAAR_TOKEN to a secret of your choice, add `--access shop`, or leave --guard-sells out.",
   );
 }
 
@@ -163,8 +163,8 @@ export function requireMarketFitsDialect(dialect: DialectName, market: MarketDef
   const described = ({ resource, sides }: MarketDefinition): string =>
     `${resource} and takes orders to ${sides.join(" and ")}`;
   throw usageFailure(
-    `--dialect ${dialect} needs a market that has ${described(expected)}; "${market.name}" has ${described(market)}.`,
-    `Leave --dialect out, or use it with --market ${dialects[dialect].market} and a --data DIR of its own.`,
+    `\`--dialect ${dialect}\` needs a market that has ${described(expected)}; "${market.name}" has ${described(market)}.`,
+    `Leave --dialect out, or use it with \`--market ${dialects[dialect].market}\` and a --data DIR of its own.`,
   );
 }
 

@@ -28,7 +28,10 @@ const problemTimeoutMs = 15_000;
 export async function run({ data }: FlagsOf<"archive">, [action = ""]: readonly string[]): Promise<ExitCode> {
   if (action === "copy") await requestFullCopyAndWait(resolve(data));
   else if (action === "acknowledge") await acknowledgeArchiveWarnings(resolve(data));
-  else throw usageFailure(`\`archive\` takes copy or acknowledge, not ${quoteForMessage(action)}.`);
+  else
+    throw usageFailure(
+      `\`archive\` needs the action \`copy\` or \`acknowledge\`, not ${quoteForMessage(action)}.`,
+    );
   return exitCodes.ok;
 }
 

@@ -53,7 +53,7 @@ export async function run({ data, undo, grace, timeout }: FlagsOf<"drain">): Pro
       exitCodes.failure,
       `This host is not drained after ${grace + timeout} s: ${pending.join("; ")}.`,
       [
-        "The host is still draining. Run `bazaar drain` again to wait longer, or stop it anyway.",
+        "The host is still draining. Run `bazaar drain` again to wait longer, or stop the host anyway with `bazaar down`.",
         "If requests keep arriving, check that the load balancer asks GET /readyz.",
       ],
     );

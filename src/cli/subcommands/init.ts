@@ -25,7 +25,7 @@ async function chooseInTerminal(flags: FlagsOf<"init">, defaultName: string): Pr
       const line = await lines.next();
       if (!line.done) return line.value;
       process.stderr.write("\n");
-      throw usageFailure("init was cancelled, and has written nothing.");
+      throw usageFailure("`init` was cancelled, and has written nothing.");
     });
   } finally {
     terminal.close();

@@ -60,7 +60,7 @@ function printScanNotes(name: string, { from, limit }: FlagsOf<"log">, found: Sc
 
 export async function run(flags: FlagsOf<"log">, operands: readonly string[]): Promise<ExitCode> {
   const [action, given = ""] = operands;
-  if (action !== "show") throw usageFailure("`log` needs the action show. Usage: `log show NAME`.");
+  if (action !== "show") throw usageFailure("`log` needs the action `show`. Usage: `log show NAME`.");
   const name = await resolveReplicaName(flags.data, given);
   const files = replicaFilesOf(flags.data, name);
   const through = await lastCommittedIndex(flags.data, name, files);

@@ -74,7 +74,7 @@ export async function run(flags: FlagsOf<"watch">): Promise<ExitCode> {
   const selected = new Set([...parseTopicsFlag(flags.only), requestTopic]);
   const cluster = await askStatus(flags.data);
   if (flags.requests && cluster.engine === "course")
-    throw usageFailure("The processes of --log course do not trace requests.", "Leave --requests out.");
+    throw usageFailure("A market with `--log course` cannot trace requests.", "Leave --requests out.");
   const format = createFormatter(flags, cluster);
   const selectedLines: EventFormatter = (events, nowMs) =>
     format(

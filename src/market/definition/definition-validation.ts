@@ -188,7 +188,7 @@ export function validateDefinition(definition: MarketDefinition): readonly Defin
     problems.add("currency", "must be three letters A to Z, such as USD");
   if (definition.sides.length === 0) problems.add("sides", 'is empty; name "buy", "sell" or both');
   if (new Set(definition.sides).size !== definition.sides.length)
-    problems.add("sides", "names a side twice; name each side once");
+    problems.add("sides", 'lists "buy" or "sell" twice; list each only once');
   checkItems(problems, definition);
   checkLimits(problems, definition);
   if (hasRepeatedName([defaultLocation, ...(definition.locations ?? []).map(({ name }) => name)]))

@@ -232,7 +232,7 @@ const invalidFiles: Readonly<Record<string, readonly [value: unknown, ...problem
   "an unknown side": [{ ...validFile, sides: ["buy", "rent"] }, 'sides[1] must be "buy" or "sell"'],
   "a duplicate side": [
     { ...validFile, sides: ["buy", "buy"] },
-    "sides names a side twice; name each side once",
+    'sides lists "buy" or "sell" twice; list each only once',
   ],
   "no side": [{ ...validFile, sides: [] }, 'sides is empty; name "buy", "sell" or both'],
   "a resource name that the API reserves": [

@@ -8,7 +8,9 @@ async function readPage(name: string): Promise<string> {
     return await readFile(new URL(`dist/${name}`, programFolder), "utf8");
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code !== "ENOENT") throw cause;
-    throw new Error("The console's pages are not built. In a checkout, run `npm ci`.", { cause });
+    throw new Error("The console's pages are not built. Run `npm ci` in Bazaar's source directory.", {
+      cause,
+    });
   }
 }
 

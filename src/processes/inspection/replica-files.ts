@@ -53,7 +53,7 @@ export function replicaFilesOf(data: string, name: string): ReplicaFiles {
   const { cluster, engine } = parsed.file;
   if (engine === "course")
     throw usageFailure(
-      `--log course keeps its log as plain text: read ${join(directory, name, "orders.log")}.`,
+      `A market with \`--log course\` keeps its log as plain text: read ${join(directory, name, "orders.log")}.`,
     );
   const replicas = replicasOf(parsed.file);
   const replica = replicas.find(({ id }) => orderReplicaName(id) === name);

@@ -121,7 +121,7 @@ export async function checkFormat(
   if (record.version !== formatVersion) {
     return refuse(
       `holds a write-ahead log of format version ${record.version}, and this program reads version ${formatVersion}.`,
-      "Use the program that wrote it, or start with another --data directory.",
+      "Use the version of Bazaar that wrote it, or start with another --data directory.",
     );
   }
   if (record.cluster !== identity.cluster || record.replica !== identity.replica) {

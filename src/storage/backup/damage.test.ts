@@ -122,7 +122,10 @@ test("a backup of a market with an unknown rules version is rejected by the chec
     chunks.chunk({ kind: "end", bytes: encodeMetadata(contents) }),
   ];
   await file.change(Buffer.concat(whole));
-  await assert.rejects(file.check(), /uses rules 99, and this version of Bazaar knows rules 1 to/);
+  await assert.rejects(
+    file.check(),
+    /uses rules version 99, but this version of Bazaar supports only rules versions 1 to/,
+  );
 });
 
 test("a backup is rejected if its metadata lacks a required field, or has one of the wrong type", async (t) => {

@@ -137,7 +137,7 @@ export function openStandardOutput(): BackupDestination {
       Promise.reject(
         new CommandFailure(
           exitCodes.failure,
-          `${why}, and what was written to standard output cannot be undone. Try again.`,
+          `${why}, so the backup on standard output is incomplete. Discard it, and try again.`,
           ["If that does not help, `check --deep` shows whether a replica is damaged."],
         ),
       ),

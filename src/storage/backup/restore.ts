@@ -35,7 +35,7 @@ export async function checkBackup(file: BackupFile): Promise<CheckedBackup> {
     if (!supportsRulesVersion(contents.rules)) {
       throw new OperatingFailure(
         "wrong-data",
-        `The market uses rules ${contents.rules}, and this version of Bazaar knows rules 1 to ${latestRules}. Restore it with a newer version.`,
+        `The market uses rules version ${contents.rules}, but this version of Bazaar supports only rules versions 1 to ${latestRules}. Restore it with a newer version.`,
       );
     }
     return { origin, contents, state: decodeStateParts(parts) };

@@ -73,13 +73,15 @@ export class ListReader {
    */
   async #readInTurn<Page>(deadlineMs: number, read: (reader: ReadThread) => Promise<Page>): Promise<Page> {
     if (this.#pendingRequests > waitingRequestsMax)
-      throw unavailableFailure("too many list requests are waiting to be read");
+      throw unavailableFailure("too many list requests are queued; try again shortly");
     this.#pendingRequests++;
     const endTurn = await this.#turns.next();
     try {
       if (this.#closed) throw unavailableFailure("the store is closed");
       if (this.#now() >= deadlineMs)
-        throw unavailableFailure("the list request timed out while it waited to be read");
+        throw unavailableFailure(
+          "the list request timed out in the queue behind other list requests; try again shortly",
+        );
       if (this.#dedicatedThread !== undefined && this.#isThreadReady)
         return await read(this.#dedicatedThread);
       const beganMs = this.#now();

@@ -336,7 +336,9 @@ export class SqliteStore implements Store {
     const beganMs = performance.now();
     if (beganMs >= deadlineMs) {
       endTurn();
-      throw unavailableFailure("the list request timed out while it waited to be read");
+      throw unavailableFailure(
+        "the list request timed out in the queue behind other list requests; try again shortly",
+      );
     }
     const page = search();
     // The pause throttles only the search of the write buffer, which `search()` has already done synchronously. So

@@ -172,7 +172,7 @@ function engineAndClockProblems(cluster: ClusterStatus): readonly Problem[] {
         severity: cluster.leader === null ? "critical" : "warning",
         title: "Requests to the engine that keeps the log fail",
         meaning: words,
-        remedy: { advice: "Check the engine, and the network to it." },
+        remedy: { advice: "Check the etcd or PostgreSQL servers, and the network to them." },
       }),
     ),
     ...(cluster.clockOffsets ?? []).map(
@@ -308,7 +308,7 @@ function replicaProblem(row: ProcessRow, leaderPosition: number): readonly Probl
       severity: "warning",
       title: `${name} does not respond`,
       meaning: "It runs, but did not answer in time. Its figures may be out of date.",
-      remedy: { advice: "If that lasts, look at the load of the machine and at its log." },
+      remedy: { advice: "If that lasts, check the machine's load and the process's log file." },
     });
   }
   if (diskFull) {
@@ -338,9 +338,9 @@ function replicaProblem(row: ProcessRow, leaderPosition: number): readonly Probl
   } else if (inDoubt) {
     problems.push({
       severity: "notice",
-      title: `${name} is in doubt`,
+      title: `${name} may have lost log entries`,
       meaning:
-        "The end of its log was damaged. Until it has caught up, its vote counts only if all replicas agree.",
+        "The end of its log was damaged. Until it has caught up, its vote for a leader counts only in a unanimous election. Keep the other replicas running.",
     });
   }
   if (isOrderReplica(row) && position !== undefined && leaderPosition - position > normalLagCommandsMax) {

@@ -91,7 +91,10 @@ test("in an exchange, each product and the shipping charge keep their own tax ra
     includedVat(19, 1_900, 1),
     includedVat(19, 38),
   ]);
-  assert.throws(() => exchangeAdjustments([shirt, book], paid, [atlas]), /the tax of Atlas is unclear/);
+  assert.throws(
+    () => exchangeAdjustments([shirt, book], paid, [atlas]),
+    /the tax rate for Atlas cannot be derived/,
+  );
 });
 
 test("an exchange at an equal price costs nothing, however the amounts were rounded", () => {

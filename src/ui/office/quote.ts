@@ -113,7 +113,7 @@ function refuseAmbiguousTaxes(bases: readonly TaxBase[], rows: readonly TaxRow[]
   const [named] = rows.flatMap(({ names }) => names);
   if (general && named)
     throw new Error(
-      `“${named}” would be taxed twice. Under “only for”, list what “${general.label || general.text}” applies to, with “shipping” if that is taxed.`,
+      `“${named}” would be taxed twice. Under “only for”, list the items that “${general.label || general.text}” applies to. Add “shipping” if it applies to shipping too.`,
     );
   const rated = rows.flatMap(({ text, included, names }) =>
     included && text.endsWith("%") ? findTaxBases(bases, names) : [],

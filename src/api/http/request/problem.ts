@@ -209,7 +209,7 @@ export function positionNotReached(position: number): Problem {
 export function positionLost(position: number): Problem {
   return problem(
     "position-lost",
-    `Position ${position} is lost: the market was restored from an earlier backup. Changes made after that backup may be gone; leave atLeast out to read the current state.`,
+    `Position ${position} is lost: the market was restored from an earlier backup. Changes made after that backup may be gone; leave out the atLeast parameter to read the current state.`,
   );
 }
 

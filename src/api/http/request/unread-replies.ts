@@ -16,7 +16,7 @@ interface RequestAndResponse {
 
 export const tooManyUnreadReplies = problem(
   "unavailable",
-  "Too many large replies have not been read by their clients yet. Try again later, or request a shorter page.",
+  "The front-end is still sending too many large replies to slow clients. Try again later, or request a shorter page.",
 );
 
 /** Replies that the client of one connection has not read yet. */

@@ -219,7 +219,7 @@ export class AccessGate implements Gate {
     if (actor?.buyer !== undefined)
       return this.#rateLimits.buyers.tryAdmit(actor.buyer, perBuyer, nowMs)
         ? undefined
-        : rateLimitProblem("buyer", perBuyer, "of this buyer");
+        : rateLimitProblem("buyer", perBuyer, "from this buyer");
     if (
       perAddress === 0 ||
       this.#rateLimits.strangers.tryAdmit(this.#addressResolver.addressOf(request, peer), perAddress, nowMs)

@@ -54,7 +54,7 @@ export function quotaHeaders({
 
 /** Builds the 429 error. `whose` is the text that follows "Too many requests" in its message. */
 export function rateLimitProblem(policy: string, perSecond: number, whose: string): Problem {
-  const message = `Too many requests ${whose}: ${perSecond} a second at most. Nothing happened; try again in a second.`;
+  const message = `Too many requests ${whose}: the limit is ${perSecond} per second. Nothing happened; try again in a second.`;
   const headers = quotaHeaders({ policy, allowed: perSecond, available: 0, seconds: 1, windowSeconds: 1 });
   return { ...problem("too-many-requests", message), headers };
 }

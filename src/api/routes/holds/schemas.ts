@@ -59,7 +59,7 @@ export const newHold = publishAs(
     const read = readOrder(body);
     if (read instanceof Invalid) return read;
     const { side, ...order } = read;
-    if (side === "sell") return invalid("a hold reserves units for a buyer: its type cannot be sell");
+    if (side === "sell") return invalid('a hold reserves units for a buyer, so its type cannot be "sell"');
     return { order, seconds: body.expiresIn };
   }),
   { title: "NewHold", oneOf: orderSchemas("buy", durationFields) },
@@ -156,9 +156,13 @@ export const bulkReleaseBody = annotate(
     }),
     (body) => {
       if (body.restock === false && body.ids === undefined)
-        return invalid("restock: false requires ids, because it writes off all units of the selected holds");
+        return invalid(
+          '"restock": false writes off all units of the selected holds, so you must list the holds in "ids"',
+        );
       return (body.customer ?? body.name ?? body.ids) === undefined
-        ? invalid("the request does not say which holds to release; give customer, name or ids")
+        ? invalid(
+            "the request does not say which holds to release; add the field customer, name (of an item) or ids",
+          )
         : body;
     },
   ),

@@ -116,7 +116,7 @@ test('an import reads "Regular price" and "Stock On Hand" rather than similar he
   assert.deepEqual(statusAndReason((await postImport(file, "?column=cost=SKU")).answer), [400, "malformed"]);
   assert.match(
     await importErrorMessage("name,Cost\nHat,5\n"),
-    /needs a price.* --column price=.* column=NAME=HEADING/,
+    /without a price.* --column price=.* column=NAME=HEADING/,
   );
 });
 

@@ -277,7 +277,7 @@ export class ImportPlan {
       const location = addsLocations
         ? this.#locations.findOrAdd({ name })
         : (this.#locations.find(name) ??
-          `${this.#locations.notFoundMessage(name)} To add all that the file names, say ${columnFlag("location", columns.get("location"))}. If they are shelves, leave them out with ${columnFlag("location", "")}.`);
+          `${this.#locations.notFoundMessage(name)} To add all that the file names, use ${columnFlag("location", columns.get("location"))}. If they are shelves, leave them out with ${columnFlag("location", "")}.`);
       if (typeof location === "string")
         return void this.#reportProblem({ line: row.line, problem: location });
       stocks.push({ location: location.name, quantity });

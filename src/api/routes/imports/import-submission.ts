@@ -19,7 +19,7 @@ import { importLimits } from "./limits.ts";
 
 const notImportedProblem = problem(
   "unavailable",
-  "The order service did not answer in time. Nothing was imported; try again shortly.",
+  "The order replicas did not answer in time. Nothing was imported; try again shortly.",
 );
 const importOutcomeUnknownProblem = problem(
   "outcome-unknown",

@@ -120,7 +120,7 @@ export function compareRow(row: ItemFileRow, found: FoundItems, options: Compari
       (before.sku !== undefined && exported.had("sku", before.sku));
     if (!isExported)
       return refuseRow(
-        `${quoteCellText(name ?? sku ?? "")} was renamed since this file was exported. Export again.`,
+        `${quoteCellText(name ?? sku ?? "")} was renamed since this file was exported. Export the items again, and edit the new file.`,
       );
     if (bySku !== undefined && bySku !== before) return refuseRow(skuTakenProblem(bySku));
     if (name !== undefined && !exported.had("name", name) && byName !== undefined && byName !== before)
@@ -185,7 +185,7 @@ export function ignoredOptionColumnsWarning(
     (edit.priceMinor ?? edit.delta ?? edit.stocks) === undefined
   )
     return undefined;
-  return `The row changes the item with the same name, and its cells under ${listHeadings(unread)} are ignored. If such a column tells variants apart, name it "Variant". You can also say ${columnFlag("options")}.`;
+  return `The row changes the item with the same name, and its cells under ${listHeadings(unread)} are ignored. If such a column tells variants apart, name it "Variant". You can also use ${columnFlag("options")}.`;
 }
 
 export const formerSkuQuestion = ({ name }: ItemRow): string =>
@@ -205,7 +205,7 @@ function planNewItem(row: ItemFileRow, options: ComparisonOptions): RowCompariso
   if (shopFile === "catalog" && priceMinor === undefined && columns.has("price"))
     return { kind: "skipped", note: "The row is skipped, because it has no price." };
   const needs = (column: "name" | "price", isFound: boolean): string =>
-    `a new item needs a ${column}.${isFound ? "" : ` If a column has it, say ${columnFlag(column)}.`}`;
+    `the row cannot add it without a ${column}.${isFound ? ` Fill in the ${column}.` : ` If the file has a column of ${column}s, select it with ${columnFlag(column)}.`}`;
   if (name === undefined)
     return refuseRow(
       `There is no item with the sku ${quoteCellText(sku ?? "")}, and ${needs("name", columns.has("name"))}`,
@@ -258,7 +258,7 @@ const skuMismatchProblem = ({ name, sku = "" }: ItemRow, text: string): string =
 
 /** The error for a price that seems to confuse cents with whole currency units. */
 const priceUnitProblem = ({ name }: ItemRow, isHigher: boolean, factor: number): string =>
-  `The price of ${quoteCellText(name)} would be exactly ${isHigher ? `${factor} times` : `1/${factor} of`} what it was. If the column is in ${isHigher ? "cents" : "whole amounts, not cents"}, say ${columnFlag(isHigher ? "priceMinor" : "price")}. If the price is right, change it by itself with PATCH, and leave it out here.`;
+  `The price of ${quoteCellText(name)} would be exactly ${isHigher ? `${factor} times` : `1/${factor} of`} what it was. If the column is in ${isHigher ? "cents" : "whole amounts, not cents"}, use ${columnFlag(isHigher ? "priceMinor" : "price")}. If the price is right, change it by itself with PATCH, and leave it out here.`;
 
 /** Returns an error message if the field's new text is invalid. */
 function textFieldProblem(field: TextField, text: string): string | undefined {
@@ -291,7 +291,9 @@ function compareItem(row: ItemFileRow, item: ItemRow, options: ComparisonOptions
     if (field === "name" && row.exported === undefined) continue;
     if (text === undefined) {
       if (options.columns.has(field) && current !== undefined && row.exported?.had(field, current) === true)
-        return refuseRow(`The ${field} of ${quoteCellText(item.name)} cannot be removed, only replaced.`);
+        return refuseRow(
+          `The ${field} of ${quoteCellText(item.name)} cannot be removed, only replaced. Fill in its empty cell.`,
+        );
       continue;
     }
     if (!isEdited(field, text, current, row)) continue;

@@ -11,7 +11,7 @@ import type { ImportPlan } from "./import-plan.ts";
 
 function yesNoColumnWarning({ columns }: ItemFile): string {
   const heading = columns.get("quantity");
-  return `The column ${JSON.stringify(heading)} has only 0 and 1, which may mean no and yes. If it counts units, say ${columnFlag("quantity", heading)}; if not, ${columnFlag("quantity", "")} leaves it out.`;
+  return `The column ${JSON.stringify(heading)} has only 0 and 1, which may mean no and yes. If it counts units, use ${columnFlag("quantity", heading)}; if not, ${columnFlag("quantity", "")} leaves it out.`;
 }
 
 /**

@@ -210,7 +210,9 @@ function itemChangeSchema({ other }: TextSchemas): Reader<ItemChange & WithNote>
     const links = readLinks(body);
     if (links instanceof Invalid) return links;
     if (location !== undefined && (delta ?? onHand ?? expected) === undefined)
-      return invalid("location applies only to a change of stock; add delta, or onHand and expected");
+      return invalid(
+        'location applies only to a change of stock; add "delta", or both "onHand" and "expected"',
+      );
     const later = { ...links, ...(location !== undefined && { location }) };
     const amounts = {
       ...(priceMinor !== undefined && { priceMinor }),

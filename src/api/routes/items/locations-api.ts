@@ -39,7 +39,7 @@ const transferBody = annotate(
     }),
     (body) =>
       hasRepeatedName([body.from, body.to])
-        ? invalid("from and to are the same location; name two different locations")
+        ? invalid('"from" and "to" are the same location; name two different locations')
         : body,
   ),
   { title: "NewTransfer", examples: [{ from: "default", to: "north", lines: [{ id: 1, quantity: 1 }] }] },

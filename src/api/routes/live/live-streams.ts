@@ -126,7 +126,7 @@ export class LiveStreams implements BackgroundHooks {
     if (this.#isStopped) return stoppingProblem;
     if (this.#pages.size >= this.#pagesMax) {
       this.#refusalCounts.pages++;
-      return limitReachedProblem(`This front-end sends live stock to ${this.#pagesMax} pages`);
+      return limitReachedProblem(`This front-end already streams live stock to ${this.#pagesMax} clients`);
     }
     if (this.#streams.size < liveLimits.streams || this.#streams.has(key)) return undefined;
     this.#refusalCounts.streams++;

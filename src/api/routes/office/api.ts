@@ -18,7 +18,7 @@ const pageFile = new URL("dist/office.html", programFolder);
 const pageHeaders = ["content-security-policy", "frame-ancestors 'none'", "referrer-policy", "no-referrer"];
 const notBuiltProblem = problem(
   "not-found",
-  "The back office is not installed. In a checkout, run `npm ci`.",
+  "The back office is not installed. Run `npm ci` in Bazaar's source directory.",
 );
 
 let cachedPage: Promise<Buffer> | undefined;

@@ -12,7 +12,7 @@ test("parsed metadata is sorted by key, and keeps unusual keys such as __proto__
 
 test("invalid metadata and adjustments are refused with a message that says what is wrong", () => {
   const cases: readonly [Reader, unknown, RegExp][] = [
-    [metadataField, { a: 1 }, /must have a text under "a"/],
+    [metadataField, { a: 1 }, /must have a text as the value of "a"/],
     [metadataField, { "": "x" }, /keys of 1 to 40/],
     [metadataField, { a: "x".repeat(501) }, /more than 500 characters/],
     [metadataField, { a: "€".repeat(400), b: "€".repeat(400) }, /more than 2048 bytes/],

@@ -64,7 +64,7 @@ export const metadataChangeField = field<MetadataChange>(
       .sort()) {
       const value = given[key];
       if (value !== null && typeof value !== "string")
-        return invalid(`must have a text under ${describeValue(key)}; got ${describeValue(value)}`);
+        return invalid(`must have a text as the value of ${describeValue(key)}; got ${describeValue(value)}`);
       if (!key.isWellFormed() || value?.isWellFormed() === false)
         return invalid("has an unpaired surrogate; send valid Unicode");
       pairs.push({ key, value });

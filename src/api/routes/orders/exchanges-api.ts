@@ -65,7 +65,7 @@ const newExchange = convert(object("an exchange", exchangeFields), (body) => {
   const { differenceMinor, offer, note } = body;
   if (offer && purchase.sourcing)
     return invalid(
-      "the offer's units are already reserved at certain locations; leave out the fields from and split",
+      'the units of the offer are already reserved at certain locations; leave out "from" and "split"',
     );
   return {
     request: {

@@ -87,7 +87,7 @@ function readLine(line: LineBody, side: Side, path: () => string): LineRequest |
   const otherLimit = priceLimitFieldNames[side === "buy" ? "sell" : "buy"];
   if (line[otherLimit] !== undefined)
     return invalid(
-      `${path()}${otherLimit} does not apply to orders of type ${side}; use ${priceLimitFieldNames[side]} or leave it out`,
+      `${path()}${otherLimit} does not apply to orders of type "${side}"; use ${priceLimitFieldNames[side]} or leave it out`,
     );
   const limitMinor = line[priceLimitFieldNames[side]];
   return limitMinor === undefined
@@ -109,7 +109,7 @@ export function readLines(
 ): readonly LineRequest[] | Invalid {
   if ((body.name ?? body.sku ?? body.quantity) !== undefined)
     return invalid(
-      "an order can have either an item and its quantity or lines, not both; leave one of them out",
+      'an order can have either "lines" or a single item with its quantity, not both; leave one of them out',
     );
   const limit = Object.values(priceLimitFieldNames).find((name) => body[name] !== undefined);
   if (limit !== undefined)
@@ -120,7 +120,7 @@ export function readLines(
       Number(given.name !== undefined) + Number(given.id !== undefined) + Number(given.sku !== undefined);
     if (names !== 1)
       return invalid(
-        `lines[${i}] must have one of name, id and sku; ${names === 0 ? "it has none" : "not both"}`,
+        `lines[${i}] must have one of name, id and sku; ${names === 0 ? "it has none" : "it has more than one"}`,
       );
     const line = readLine(given, side, () => `lines[${i}].`);
     if (line instanceof Invalid) return line;
@@ -146,16 +146,17 @@ export function readOrder(
   if (body.customer !== undefined) order.customer = body.customer;
   if (body.metadata !== undefined) order.metadata = body.metadata;
   if (body.adjustments !== undefined) {
-    if (side === "sell") return invalid("adjustments do not apply to orders of type sell; leave them out");
+    if (side === "sell") return invalid('adjustments do not apply to orders of type "sell"; leave them out');
     if (body.adjustments.length > 0) order.adjustments = body.adjustments;
   }
   if (body.ticket !== undefined) {
-    if (side === "sell") return invalid("ticket does not apply to orders of type sell; leave it out");
+    if (side === "sell") return invalid('ticket does not apply to orders of type "sell"; leave it out');
     order.ticket = body.ticket;
   }
   const { from, split } = body;
   if (from === undefined && split === undefined) return order;
-  if (side === "sell") return invalid("from and split do not apply to orders of type sell; leave them out");
+  if (side === "sell")
+    return invalid('"from" and "split" do not apply to orders of type "sell"; leave them out');
   if (from !== undefined || !split) order.sourcing = { isWhole: split === false, ...(from && { from }) };
   return order;
 }

@@ -11,7 +11,7 @@ import type { RouteContext } from "../../http/route-context.ts";
 
 const sellOrdersForbiddenProblem = problem(
   "unauthorized",
-  "Orders of type sell need a key with the scopes checkout and stock.",
+  'Orders of type "sell" need a key with the scopes "checkout" and "stock".',
 );
 
 /** Which optional features an order or batch uses. Each of them requires a minimum rules version or a permission. */

@@ -59,7 +59,9 @@ export function readReturn(
   { restock: isRestocked = true, location, refundMinor }: ValuesOf<typeof returnFields>,
 ): ReturnRequest | Invalid {
   if (!isRestocked && location !== undefined)
-    return invalid("units that are written off cannot have a location; leave out restock or location");
+    return invalid(
+      '"restock": false writes the units off, so they cannot have a location; leave out "restock" or "location"',
+    );
   const states = lines.map(({ fulfilled }) =>
     fulfilled === undefined ? "any" : fulfilled ? "fulfilled" : "unfulfilled",
   );

@@ -86,7 +86,7 @@ const importReply = namedSchema(
 
 const importInterruptedProblem = problem(
   "outcome-unknown",
-  "No answer came in time, so only some parcels may be recorded. Import the file again: none is recorded twice.",
+  "No answer came in time, so some parcels may not have been recorded. Import the file again: no parcel is recorded twice.",
 );
 
 /**

@@ -111,7 +111,7 @@ const routes: readonly Route<HoldLimits>[] = [
       if (customer === undefined)
         return rejectRequest(
           http,
-          malformed("the waiting customer is missing; give customer, or call with a buyer's token"),
+          malformed("the waiting customer is missing; add the field customer, or call with a buyer's token"),
         );
       const foreign = otherCustomerProblem(http, customer);
       if (foreign !== undefined) return rejectRequest(http, foreign);

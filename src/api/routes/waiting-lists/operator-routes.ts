@@ -19,7 +19,7 @@ export const offersReply = namedSchema("OfferState", reply({ paused: boolean }))
 const entryRemovalBody = annotate(
   convert(object("a removal", { name: optional(text), customer: optional(text) }), (body) =>
     (body.name ?? body.customer) === undefined
-      ? invalid("the request does not select any entries; give name or customer")
+      ? invalid("the request does not select any entries; add the field name (of an item) or customer")
       : body,
   ),
   { title: "WaitingListRemoval", minProperties: 1, examples: [{ customer: "ann@example.com" }] },

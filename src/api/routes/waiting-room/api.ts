@@ -146,7 +146,9 @@ function pollQueue({ context, http, parameter: name, body }: QueuePollCall, room
   if (given === undefined)
     return rejectRequest(
       http,
-      malformed("the customer who joins the queue is missing; give customer, or call with a buyer's token"),
+      malformed(
+        "the customer who joins the queue is missing; add the field customer, or call with a buyer's token",
+      ),
     );
   const customer = customerKey(given);
   if (ticket !== undefined && ticket.customer !== customer)

@@ -82,7 +82,7 @@ export function chooseColumns(
     if ((column === "options" || column === "uses") && isFreeTextColumn(chosen, table)) {
       const heading = headings[chosen] ?? "";
       doubts.push(
-        `${JSON.stringify(heading)} was not read, because its cells are not like "${column === "uses" ? "Hall=4; Ribbon=1" : "size=42; color=red"}". To read it, say ${columnFlag(column, heading)}.`,
+        `${JSON.stringify(heading)} was not read, because its cells are not like "${column === "uses" ? "Hall=4; Ribbon=1" : "size=42; color=red"}". To read it, use ${columnFlag(column, heading)}.`,
       );
       continue;
     }
@@ -103,7 +103,7 @@ export function chooseColumns(
   const product = start.meanings.findIndex((meaning) => meaning?.column === "product");
   if (product >= 0 && !named.has("product") && ![...columns.values()].includes(product))
     doubts.push(
-      `${JSON.stringify(headings[product])} was not read, because the file has no options. If the items are variants of these products, say ${columnFlag("product", headings[product])}.`,
+      `${JSON.stringify(headings[product])} was not read, because the file has no options. If the items are variants of these products, use ${columnFlag("product", headings[product])}.`,
     );
   return {
     columns,

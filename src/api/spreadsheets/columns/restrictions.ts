@@ -118,7 +118,7 @@ export function applyRestrictions(
     if (read?.cell.test(cell)) {
       cells[read.column] = read.value;
       note(
-        `The item is ${read.column === "retired" ? "retired" : "limited to one per order"} because of ${JSON.stringify(heading)}. To prevent that, say ${columnFlag(read.column, "")}.`,
+        `The item is ${read.column === "retired" ? "retired" : "limited to one per order"} because of ${JSON.stringify(heading)}. To prevent that, use ${columnFlag(read.column, "")}.`,
       );
     } else
       note(

@@ -100,7 +100,11 @@ export class CertificateFiles {
   static async open({ cert, key }: CertificatePaths): Promise<CertificateFiles> {
     const paths = { cert: resolve(cert), key: resolve(key) };
     const first = await validateCertificateAndKey(await readCertificateAndKey(paths), paths);
-    if ("problem" in first) throw usageFailure(first.problem, "docs/tls.md says what the two files contain.");
+    if ("problem" in first)
+      throw usageFailure(
+        first.problem,
+        "docs/tls.md says what the files for --tls-cert and --tls-key must contain.",
+      );
     return new CertificateFiles(paths, first);
   }
 

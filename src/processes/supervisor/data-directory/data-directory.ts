@@ -222,7 +222,7 @@ export function readCluster(directory: string, requested: RequestedCluster): Ope
   if (requested.isStandalone && replicas > 1) {
     throw usageFailure(
       `The market in ${directory} has ${replicas} order replicas, but --standalone runs only one, which may lack the newest orders.`,
-      "Start it without --standalone. To make it standalone, then remove all replicas but one with `bazaar member remove NAME`. Nothing was changed.",
+      "Start it without --standalone. To make it standalone later, remove all replicas but one while it runs, with `bazaar member remove NAME`. Nothing was changed.",
     );
   }
   const differences = clusterDifferences(parsed.file, requested);
@@ -246,7 +246,7 @@ export function readCluster(directory: string, requested: RequestedCluster): Ope
   if (secret !== undefined) return { file: parsed.file, secret };
   throw usageFailure(
     `${join(directory, secretFile)} is missing or is not 64 hexadecimal digits.`,
-    "Restore the file. A new secret would invalidate the keys that clients received for retries.",
+    "Restore the file. A new secret would invalidate the idempotency keys that clients received for retries.",
   );
 }
 

@@ -129,7 +129,9 @@ export class HostGroup implements RemoteHosts {
 
   async request(request: ControlRequest<Exclude<ControlKind, "watch">>): Promise<ControlReply> {
     if (request.verb === "member-add" && (await this.#buildOwnRecord()).isLogLost === true)
-      return refused("The log is lost, and a new replica would fail too. `bazaar status` says what to do.");
+      return refused(
+        "No replica can be added, because etcd or PostgreSQL has lost entries of the market's log. `bazaar status` says what to do.",
+      );
     const retired = request.verb === "member-remove" ? await this.#removeHost(request.name) : undefined;
     return retired ?? (await routeRequest(this.#options.market(), this.#otherHosts, request));
   }
@@ -162,7 +164,7 @@ export class HostGroup implements RemoteHosts {
     const host = others.find(({ record }) => record.name === name);
     if (name === this.#options.name || host?.isUp === true)
       return refused(
-        `The host ${name} is running. Stop it there with \`bazaar down\`, and remove it on another host some seconds later.`,
+        `The host ${name} is running. Run \`bazaar down\` on it, wait a few seconds, and then repeat this command on another host.`,
       );
     if (host === undefined) {
       const owner = others.find(

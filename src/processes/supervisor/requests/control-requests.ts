@@ -37,7 +37,7 @@ type Handler<Kind extends HandledKind> = (
 ) => Promise<ControlReply>;
 
 const membershipUnavailableMessage =
-  "Members can be changed only after the market has started, and not in a market with --log course.";
+  "Members can be changed only after the market has started, and not in a market with `--log course`.";
 const untilHealText = "until `heal`";
 
 /**

@@ -165,7 +165,7 @@ function checkHeader(database: Database.Database, file: string): boolean {
   if (version < firstRules || version > newest) {
     throw wrongDataFailure(
       `${file} has format ${version}, but this program reads and writes formats ${firstRules} to ${newest}. ` +
-        "Use the program that wrote it, or another data directory.",
+        "Use the version of Bazaar that wrote it, or another data directory.",
     );
   }
   if (version !== firstRules) checkRulesVersion(database, file);
@@ -178,7 +178,7 @@ function checkRulesVersion(database: Database.Database, file: string): void {
   if (rules === undefined || supportsRulesVersion(Number(rules))) return;
   throw wrongDataFailure(
     `${file} uses rules version ${String(rules)}, but this program knows only versions 1 to ${latestRules}. ` +
-      "Use the program that wrote it, or a newer one.",
+      "Use the version of Bazaar that wrote it, or a newer one.",
   );
 }
 
