@@ -40,11 +40,13 @@ export interface CrowdResult {
   readonly errors: number;
 }
 
-/** The ramp-up ends when the crowd has `buyers` buyers, or after `times` times the duration of the measurement. */
+/**
+ * The ramp-up ends when the crowd's size reaches `buyers`, or after the measurement's duration multiplied by `times`.
+ */
 const rampUpLimits = { buyers: 200_000, times: 2.5 } as const;
 /**
- * Each second, the crowd grows by at most `buyers` buyers or `share` of its size, whichever is greater. Faster growth
- * would cause bursts, because buyers who join together also poll together.
+ * Limits the crowd's growth per second to a fixed number (`buyers`) or a fraction of its size (`share`), whichever is
+ * greater. Faster growth would cause bursts, because buyers who join together also poll together.
  */
 const crowdGrowthLimits = { buyers: 600, share: 0.05 } as const;
 const inFlightMax = 2_000;

@@ -37,7 +37,7 @@ const rows = [
 const comparisons = buildComparisons(rows, results);
 const table = headlineTable(comparisons, { date: "2026-12-23", commit: "abc", rounds: 3, seconds: 2 });
 
-test("a row of the results table shows both systems' results and their median ratio, and is omitted if the baseline was not measured", () => {
+test("the results table compares Bazaar with a baseline system, and omits rows whose baseline was not measured", () => {
   assert.deepEqual(table.rows, [
     ["rate", "600/s", "theirs", "200/s", "4.00 (2.00–6.00)", "40.0 / 10.0", "90.0 / 90.0"],
     ["latency", "40.0 ms", "theirs", "10.0 ms", "4.00 of the time", "40.0 / 10.0", "90.0 / 90.0"],

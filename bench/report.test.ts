@@ -44,7 +44,7 @@ const group = {
 };
 const table = buildGroupTable(group, results, runInfo);
 
-test("a benchmark table row shows the median and range over all rounds, and the ratio to the first system in the same rounds", () => {
+test("a benchmark table row shows a system's median, minimum and maximum, and its speed relative to the first system", () => {
   assert.deepEqual(table.rows, [
     ["few orders", "ours", "1,500/s (1,000–2,000)", "1", "1.00", "2.00 (1.00–3.00)", "18.0 µs", "54.0"],
     // "theirs" is two and three times as fast as "ours" in rounds 1 and 3, so the median ratio is 2.5.
@@ -79,7 +79,7 @@ test("the benchmark report lists the processor time per operation for each kind 
   ]);
 });
 
-test("a single measurement is shown without a range", () => {
+test("a single measurement is shown without a minimum and maximum", () => {
   assert.equal(formatMedianAndRange([3]), "3.00");
   assert.equal(formatMedianAndRange([3, 5], " s"), "4.00 s (3.00–5.00)");
 });

@@ -17,7 +17,7 @@ import { startForkedServer } from "./servers.ts";
 import { oneItemOrders } from "./workload.ts";
 import { closedLoop } from "./works.ts";
 
-test("--only with the name of a row in the results table runs just the benchmarks that this row needs", () => {
+test("`--only <row name>` selects just the benchmarks needed for that row of the results table", () => {
   for (const { name, work, system, peer, peerWork = work } of headline) {
     const measured = selectBenchmarks(benchmarkGroups, headline, [name]).flatMap(({ systems, works }) =>
       works

@@ -40,7 +40,9 @@ function exitWithError(message: string): never {
   process.exit(2);
 }
 
-/** Reads a flag that must be a positive integer. Even `--seconds` must be, because `wrk` accepts no fractions. */
+/**
+ * Reads a flag that must be a positive integer. That includes `--seconds`, because `wrk` accepts only whole seconds.
+ */
 function positiveIntegerFlag(name: "rounds" | "seconds"): number {
   const number = Number(values[name]);
   if (!Number.isSafeInteger(number) || number < 1) exitWithError(`--${name} must be a positive integer`);

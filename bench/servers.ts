@@ -52,7 +52,7 @@ export function forkedSystem(name: string, program: string, words: readonly stri
   return { name, start: () => startForkedServer(program, words) };
 }
 
-/** Defines a baseline system that has an API key, and accepts holds only from buyers whose token that key signed. */
+/** Defines a baseline system with an API key. To place a hold, a buyer needs a token signed with that key. */
 export function baselineWithApiKey(name: string, program: string, words: readonly string[]): BenchmarkSystem {
   const secret = `bzk_1_${randomUUID()}`;
   return {

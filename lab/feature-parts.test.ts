@@ -11,7 +11,7 @@ test("every folder in lab/features is named after a feature in src/app/features.
   );
 });
 
-test("loading one file name from every feature folder skips the features without that file, and throws if the file lacks the expected export", async () => {
+test("`loadFeatureParts` skips features that lack the requested file, and throws if the file lacks the expected export", async () => {
   assert.deepEqual(await loadFeatureParts("absent.ts"), []);
   await assert.rejects(
     loadFeatureParts("random-holds.test-support.ts"),

@@ -65,7 +65,7 @@ function aptInstall(names: readonly string[]): boolean {
 const isMissing = ({ isThere }: DebianTool): boolean => !isThere();
 
 /**
- * Installs the missing ones of these tools, if this process runs as root on Debian. Returns the packages that were
+ * Installs any of these tools that are missing, if this process runs as root on Debian. Returns the packages that were
  * installed.
  */
 export function installMissingTools(wanted: readonly DebianTool[]): readonly string[] {

@@ -9,7 +9,7 @@ import { buildPages } from "./pages.ts";
 
 await buildPages();
 
-test("each built page's Content Security Policy allows only its own script and style, and forbids network requests on the recording page", () => {
+test("each built page's Content Security Policy allows only its own script and style, and no requests to other origins", () => {
   for (const [name, source] of Object.entries({ console: "self", office: "self", recording: "none" })) {
     const html = readFileSync(join(root, `dist/${name}.html`), "utf8");
     const [, policy] = /"Content-Security-Policy" content="([^"]+)"/.exec(html) ?? [];

@@ -155,7 +155,7 @@ export async function runProgram(command: string, limitMs: number): Promise<File
   return await promise;
 }
 
-/** Whether a test or suite failed for another reason than a failed test inside it. */
+/** Whether a test or suite itself failed, as opposed to one of its subtests. */
 function failedByItself(error: Error): boolean {
   return (error as Error & { readonly failureType?: unknown }).failureType !== "subtestsFailed";
 }

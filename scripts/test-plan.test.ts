@@ -7,7 +7,7 @@ import { quickStages, testGroups } from "./test-plan.ts";
 
 // A file with only long tests would fail `npm test` for having no tests. CI would not notice, because it runs the long
 // tests too.
-test("every test file in `npm test` has at least one test that runs at the quick depth", () => {
+test("every test file that `npm test` loads has at least one test that is not reserved for longer runs", () => {
   const quick = quickStages.flatMap((stage) => stage.groups);
   const empty = globSync("{src,lab,scripts,bench,test}/**/*.test.ts", { cwd: root }).filter((file) => {
     const text = readFileSync(join(root, file), "utf8");

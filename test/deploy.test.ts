@@ -6,7 +6,7 @@ import { test } from "node:test";
 const readRepositoryFile = (path: string): string =>
   readFileSync(new URL(`../${path}`, import.meta.url), "utf8");
 
-test("the systemd unit can write to the documented archive path, and starts if that volume is missing", () => {
+test("the systemd unit makes the documented archive path writable, without requiring that the path exists", () => {
   const [, archive = ""] = /--archive (\/\S+)/.exec(readRepositoryFile("docs/backups.md")) ?? [];
   const [, writable] = /^ReadWritePaths=-(\S+)$/m.exec(readRepositoryFile("deploy/bazaar.service")) ?? [];
   assert.ok(archive.startsWith(`${writable}/`), `${archive} is not below ${writable}`);

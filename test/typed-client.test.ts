@@ -31,7 +31,7 @@ test("the client adds an item with a SKU, and can then look it up and order it b
   assert.equal((await client.item({ sku })).kind, "missing");
 });
 
-test("the client's eachChange yields past changes from the change feed, and then waits for new ones", async (t) => {
+test("the client's `eachChange` yields past changes from the change feed, and then waits for new ones", async (t) => {
   const client = await startClientAndMarket(t);
   await client.order({ name: "FishCo", quantity: 2 });
   await client.addItem({ name: "Pen", priceMinor: 250, quantity: 9 });
@@ -51,7 +51,7 @@ test("the client's eachChange yields past changes from the change feed, and then
   assert.equal((await client.changes({ after: value.position, wait: 1 })).changes.length, 0);
 });
 
-test("an order with maxPriceMinor is refused if the item's price is higher", async (t) => {
+test("an order with `maxPriceMinor` is refused if the item's price is higher", async (t) => {
   const client = await startClientAndMarket(t);
   const dear = await client.order({ name: "FishCo", quantity: 1, maxPriceMinor: 1_798 });
   assert.deepEqual(dear.kind === "refused" && [dear.reason, dear.priceMinor], ["price-changed", 1_799]);
@@ -102,7 +102,7 @@ test("the client can create, extend, confirm and release holds, and a hold canno
   assert.equal((await client.holdById("0".repeat(32))).kind, "missing");
 });
 
-test("a hold that is too long is refused with the longest allowed duration", async (t) => {
+test("a hold that would last too long is refused, and the refusal states the longest allowed duration", async (t) => {
   const client = await startClientAndMarket(t, { token: "sesame" });
   const refused = await client.hold({ name: "FishCo", quantity: 1, expiresIn: 3_600 });
   assert.deepEqual(refused.kind === "refused" && [refused.reason, refused.secondsLeft], [

@@ -32,7 +32,8 @@ function encodeStatementCall({ statement, values }: StatementCall): Buffer {
   const buffer = Buffer.alloc(1 + bindLength + 10);
   let at = buffer.write("B", 0, "latin1");
   at = buffer.writeInt32BE(bindLength, at);
-  // Write an empty portal name, the statement's name, and zero format codes, which means that all parameters are text.
+  // Write an empty portal name, the statement's name, and an empty list of format codes, which means that all
+  // parameters are text.
   at += 1 + buffer.write(statement, at + 1, "latin1") + 1 + 2;
   at = buffer.writeInt16BE(texts.length, at);
   for (const text of texts) {

@@ -84,7 +84,7 @@ const verifyAndMinimize = ({ header, operations }: Recording) =>
     smallest: true,
   });
 
-test("a minimized illegal history still violates the same checker rule, and its initial stock is one that the original history recorded", () => {
+test("minimizing an illegal history preserves its violation, and never invents an initial stock", () => {
   for (const { name, history, rejectedBy: broken } of badHistories) {
     for (const rule of broken as readonly CheckerRule[]) {
       const small = minimizeViolation(history, { rule, message: "", operations: [] });

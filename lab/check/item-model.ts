@@ -44,9 +44,12 @@ interface StockChange {
 
 /** What an operation does to one item, or observes about it. */
 export type ItemAction =
-  /** A placed order. Orders take effect in ascending sequence of their numbers. */
+  /** A placed order. Orders with lower numbers take effect first. */
   | (StockChange & { readonly kind: "placed"; readonly number: number; readonly traded: number })
-  /** A write that is not a trade. For a cancellation, `after` is the number of the order, which must come first. */
+  /**
+   * A write that is not a trade. For a cancellation, `after` is the number of the cancelled order, which must already
+   * have been placed.
+   */
   | (StockChange & {
       readonly kind: "amended";
       readonly after?: number | undefined;

@@ -117,7 +117,8 @@ export function buildSearchTasksByItem(
     if (operation.op === "order" || operation.op === "extend-hold") continue;
     for (const { item } of splitIntoItemShares(operation)) {
       if (outcome === "done") amended.add(item);
-      // The item's volume does not reveal whether this write took effect.
+      // Stop checking this item's exact values, because its traded volume does not reveal whether this write took
+      // effect.
       else if (outcome === "unknown") beginnings.delete(item);
     }
   }
@@ -163,7 +164,7 @@ export function buildSearchTasksByItem(
     for (const share of splitIntoItemShares(order)) {
       const item = itemOf(share.item);
       if (isPlacedOrder(order)) item.add(operation, { kind: "query", number, isFound: status === 200 });
-      // An order with a lower number may be older than the recording.
+      // Skip orders numbered below `lowest`: they may have been placed before the recording began.
       else if (
         order === operation &&
         number > lowest &&
@@ -179,8 +180,8 @@ export function buildSearchTasksByItem(
 const isPlacedOrder = (order: Operation | undefined): boolean => order !== undefined && placesOrder(order);
 
 /**
- * Converts a successful write into the action that the item model applies. `isKnown` says whether the history contains
- * the placing of the order that the write refers to.
+ * Converts a successful write into an action of the item model. If the write refers to an order, `isKnown` says whether
+ * the history shows that order being placed.
  */
 function actionOfSuccess(
   item: ItemTasksBuilder,

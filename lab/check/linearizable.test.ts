@@ -181,7 +181,7 @@ test("a failed linearizability search reports the longest valid sequence, its st
   assert.match(picture, /^client 2 .*\|-*[A-E]-*\|/m);
 });
 
-test("the explanation of a failed linearizability search puts an order with unknown outcome just before the first read that shows its effect", () => {
+test("a linearizability failure report shows an unanswered order just before the first read that saw its effect", () => {
   const lost: Operation = { ...purchaseOperation("A", 0, 1, 0), end: null, status: null };
   const { number: _, ...unknown } = lost;
   const operations = [

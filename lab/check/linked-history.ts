@@ -26,8 +26,8 @@ const location = { location: text, sells: v.boolean() };
 const requestedLines = list(v.object({ item: text, quantity: units }));
 
 /**
- * A line of a hold or an order. `takes` lists, for each item whose stock the line consumes, the location of each
- * consumed unit, in the order in which the units were taken.
+ * A line of a hold or an order. `takes` has one list for each item whose stock the line consumes. The list gives each
+ * unit's location, in the sequence in which the units were taken.
  */
 const line = v.object({
   item: text,

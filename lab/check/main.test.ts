@@ -93,7 +93,7 @@ test("invalid lines are reported with their line number and reason, and no verdi
   assert.equal(verdictExitCode(result), 1);
 });
 
-test("the rows of a recorded item list are validated, and checked against the state at the list's log position", async () => {
+test("a history is rejected if a recorded list of items is malformed or stale", async () => {
   const list = `{"client":2,"op":"list","start":20,"end":30,"status":200,"position":5,"rows":[{"item":"FishCo","quantity":98,"volume":2,"priceMinor":1799}]}`;
   const result = await verifyLines(headerLine, orderLine, list);
   assert(result.kind === "ok");
@@ -147,7 +147,7 @@ test("a null field in a history is treated as absent", async () => {
   assert.equal(result.unknown, 1);
 });
 
-test("verifyHistory rejects with ENOENT if the history file does not exist", async () => {
+test("`verifyHistory` rejects with ENOENT if the history file does not exist", async () => {
   await assert.rejects(verifyHistory("/nonexistent/history.jsonl"), { code: "ENOENT" });
 });
 
@@ -240,7 +240,7 @@ test("the minimized history for a wrong read keeps the last correct read and the
   ]);
 });
 
-test("the minimized history of an oversold item keeps the orders that used up the stock, and shows a restock that the checker inferred", async () => {
+test("a minimized history keeps the orders and automatic restocks that explain a stock violation", async () => {
   assert.deepEqual(await minimizedReportOperations([-90, 10, -6, -5]), ["quantity 10", "buy 6", "buy 5"]);
   const restock = { when: 0, to: 100 };
   assert.deepEqual(await minimizedReportOperations([-100, -5, 100], { restock }), [
@@ -251,7 +251,7 @@ test("the minimized history of an oversold item keeps the orders that used up th
   ]);
 });
 
-test("the report of a minimized history still states the maxPerOrder limit that was exceeded", async () => {
+test("the report of a minimized history still states the `maxPerOrder` limit that was exceeded", async () => {
   const source = Readable.from([`{"complete":false,"rules":{"maxPerOrder":1}}\n${orderLine}\n${readLine}`]);
   const text = formatVerdict(await verifyHistory(source, { smallest: true }));
   assert.match(text, /reduced to 1 operation:\n {2}The market's rules: maxPerOrder 1\n\nquantity-limit/);

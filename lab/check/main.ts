@@ -66,9 +66,9 @@ export type VerifyResult =
   | { readonly kind: "unreadable"; readonly badLines: readonly BadLine[]; readonly badLinesTotal: number };
 
 export interface VerifyOptions {
-  /** Search for a linearization, however large the history is. */
+  /** Run the linearizability search regardless of the history's size. */
   readonly linearizable?: boolean;
-  /** Minimize an illegal history to as few operations as still show its first violation. */
+  /** Reduce an illegal history to the operations needed to show its first violation. */
   readonly smallest?: boolean;
 }
 

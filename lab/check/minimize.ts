@@ -61,7 +61,7 @@ const maxSearchConfigurations = 20_000;
  */
 const restoredWritesMax = 20;
 
-/** Returns the smallest part of `recording` found that still violates the same checker rule. */
+/** Shrinks `recording` as far as it can, so that the result still violates the same checker rule. */
 export function minimizeViolation(recording: Recording, { rule }: Violation): Recording {
   const orders = ({ operations }: Recording): number => operations.filter(({ op }) => op === "order").length;
   const all = orders(recording);

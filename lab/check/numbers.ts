@@ -91,9 +91,7 @@ function checkOrderNumberGaps(
   }
 }
 
-/**
- * Checks that each order which a query found, but which was never acknowledged, matches a request with unknown outcome.
- */
+/** Checks the orders that are known only from queries. Each must match a request with unknown outcome. */
 function checkPhantomOrders(
   found: readonly Operation[],
   unknown: readonly Operation[],

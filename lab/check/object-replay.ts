@@ -26,8 +26,8 @@ interface CallAtPosition {
   readonly call: ObjectCall;
   readonly position: number;
   /**
-   * Set if a read is checked at a position other than its own: the operation whose answer had reported `position`
-   * before the read began.
+   * The operation whose answer had reported `position` before this read began. Set only if the read is checked at that
+   * position instead of its own.
    */
   readonly seen?: Operation | undefined;
 }

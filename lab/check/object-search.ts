@@ -28,8 +28,8 @@ export type ObjectSearchResult = { readonly operations: number; readonly configu
 );
 
 /**
- * The search's memory limit is given as a number of search states for a single item. A search state here covers several
- * items, so it counts as this many.
+ * The search's memory limit is measured in single-item states. A state here covers several items, so it counts as this
+ * many single-item states.
  */
 const searchStateMemoryWeight = 20;
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { PossibleSums } from "./possible-sums.ts";
 
-test("PossibleSums contains exactly the sums of the subsets of the added quantities", () => {
+test("`PossibleSums` contains exactly the sums of the subsets of the added quantities", () => {
   const sums = new PossibleSums();
   for (const quantity of [2, 5, 10]) sums.add(quantity);
   const possible = Array.from({ length: 20 }, (_, sum) => sum).filter((sum) => sums.has(sum));
@@ -11,7 +11,7 @@ test("PossibleSums contains exactly the sums of the subsets of the added quantit
   assert.equal(sums.has(2.5), false);
 });
 
-test("once there are too many sums to track, PossibleSums reports every integer up to the total as possible", () => {
+test("once there are too many sums to track, `PossibleSums` reports every integer up to the total as possible", () => {
   const sums = new PossibleSums();
   for (let bit = 0; bit < 20; bit++) sums.add(2 * 2 ** bit);
   assert.equal(sums.has(3), true);

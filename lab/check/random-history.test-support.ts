@@ -127,7 +127,7 @@ function requestFields({
 }
 
 const secondNs = 1_000_000_000;
-/** The fraction of generated operations that concern holds, if `Plan.holds` is set. */
+/** The fraction of generated operations that concern holds, if `RandomHistoryPlan.holds` is set. */
 const holdsShare = 0.35;
 
 class RandomMarket implements RandomTrading {

@@ -135,8 +135,8 @@ class RealTimeSweep {
   }
 
   /**
-   * Called when the check, which walks through the history in time order, reaches the earliest time at which a hold may
-   * expire. Records the highest log position seen so far: the hold's expiry must come after it.
+   * Records the highest log position seen so far, as a lower bound for the position of a hold's expiry. Called when the
+   * pass over the history reaches the earliest time at which the hold may expire.
    */
   recordEarliestExpiry({ operation, end }: MergedWrite): void {
     if (Number.isFinite(end)) this.#lastUnexpiredPositionByHold.set(operation.hold, this.highestSeenPosition);

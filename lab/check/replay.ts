@@ -82,8 +82,8 @@ const reportedExpiryPosition = ({ operation }: ItemEffect): number =>
   operation.position ?? Number.POSITIVE_INFINITY;
 
 /**
- * If the holds that may have expired total more units than this, the replay checks only bounds of the stock instead of
- * trying every subset sum.
+ * The replay tries every subset sum of the possibly expired holds, as long as they have at most this many units in
+ * total. Beyond that, it checks only the stock's bounds.
  */
 const maxEnumeratedExpiredUnits = 1_000;
 
@@ -110,8 +110,8 @@ class ItemReplay {
   /** Whether any write with unknown outcome may have taken effect by now. */
   #hasUnknownWrites = false;
   /**
-   * The unit totals that the orders with unknown outcome may have bought and sold. `#provenBoughtUnits` and
-   * `#provenSoldUnits` are the totals that later answers show they did buy and sell.
+   * The possible totals of units bought and sold by orders with unknown outcome. `#provenBoughtUnits` and
+   * `#provenSoldUnits` are lower bounds on those totals, inferred from later answers.
    */
   readonly #possibleBoughtUnits = new PossibleSums();
   readonly #possibleSoldUnits = new PossibleSums();
@@ -264,7 +264,7 @@ class ItemReplay {
   #findRemainingRoomError(operation: Operation): string | undefined {
     const room = operation.value?.quantity;
     const { maxQuantity } = this.#rules;
-    // A reported room of 0 cannot be checked, because the stock may then be anywhere at or above the maximum.
+    // If the refusal says that no more units fit, skip the check: the stock may be anywhere at or above the maximum.
     if (maxQuantity === undefined || !room || isRefusedByMaxPerOrder(operation, this.#rules))
       return undefined;
     const { most, least } = this.#totalUnitsBounds();

@@ -66,7 +66,7 @@ test("stock that reappears after selling out is a violation if the history's hea
   assert.equal((await verifySteps(["buy 10", "restock", "read 10"], undefined)).kind, "illegal");
 });
 
-test("if restocks cannot be inferred from the orders, the verdict lists the item as not checked exactly", async () => {
+test("the verdict says that an item's stock was not checked exactly if its automatic restocks cannot be inferred", async () => {
   const unclear: readonly (readonly [readonly Step[], object])[] = [
     [["buy 7", "unknown 3", "restock", "read 10"], refillToTenWhenEmpty],
     [["buy 10", "restock", "sell 1", "read 11"], refillToTenWhenEmpty],

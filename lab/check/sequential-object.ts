@@ -6,7 +6,7 @@
 import { endTimeOf, isWrite, type Operation } from "./history.ts";
 import type { MergedRequests } from "./requests.ts";
 
-/** An answered operation that took effect at one moment from `start` to `end`. */
+/** An answered operation that took effect at some instant between `start` and `end`. */
 export interface ObjectCall {
   readonly operation: Operation;
   readonly start: number;

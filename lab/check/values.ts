@@ -51,8 +51,8 @@ function checkValuesAtSamePosition(
   isComplete: boolean,
   findings: ViolationCollector,
 ): void {
-  // Whether an order that only a look-up revealed may come from confirming a hold, by a request that was unrecorded or
-  // unanswered. Such an order has the hold's price, not the item's current price.
+  // Whether a hold may have been confirmed by an unrecorded or unanswered request. If so, an order found by a query may
+  // have the hold's price instead of the item's current price.
   const isConfirmed = !isComplete || unknown.some(({ operation }) => operation.op === "confirm-hold");
   let previous: Operation | undefined;
   let read: Operation | undefined;
@@ -90,9 +90,9 @@ function checkValuesAtSamePosition(
 }
 
 /**
- * Whether the price in the operation's answer is the item's current price. A cancellation reports its order's price,
- * and a confirmation or release reports its hold's. A query may too, if `isConfirmed` says that its order may come from
- * a hold.
+ * Whether the price in the operation's answer is the item's current price. A cancellation reports the order's price
+ * instead, and a confirmation or release reports the hold's price. If `isConfirmed` is true, a queried order may also
+ * have a hold's price.
  */
 const reportsCurrentPrice = ({ op }: Operation, isConfirmed: boolean): boolean =>
   !["cancel", "confirm-hold", "release-hold", ...(isConfirmed ? ["query"] : [])].includes(op);

@@ -102,7 +102,7 @@ export class Shoppers {
   #violations: ShopperFindings["violations"] = [];
   #stateHashSightings: ReplicaHash[] = [];
   #replicaNames: readonly string[] = [];
-  /** The latest time at which a fault was active, so that errors seen by the shoppers were to be expected. */
+  /** The last time at which a fault was active that could explain the shoppers' errors. */
   #errorsLastExpectedAt = 0;
   #ordersInFinishedRounds = 0;
   #seed = 1;

@@ -23,7 +23,7 @@ const brokenGuarantees = (changes: Partial<ShopperFindings>): readonly string[] 
     verdict === "broken" ? [name] : [],
   );
 
-test("if there are no violations, the console shows no guarantee as broken, and marks unobserved ones as not judged", () => {
+test("without violations, the console shows no guarantee as broken, and shows untested guarantees as not judged", () => {
   const verdicts = Object.fromEntries(
     judgePromises(cleanFindings).map(({ name, verdict }) => [name, verdict]),
   );

@@ -63,7 +63,7 @@ export interface ShopperFindings {
   readonly gapMs: number;
   readonly states: StateComparison;
   readonly violations: readonly { readonly rule: CheckerRule; readonly history: string }[];
-  /** Contradictions between answers that the shoppers noticed themselves, without the history checkers. */
+  /** Contradictory answers that the shoppers detected without the help of the history checkers. */
   readonly mismatches: readonly Contradiction[];
 }
 

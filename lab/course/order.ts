@@ -26,8 +26,8 @@ const catchUpOrdersMax = 10_000;
 /** The timeout for the catalog's answer. It is shorter than the front-end's timeout for the whole order. */
 const tradeTimeoutMs = 1_500;
 /**
- * Total time for sending an order to all followers, divided equally among them. So unresponsive followers cannot delay
- * a healthy leader until the front-end gives up on it.
+ * The total time for sending an order to all followers, divided equally among them. The limit keeps unresponsive
+ * followers from stalling a healthy leader so long that the front-end gives up on it.
  */
 const replicationTimeoutMs = 1_000;
 

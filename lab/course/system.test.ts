@@ -34,7 +34,7 @@ async function waitUntil(what: string, holds: () => Promise<boolean> | boolean):
   }
 }
 
-test("the published protocol serves a subset of the public API, and reports no log positions", async (t) => {
+test("the course system serves a subset of Bazaar's API, and reports no log positions", async (t) => {
   const system = await CourseSystem.start(t, market);
   const first = await system.httpRequest("/stocks/FishCo");
   assert.equal(first.headers.get("x-cache"), "miss");

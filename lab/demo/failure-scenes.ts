@@ -12,8 +12,8 @@ import type { DemoOrder } from "./demo-client.ts";
 import { formatList, type Scene, type SceneContext } from "./scene.ts";
 
 /**
- * How many look-ups the demo tries until the restarted catalog answers one. The front-end uses catalogs in turn, but
- * skips one that was recently slow.
+ * The maximum number of look-ups that the demo sends to get an answer from the restarted catalog. The front-end uses
+ * catalogs in turn, but skips one that was recently slow.
  */
 const maxLookUpAttempts = 20;
 

@@ -115,7 +115,7 @@ test("chart titles and labels are HTML-escaped, both in text elements and in att
   }
 });
 
-test("formatNumber rounds fractions to about three significant digits, and prints integers in full", () => {
+test("`formatNumber` rounds fractions to about three significant digits, and prints integers in full", () => {
   const shown = [0, 3, 12_345, 8.715, 0.0124, 15.78, 99.97, 1234.5, -4.152].map(formatNumber);
   assert.deepEqual(shown, ["0", "3", "12,345", "8.72", "0.012", "15.8", "100", "1,235", "-4.15"]);
 });

@@ -49,8 +49,8 @@ const [item = { name: "", topic: "" }] = experimentItems(1);
 const readPaths = { search: topicPath(item.topic), lookup: itemPath(item.name) } as const;
 
 /**
- * The URLs read from the market that runs without a cache. With `consistency=stale`, its front-end takes no cache
- * lease, so the measurement includes no invalidations.
+ * The URLs for reads from the uncached market. With `consistency=stale`, its front-end takes no cache lease, so the
+ * measurement includes no invalidations.
  */
 const staleReadPaths = {
   search: `${readPaths.search}&consistency=stale`,
@@ -90,8 +90,8 @@ async function buyAndRead(pair: MarketPair, { quick, signal }: EvaluationOptions
           // The first read has filled the cache, so this one measures a hit, and the next purchase has an entry to
           // invalidate.
           const second = await client.send(path);
-          // Skip the first iteration. Its read follows a turn on the other market under test, so it does not measure a
-          // read directly after a purchase.
+          // Skip the first iteration: the experiment has just switched markets, so this read does not directly follow a
+          // purchase.
           if (cache === "cached" && i > 0) {
             firstReads[kind].push(first.times.client);
             firstReadHits[kind].push(first.cache === "hit" ? 100 : 0);

@@ -16,7 +16,7 @@ import { killByRole, type Victim } from "./victims.ts";
 
 const clientCount = 5;
 /**
- * How many times a second the clients, all together, look up an item and order it. This is far below the market's
+ * The combined rate of all clients. Each iteration looks up an item and orders it. The rate is far below the market's
  * capacity, so only a fault can cause a gap between orders.
  */
 const iterationsPerSecond = (quick: boolean): number => (quick ? 20 : 100);

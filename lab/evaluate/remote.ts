@@ -99,7 +99,7 @@ async function planRemoteWorkload(
     .filter(({ quantity, uses }) => quantity >= minItemStock && uses === undefined)
     .sort((a, b) => b.quantity - a.quantity)
     .slice(0, itemsMax);
-  // Query an order now, so that a token without that permission fails before any order is placed.
+  // Check that the token is allowed to read orders, before any order is placed.
   await client.orderByNumber(0);
   const items = stocked.map(({ name }) => name);
   for (let rounds = roundsMax; rounds >= roundCounts.least && items.length > 0; rounds--) {

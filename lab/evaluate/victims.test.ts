@@ -39,7 +39,7 @@ test("the fault experiment reports a killed replica's role and term, and fails i
   );
 });
 
-test("the fault experiment accepts the kill of a catalog only if the front-end was connected to it at that moment", () => {
+test("the fault experiment fails if the catalog that it killed was no longer connected to the front-end", () => {
   const connected = timelineEvent("frontend-1", { kind: "peer-connected", peer: "catalog-1" });
   const lost = timelineEvent("frontend-1", { kind: "peer-lost", peer: "catalog-1" });
   assert.equal(

@@ -149,8 +149,8 @@ export class Market {
   }
 
   /**
-   * Starts the market's processes; after `stop`, with the same data and port. Returns the milliseconds until the market
-   * was ready.
+   * Starts the market's processes, and returns the startup time in milliseconds. A restart after `stop` reuses the same
+   * data and port.
    */
   async up(options: MarketOptions = this.#options): Promise<number> {
     this.#options = options;

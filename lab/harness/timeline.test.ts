@@ -57,7 +57,7 @@ for (const [name, events, found] of unexpectedExitCases) {
   test(name, () => assert.deepEqual(unexpectedExits(events, new Set([99])), found));
 }
 
-test("Timeline.find resolves to the next matching event, or to undefined after its timeout", async () => {
+test("`Timeline.find` resolves to the next matching event, or to undefined after its timeout", async () => {
   const timeline = new Timeline();
   const [first, other, second] = timelineEvents(
     ["order-1", startedEvent(1)],

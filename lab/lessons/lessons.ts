@@ -8,8 +8,8 @@ import { formatEntryRange } from "../../src/protocol/process-events.ts";
 import { type Lesson, marketStep, readerStep, replicaNames, requestsAfter } from "./lesson.ts";
 
 /**
- * Kills within this time of each other count as simultaneous. `kill all` meets this limit. Killing the replicas with
- * separate commands does not, and the first would restart before the last is killed.
+ * Kills count as simultaneous if they are at most this far apart. `kill all` is fast enough. Separate kill commands are
+ * too slow: the first replica would restart before the last is killed.
  */
 const simultaneousKillMs = 1_000;
 

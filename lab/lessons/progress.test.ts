@@ -97,7 +97,7 @@ for (const lesson of lessons) {
   });
 }
 
-test("`bazaar lesson` asks for the lesson's order if none was sent, and reports if the order was refused", () => {
+test("`bazaar lesson` tells the student if the order that the lesson requires was not sent, or was refused", () => {
   const [lesson] = lessons;
   assert.ok(lesson);
   const refused: LessonRequest = {

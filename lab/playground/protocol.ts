@@ -33,7 +33,7 @@ export type StoryName = keyof typeof storyTitles;
 export type Action =
   | { readonly kind: "look-up"; readonly item: ItemName }
   | { readonly kind: "buy"; readonly item: ItemName; readonly quantity: number }
-  /** Sets the number of buyers who look up and buy by themselves. */
+  /** Sets the number of automatic buyers, who look up and buy items without the user's input. */
   | { readonly kind: "crowd"; readonly buyers: number }
   /** `wipe` kills a replica, erases its disk and starts it again. `isolate` cuts its links to all other processes. */
   | {
@@ -49,12 +49,15 @@ export type Action =
 export type Request =
   /** Starts a new run, in which both systems are ready for orders. */
   | { readonly kind: "start"; readonly seed: number; readonly story?: StoryName }
-  /** Starts the run of a link: `View.link`, or `story=NAME`. See `View.replay`. */
+  /**
+   * Starts the run that a URL fragment describes. `link` is either a value of `PlaygroundView.link` or `story=NAME`.
+   * See also `PlaygroundView.replay`.
+   */
   | { readonly kind: "open"; readonly link: string }
   | { readonly kind: "act"; readonly action: Action }
   /**
-   * Lets up to 1,000 simulated milliseconds pass. Time stops at the end of a story's step, and of a replay. With
-   * `stopsAtMessage` it also stops within a millisecond after a message was sent, unless that is routine.
+   * Advances simulated time by up to 1,000 ms. It stops early when a story's step or a replay ends. With
+   * `stopsAtMessage`, it also stops within a millisecond after a non-routine message is sent.
    */
   | { readonly kind: "advance"; readonly ms: number; readonly stopsAtMessage?: boolean }
   /** Lets time pass until the next message arrives, for at most a second. */
@@ -115,7 +118,7 @@ export interface SystemView {
   /** The hash of all events so far. A replay has the same hash. */
   readonly hash: number;
   readonly cluster: ClusterStatus;
-  /** The messages in flight, and the newest that have arrived or were lost, in the order of their sending. */
+  /** The messages in flight, plus those that recently arrived or were lost, in the order in which they were sent. */
   readonly messages: readonly MessageView[];
   readonly cache: CacheView;
   readonly logs: readonly LogView[];

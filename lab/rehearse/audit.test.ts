@@ -48,7 +48,7 @@ const consistentEvidence: AuditEvidence = {
   payments: [firstPayment, duplicatePayment, latePayment],
 };
 
-test("the rehearsal audit counts sold bundles against their component's stock, and each payment as ordered or refunded", () => {
+test("the audit of a sale rehearsal accounts for every unit and every payment when the records are consistent", () => {
   assert.deepEqual(auditRehearsal(consistentEvidence), {
     units: [{ item: "Hall", before: 10, restocked: 0, sold: 4, left: 6 }],
     payments: { received: 3, ordered: 1, retaken: 0, refundedTooLate: 1, refundedPaidTwice: 1 },

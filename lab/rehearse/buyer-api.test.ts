@@ -57,7 +57,7 @@ test("at its connection limit, the rehearsal's pool closes the connection that h
   assert.equal(api.connections.peak, 2);
 });
 
-test("a rehearsal opens more connections than a front-end will serve, but stays within the open-file limit", () => {
+test("a large sale rehearsal plans enough connections to saturate each front-end, but stays within the open-file limit", () => {
   for (const files of [4_096, 20_000, 1_048_576])
     for (const frontends of [1, 2, 8]) {
       const { connections, copyFilesMax = files } = computeFileBudget({ buyers: 500_000, frontends }, files);

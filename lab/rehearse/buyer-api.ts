@@ -37,7 +37,7 @@ export interface ConnectionCounts {
   readonly opened: number;
   /** The highest number of connections that were open to one front-end at once. */
   readonly peak: number;
-  /** The connections that a front-end answered with 503, because it had too many. */
+  /** The number of connections that got a 503 because the front-end was at its connection limit. */
   readonly refused: number;
 }
 

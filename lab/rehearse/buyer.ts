@@ -145,8 +145,8 @@ export class Buyer {
   }
 
   /**
-   * Requests a hold for the number of units that this buyer wants, and retries with one unit fewer for as long as some
-   * are available.
+   * Requests a hold for as many units as this buyer wants. If it is refused but some units are still available, retries
+   * with one unit fewer each time.
    */
   async #holdWantedUnits(ticket: string, choice: number): Promise<Reply<Hold>> {
     const { tally, wantsMax } = this.#context;

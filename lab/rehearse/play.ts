@@ -149,8 +149,8 @@ export class SaleRehearsal {
   }
 
   /**
-   * Cancels some orders of each item, and returns how many. They are few enough that the buyers on the item's waiting
-   * list will buy all the freed units, even though some of them do not pay.
+   * Cancels some orders of each item, and returns how many it cancelled. The number is kept low so that the buyers on
+   * the item's waiting list will buy all the freed units, even though some buyers do not pay.
    */
   async #cancelSomeOrders(orders: readonly Order[]): Promise<number> {
     const { client, shop, options, roles, wantsMax } = this.#context;

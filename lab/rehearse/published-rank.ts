@@ -7,7 +7,7 @@ import { createHmac, hash } from "node:crypto";
 const lotteryNumberHexDigits = 7;
 const ranksPerArrival = 16 ** lotteryNumberHexDigits;
 
-/** A rank that the queue has told a buyer. */
+/** A buyer's rank, as reported by the queue. */
 export interface ReportedRank {
   readonly customer: string;
   readonly rank: number;

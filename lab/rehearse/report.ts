@@ -16,7 +16,7 @@ import type { WaitingRoomLogCost } from "./room-cost.ts";
 import { type BuyerOutcome, type BuyerRecord, buyerOutcomes, type Tally } from "./tally.ts";
 
 export interface RankCheck {
-  /** The number of buyers whom the waiting room told their place in the queue (rank). */
+  /** The number of buyers who were given a rank (a place in the queue). */
   readonly buyers: number;
   /** How many of the ranked buyers have a ticket from before the opening. */
   readonly early: number;

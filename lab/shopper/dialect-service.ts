@@ -1,7 +1,7 @@
 /**
- * Lets `bazaar shop` use a server with another system's API (a *dialect*). Such clients send no idempotency keys. So an
- * order whose connection broke is not retried, because that could place it twice, unless a reply has named a key for it
- * (client/sender.ts).
+ * Lets `bazaar shop` use a server with another system's API (a *dialect*). A dialect's clients do not generate
+ * idempotency keys, so retrying an order after a broken connection could place it twice. Such an order is retried only
+ * if the server issued a key for it in an earlier reply (client/sender.ts).
  *
  * In a recorded history, 200 means that an order was placed or found, and 5xx that its outcome is unknown. Other
  * systems use statuses differently, so each answer is recorded with the status that Bazaar's API would have used.
@@ -71,8 +71,8 @@ export function createDialectService(choice: DialectChoice, options: ClientOptio
   const understoodCalls = new Set<object>();
 
   /**
-   * Sends a request and parses its reply. `value` is undefined if the server refused it, or found nothing, in a way
-   * that the dialect does not describe.
+   * Sends a request and parses its reply. `value` is undefined if the reply means "refused" or "not found", but matches
+   * none of the dialect's formats.
    */
   const send = async <About, Told>(
     call: DialectCall<About, Told>,

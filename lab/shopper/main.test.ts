@@ -276,7 +276,7 @@ test("the report of `shop` shows latencies by request kind, the number of placed
   assert.match(text, /^verified: every order placed is there, as it was confirmed$/m);
 });
 
-test("startShop rejects out-of-range options, and item names that the market does not have", async (t) => {
+test("`startShop` rejects out-of-range options, and item names that the market does not have", async (t) => {
   const { url } = await startTestService(t);
   assert.throws(() => startShop({ url, clients: 0, p: 2 }), /clients must be .*; p must be/);
   await assert.rejects(startShop({ url, items: ["NoCo"] }).done, /no item NoCo; it has FishCo, BoarCo/);

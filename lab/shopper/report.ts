@@ -110,8 +110,8 @@ export function buildShopReport(
 }
 
 /**
- * Whether no order was placed although some had an unknown outcome or got an HTML error page. A few unknown outcomes
- * among placed orders are normal with another system's API.
+ * Whether no order is known to have been placed, and at least one had an unknown outcome or got an HTML error page.
+ * With another system's API, a few unknown outcomes are normal as long as other orders succeed.
  */
 export function noOrderSucceeded({ ordersPlaced, ordersUnknown, ordersRefused }: ShopReport): boolean {
   return ordersPlaced === 0 && (ordersUnknown > 0 || htmlPageRefusalReason in ordersRefused);

@@ -44,7 +44,7 @@ test("simulating the unsafe course protocol finds lost orders, doubled orders an
   assert.match(formatSearch(result, options), /VIOLATIONS FOUND, as expected/);
 });
 
-test("the unsafe course protocol loses orders or stock only under crashes that its published design assumes never happen", async () => {
+test("the course protocol loses no orders or stock under the crashes that its design allows for, but loses stock under arbitrary crashes", async () => {
   const options = { from: 1, seeds: 30, seconds: 5, faults: true, workers: 1 };
   const assumed = await searchViolations({ ...options, model: "assumed" });
   assert.equal(assumed.histories, options.seeds);
@@ -89,7 +89,7 @@ test("the checker accepts runs of the course protocol that have no faults and no
   assert.ok(isExpectedSearchResult(result, options));
 });
 
-test("the search for bugs in the course protocol reports failure if it misses a known kind of violation, or finds one in a run without faults", () => {
+test("the bug search in the course protocol fails if it misses a known violation, or finds a violation in a fault-free run", () => {
   const none = { histories: 1, rejected: 1, operations: 1, counts: {}, proofs: [], realSeconds: 1 };
   const options = { from: 1, seeds: 1, seconds: simulatedSeconds };
   const underFaults = { ...options, faults: true };

@@ -4,7 +4,7 @@ import { assert } from "../../src/lib/assert.ts";
 export interface SourceEdit {
   /** Path below src/. */
   readonly file: string;
-  /** The source text that occurs exactly once in the file, and is replaced by `to`. */
+  /** The source text to replace with `to`. It must occur exactly once in the file. */
   readonly from: string;
   readonly to: string;
 }
@@ -23,8 +23,8 @@ export interface Mutant extends SourceEdit {
   /** Set if only simulated runs that sell scarce goods can find this bug. Other seeds are then skipped. */
   readonly needsScarceGoods?: true;
   /**
-   * Set if this bug shows only in simulated runs where a client sees an order before the front-end that sent it does
-   * (market/overtaken-orders.ts).
+   * Set if this bug shows only in the scenario of market/overtaken-orders.ts. There, a client sees an order's effect
+   * while the front-end that forwarded the order is still waiting for the result.
    */
   readonly needsOvertakenOrders?: true;
   /** Set if this bug shows only in simulated runs that include a shop that ships its orders. */

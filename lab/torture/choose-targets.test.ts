@@ -58,7 +58,7 @@ test("a fault never hits a process that is down or under another fault, and is s
   );
 });
 
-test("every fault target resolves to a process, and link, disk and clock faults occupy their own resource instead of that target", () => {
+test("every fault target matches a process, and each fault declares whether it affects processes, links, disk space or clocks", () => {
   for (const target of Object.keys(rolesByTarget) as FaultTarget[]) {
     assert.ok(possibleTargetNames(target, clusterStatus("order-3")).size > 0, target);
   }
@@ -68,7 +68,7 @@ test("every fault target resolves to a process, and link, disk and clock faults 
   assert.deepEqual(resourcesAffectedBy("clock-jump", "all"), ["clock"]);
 });
 
-test("each kind of link fault cuts the expected links and directions, and slow-links only adds a delay", () => {
+test("each kind of link fault cuts the expected links and directions, and `slow-links` only adds a delay", () => {
   const peers = ["order-2", "order-3", "frontend-1"];
   const plan = (kind: Parameters<typeof planLinkFault>[0]) =>
     planLinkFault(kind, "order-1", peers, seededRandom(1));

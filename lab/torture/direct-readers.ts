@@ -26,8 +26,8 @@ export interface DirectReaderOptions {
   readonly ports: readonly number[];
   readonly items: readonly string[];
   /**
-   * How many connections read from each replica. A resumed process handles its connections in the sequence in which
-   * data arrived, so with several it is likely to handle a read before it learns of the new leader.
+   * The number of reader connections to each replica. A resumed replica handles its connections in the order in which
+   * data arrived on them. With several connections, it is likely to handle a read before it learns of the new leader.
    */
   readonly readersPerReplica: number;
   readonly askEveryMs: number;

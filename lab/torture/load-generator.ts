@@ -37,8 +37,8 @@ const clientIdsPerKind = 1_000;
 const pipelinedReadersPerEndpoint = 3;
 const pipelinedListShare = 0.05;
 /**
- * How long a client polls one front-end for a change, which it then wants to check at another front-end, before giving
- * up. `crossReadPollMs` is its polling interval.
+ * How long a cross reader polls the first front-end for a change before it gives up. `crossReadPollMs` is the polling
+ * interval.
  */
 const crossReadWithinNs = 2e9;
 const crossReadPollMs = 2;

@@ -38,12 +38,12 @@ function countDifferingBits(a: Buffer, b: Buffer): number {
   return bits;
 }
 
-test("logFiles lists a preallocated empty segment, and readUsedSegments leaves it out", (t) => {
+test("`logFiles` lists a preallocated empty segment, and `readUsedSegments` leaves it out", (t) => {
   const directory = createReplicaDirectory(t);
   assert.deepEqual([logFiles(directory).length, readUsedSegments(directory).length], [3, 2]);
 });
 
-test("flipBit changes exactly one bit in one segment of a replica's log", (t) => {
+test("`flipBit` changes exactly one bit in one segment of a replica's log", (t) => {
   const directory = createReplicaDirectory(t);
   let before = segmentContents;
   for (let seed = 0; seed < 50; seed++) {
@@ -55,7 +55,7 @@ test("flipBit changes exactly one bit in one segment of a replica's log", (t) =>
   }
 });
 
-test("tearLog cuts at most 40 bytes off the last segment, so that the damage stays detectable, but cuts earlier segments anywhere", (t) => {
+test("`tearLog` truncates one log segment, and removes at most 40 bytes of data if that segment is the last", (t) => {
   let deep = 0;
   for (let seed = 0; seed < 50; seed++) {
     const directory = createReplicaDirectory(t);
@@ -69,7 +69,7 @@ test("tearLog cuts at most 40 bytes off the last segment, so that the damage sta
   assert.ok(deep > 0, "earlier segments are cut too, anywhere");
 });
 
-test("loseDisk deletes either all of a replica's files, only its log, or only its database", (t) => {
+test("`loseDisk` deletes either all of a replica's files, only its log, or only its database", (t) => {
   const left = new Set<string>();
   for (let seed = 0; seed < 30; seed++) {
     const directory = createReplicaDirectory(t);

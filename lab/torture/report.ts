@@ -20,7 +20,7 @@ export interface TortureReport {
   readonly rounds: number;
   /** How often each kind of fault was injected; 0 for requested kinds that found no target. */
   readonly faults: Readonly<Partial<Record<FaultKind, number>>>;
-  /** How many faults of each kind were skipped, because no suitable process was available at their time. */
+  /** How many faults of each kind were skipped because no suitable process was available when they were due. */
   readonly passedOver: Readonly<Partial<Record<FaultKind, number>>>;
   /** The requested faults that cannot be injected on this machine or market, with the reason. */
   readonly notRun: readonly { readonly kind: FaultKind; readonly why: string }[];

@@ -58,7 +58,7 @@ test("the schedule always waits for recovery after a round that damages a disk, 
   assert.ok(rounds.some(({ waitsForRecovery }) => !waitsForRecovery));
 });
 
-test("scheduled faults start and last within their configured bounds, and are sorted by start time within a round", () => {
+test("scheduled faults have start times and durations within their limits, and each round is sorted by start time", () => {
   for (const { faults, restMs } of drawRounds(2, 500)) {
     assert.ok(restMs <= 600);
     assert.deepEqual(

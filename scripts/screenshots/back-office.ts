@@ -1,4 +1,7 @@
-/** The overview of a small shop after 30 days of sales, which a test market's clock skips through. */
+/**
+ * Screenshot of the back office's overview for a small shop after 30 days of sales. The scene fast-forwards a test
+ * market's clock through those days.
+ */
 import type { BazaarClient } from "../../src/client/client.ts";
 import { assert } from "../../src/lib/assert.ts";
 import { integerBetween, seededRandom } from "../../src/lib/random.ts";
@@ -6,7 +9,10 @@ import { startMarket } from "../../src/test-market/index.ts";
 import { captureThrough, follow, newPage, press, type Scene } from "./scene.ts";
 
 const dayMs = 86_400_000;
-/** `share`: the probability that an order has the item. `left`: its stock after the last day, without returns. */
+/**
+ * The shop's items. `share` is the probability that an order includes the item. `left` is its stock after the last day,
+ * not counting returned units.
+ */
 const goods = [
   { name: "Trail runner", priceMinor: 12_900, share: 0.2, left: 64 },
   { name: "Rain jacket", priceMinor: 14_900, share: 0.1, left: 4 },
@@ -26,7 +32,10 @@ function planOrders(): Basket[][] {
   });
 }
 
-/** Orders the basket with shipping and VAT, and returns some of the shoes. Resolves to the time of the order. */
+/**
+ * Orders the basket, with VAT and either a shipping fee or a discount. If it contains shoes, they are occasionally sent
+ * back. Resolves to the time of the order.
+ */
 async function buy(client: BazaarClient, basket: Basket): Promise<string> {
   const goodsMinor = basket.reduce((sum, { priceMinor }) => sum + priceMinor, 0);
   const extraMinor = goodsMinor > 20_000 ? -1_000 : 490;
@@ -52,7 +61,7 @@ export const backOffice: Scene = async (browser, cleanup) => {
     return { name, priceMinor, quantity: sold + left };
   });
   const market = cleanup.use(await startMarket({ items, market: { name: "Northfield", currency: "EUR" } }));
-  // Orders are placed at noon, so that a change to or from summer time moves none to another day.
+  // Place orders at noon, so that a daylight saving change cannot move an order to another day.
   await market.advanceTime(dayMs - ((Date.now() + dayMs / 2) % dayMs));
   let now = "";
   for (const [day, baskets] of days.entries()) {

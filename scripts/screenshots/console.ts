@@ -1,4 +1,4 @@
-/** The starting point of the console's scenes. */
+/** Shared setup for the screenshots of the console. */
 import { dirname } from "node:path";
 import type { Browser, Page } from "playwright-core";
 import { Market } from "../../lab/harness/market.ts";
@@ -14,7 +14,8 @@ export async function openBusyConsole(
 ): Promise<{ readonly market: Market; readonly page: Page }> {
   const market = await Market.start({
     words: ["--control", "--lab"],
-    // With these two, the console shows commands as it does after `npm start`, without a path.
+    // This environment variable and working directory make the console show commands without a path, as it does after
+    // `npm start`.
     environment: { npm_lifecycle_event: "start" },
     prepare: (data) => process.chdir(dirname(data)),
   }).finally(() => process.chdir(root));

@@ -1,4 +1,7 @@
-/** The example shop on three phones: before the opening, in the queue, and with a pair in the basket. */
+/**
+ * Screenshot of the example shop on three phones: before the sale opens, in the queue, and with a pair of shoes in the
+ * basket.
+ */
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Page } from "playwright-core";
@@ -17,7 +20,7 @@ const sideBySide = (pictures: readonly Buffer[]): string => `<!doctype html>
 
 export const drop: Scene = async (browser, cleanup) => {
   const data = join(tmpdir(), `bazaar-drop-${process.pid}`);
-  // The first 40 buyers are admitted together, so the crowd leaves a place for the first phone.
+  // The first 40 buyers are admitted together. Simulate only 39, so that the buyer on the first phone is admitted too.
   const flags = ["--data", data, "--port", `${await choosePort()}`, "--crowd", "39", "--opens-in", "30"];
   const demo = startDropProgram("demo/start.ts", flags);
   cleanup.defer(() => demo.stop("SIGTERM"));
@@ -41,7 +44,7 @@ export const drop: Scene = async (browser, cleanup) => {
   await untilHeading(early, "In your basket");
   await early.mouse.move(0, 0);
 
-  // Places are counted only now and then, so more buyers join until the market reports a long queue.
+  // The market updates queue positions only periodically, so keep adding buyers until it reports a long queue.
   for (let i = 0, place = 0; place < 50; i++) {
     const reply = await call(`${marketUrl}/sales/drop/queue`, { token, body: { customer: `buyer-${i}` } });
     place = Number(dataOf(reply).place ?? 0);

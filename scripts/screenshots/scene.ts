@@ -1,8 +1,14 @@
-/** What the scenes share: their type, and how they open, operate and capture a page. */
+/**
+ * Defines a *scene*, a function that sets up and takes one screenshot. Also has helpers to open, operate and capture a
+ * page.
+ */
 import type { Browser, BrowserContextOptions, Locator, Page } from "playwright-core";
 import { present } from "../../src/lib/assert.ts";
 
-/** Returns a PNG. Whatever a scene starts, it adds to `cleanup`, which is disposed of after a failure too. */
+/**
+ * Takes one screenshot, and returns it as a PNG. A scene must register everything that it starts with `cleanup`, which
+ * is disposed of even if the scene fails.
+ */
 export type Scene = (browser: Browser, cleanup: AsyncDisposableStack) => Promise<Buffer>;
 
 export const waitMs = 120_000;
@@ -29,7 +35,10 @@ export const follow = (page: Page, name: string): Promise<void> =>
 export const untilHeading = (page: Page, name: string): Promise<void> =>
   page.getByRole("heading", { name, exact: true }).waitFor();
 
-/** Captures the page from its top to `margin` pixels below `last`. The default is less than the gap between two cards. */
+/**
+ * Captures the page from its top to `margin` pixels below the element `last`. The default margin is smaller than the
+ * gap between two cards.
+ */
 export async function captureThrough(last: Locator, margin = 13): Promise<Buffer> {
   const page = last.page();
   await page.mouse.move(0, 0);

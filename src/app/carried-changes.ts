@@ -43,14 +43,14 @@ type OrderCommand = WithoutId<
 >;
 
 interface CarryContext {
-  /** The restored market, and the order as it is there now. */
+  /** The restored market. `state` is the order's current state in that market. */
   readonly market: Market;
   readonly state: OrderState;
   /** All changes that the original command recorded, including the one that is being copied. */
   readonly changes: readonly AnyChange[];
   /**
-   * If this change refers to an earlier one, such as the refund that it reverses: that change's log position in the
-   * restored market. Undefined if it does not exist there.
+   * A change may refer to an earlier one, as a reversal refers to a refund. This is the earlier change's log position
+   * in the restored market, or undefined if it does not exist there.
    */
   readonly target: Position | undefined;
 }
@@ -97,8 +97,8 @@ function copyFulfillment(
   const lines = fitting.filter(hasUnits);
   if (lines.length === 0) return { isExact: false };
   const tracking = textsUnlessErased(change.texts, state)?.tracking;
-  // Keep the parcel's original location only if it has enough stock in the restored market; the restore may have undone
-  // a delivery to it. Otherwise ship from the locations where the order's units are committed.
+  // Keep the parcel's original location only if that location has enough stock, which the restore may have reduced by
+  // undoing a delivery. Otherwise ship from the locations where the order's units are committed.
   const location = change.location && findLocation(market, change.location)?.name;
   const isThere =
     location !== undefined && !checkParcelStock(market, packParcel(market, state, lines, location));
@@ -210,7 +210,8 @@ function copyReturn(change: ValueOf<typeof unitsReturned>, { market, state }: Ca
   const paidMinor = refundOfReturn(state.order, change);
   const refundMinor = Math.min(paidMinor, refundableAmount(state));
   const location = change.lines[0]?.location;
-  // If the return's location no longer exists, do not restock: units that were kept off sale there would go on sale.
+  // Do not restock if the return's location no longer exists. It may have held units that were not for sale, and
+  // restocking them elsewhere would put them on sale.
   const hasLocation = location === undefined || findLocation(market, location) !== undefined;
   // The return may be part of an exchange, and link to its replacement order. Drop the link if that order number is
   // already taken in the restored market, which happens if two copies of the market ran at once.

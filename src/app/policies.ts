@@ -1,28 +1,32 @@
 /**
  * The policies that features wrap around each other's commands, and the handlers that run when stock is released.
  *
- * Before a request becomes a command, a front-end checks the caller's credentials, rate and permission
- * (api/routes/access/gate.ts). The route then validates the body. For a hold it also checks the length that this caller may
- * ask for, that a buyer names no other customer, and the signature of a sale's ticket (api/routes/holds/api.ts).
+ * Before a request becomes a command, a front-end checks the caller's credentials, rate limit and permissions
+ * (api/routes/access/gate.ts). The route then validates the body. For a hold, it also checks the caller's maximum hold
+ * duration and the signature of any waiting-room ticket, and it refuses a buyer who names another customer
+ * (api/routes/holds/api.ts).
  *
- * A command passes these steps in order (market/core/apply.ts):
- * 1. The gate refuses a missing or revoked key (features/access/feature.ts).
+ * A command goes through these steps (market/core/apply.ts):
+ * 1. The access check refuses a missing or revoked API key (features/access/feature.ts).
  * 2. A repeated request gets its stored reply.
- * 3. The command's policies below run from left to right. Each may amend the command or refuse it, which skips the
- *    later policies and step 4. A few also write rows at this point, such as `dropRefundedEntry`.
- * 4. The command's own `decide` runs. For a new hold it checks the market's limit on held lines, and the hold's length and
- *    units (`makeHold` in features/holds/rules.ts). For orders and holds it checks the allowed sides, unknown and retired
- *    items, locations, stock, prices, sale dates, limits per order and per customer (which require a customer), and the
- *    ranges of totals, volumes, parts and counted customers (`checkAndAllocateLines` in features/orders/place-order.ts).
- * 5. The policies see the result from right to left, and some write rows. For example, `saleAdmission` spends the ticket,
- *    `buyerLimits` charges the buyer's time, and `reduceEntriesOnPurchase` removes entries from waiting lists.
+ * 3. The command's policies, listed below, run from left to right. Each may amend or refuse the command. A refusal
+ *    skips the remaining policies and step 4. A few policies, such as `dropRefundedEntry`, also write rows here.
+ * 4. The command's own `decide` runs. For a new hold it checks the market's limit on held lines, and the hold's
+ *    duration and units (`makeHold` in features/holds/rules.ts). For orders and holds it checks the side (buy or sell),
+ *    unknown and retired items, locations, stock, prices, sale dates, and limits per order and per customer (the latter
+ *    require a customer). It also checks that totals, volumes, parts and the number of tracked customers stay in range
+ *    (`checkAndAllocateLines` in features/orders/place-order.ts).
+ * 5. The policies see the result from right to left, and some write rows. For example, `saleAdmission` marks the ticket
+ *    as used, `buyerLimits` deducts from the buyer's allowed hold time, and `reduceEntriesOnPurchase` removes entries
+ *    from waiting lists.
  * 6. If the command has freed units, `onStockReleased` runs.
  *
- * Offers, changes of holds, payments and exchanges hold or sell units without passing the policies of `hold`, `place` and
- * `confirm-hold`. policy-coverage.test.ts says how each of those policies covers them, or the type check fails.
+ * Units can also be reserved or sold by waiting-list offers, hold changes, payments and exchanges. These bypass the
+ * policies of `hold`, `place` and `confirm-hold`. policy-coverage.test.ts must list how each policy is enforced for
+ * them; otherwise the type check fails.
  *
- * Replicas replay old logs through this table. So keep the order of a list, and let a new policy of a released command
- * act only from a new version of the rules (market/versions.ts).
+ * Replicas use this table to replay old logs, so never reorder a list. If you add a policy to a command from an earlier
+ * release, it must take effect only from a new rules version (market/versions.ts).
  */
 
 import {

@@ -35,8 +35,8 @@ import { schema } from "./schema.ts";
 type Commands = typeof policies.commands;
 
 /**
- * Says how a policy is enforced when holds or orders are created in another way (`Path`, usually a command). It is
- * either one of that command's own policies, or a sentence of explanation.
+ * Says how a policy is enforced on `Path`, an alternative way to create holds or orders (usually a command). The value
+ * is either one of that command's own policies, or a sentence of explanation.
  */
 type Enforcement<Path> = (Path extends keyof Commands ? Commands[Path][number] : never) | `${string}.`;
 
@@ -123,7 +123,7 @@ holdCoverage satisfies EntryForEachPolicy<readonly [...Commands["hold"], typeof 
 
 // A coverage list says how each policy of a command is enforced on the other commands that create holds or orders. The
 // compiler cannot tell two policies of the same type apart, so this test compares them at run time.
-test("this file's lists of enforced policies match policies.ts for the commands hold, place and confirm-hold", () => {
+test("the policy coverage lists for the commands `hold`, `place` and `confirm-hold` match policies.ts", () => {
   const table: Readonly<Record<string, readonly unknown[]>> = policies.commands;
   const lists = { hold: holdCoverage, place: orderCoverage, "confirm-hold": confirmationCoverage };
   for (const [command, entries] of Object.entries(lists)) {

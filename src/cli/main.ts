@@ -32,7 +32,7 @@ async function runSubcommand(
   return exitCodes.ok;
 }
 
-/** Warn on standard error if `npm run` has written its own lines before output that a program will read. */
+/** Warns on standard error if the banner of `npm run` has ended up in machine-readable output. */
 function warnAboutNpmBanner({ subcommand, given, operands }: ParsedSubcommand): void {
   const writesData = subcommand === "export" || (subcommand === "backup" && operands[0] === "-");
   const isForPrograms = (writesData || given.has("json")) && process.stdout.isTTY !== true;

@@ -72,7 +72,7 @@ export function isBatchWhole(body: string): boolean {
     return results.every((result) => result.kind === "placed" || isClientErrorStatus(result.status));
   } catch (error) {
     if (!(error instanceof MalformedReply)) throw error;
-    return true; // The reply is final, and `changeResult` throws for it.
+    return true; // Do not retry a malformed reply. `changeResult` will throw when it parses it.
   }
 }
 

@@ -137,7 +137,7 @@ test("the client resends a whole batch with the same idempotency key while any o
   );
 });
 
-test("a batch that still has an order without a result at the deadline fails with outcome-unknown", async (t) => {
+test("a batch that still has an order without a result at the deadline fails with `outcome-unknown`", async (t) => {
   const body = JSON.stringify({ data: [{ error: { code: 503, reason: "unavailable", message: "" } }] });
   const { client } = await startClientAndService(
     t,
@@ -181,7 +181,7 @@ test("an order that gets only 503 replies until its deadline fails as unreachabl
   });
 });
 
-test("an order whose replies are all lost fails at its deadline with outcome-unknown, and the error includes its idempotency key", async (t) => {
+test("an order whose replies are all lost fails at its deadline with `outcome-unknown`, and the error includes its idempotency key", async (t) => {
   const { client, service } = await startClientAndService(
     t,
     { fault: () => ({ kind: "drop-after" }) },

@@ -57,7 +57,7 @@ test("if `/cluster` keeps answering 503, the client finds the URL path for items
   assert.equal(await clientWithFastClock(t, service.url).resource(), "stocks");
 });
 
-test("if none of the built-in markets' item paths exists, the client retries `/cluster` until it learns the market's own path", async (t) => {
+test("if `/cluster` fails and no built-in market's path works, the client asks `/cluster` again for the URL path for items", async (t) => {
   const cluster = { market: "garden", resource: "plants", leader: null, term: 1, processes: [] };
   const { service } = await startClientAndService(t, {
     fault: ({ path }) => {
@@ -92,7 +92,7 @@ test("the client filters the list of items by topic and by search text", async (
   assert.deepEqual(await names({ q: "Boar" }), ["BoarCo"]);
 });
 
-test("orders are listed in pages, newest first, and can be filtered by item or number range", async (t) => {
+test("the client lists orders newest first, and can filter them by item or by order number", async (t) => {
   const { client } = await startClientAndService(t, {});
   for (const name of ["FishCo", "BoarCo", "FishCo", "FishCo", "BoarCo"])
     await client.order({ name, quantity: 1 });
@@ -144,7 +144,7 @@ test("returning some units of an order restocks them, and the order lists the re
   assert.equal(service.market.items[0]?.quantity, 999);
 });
 
-test("forgetCustomer keeps sending requests until the service has erased everything, and adds up their results", async (t) => {
+test("`forgetCustomer` keeps sending requests until the service has erased everything, and adds up their results", async (t) => {
   const { client } = await startClientAndService(t, {});
   assert.partialDeepStrictEqual(await client.forgetCustomer("Ann"), {
     kind: "forgotten",
@@ -237,7 +237,7 @@ test('the client parses each kind of change in the feed, and returns an unknown 
   assert.equal(unknown?.kind, "other");
 });
 
-test("an order is cancelled once, and its units return to stock", async (t) => {
+test("cancelling an order returns its units to stock, and a second cancellation is refused", async (t) => {
   const { client } = await startClientAndService(t, {});
   await client.order(sampleOrder);
   const cancelled = await client.cancelOrder(0);
@@ -277,7 +277,7 @@ test("with session consistency, reads ask for at least the log position that the
   assert.equal(service.requests.at(-1)?.path, "/api/stocks/FishCo");
 });
 
-test("with session consistency, one read fails with state-lost after a restore has lost data that the client saw, and later reads succeed", async (t) => {
+test("with session consistency, the client reports `state-lost` once if a restore has lost data that the client saw", async (t) => {
   let lost = true;
   const { client, service } = await startClientAndService(
     t,
@@ -300,7 +300,7 @@ test("a 404 for an unknown route throws, instead of reporting a missing item", a
   await assert.rejects(client.changeItem("FishCo", { delta: 1 }), { code: "bad-reply", definite: true });
 });
 
-test("if the service says that an order's idempotency key has expired, the client fails with outcome-unknown", async (t) => {
+test("if the service says that an order's idempotency key has expired, the client fails with `outcome-unknown`", async (t) => {
   const { client } = await startClientAndService(t, {
     fault: () => ({
       kind: "status",
@@ -311,7 +311,7 @@ test("if the service says that an order's idempotency key has expired, the clien
   await assert.rejects(client.order(sampleOrder, "long ago"), { code: "outcome-unknown", definite: false });
 });
 
-test("the result of a placed order has its fields, idempotency key and log position", async (t) => {
+test("placing an order returns the order, its idempotency key and its log position", async (t) => {
   const { client, service } = await startClientAndService(t, {}, { token: "secret" });
   const result = await client.order({ ...sampleOrder, type: "sell" });
   assert(result.kind === "placed");

@@ -313,8 +313,8 @@ export class BazaarClient {
   }
 
   /**
-   * Reserve units for a buyer. Nobody else can buy them until the hold is confirmed, released or expires. A hold lasts
-   * at most 15 minutes if it is made with a buyer's token, or without credentials in a market that has a token.
+   * Reserve units for a buyer. Nobody else can buy them until the hold is confirmed, is released or expires. Holds made
+   * with a buyer's token last at most 15 minutes. So do anonymous holds, if the market has an API token.
    */
   async hold(wish: T.HoldWish, key = this.#api.newKey()): Promise<T.HoldResult> {
     return await this.#api.change("POST", "/holds", wish, key, reply.held);
@@ -368,8 +368,8 @@ export class BazaarClient {
   }
 
   /**
-   * Release the holds that match `which`, oldest first. One call releases holds with up to 2,000 lines in total, or a
-   * single hold that was offered to a waiting-list customer. Requires the scope `checkout`.
+   * Release the holds that match `which`, oldest first. One call stops after 2,000 hold lines, or after withdrawing one
+   * waiting-list offer. Requires the scope `checkout`.
    */
   async releaseHolds(which: T.HoldRelease, key = this.#api.newKey()): Promise<T.ReleaseManyResult> {
     return await this.#api.change("POST", "/holds/release", which, key, reply.releasedHolds);
@@ -457,8 +457,8 @@ export class BazaarClient {
   }
 
   /**
-   * Join the queue of a sale. With a `ticket` from an earlier call, ask once for that ticket's place in the queue
-   * instead.
+   * Join the queue of a sale. If the request has a `ticket` from an earlier call, return that ticket's current place in
+   * the queue instead.
    */
   async queue(sale: string, request: S.QueueRequest = {}): Promise<S.QueueResult> {
     return await askQueue(this.#api, sale, request);
@@ -644,8 +644,9 @@ export class BazaarClient {
   }
 
   /**
-   * Add and update items from a file (docs/files.md). Either all rows are imported or none. Pass the file's text, or
-   * its bytes, as a workbook requires. Requires the scope `stock`. Importing the same file again changes nothing.
+   * Add and update items from a file (docs/files.md). Either all rows are imported or none. Pass the file as text or
+   * bytes; a workbook must be passed as bytes. Requires the scope `stock`. Importing the same file again changes
+   * nothing.
    */
   async importItems(file: string | Uint8Array, options: T.ImportOptions = {}): Promise<T.ImportResult> {
     return await importItems(this.#api, await this.resource(), file, options);

@@ -1,6 +1,9 @@
 /** Splits a stream of server-sent events (HTML Standard, section 9.2) whose lines end with LF or CRLF. */
 
-/** Returns a function that takes the next piece of the stream, and returns the data of the events that it completes. */
+/**
+ * Returns a parser to call with each chunk of the stream. The parser returns the data of every event completed by that
+ * chunk.
+ */
 export function eventDataReader(): (piece: string) => string[] {
   let unfinished = "";
   let data: string[] = [];

@@ -39,8 +39,8 @@ export class ItemPath {
   }
 
   /**
-   * Sends a `GET` for the subpath `below` of the market's items. It first tries `genericItemPath`, which current
-   * services support. Only if that is missing does it ask the service for its own item path.
+   * Sends a `GET` to the market's item path, with `below` appended. It first tries `genericItemPath`, which current
+   * services support. Only if that route is missing does it ask the service for the market's own item path.
    */
   async read(below: string, query: Query = {}): Promise<FinalReply> {
     if (this.#resource === undefined) {

@@ -8,7 +8,7 @@ import { Sender } from "./sender.ts";
 const queueReply = (status: string, ticket: string, retryIn = 0): FakeAnswer =>
   okAnswer({ ticket, status, retryIn, sale: "open", available: 1, held: 0 });
 
-test("waitInQueue polls at the interval that the queue requests, and always sends the latest ticket, even after a missed admission", async (t) => {
+test("`waitInQueue` polls at the interval that the queue requests, and always sends its latest ticket", async (t) => {
   const steps = [queueReply("waiting", "a", 0.15), queueReply("missed", "b"), queueReply("admitted", "b")];
   const { client, bodies, requests } = await startScriptedClient(t, steps);
   const { signal } = new AbortController();
@@ -35,7 +35,7 @@ test("waitInQueue polls at the interval that the queue requests, and always send
   assert.equal(getEventListeners(signal, "abort").length, 0);
 });
 
-test("waitInQueue obeys the polling interval that the queue requests, but waits at most ten minutes", async (t) => {
+test("`waitInQueue` obeys the polling interval that the queue requests, but waits at most ten minutes", async (t) => {
   const pause = t.mock.method(Sender.prototype, "pause", () => Promise.resolve());
   const { client } = await startScriptedClient(t, [
     queueReply("waiting", "a", 538),
@@ -49,7 +49,7 @@ test("waitInQueue obeys the polling interval that the queue requests, but waits 
   );
 });
 
-test("once it has a ticket, waitInQueue keeps waiting through lost connections and server errors, even beyond the client's deadline", async (t) => {
+test("once it has a ticket, `waitInQueue` keeps waiting through lost connections and server errors, even beyond the client's deadline", async (t) => {
   const late: FakeAnswer = { ...refusalAnswer(503, "unavailable"), headers: { "retry-after": "60" } };
   const { client, bodies } = await startScriptedClient(t, [
     { kind: "drop-before" },
@@ -67,7 +67,7 @@ test("once it has a ticket, waitInQueue keeps waiting through lost connections a
   assert.deepEqual(bodies, Array(3).fill({ ticket: "a" }));
 });
 
-test("if waitInQueue cannot reach the service before it has a ticket, it fails at the client's deadline", async (t) => {
+test("if `waitInQueue` cannot reach the service before it has a ticket, it fails at the client's deadline", async (t) => {
   const { client } = await startScriptedClient(t, [{ kind: "drop-before" }], { deadlineMs: 20 });
   await assert.rejects(client.waitInQueue("drop"), { code: "unreachable", definite: true });
 });
@@ -91,7 +91,7 @@ test("a 403 about a waiting-room ticket is returned as a refusal, while a 403 ab
   await assert.rejects(client.waitInQueue("drop", { ticket: "a" }), { code: "not-authorised" });
 });
 
-test("aborting the signal or closing the client immediately ends waitInQueue's pause between polls", {
+test("aborting the signal or closing the client immediately ends `waitInQueue`'s pause between polls", {
   timeout: 20_000,
 }, async (t) => {
   const { client, requests } = await startScriptedClient(t, [queueReply("waiting", "a", 60)]);
@@ -107,7 +107,7 @@ test("aborting the signal or closing the client immediately ends waitInQueue's p
   );
 });
 
-test("aborting the signal ends waitInQueue at once while it waits for a reply", {
+test("aborting the signal ends `waitInQueue` at once while it waits for a reply", {
   timeout: 20_000,
 }, async (t) => {
   const { client } = await startScriptedClient(t, [{ kind: "hang" }], { attemptTimeoutMs: 60_000 });

@@ -35,8 +35,8 @@ export async function waitInQueue(api: Requester, sale: string, options: WaitOpt
   let { ticket } = options;
   for (;;) {
     const reply = await askQueue(api, sale, { ticket, customer }, signal).catch((error: unknown) => {
-      // Retry only once the buyer has a queue ticket. Before that, the buyer has no place in the queue to lose, and the
-      // error may mean that the URL is wrong.
+      // Do not retry until the buyer has a queue ticket. Without one, the buyer has no place to lose, and the error may
+      // mean that the URL is wrong.
       if (ticket === undefined || !isInterruption(error)) throw error;
       onInterruption?.(error);
     });

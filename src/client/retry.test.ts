@@ -31,7 +31,7 @@ const lostAfterSending: AttemptOutcome = {
   cause: new Error("reset"),
 };
 
-test("reads and writes with idempotency keys are retried only after a lost connection or status 408, 429, 502 to 504, or 520 to 524", () => {
+test("a request that is safe to repeat is retried only after a lost connection or status 408, 429, 502 to 504, or 520 to 524", () => {
   for (const lost of [lostBeforeSending, lostAfterSending]) assert.equal(retryCause(lost, true), "lost");
   assert.equal(retryCause(answeredOutcome(408), true), "lost");
   assert.equal(retryCause(answeredOutcome(503), true), "503");

@@ -54,7 +54,7 @@ export function retryCause(outcome: AttemptOutcome, repeatable: boolean): RetryC
       return "503";
     case 502: // A proxy has lost its connection to the service.
     case 504:
-    case 520: // Cloudflare has these five instead of 502 and 504.
+    case 520: // Cloudflare sends 520 to 524 instead of 502 and 504.
     case 521:
     case 522:
     case 523:

@@ -133,9 +133,9 @@ export interface Payment {
 }
 
 /**
- * The argument of `settlePayment`: a payment with `version: hold.version`, or simply `{ ...hold, reference }`.
- * The second form also sends the hold's `metadata`. The type allows a missing `version`, but every Bazaar release that
- * can settle payments gives its holds one.
+ * The argument of `settlePayment`: a payment with `version: hold.version`, or simply `{ ...hold, reference }`. The
+ * second form also sends the hold's `metadata`. Although `version` is optional in the type, holds have it in every
+ * Bazaar release that can settle payments.
  */
 export type PaymentOfHold = Omit<Payment, "version"> &
   ({ readonly version: Hold["version"] } | Pick<Hold, "id" | "version">);

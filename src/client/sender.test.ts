@@ -36,7 +36,7 @@ async function startSenderWithFaults(
   return { service, sender };
 }
 
-test("a write without an idempotency key is not resent after its connection breaks, and fails with outcome-unknown", async (t) => {
+test("a write without an idempotency key is not resent after its connection breaks, and fails with `outcome-unknown`", async (t) => {
   const { service, sender } = await startSenderWithFaults(t, [{ kind: "drop-after" }]);
   await assert.rejects(sender.send(orderRequest, writeWithoutKey), {
     code: "outcome-unknown",
@@ -75,7 +75,7 @@ test("after a 504 that supplies an idempotency key, every retry of the write use
   );
 });
 
-test("a write is retried after a 500 with an idempotency key, which some course systems' APIs send instead of a 504", async (t) => {
+test("if a 500 reply supplies an idempotency key, the client retries the write with that key", async (t) => {
   const unknown = { kind: "status", status: 500, headers: { "idempotency-key": "bz-1" } } as const;
   const { service, sender } = await startSenderWithFaults(t, [unknown]);
   assert.equal((await sender.send(orderRequest, writeWithoutKey)).answer.status, 200);

@@ -116,7 +116,7 @@ export class Sender {
 
   /** If `tokens` is given, it supplies the `Authorization` header of each request. */
   constructor(given: ConnectionOptions, tokens?: TokenCache) {
-    // A program in JavaScript may pass `undefined` for an option.
+    // JavaScript callers may pass `undefined` for an option, which must not override its default.
     const stated = Object.entries(given).filter(([, value]) => value !== undefined);
     const options = { ...defaultOptions, ...(Object.fromEntries(stated) as ConnectionOptions) };
     const { connections, clock } = options;
@@ -217,14 +217,14 @@ export class Sender {
     }
   }
 
-  /** Wait for the caller's function to return a token, at most until the call's deadline. */
+  /** Waits until the client's `token` function returns a token, or the call's deadline passes. */
   async #newToken(tokens: TokenCache, call: PendingCall): Promise<string> {
     const renewal = tokens.renew();
     await this.#wait(this.#timeLeftMs(call), call, renewal);
     const { definite, key } = call;
     try {
-      // Take the new token if it has arrived, and otherwise fail at once. Of two settled promises, `race` picks the
-      // first.
+      // Use the new token if it has arrived, and otherwise fail at once. If both promises are already settled, `race`
+      // picks the first.
       return await Promise.race([
         renewal,
         Promise.reject(new Error("the client's `token` function returned no token before the deadline")),
@@ -245,8 +245,8 @@ export class Sender {
     this.#throwIfClosedOrAborted(call);
     const { what, key, signal } = call;
     const leftMs = this.#timeLeftMs(call);
-    // Only reads and requests with an idempotency key can be retried after a silence. Any other request waits until the
-    // deadline, because the service may merely be slow, as during a leader election.
+    // Only reads and requests with an idempotency key can be retried after an idle timeout. Any other request waits
+    // until the deadline, because the service may merely be slow, as during a leader election.
     const silenceMs = call.reads || key !== undefined ? call.silenceMs : leftMs;
     const wholeMs = Math.max(1, Math.ceil(leftMs));
     const timeouts = { silenceMs: Math.min(wholeMs, Math.ceil(silenceMs)), wholeMs };

@@ -7,7 +7,7 @@ import { okAnswer, refusalAnswer, startScriptedClient } from "./scripted.test-su
 const payment: Payment = { reference: "pay-1", totalMinor: 900, version: 2 };
 const order = { number: 7, type: "buy", status: "filled", lines: [], totalMinor: 900, currency: "EUR" };
 
-test("settlePayment sends the payment's amount and hold version, retries after a 503, and returns the order", async (t) => {
+test("`settlePayment` sends the payment's amount and hold version, retries after a 503, and returns the order", async (t) => {
   const { client, requests, bodies } = await startScriptedClient(t, [
     refusalAnswer(503, "hold-unloaded"),
     okAnswer({ ...order, reference: "pay-1" }),
@@ -20,7 +20,7 @@ test("settlePayment sends the payment's amount and hold version, retries after a
   assert.partialDeepStrictEqual(requests, Array(2).fill({ path: "/api/holds/h/confirm", key: "k" }));
 });
 
-test("settlePayment can be called with a hold's own fields without a type cast", async (t) => {
+test("`settlePayment` can be called with a hold's own fields without a type cast", async (t) => {
   const held = okAnswer({ ...order, id: "h", status: "active", version: 2, at: "", expiresAt: "" });
   const { client, bodies } = await startScriptedClient(t, [held, okAnswer({ ...order, reference: "pay-1" })]);
   const result = await client.hold({ name: "Tea", quantity: 1 });
@@ -33,12 +33,12 @@ test("settlePayment can be called with a hold's own fields without a type cast",
   await assert.rejects(client.settlePayment(hold.id, { reference: "pay-1", totalMinor: 900 }), TypeError);
 });
 
-test("settlePayment recognises its own order even if the service has normalised the payment reference to Unicode NFC", async (t) => {
+test("`settlePayment` reports success even if the service has normalised the payment reference to Unicode NFC", async (t) => {
   const { client } = await startScriptedClient(t, [okAnswer({ ...order, reference: "caf\u00e9" })]);
   assert.equal((await client.settlePayment("h", { ...payment, reference: "cafe\u0301" })).outcome, "ordered");
 });
 
-test("settlePayment reports a refund when the service refuses with hold-changed or refund-due", async (t) => {
+test("`settlePayment` reports a refund when the service refuses with `hold-changed` or `refund-due`", async (t) => {
   const causes: Readonly<Record<string, FakeAnswer>> = {
     "hold-changed": refusalAnswer(409, "hold-changed", { version: 3 }),
     "insufficient-stock": refusalAnswer(409, "refund-due", { cause: "insufficient-stock" }),
@@ -48,7 +48,7 @@ test("settlePayment reports a refund when the service refuses with hold-changed 
     assert.deepEqual(await client.settlePayment("h", payment), { outcome: "refund", cause });
 });
 
-test("settlePayment reports a duplicate payment for refund only if the hold is known to have been paid by another payment", async (t) => {
+test("`settlePayment` reports `paid-twice` only if the service confirms that another payment settled the hold", async (t) => {
   const other = okAnswer({ ...order, reference: "pay-0" });
   const hold = { ...order, id: "h", status: "confirmed", at: "", expiresAt: "" };
   const lookups = [
@@ -88,7 +88,7 @@ test("`settlePayment` throws on a reply that means neither an order nor a refund
     await assert.rejects(client.settlePayment("h", payment), { code }, JSON.stringify(answer));
 });
 
-test("settlePayment throws during an outage instead of reporting a refund", async (t) => {
+test("`settlePayment` throws during an outage instead of reporting a refund", async (t) => {
   const outages: readonly (FakeAnswer | Fault)[] = [
     refusalAnswer(503, "unavailable"),
     refusalAnswer(504, "timeout"),
@@ -100,7 +100,7 @@ test("settlePayment throws during an outage instead of reporting a refund", asyn
   }
 });
 
-test("settlePayment throws a TypeError and sends nothing if the payment lacks its reference, amount or version", async (t) => {
+test("`settlePayment` throws a TypeError and sends nothing if the payment lacks its reference, amount or version", async (t) => {
   const { client, requests } = await startScriptedClient(t, [okAnswer(order)]);
   for (const name of Object.keys(payment))
     for (const value of [undefined, "", Number.NaN])

@@ -9,7 +9,7 @@ import { signBuyerToken } from "./sign-buyer-token.ts";
 const secret = "bzk_17_a-b_c";
 const invalidTokenFault: Fault = { kind: "status", status: 401, reason: "invalid-token" };
 
-test("signBuyerToken makes a JWT that names the API key and the customer, and is signed with the key's secret", async (t) => {
+test("`signBuyerToken` makes a JWT that names the API key and the customer, and is signed with the key's secret", async (t) => {
   t.mock.timers.enable({ apis: ["Date"], now: 5_000 });
   const [head = "", claims = "", signature] = (await signBuyerToken({ secret, customer: "Zoë" })).split(".");
   assert.deepEqual(
@@ -22,7 +22,7 @@ test("signBuyerToken makes a JWT that names the API key and the customer, and is
   assert.equal(signature, createHmac("sha256", secret).update(`${head}.${claims}`).digest("base64url"));
 });
 
-test("signBuyerToken throws for a secret, customer or lifetime that the market would refuse", async () => {
+test("`signBuyerToken` throws for a secret, customer or lifetime that the market would refuse", async () => {
   const wrong = {
     secret: ["operator's token", "bzk_17_a\n", undefined],
     customer: ["", "x".repeat(129), "Zoe\u0308", 7],
@@ -50,7 +50,7 @@ test("the client reuses one token for all calls until shortly before the token e
   assert.equal(service.requests.at(-1)?.authorization, `Bearer ${await token.mock.calls[1]?.result}`);
 });
 
-test("the client does not fetch a new token for every call if its clock runs ahead and tokens seem expired", async (t) => {
+test("the client reuses a new token even if the client's clock is so far ahead that the token seems expired", async (t) => {
   const signed = await signBuyerToken({ secret, customer: "ada" });
   t.mock.timers.enable({ apis: ["Date"], now: Date.now() + 7_200_000 });
   const token = t.mock.fn(() => signed);
@@ -75,7 +75,7 @@ test("after a 401, a call renews its token once and retries with the same idempo
   );
 });
 
-test("if token renewal fails after an attempt whose reply was lost, the order's outcome is unknown, and the next call renews again", async (t) => {
+test("if an order's reply is lost and token renewal then fails, the client reports that the order may have taken effect", async (t) => {
   const cause = new Error("signed out");
   const token = t.mock.fn(() => "t");
   token.mock.mockImplementationOnce(() => {

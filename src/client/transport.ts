@@ -35,7 +35,7 @@ export type AttemptOutcome =
       readonly position: number | undefined;
       readonly replayed: boolean;
       readonly cache: string | undefined;
-      /** How old the data may be, if the service says so (`Age`). */
+      /** The maximum age of the data, from the reply's `Age` header. */
       readonly ageMs: number | undefined;
       /** The `Idempotency-Key` with which the same request can be repeated. */
       readonly key: string | undefined;

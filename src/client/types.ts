@@ -251,15 +251,15 @@ export interface Refused {
    * confirmed, the number of the resulting order.
    */
   readonly order: number | undefined;
-  /** The longest possible hold in seconds, if the requested hold was too long. */
+  /** The longest hold duration allowed, in seconds. Set if the requested duration was too long. */
   readonly secondsLeft: number | undefined;
   /** The item that the refusal is about. */
   readonly name?: string;
   /** The name of the product that caused the refusal: its purchase limit was reached, or it does not exist. */
   readonly product?: string;
   /**
-   * Set if the reason is `insufficient-stock` and the lacking item `name` is a component of an ordered bundle. It is
-   * the name of that bundle.
+   * The name of the ordered bundle, if the reason is `insufficient-stock` and the item `name` is one of the bundle's
+   * components.
    */
   readonly usedBy?: string;
   /**
@@ -488,7 +488,7 @@ export interface ItemFilter {
   readonly q?: string;
   /** `stock` sorts by lowest stock first, and `sales` by highest sales first. The default is `id`. */
   readonly sort?: "id" | "name" | "stock" | "sales";
-  /** Selects only items of which at most this many units can be bought. */
+  /** Selects only items with at most this many units available. */
   readonly maxQuantity?: number;
   /** Selects retired items instead of active items. */
   readonly retired?: boolean;
@@ -600,14 +600,17 @@ export type Change = {
       readonly kind: "units-returned";
       readonly returned: Omit<OrderReturn, "at"> & { readonly number: number };
     }
-  /** `item` shows the state after the change. `counted`: the change was a count of the shelf. */
+  /** `item` shows the state after the change. `counted` is set if the change was a stocktake. */
   | { readonly kind: "item-added" | "item-changed"; readonly item: Item; readonly counted?: boolean }
   | { readonly kind: "item-restocked" | "units-written-off" | "units-rebooked" }
   | { readonly kind: "product-changed"; readonly product: Product }
   | { readonly kind: "location-added"; readonly location: StockLocation }
   | { readonly kind: "units-transferred"; readonly transfer: Transfer }
   | { readonly kind: "hold-made" | "hold-changed" | "hold-extended" | "hold-ended"; readonly hold: Hold }
-  /** `hold-offered`: units were held for a customer of a waiting list. `hold-retaken`: a late payment took them again. */
+  /**
+   * `hold-offered`: units were reserved for a customer on a waiting list. `hold-retaken`: a payment arrived after its
+   * hold had ended, and the units were taken from stock again.
+   */
   | { readonly kind: "hold-offered" | "hold-retaken"; readonly hold: Hold }
   /** A payment came after its hold had ended, and the units could not be taken again. */
   | { readonly kind: "refund-due"; readonly hold: Hold; readonly cause: string }
@@ -624,7 +627,10 @@ export type Change = {
       readonly kind: "waiting-list-joined" | "waiting-list-changed" | "waiting-list-left";
       readonly entry: WaitingListEntry;
     }
-  /** Lists where the customer was erased: orders by their numbers, and hold changes by their positions. */
+  /**
+   * Lists the records from which the customer was erased. `orders` has order numbers, and `changes` has the log
+   * positions of hold changes.
+   */
   | {
       readonly kind: "customer-erased";
       readonly orders: readonly number[];
@@ -683,8 +689,8 @@ type WithOrderNumber<Event> = Omit<Event, "at" | "cancelledAt"> & { readonly num
 type RefundReversalEvent = WithOrderNumber<{ readonly refundId: number; readonly refundMinor: number }>;
 
 /**
- * A change to an order that was applied again when the market was restored from a backup. The shop has already made the
- * payment or shipment that it describes, and must not repeat it.
+ * An order change that was re-applied when the market was restored from a backup. It describes a payment or shipment
+ * that the shop has already made, and must not repeat.
  */
 interface ChangeReappliedByRestore {
   /** The log position that the change had originally, before the market was restored from a backup. */

@@ -37,7 +37,7 @@ function readTypedValue(reader: ByteReader, { kind }: TypedValue): string | numb
   }
 }
 
-test("ByteReader reads back every value that a ByteWriter wrote, even after the writer has grown and been reset", () => {
+test("`ByteReader` reads back every value that a `ByteWriter` wrote, even after the writer has grown and been reset", () => {
   const writer = new ByteWriter(4);
   fc.assert(
     fc.property(fc.array(arbitraryTypedValue), (items) => {
@@ -51,7 +51,7 @@ test("ByteReader reads back every value that a ByteWriter wrote, even after the 
   );
 });
 
-test("ByteReader throws DecodeError on truncated input instead of reading past the end", () => {
+test("`ByteReader` throws DecodeError on truncated input instead of reading past the end", () => {
   fc.assert(
     fc.property(arbitraryTypedValue, (each) => {
       const writer = new ByteWriter();
@@ -85,12 +85,12 @@ test("reading a varint above 2^53 − 1, or longer than eight bytes, throws Deco
   }
 });
 
-test("ByteReader throws DecodeError for invalid UTF-8, and for bytes left unread at the end", () => {
+test("`ByteReader` throws DecodeError for invalid UTF-8, and for bytes left unread at the end", () => {
   assert.throws(() => new ByteReader(new Uint8Array([2, 0xc3, 0x28])).string(), DecodeError);
   assert.throws(() => new ByteReader(new Uint8Array([1])).end(), DecodeError);
 });
 
-test("patchU32 overwrites four bytes written earlier, without changing the bytes around them", () => {
+test("`patchU32` overwrites four bytes written earlier, without changing the bytes around them", () => {
   const writer = new ByteWriter(1);
   writer.u8(9);
   writer.u32(0);
@@ -100,7 +100,7 @@ test("patchU32 overwrites four bytes written earlier, without changing the bytes
   assert.deepEqual([reader.u8(), reader.u32(), reader.string()], [9, 0xfedc_ba98, "behind it"]);
 });
 
-test("a ByteWriter can append any byte range of another ByteWriter", () => {
+test("a `ByteWriter` can append any byte range of another `ByteWriter`", () => {
   const content = fc.uint8Array({ maxLength: 300, size: "max" });
   fc.assert(
     fc.property(content, fc.nat(), fc.nat(), (bytes, a, b) => {

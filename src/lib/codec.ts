@@ -359,7 +359,8 @@ export function record<F extends AnyFields>(what: string, fields: F): Codec<Reco
       `const ${field} = ${hasFlag ? `(flags & ${flags}) === 0 ? undefined :` : ""} ${codec}.read(reader, flags);`,
     );
     if (hasFlag) optional.push(`if (${field} !== undefined) ${value} = ${field};`);
-    // This field keeps its place in the order of properties, because the store writes refusals as JSON.
+    // Keep this field in its declared place among the properties. The order matters, because the store writes refusals
+    // as JSON.
     else if (isOptional) required.push(`...(${field} !== undefined && { ${name}: ${field} })`);
     else required.push(`${name}: ${field}`);
   }

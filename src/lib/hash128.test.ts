@@ -8,7 +8,7 @@ function writeHash(writer: ByteWriter, hash: Hash128): void {
   for (const word of hash) writer.u32(word);
 }
 
-test("hash128 matches SMHasher's verification value for MurmurHash3 x86_128", () => {
+test("`hash128` matches SMHasher's verification value for MurmurHash3 x86_128", () => {
   // SMHasher's test hashes the inputs [], [0], [0, 1] and so on up to 255 bytes, with the seeds 256 down to 1. It then
   // hashes the concatenated results.
   const key = Uint8Array.from({ length: 256 }, (_, i) => i);
@@ -33,7 +33,7 @@ const arbitraryHash: fc.Arbitrary<Hash128> = fc.tuple(
 
 const hashToBigInt = (of: Hash128): bigint => BigInt(`0x${formatHash(of)}`);
 
-test("HashSum adds and subtracts hashes modulo 2^128, so removing all added hashes restores the initial sum", () => {
+test("`HashSum` adds and subtracts hashes modulo 2^128, so removing all added hashes restores the initial sum", () => {
   fc.assert(
     fc.property(arbitraryHash, fc.array(arbitraryHash, { maxLength: 8 }), (start, hashes) => {
       const sum = new HashSum(start);
@@ -53,7 +53,7 @@ test("HashSum adds and subtracts hashes modulo 2^128, so removing all added hash
   );
 });
 
-test("parseHash reverses formatHash, and returns undefined for text that is not 32 hexadecimal digits", () => {
+test("`parseHash` reverses `formatHash`, and returns undefined for text that is not 32 hexadecimal digits", () => {
   fc.assert(fc.property(arbitraryHash, (each) => assert.deepEqual(parseHash(formatHash(each)), each)));
   assert.equal(formatHash([1, 2, 3, 0xffff_ffff]), "ffffffff000000030000000200000001");
   const bad = ["", "0".repeat(31), "0".repeat(33), "G".repeat(32), `${"0".repeat(31)}\n`];

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseIsoTime } from "./iso-time.ts";
 
-test("parseIsoTime accepts the common variants of ISO 8601, such as a space for the T or an offset without a colon", () => {
+test("`parseIsoTime` accepts the common variants of ISO 8601, such as a space for the T or an offset without a colon", () => {
   for (const text of [
     "2027-03-01T08:00:00.000Z",
     "2027-03-01t08:00z",

@@ -14,8 +14,8 @@ export const pacingLimits = {
    */
   activeMs: 1_000,
   /**
-   * How long background work stays throttled after a slow write. Whenever throttling ends, a few writes are delayed
-   * before it starts again. This duration keeps such delayed writes below 1 % of all writes.
+   * How long background work stays throttled after a slow write. Each time throttling ends, background work delays a
+   * few writes before it is throttled again. With this duration, fewer than 1 % of writes are affected.
    */
   contendedMs: 10_000,
   /**
@@ -26,8 +26,8 @@ export const pacingLimits = {
   slowMs: 10,
   alwaysSlowMs: 100,
   /**
-   * How long the lowest write latency is remembered as the baseline for detecting slow writes: between one and two
-   * times this period.
+   * The lowest write latency is the baseline for detecting slow writes. It is remembered for at least this long, and at
+   * most twice as long.
    */
   fastestRememberedMs: 60_000,
   /**
@@ -46,13 +46,13 @@ export const pacingLimits = {
    */
   searchStepMs: 1,
   /**
-   * While batches are throttled, parsing a batch request and sending its reply pause for this long between steps. The
-   * pause is fixed, because the duration of those steps is not measured.
+   * The pause between the steps of parsing a batch request or sending its reply, while batches are throttled. It is
+   * fixed, because those steps are not timed.
    */
   untimedPauseMs: 3,
   /**
-   * The pauses that throttle a background request are shortened so that it finishes within this time, because clients
-   * may retry after two seconds. This applies only if the request would need at most half of this time without pauses.
+   * Pauses are shortened so that a background request finishes within this time, because clients may retry after two
+   * seconds. The target is ignored if the work alone would take more than half of the time that is left.
    */
   patienceMs: 1_500,
   /**
@@ -102,8 +102,8 @@ export class WriteLatencyMonitor {
   }
 
   /**
-   * Reports that work is running which is known to slow down writes. If writes are being submitted, this has the same
-   * effect as a slow write.
+   * Records that heavy background work is running. Such work is known to slow down writes, so it counts as a slow write
+   * if writes are being submitted.
    */
   recordHeavyWork(nowMs: number): void {
     if (nowMs - this.#lastSubmittedAtMs < pacingLimits.activeMs) this.#lastSlowAtMs = nowMs;
@@ -137,8 +137,8 @@ export function pauseAfterStepMs(
   let inTime: number = pauseFactor;
   let neededMs = 0;
   /**
-   * Returns the largest ratio of pause to step duration with which the remaining `neededMs` of work still ends by
-   * `endMs`. That is the spare time divided by the working time, which counts as at least one step.
+   * Returns the largest pause factor that still lets the remaining work (`neededMs`) finish by `endMs`: the spare time
+   * divided by the working time. The working time is taken to be at least one step.
    */
   const factorUntil = (endMs: number): number => (endMs - nowMs - neededMs) / Math.max(neededMs, tookMs);
   for (const { work, startedMs, deadlineMs } of queue) {

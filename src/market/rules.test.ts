@@ -49,7 +49,7 @@ test("a command that adopts an older rules version has no effect", () => {
   assert.equal(shop.market.earlierKeysUntil, 0);
 });
 
-test("rules version 1 keeps its released values, and rules that were added later are switched off in versions 1 to 8", () => {
+test("the values of rules version 1 are unchanged since its release, and later rules are switched off in versions 1 to 8", () => {
   const released = {
     version: 1,
     answerLifetimeTicks: 2_592_000,

@@ -54,7 +54,9 @@ export const kernelRules = ruleSet(
     itemsMax: 100_000,
     /** The maximum stock of one item, unless the market's definition sets a lower one. */
     stockMax: 1_000_000_000_000,
-    /** A replica publishes its state hash every this many commands, and keeps the last `hashesKept` hashes. */
+    /**
+     * The number of commands between two published state hashes. A replica keeps the last `hashesKept` of those hashes.
+     */
     hashEveryCommands: 1_024,
     hashesKept: 16,
     /** Whether extra white space in a requested name is ignored when an item is looked up. */
@@ -70,9 +72,9 @@ export const kernelRules = ruleSet(
      */
     keepsJournal: false,
     /**
-     * The market's time ignores backward steps of the leader's clock that are smaller than this, so that a sale does
-     * not open or close twice when leaders' clocks differ a little. A larger step means that a clock was wrong, and the
-     * market's time follows it.
+     * If the leader's clock goes back by less than this, the market's time does not follow. That keeps a sale from
+     * opening or closing twice when leaders' clocks differ a little. A larger step means that a clock was wrong, so the
+     * market's time goes back too.
      */
     clockStepMsMax: Number.POSITIVE_INFINITY,
     /** Whether a refusal for insufficient stock reports how many units are held. */
@@ -84,8 +86,8 @@ export const kernelRules = ruleSet(
     /** Whether items count the units that were written off. */
     countsWriteOffs: false,
     /**
-     * A product keeps counting each customer's purchases after its `maxPerCustomer` limit is removed. This says whether
-     * the purchases of a variant that joins the product during that time are counted too.
+     * A product keeps counting each customer's purchases after its `maxPerCustomer` limit is removed. If true, the
+     * count also covers variants that are added while the product has no limit.
      */
     countsAllVariants: false,
     /** Whether an exchange for equivalent items, such as another size, is allowed after their `availableUntil`. */

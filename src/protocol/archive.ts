@@ -35,7 +35,7 @@ export interface ArchiveSurvey {
   readonly damaged?: string;
   /** The time of the newest full copy of the market's state in the archive. */
   readonly fullCopyAtMs?: number;
-  /** The periods, each between two full copies, to which the market cannot be restored. */
+  /** The periods that cannot be restored. Each lies between two full copies. */
   readonly gaps: readonly { readonly fromMs: number; readonly toMs: number }[];
 }
 

@@ -49,7 +49,7 @@ export const copyRequests = {
    */
   journal: frame(57, record("a message", { cursor: varint() })),
   /**
-   * Asks for the newest rules version that all processes connected to this replica support. It may be sent at any time,
+   * Asks for the newest rules version supported by every process connected to this replica. It may be sent at any time,
    * even outside a state copy.
    */
   rules: frame(56, record("a message", {})),

@@ -29,8 +29,8 @@ export const followRequest = {
 };
 
 /**
- * Replica → catalog: asks the catalog to send `awaitedPosition` messages, which say what log position its pending reads
- * need.
+ * Replica → catalog: asks the catalog to report, in `awaitedPosition` messages, which log position its pending reads
+ * are waiting for.
  */
 export const awaitedPositionRequest = frame(15, record("a message", {}));
 

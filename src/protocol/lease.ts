@@ -26,7 +26,9 @@ const durationCodec: Codec<number> = {
 export const leaseRequest = frame(
   21,
   record("a message", {
-    /** The number of the request. The grant repeats it, so that the front-end knows when the granted request was sent. */
+    /**
+     * The request's sequence number. The grant echoes it, so that the front-end can look up when it sent the request.
+     */
     request: varint(),
     /** The lease session to continue, or 0 to start a new one. */
     session: varint(),
@@ -118,8 +120,8 @@ export const claimLimits = {
    */
   itemsPerClaim: 1_024,
   /**
-   * The most items that the open claims (invalidations acknowledged in advance) of one lease session may name together.
-   * Beyond this, the leader ends all those claims at once.
+   * The maximum total number of items in a lease session's open claims. If it is exceeded, the leader ends all those
+   * claims at once.
    */
   itemsPerSession: 8_192,
 } as const;

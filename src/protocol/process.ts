@@ -165,14 +165,14 @@ export type LeaderFitness = "fit" | "last-resort" | "unfit";
 export interface ProcessStatus {
   /** For a front-end, the access mode that it enforces, such as `open` or `private`. */
   readonly access?: string;
-  /** For a front-end, whether other machines can reach it although it has neither a certificate nor a trusted proxy. */
+  /**
+   * Set by a front-end: whether other machines can reach it without encryption, because it has neither a certificate
+   * nor a trusted proxy.
+   */
   readonly isUnencrypted?: boolean;
   /** Warnings that the operator should investigate. */
   readonly warnings?: readonly string[];
-  /**
-   * For the leader, the market's activities, such as waiting-list offers, that are paused until an operator resumes
-   * them.
-   */
+  /** Set by the leader: the activities that are paused until an operator resumes them, such as waiting-list offers. */
   readonly paused?: readonly (Readonly<Record<"feature" | "title" | "meaning" | "advice", string>> & {
     readonly severity?: "notice";
   })[];
@@ -211,7 +211,7 @@ export interface ProcessStatus {
   readonly inDoubt?: boolean;
   /** The replica's disk has only the reserved space left: it accepts no new entries until there is more. */
   readonly diskFull?: boolean;
-  /** How long the replica's pending disk writes have made no progress. Set only while the disk hangs. */
+  /** How long the replica's pending disk writes have been stalled. Set only while the disk hangs. */
   readonly diskHangsMs?: number;
   /** For an order replica, the error message from etcd or PostgreSQL, if some kind of request to it keeps failing. */
   readonly engineProblem?: string;
@@ -416,7 +416,7 @@ export type ToProcess =
   | { readonly kind: "start"; readonly config: ProcessConfig; readonly hearsSignals?: true }
   /** Replace the rules for injected link faults. `self` is the name of this process. Sent before `start` if there are any. */
   | { readonly kind: "links"; readonly self: string; readonly rules: LinkRules }
-  /** Sent to order replicas, before `start` and at every change: see `ProcessHost`. */
+  /** Updates `ProcessHost.highestPosition`. Sent to order replicas before `start`, and at every change. */
   | { readonly kind: "highest-position"; readonly position: number }
   | { readonly kind: "fitness"; readonly fitness: LeaderFitness }
   /** Whether the host is draining. Sent to front-ends before `start` and at every change. */
@@ -438,9 +438,15 @@ export type ToProcess =
   | { readonly kind: "change-members"; readonly ticket: number; readonly change: MemberChange }
   /** Asks the leader not to transfer leadership for `forMs`, because a subcommand is about to act on the leader. */
   | { readonly kind: "lead-on"; readonly ticket: number; readonly forMs: number }
-  /** Starts the role a second time, for a scratch market that warms the process up. Without `config`, stops it. */
+  /**
+   * Starts a second instance of the process's role, which serves the temporary market of the warm-up. If `config` is
+   * absent, stops that instance.
+   */
   | { readonly kind: "scratch"; readonly ticket: number; readonly config?: ProcessConfig }
-  /** Whether a watcher is connected. Frequent events are sent only then. Request events also require `requests`. */
+  /**
+   * `on` says whether a watcher is connected; frequent events are sent only then. Events about individual requests are
+   * sent only if `requests` is true as well.
+   */
   | { readonly kind: "watch"; readonly on: boolean; readonly requests?: boolean }
   | { readonly kind: "stop" };
 
@@ -468,8 +474,8 @@ export interface ProcessHost {
   /** The current certificate of a front-end that speaks TLS. */
   readonly certificate?: Certificate | undefined;
   /**
-   * Registers a listener that gets the full list of order replicas whenever the list changes. It may be called while
-   * the process is still starting, because the startup may be waiting for replicas that were removed.
+   * Registers a listener that gets the full list of order replicas whenever the list changes. The listener is called
+   * even during startup, because the process may be waiting for replicas that have since been removed.
    */
   onReplicas?(listener: (orders: readonly ServiceAddress[]) => void): void;
   /**
@@ -488,7 +494,7 @@ export interface ProcessHost {
   /** How suitable this replica is as the leader. The default is `fit`. */
   readonly fitness?: LeaderFitness;
   /**
-   * Shows this message to the operator, and exits soon, without being restarted. If the host lacks this method, call
+   * Shows the message to the operator, and exits soon. The process is not restarted. If this method is absent, call
    * `fatal` instead.
    */
   fail?(message: string, entry?: number): void;

@@ -5,7 +5,7 @@
  */
 import { quoteForShell } from "../lib/quote-for-shell.ts";
 
-/** The options with which a market was started that affect its recovery commands. */
+/** The startup options that affect a market's recovery commands. */
 export interface Deployment {
   /** The absolute path of the data directory. */
   readonly data: string;

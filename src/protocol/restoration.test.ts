@@ -6,7 +6,7 @@ const firstRestore = { backupPosition: 500, backupOrders: 100, resumedAfter: 1_0
 const secondRestore = { backupPosition: 1_000_300, backupOrders: 250, resumedAfter: 2_000_000 };
 const restorations = [firstRestore, secondRestore];
 
-test("after a restore, a log position counts as lost only if it lies between the backup's last position and the restored market's first", () => {
+test("after a restore, only the log positions that the restore skipped count as lost", () => {
   const lost = [501, 7_000, 1_000_000, 1_000_301, 2_000_000];
   const kept = [0, 500, 1_000_001, 1_000_300, 2_000_001, 9_000_000];
   assert.deepEqual(
@@ -19,7 +19,7 @@ test("after a restore, a log position counts as lost only if it lies between the
   );
 });
 
-test("restorationOfOrder finds the latest restore from backup that caused an order number to be reused", () => {
+test("`restorationOfOrder` finds the latest restore from backup that caused an order number to be reused", () => {
   const since = [0, 99, 100, 249, 250, 9_999].map((order) => restorationOfOrder(restorations, order));
   assert.deepEqual(since, [undefined, undefined, firstRestore, firstRestore, secondRestore, secondRestore]);
 });

@@ -20,14 +20,14 @@ export interface Restoration {
   /** The restored market's new commands get log positions above this one. */
   readonly resumedAfter: number;
   /**
-   * How far this restore has accounted for each archived market's log: a log index, keyed by cluster id. Entries up to
-   * that index were either restored, or dropped at the operator's request. If several restores name a market, the
-   * highest index counts. Versions before 0.5 did not write this field.
+   * Maps the cluster id of each market in the archive to a log index. This restore has dealt with that market's entries
+   * up to that index: each was either restored, or dropped at the operator's request. If several restores name a
+   * market, the highest index counts. Versions before 0.5 did not write this field.
    */
   readonly accepted?: Readonly<Record<string, number>>;
   /**
-   * The ranges of log positions after the backup that this restore has dealt with. Each change to an order in these
-   * ranges, such as a refund, was either repeated in the restored market or undone at the operator's request.
+   * The ranges of log positions, later than the backup, that this restore has dealt with. Each change to an order in
+   * these ranges, such as a refund, was either replayed in the restored market or undone at the operator's request.
    */
   readonly carriedThrough?: HistoryBranches;
 }
@@ -55,7 +55,7 @@ export function orderNumberMayBeReused(restorations: readonly Restoration[], ord
   return restoration !== undefined && order >= (restoration.nextOrder ?? 0);
 }
 
-/** Returns the latest restore from a backup that was taken before this order number was assigned, if there is one. */
+/** Returns the latest restore whose backup predates this order number, if there is one. */
 export function restorationOfOrder(
   restorations: readonly Restoration[],
   order: number,

@@ -62,9 +62,9 @@ export type ReadReply =
       /** Set if more of the requested rows exist than fit into one reply. The reply then has at least one row. */
       readonly more: boolean;
       /**
-       * Set if a search stopped early. Orders with lower numbers were not searched yet, so there may be more matches
-       * even if this reply has none. Older front-ends do not get this field; if `more` is set, they continue below the
-       * reply's last order.
+       * Set if a search stopped early. Orders numbered below this value have not been searched yet, so there may be
+       * more matches even if this reply has none. Older front-ends do not get this field; if `more` is set, they
+       * continue below the reply's last order.
        */
       readonly next?: number;
       /** The number of rows, followed by the rows in their binary encoding. */

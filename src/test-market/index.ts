@@ -6,8 +6,8 @@ import type { NewItem, NewItemWithoutQuantity } from "../client/types.ts";
 import { MarketProcess } from "./market-process.ts";
 
 /**
- * The most days that `advanceTime` may skip. A limit is needed because every skipped second becomes a command in the
- * log. No timeout of a market is longer than this.
+ * The maximum number of days that `advanceTime` may skip, which is enough for any of the market's timeouts. A limit is
+ * needed because every skipped second becomes a command in the log.
  */
 const advanceDaysMax = 40;
 const dayMs = 86_400_000;

@@ -36,7 +36,7 @@ async function serveClockCommands(skipTicks: SkipTicks): Promise<void> {
       const seconds = Number(line);
       const step = Math.min(Math.ceil(seconds / stepsPerAdvance), ticksPerStepMax);
       for (let left = seconds; left > 0; left -= step) await skip(Math.min(left, step));
-      // Skip one more second, because a hold does not count the second in which it was made.
+      // Skip one extra second, because a hold's lifetime excludes the second in which it was created.
       await skip(1);
       process.stdout.write('\n{"event":"advanced"}\n');
     }

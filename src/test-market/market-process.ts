@@ -64,7 +64,7 @@ export class MarketProcess {
     createInterface({ input: child.stdout }).on("line", (line) => {
       const record = parseRecord(line);
       if (record.event === "ready" || record.event === "advanced") this.#answerResolvers.shift()?.(record);
-      // A failed start is also printed on standard error.
+      // Skip the `failed` event, because a failed start is already reported on standard error.
       else if (record.level === "error" && record.event !== "failed") this.#recordErrorLine(line);
     });
     this.#exitStatus = new Promise<number | string | null>((resolve) => {
@@ -82,7 +82,7 @@ export class MarketProcess {
   async close(): Promise<void> {
     this.#child.stdin.end();
     const status = await this.#exitStatus;
-    // If the market has crashed, report that now. Until here, the test may have seen only timeouts.
+    // If the market has crashed, report it now. So far, the test may have seen only timeouts.
     if (status !== 0) throw this.#exitError(status);
   }
 

@@ -1,9 +1,9 @@
 /**
- * Checks the safety of the leader's permission (a grant) for a replica to rejoin after losing its log. The leader gives
- * it after a heartbeat round, called a barrier, has confirmed its leadership.
+ * Checks that a replica rejoins safely after losing its log. The leader first confirms its leadership with a heartbeat
+ * round (a barrier), and then permits the replica to rejoin (a grant).
  *
- * The check: when the recovery began, no other voter was in a later term than the grant's. Such a voter might have been
- * elected with a vote that the recovering replica has forgotten.
+ * The grant's term must be at least as high as every other voter's term was when the recovery began. A voter with a
+ * higher term might have been elected with a vote that the recovering replica has forgotten.
  */
 import { assert as check } from "../../src/lib/assert.ts";
 import type { ReplicaId } from "../../src/lib/units.ts";

@@ -46,7 +46,10 @@ export class LogCluster implements SimulatedSystem {
   readonly tailBytes: number;
   /** The maximum duration of a lease, or 0 if this simulation has no lease holders. */
   readonly leaseMs: number;
-  /** The probability that a log is compacted after entries were applied, and how many applied entries it keeps. */
+  /**
+   * `chance` is the probability that a replica compacts its log after applying entries. `kept` is the number of applied
+   * entries that remain in the log.
+   */
   readonly compaction: { readonly chance: number; readonly kept: number };
   /** The maximum time that copying a snapshot to another replica takes. */
   readonly snapshotCopyMsMax: number;

@@ -40,8 +40,8 @@ export class CommittedMembers {
   }
 
   /**
-   * Checks that every majority of a newly elected leader's voters overlaps every majority of the committed membership's
-   * voters.
+   * Checks quorum intersection: any majority in the new leader's membership must overlap any majority in the committed
+   * membership.
    */
   onLeaderElected(raft: Raft): void {
     if (raft.term <= this.#newestLeaderTerm) return;

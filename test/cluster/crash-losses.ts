@@ -33,8 +33,8 @@ export function chooseCrashLosses(
     const isLearner = members.some(({ id, role }) => id === replica.id && role === "learner");
     return isLearner ? [voters, [...voters, replica]] : [voters];
   });
-  // This replica may lose log data only if, in every replica's view of the membership, the other voters that have lost
-  // nothing still form a majority.
+  // This replica may lose log data only if the remaining intact voters still form a majority. That must hold in every
+  // replica's view of the membership.
   const minority = groups.every((voters) => {
     const able = voters.filter((voter) => voter !== replica && hasLostNothing(voter));
     return able.length > voters.length / 2;
@@ -46,9 +46,8 @@ export function chooseCrashLosses(
   const term = lastLogTerm(replica);
   const isNewest = others.every((other) => !hasLostNothing(other) || lastLogTerm(other) < term);
   const counting = others.filter(({ disk }) => !disk.recovering);
-  // Let this replica lose data only if another replica has the entries that this one has compacted away. Usually one
-  // has, but in a group of two, one member may have committed entries alone while it tried, and failed, to remove the
-  // other.
+  // This replica may lose data only if its compacted entries also exist on another replica. They usually do. But in a
+  // group of two, one member may have committed entries alone during a failed attempt to remove the other.
   const given = counting.some(
     (other) => hasCompleteStore(other) && replicaHasEntry(other, replica.disk.base),
   );

@@ -152,8 +152,8 @@ export class Invariants {
   }
 
   /**
-   * Checks that the entries that a replica considers durable are on its disk or, while its log is being reset, in its
-   * state store.
+   * Checks that a replica really has the entries that it considers durable. They must be on its disk, or in its state
+   * store if its log is being reset.
    */
   #checkDurable({ disk, store }: SimReplica, raft: Raft): void {
     const { durable, log } = raft;
@@ -211,8 +211,8 @@ export class Invariants {
     this.#leaderByTerm.set(raft.term, id);
     const { base } = raft.log;
     for (const [i, { term, inTerm }] of this.#committedEntries.entries()) {
-      // A new leader must have only the entries that were committed in earlier terms. A delayed candidate may win an
-      // old term and lack later commits, which is harmless because no majority accepts its appends.
+      // Leader completeness applies only to entries committed in earlier terms. A delayed candidate may win an old term
+      // and lack later commits. That is harmless, because no majority accepts its appends.
       if (inTerm >= raft.term || i + 1 < base.index) continue;
       const own = raft.log.termAt((i + 1) as LogIndex);
       check(
@@ -270,8 +270,8 @@ export class Invariants {
   }
 
   /**
-   * Called when a replica has recovered from the loss of its log. Checks that it has all committed entries back that it
-   * had acknowledged before.
+   * Called when a replica has recovered from the loss of its log. Checks that it has regained every committed entry
+   * that it had acknowledged.
    */
   checkRecovered(replica: SimReplica): void {
     this.termPromises.checkRecovered(replica);

@@ -16,7 +16,7 @@ import type { SimReplica } from "./replica.ts";
  * and starts over if the log was compacted meanwhile.
  */
 const agreementTimeoutMs = 24_000;
-/** For this long after its disk last hung, a replica is neither promoted to voter nor made the leader. */
+/** After its disk hangs, a replica must wait this long before it can become a voter or the leader. */
 const diskSuspectMs = raftTimes.diskSuspectMs;
 const highestIdLeadsTimeoutMs = 30_000 + diskSuspectMs;
 /** The time allowed for committing an entry when there are no faults. Any wait for a lease to expire is added to it. */

@@ -74,8 +74,8 @@ export class Operator {
       return { kind: "add", id: fresh.id, address: "" };
     }
     const { id } = schedule.pick(members);
-    // Skip a removal that would leave no healthy majority. The leader refuses those that it knows to be dangerous, but
-    // cannot know of a disk that was lost a moment ago.
+    // Skip a removal that would leave no healthy majority. The leader refuses unsafe removals too, but it cannot know
+    // that a disk was lost a moment ago.
     const left = votersAmong(replicas, members).filter((voter) => voter.id !== id);
     if (left.filter(hasFullVote).length <= left.length / 2) return undefined;
     this.#removalRequested.add(id);
@@ -104,8 +104,8 @@ export class Operator {
 }
 
 /**
- * Returns every current view of the membership: the committed one, and that of each replica that should be running,
- * from its memory or disk.
+ * Returns all current views of the membership: the committed view, plus one for each replica that should be running. If
+ * a replica is down, its view is read from its disk.
  */
 export function allMembershipViews({ replicas, invariants }: LogCluster): readonly Membership[] {
   const all = replicas.filter(({ shouldRun }) => shouldRun).map((replica) => membersKnownTo(replica));

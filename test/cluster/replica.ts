@@ -243,8 +243,8 @@ export class SimReplica implements SimulatedReplica {
   }
 
   /**
-   * Clears `disk.behind`, which says that this replica needs a snapshot, once its state store has one and its log
-   * continues from that snapshot.
+   * Clears the `disk.behind` flag once the replica no longer needs a snapshot: the snapshot is installed, and the log
+   * continues from it.
    */
   #clearBehindMark(): void {
     const { disk, store } = this;

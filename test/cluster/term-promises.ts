@@ -28,8 +28,9 @@ export class TermPromises {
     const { term, votedFor } = replica.disk.hardState;
     if (message.kind === "vote-reply" && message.ballot === "abstained") {
       check(term >= message.term, () => `an abstention in term ${message.term} left before it was durable`);
-      // Unlike a vote, an abstention may be for an older term than an earlier promise, if the replica has lost its disk
-      // again. So only record the term. `checkRecovered` later checks that recovery does not end in an older term.
+      // If a replica has lost its disk again, it may abstain in a term older than one it has already promised. A vote
+      // may never do that. So only record an abstention's term here. `checkRecovered` later checks that recovery does
+      // not end in an older term.
       this.#highestPromisedTerm.set(
         replica.id,
         Math.max(message.term, this.#highestPromisedTerm.get(replica.id) ?? 0),

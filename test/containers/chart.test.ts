@@ -85,7 +85,7 @@ describe("the chart's values", { skip: skipWithoutHelm }, () => {
   const render = (t: TestContext, values: object): Promise<HelmRelease> =>
     HelmRelease.render(helm, temporaryDirectory(t), "shop", { ...requiredValues, ...values });
 
-  test("with an IAM role for S3, the chart gives containers no AWS access keys, and passes on extraEnv", async (t) => {
+  test("with an IAM role for S3, the chart gives containers no AWS access keys, and passes on `extraEnv`", async (t) => {
     const extraEnv = [{ name: "AWS_ROLE_ARN", valueFrom: { secretKeyRef: { name: "a", key: "b" } } }];
     const [archive, restore] = [{ url: "s3://a/b", role: true }, { from: "s3://a/b" }];
     const { pod } = await render(t, { archive, restore, extraEnv, serviceAccountName: "archiver" });
@@ -97,7 +97,7 @@ describe("the chart's values", { skip: skipWithoutHelm }, () => {
       );
   });
 
-  test("NodePort and LoadBalancer Services use externalTrafficPolicy Local, which preserves client IP addresses", async (t) => {
+  test("NodePort and LoadBalancer Services use `externalTrafficPolicy: Local`, which preserves client IP addresses", async (t) => {
     for (const [serviceType, policies] of Object.entries({
       ClusterIP: [],
       NodePort: ["Local"],

@@ -65,8 +65,8 @@ function appendSampleIfNewShape<T>(type: string, codec: Codec<T>, value: T): voi
 
 function randomEntries(seed: number): Uint8Array[] {
   const random = fc.sample(someCommand, { seed, numRuns: 4_000 });
-  // Put a few commands that need the newest rules version at the start. Generated commands refer only to low log
-  // positions, so only early commands are ever referred to.
+  // Start the history with a few commands that need the newest rules version. They must come early so that other
+  // commands can refer to them, because generated commands refer only to low log positions.
   const opening = random
     .filter(({ by, ...command }) => by && requiredRules(command) === latestRules)
     .slice(0, 8);

@@ -30,7 +30,7 @@ describe("a short fuzzing run with a fixed seed", () => {
     });
   }
 
-  test("the short fuzzing run covers at least the planned number of requests, frames, texts and disks", () => {
+  test("the short fuzzing run tries at least the planned number of inputs of each kind", () => {
     for (const [unit, least] of [
       ["requests", 2_000],
       ["frames", 50_000],

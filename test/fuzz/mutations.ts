@@ -1,6 +1,6 @@
 /**
- * Generates almost valid bytes, by applying to valid encodings a few mutations that typically break decoders. Lengths
- * and counts are encoded as varints or 32-bit numbers, so boundary values of both kinds are inserted.
+ * Generates almost valid bytes by mutating valid encodings in ways that typically break decoders. Lengths and counts
+ * are encoded as varints or 32-bit numbers, so boundary values of both kinds are inserted.
  */
 import fc from "fast-check";
 

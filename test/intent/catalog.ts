@@ -95,9 +95,8 @@ export function markEditsInForce(catalog: Catalog, position: number): void {
 }
 
 /**
- * Detects product renames: if the edits move all variants of a product to an unused name, the product is renamed.
- * Products without terms of sale that are in no sale are skipped, because they have nothing to carry over to the new
- * name.
+ * Detects product renames. A product counts as renamed if the edits move all its variants to the same unused name. A
+ * product is skipped if it has no terms of sale and is in no sale, because there is nothing to carry over.
  */
 function renameProducts(catalog: Catalog, edits: ReadonlyMap<Item, ItemEdit>): void {
   const taken = catalog.map(({ product }) => product?.name);

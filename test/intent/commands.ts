@@ -10,9 +10,8 @@ import { admissionSeconds, type Hold, ranksPerArrival } from "./model.ts";
 import type { RandomFields } from "./random-fields.ts";
 
 /**
- * A pair of a command's relative frequency and a function that generates the command's fields. The function returns
- * undefined if there is nothing for the command to act on. The operator sends the command, unless the fields name
- * another caller.
+ * A command's relative frequency, and a function that generates its fields. The function returns undefined if the
+ * command has nothing to act on. The command is sent as the operator, unless the fields name another caller.
  */
 type CommandGenerator<Kind extends Command["kind"]> = readonly [
   weight: number,

@@ -51,7 +51,7 @@ for (const [name, history] of [
   ["Shoe", "shrank during the sale"],
   ["Sock", "has an item that joined the sale"],
 ] as const)
-  test(`a late payment for an ended hold cannot bypass a sale's queue just because the hold ${history}`, () => {
+  test(`a late payment for a released hold cannot bypass a sale's queue, even if the hold ${history}`, () => {
     const { accept, payLate } = openShoeShop();
     accept("hold", { ...hold, lines: [named(name, 2)] });
     accept("create-sale", sale);
@@ -96,7 +96,7 @@ test("an import is refused if one of its rows would take a bundle out of a sale,
   assert.partialDeepStrictEqual(reply, { refusal: { name: "Set", why: "leaves-sale" } });
 });
 
-test("purchases of a variant count towards its product's limit, even if the variant joined the product while the limit was removed", () => {
+test("purchases of a variant count towards its product's limit, even if the variant was added while the limit was temporarily off", () => {
   const { send, accept } = openShoeShop();
   const limit = (maxPerCustomer: number | null) =>
     accept("edit-product", { product: product.name, terms: { maxPerCustomer } });

@@ -29,13 +29,13 @@ export interface Sale {
   isPaused: boolean;
   hasQueue: boolean;
   /**
-   * Buyers who arrived in the same second are admitted as a group. For each such second of arrival, this is the last
-   * tick at which the group's admission is valid.
+   * The last tick at which a buyer's admission is valid, indexed by the second in which the buyer arrived. Buyers who
+   * arrive in the same second are admitted together.
    */
   readonly admittedUntil: number[];
   /**
-   * The shop can admit chosen customers to a sale in advance. This is the last tick at which each such unused admission
-   * is valid, keyed by the customer's lottery number in that sale.
+   * Unused admissions that the shop issued to chosen customers in advance. Maps each customer's lottery number in this
+   * sale to the last tick at which the admission is valid.
    */
   readonly issuedUntil: Map<number, number>;
   /** The queue tickets that have been used, each identified by its buyer's lottery number and second of arrival. */

@@ -41,8 +41,8 @@ export function faultsInBothCatalogs(
 }
 
 /**
- * Counts the units in these lines of the items that satisfy `matches`. A component inside a bundle counts only if its
- * purchase limits applied to bundles when the bundle was bought.
+ * Counts the units in `lines` whose item satisfies `matches`. A bundle's component counts only if its purchase limits
+ * applied to the bundle at the time of purchase.
  */
 function countMatchingUnits(
   catalog: Catalog,
@@ -159,15 +159,15 @@ export function* findAcquisitionFaults(model: Model, taking: UnitAcquisition): I
     const [was, is] = [former, catalog].map((each) =>
       added.some(({ id }) => (each[id - 1] ?? itemById(catalog, id)).sales.has(sale.id)),
     );
-    // Skip a sale that has none of these items. If an import is still adding an item to the sale, the market may not
-    // require a ticket yet, so the code below works on a copy of the sale and uses up no ticket.
+    // Skip a sale that has none of these items. While an import is still adding an item to the sale, the market might
+    // not require a ticket yet. In that case, the code below works on a copy of the sale, so that no ticket is used up.
     if (!is) continue;
     if ([former, catalog].some((each) => isEvenExchange(model, each, sale, taking))) continue;
     if (consumeAdmission(model, was ? sale : structuredClone(sale), taking)) purchase.sales.add(sale.id);
     else if (was) yield `${how} took units of a sale without an admission`;
   }
-  // While an import is changing items, other purchases may follow the old or the new terms of sale. A waiting-list
-  // offer must follow the new terms, because it costs the customer their place in the list.
+  // A waiting-list offer must follow the new terms of sale even during an import, because it costs the customer their
+  // place in the list. Other purchases may follow the old or the new terms.
   if (how === "an offer") return yield* findTermsOfSaleFaults(model, catalog, taking);
   for (const { id } of added) {
     const ofItem = { ...taking, added: added.filter((line) => line.id === id) };
@@ -175,7 +175,10 @@ export function* findAcquisitionFaults(model: Model, taking: UnitAcquisition): I
   }
 }
 
-/** Checks that an order or new hold that was refused for a purchase limit would really have exceeded that limit. */
+/**
+ * If the market refused an order or a new hold because of a purchase limit, checks that the limit would really have
+ * been exceeded.
+ */
 export function* findWrongLimitRefusal(model: Model, command: Command): Iterable<string> {
   if ((command.kind !== "place" && command.kind !== "hold") || model.former) return;
   const { catalog } = model;

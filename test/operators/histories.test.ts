@@ -1,9 +1,9 @@
 /**
- * Runs random sequences of operator actions, such as copying, restoring and restarting data directories. Checks that no
- * sale, shipment or refund in a readable archive happens a second time, unless the operator has explicitly accepted
- * that risk.
+ * Runs random sequences of operator actions, such as copying, restoring and restarting data directories. Once a
+ * readable archive records a sale, shipment or refund, it must never happen a second time, unless the operator has
+ * explicitly accepted that risk.
  */
-// Needs its own process, because it reuses the threads of stores at every depth.
+// Needs its own process, because it reuses store threads regardless of BAZAAR_TEST_DEPTH.
 
 import { test } from "node:test";
 import { reuseStoreThreads } from "../../scripts/reuse-store-threads.ts";
@@ -30,7 +30,7 @@ const regressionSeeds = {
 const newSeeds = Array.from({ length: byDepth(1, 1, 100) }, (_, i) => testSeed + i);
 
 for (const seed of new Set([...byDepth([], [], Object.values(regressionSeeds)), ...newSeeds])) {
-  test(`random copies, restores and restarts (seed ${seed}) never sell a seat twice, and \`up\` never refuses up-to-date data`, async (t) => {
+  test(`random copies, restores and restarts of a data directory never sell a unit twice, or make \`up\` refuse current data (seed ${seed})`, async (t) => {
     const world = new OperatorWorld(temporaryDirectory(t));
     await runHistory(world, seed).catch((cause: unknown) => {
       const replay = `BAZAAR_TEST_SEED=${seed} BAZAAR_TEST_DEPTH=quick node --test test/operators/histories.test.ts`;

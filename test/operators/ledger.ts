@@ -1,7 +1,7 @@
 /**
  * Records what has really happened outside the market: seats were sold, parcels were shipped, and money was refunded.
- * The ledger audits a market only by testing whether the market would do any of these again. It shares no code with the
- * check against the archive that Bazaar itself makes at startup.
+ * The ledger audits a market only by testing whether the market would do any of these again. It shares no code with
+ * Bazaar's own startup check of the archive.
  */
 import { idempotencyKeyId, named, order } from "../../src/app/fixture.test-support.ts";
 import type { Command } from "../../src/app/schema.ts";
@@ -22,7 +22,7 @@ export interface RealWorldEvent {
 export interface Audit {
   /** The events, such as sales, that really happened but are missing from the market's data. */
   readonly lacking: ReadonlySet<RealWorldEvent>;
-  /** The events, such as sales or refunds, that really happened and that the market would wrongly carry out again. */
+  /** The real-world events, such as sales or refunds, that the market would wrongly repeat. */
   readonly repeatable: ReadonlySet<RealWorldEvent>;
 }
 
@@ -53,8 +53,8 @@ const buildReleaseCommand = (seat: string) =>
   ({ kind: "release-hold", ...holdFieldsForSeat(seat) }) as Command;
 
 /**
- * Builds a command that tests whether a market has forgotten this event: the market accepts it only in that case. To
- * test a refund, the command asks for one cent more than should be left.
+ * Builds a command that the market accepts only if it has forgotten this event. To test a refund, the command asks for
+ * one cent more than should still be refundable.
  */
 function buildRepeatCommand({ action, seat }: RealWorldEvent, number: number | undefined): Command {
   // If the market has lost the whole order, test whether it would sell the seat again, which would also mean shipping
@@ -108,8 +108,8 @@ export class Ledger {
   }
 
   /**
-   * Applies `action` (ship, refund, cancel or return) to the oldest order that has not yet had that action in any copy
-   * of the market.
+   * Ships, refunds, cancels or returns an order, depending on `action`. It picks the oldest order for which no copy of
+   * the market has done so yet.
    */
   async changeOldestOrder(office: BoxOffice, action: Action): Promise<void> {
     // Find the events, such as shipments, that this market has lost. Their orders must not be cancelled or returned,

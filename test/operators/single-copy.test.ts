@@ -20,7 +20,7 @@ import { temporaryDirectory } from "../processes/market.test-support.ts";
 import { BoxOffice } from "./box-office.ts";
 import { OperatorWorld } from "./world.ts";
 
-test("rescuing a single-replica market whose log is compacted, and whose newest order is in the log but not in the database", async (t) => {
+test("a single-replica market can be recovered when its log is compacted and its database lacks the newest order", async (t) => {
   const world = new OperatorWorld(temporaryDirectory(t));
   const market = world.addEmptyDirectory();
   await world.run(market, ["sold", "archive", "compact"]);
@@ -28,7 +28,7 @@ test("rescuing a single-replica market whose log is compacted, and whose newest 
   const data = market.path;
 
   await t.test(
-    "backing up a replica whose disk is full, using another disk, saves the orders from both its database and its log",
+    "a backup that uses a scratch directory saves the orders from both a replica's database and its log",
     async () => {
       const [log, otherDisk] = [present((await listReplicaLogs(data))[0], "the log"), temporaryDirectory(t)];
       const output = new FullCopyWriter(new MemoryObjects());
@@ -39,7 +39,7 @@ test("rescuing a single-replica market whose log is compacted, and whose newest 
   );
 
   await t.test(
-    "`check --deep` advises `repair` for a damaged replica if there are others, and a restore if it is the only one",
+    "`check --deep` advises `repair` if one of several replicas is damaged, and `restore` if the only replica is damaged",
     async () => {
       const three = makeClusterStatus();
       const one = { ...three, processes: three.processes.filter(({ name }) => name === "order-1") };

@@ -73,7 +73,7 @@ test("`up` refuses an old copy of a data directory that lacks an archived order,
   assert.equal(folder.facts.length, 2, "nothing was written into the folder");
 });
 
-test("`up` refuses a data directory that lacks an archived active hold, but accepts it once that hold has been released", async (t) => {
+test("`up` refuses a data directory that lacks a hold recorded in the archive, until that hold is released", async (t) => {
   const { world, market, snapshot, up } = await setUpArchivedMarket(t);
   const commit = async (command: object): Promise<void> => {
     const office = await BoxOffice.open(market.path);
@@ -122,7 +122,7 @@ test("if the archive's newest full copy is damaged, `up` uses an older copy to r
   assert.deepEqual(globSync(join(snapshot.path, "*.tmp")), []);
 });
 
-test("`up` detects an outdated data directory by comparing it with a restored market's archive, even if the original archive is deleted", async (t) => {
+test("`up` refuses an outdated data directory even if the newer orders remain only in a restored market's archive", async (t) => {
   const { world, market, folder, snapshot, up } = await setUpArchivedMarket(t);
   await world.run(market, ["sold", "archive", "refunded", "archive"]);
   await world.run(await world.restore(folder, folder.moments[1]), ["archive"]);
@@ -142,7 +142,7 @@ test("`up` starts a market restored to an earlier time, but refuses it once the 
   assert.match(await up(rewound), / 1 order until/);
 });
 
-test("acknowledging that an archive folder is unreadable does not stop `up` from reporting its missing orders once it can be read", async (t) => {
+test("`up` reports missing orders once an unreadable archive folder becomes readable, even if the earlier warning was acknowledged", async (t) => {
   const { world, folder, up } = await setUpArchivedMarket(t);
   world.setUnreadable(folder, true);
   const created = world.addEmptyDirectory();
@@ -194,7 +194,7 @@ test("`up` warns about a missing archive at every start, even if the operator ha
   assert.equal(await readWarningTitles(market), "");
 });
 
-test("`up` still accepts the data loss that an operator approved under version 0.4, by a point-in-time restore or by --ignore-archived", async (t) => {
+test("`up` starts a market that lacks archived orders if the operator approved their loss under version 0.4", async (t) => {
   const { world, market, folder, id, up } = await setUpArchivedMarket(t);
   await world.run(market, ["sold", "archive"]);
   const rewound = await world.restore(folder, folder.moments[0]);

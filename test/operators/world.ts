@@ -44,7 +44,7 @@ export interface DataDirectory extends RestoreSource {
 export interface ArchiveFolder extends RestoreSource {
   readonly objects: MarketObjects;
   facts: readonly RealWorldEvent[];
-  /** The times to which this archive folder can restore a market, for choosing a point-in-time restore. */
+  /** The times that a point-in-time restore from this archive folder can target. */
   moments: number[];
   isHidden: boolean;
 }
@@ -163,8 +163,8 @@ export class OperatorWorld {
   }
 
   /**
-   * Deletes all but the newest full copy and the log after it from an archive folder, as when the retention period
-   * ends.
+   * Prunes an archive folder, as when its retention period ends. Only the newest full copy and the log after it are
+   * kept.
    */
   async prune(folder: ArchiveFolder): Promise<void> {
     const { objects, path } = folder;
@@ -218,8 +218,8 @@ export class OperatorWorld {
     const own = containsCluster(directory.path) && readMarketOrigin(directory.path).cluster;
     for (const folder of this.folders.filter(({ path }) => refusal.includes(path))) {
       for (const fact of folder.facts) directory.excused.add(fact);
-      // The operator's choice to ignore a folder lasts only if it is another market's folder. For the market's own
-      // folder, it expires when another copy of the market writes there.
+      // Remember the override only for another market's archive folder. An override for this market's own folder
+      // expires when another copy of the market writes there.
       if (basename(folder.path) !== own) directory.chosen.set(folder, folder.facts);
     }
     assert.equal(

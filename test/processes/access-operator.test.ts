@@ -32,7 +32,7 @@ test("a market that is switched to private access stays private after a restart 
   const market = await startMarket(t, { ...smallMarketOptions, frontends: 2 });
 
   await t.test(
-    "an open market warns once about requests that come through a proxy, and stops warning when it is made private",
+    "a market that requires no API keys warns once about requests from a proxy, and stops warning when it is made private",
     async () => {
       const urls = await market.frontendUrls();
       await eventually("both front-ends to warn", async () => {
@@ -118,7 +118,7 @@ test("a market that is switched to private access stays private after a restart 
   });
 });
 
-test("the access mode also applies to the pygmy dialect's routes, including the one that buys with a GET request", async (t) => {
+test("`--access` also protects the routes of `--dialect pygmy`, including `GET /buy`", async (t) => {
   const market = await startMarket(t, {
     standalone: true,
     words: ["--dialect", "pygmy", "--access", "shop"],

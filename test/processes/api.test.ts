@@ -70,8 +70,8 @@ class ApiTableRunner {
   }
 
   /**
-   * Checks the position, timing, cache and idempotency headers. They are expected only if the reply depends on the
-   * market's state, as a 200, 404 or 409 about items and orders does.
+   * Checks the position, timing, cache and idempotency headers. They are expected only in replies that depend on the
+   * market's state, such as a 200, 404 or 409 for an item or order.
    */
   #checkHeaders({ call: what, status }: ApiTestRow, { headers }: Answer, key: string | undefined): void {
     const decided = status === 200 || status === 404 || status === 409;

@@ -12,7 +12,7 @@ import { eventually } from "../../lab/harness/wait.ts";
 import { waitForArchiveReport, waitUntilArchiveCaughtUp } from "./archive.test-support.ts";
 import { runSuccessfully, startMarket, temporaryDirectory } from "./market.test-support.ts";
 
-test("`archive copy` makes an archive with a truncated segment restorable again, and its warnings last until `archive acknowledge`", async (t) => {
+test("`archive copy` makes a damaged archive restorable again, and `doctor` warns of the damage until `archive acknowledge` is run", async (t) => {
   const archive = temporaryDirectory(t);
   const market = await startMarket(t, { standalone: true, words: ["--archive", archive] });
   const buy = async (): Promise<void> => {

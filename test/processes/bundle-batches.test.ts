@@ -32,7 +32,7 @@ async function turnIntoBundle(name: string): Promise<void> {
   dataOf(await call(`${market().url}/goods/${name}`, { method: "PATCH", body: { uses: bundleComponents } }));
 }
 
-test("repeating an accepted batch returns its stored reply, even if its items have since become bundles that exceed the size limit", async () => {
+test("repeating an accepted batch of orders returns the original reply, even if the batch would now be refused as too large", async () => {
   const first = dataOf(await postBatch(1, 2_331, "early"));
   await turnIntoBundle("Box");
   assert.equal((await postBatch(1, 2_331, "late")).status, 413);

@@ -62,7 +62,7 @@ test("the console shows the leader and a healthy market", { skip }, async () => 
   await openPage();
   await page().getByRole("heading", { name: "Nothing is wrong" }).waitFor();
   await page().getByRole("banner").getByText("access: open").waitFor();
-  // The browser's start can delay the leader so much that another one is elected.
+  // Look up the leader on each attempt: launching the browser can stall the leader long enough to trigger an election.
   await eventually(
     "the page to name the leader",
     async () => {

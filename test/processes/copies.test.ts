@@ -24,8 +24,8 @@ const recoveryFixture = shareRecoveryFixture({ catalogs: 0, ...shortLogOptions }
 /** Enough large orders that the snapshot is transferred in several ranges. */
 const largeOrderCount = isFullDepth ? 3_000 : 1_500;
 /**
- * How often to try to interrupt a state transfer. The transfer is short, and may finish before the test can kill
- * anything.
+ * The maximum number of attempts to interrupt a state transfer. The transfer is short, and may finish before the test
+ * can kill anything.
  */
 const interruptAttemptsMax = 5;
 
@@ -36,7 +36,7 @@ async function keepDownUntilLogCompacted({ market, ledger }: RecoveryFixture, vi
   await compactLogsPast(market, ledger, victim);
 }
 
-test("a replica that was down until the entries it needs were compacted catches up by copying a peer's snapshot", async () => {
+test("a restarted replica copies a peer's snapshot if the log entries that it missed have been compacted", async () => {
   const { market, ledger } = recoveryFixture();
   const timeline = await market.watch();
   const victim = present((await market.followers())[0], "a follower");

@@ -11,7 +11,9 @@ import { assertReplicasAgree, type RecoveryFixture } from "./recovery.test-suppo
 export const replicaDatabasePath = (market: Market, name: string): string =>
   join(market.replicaDirectory(name), "orders.sqlite");
 
-/** Applies an optional change, and checkpoints the database into a single file without a write-ahead log. */
+/**
+ * Runs the SQL statement `change`, if given. Then checkpoints the database, so that all its data is in the main file.
+ */
 export function alterDatabase(file: string, change?: string): void {
   const database = new Database(file);
   try {

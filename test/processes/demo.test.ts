@@ -37,7 +37,7 @@ async function runDemo(t: TestContext, words: readonly string[], bug?: string): 
   return stdout;
 }
 
-test("`bazaar demo` passes, and prints each request's cache miss, replication, invalidation and the leader election", async (t) => {
+test("`bazaar demo` passes, and its output shows a cache miss, replication, a cache invalidation and a leader election", async (t) => {
   const one = ["--dialect", "flask"];
   const output = await runDemo(t, byDepth(one, one, []));
   for (const line of [

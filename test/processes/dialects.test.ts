@@ -91,7 +91,7 @@ for (const dialect of dialectNames) {
   });
 }
 
-test("`verify` accepts histories that `shop --alone` recorded while the market restocked, through the toy store's API and the native one", async (t) => {
+test("`verify` accepts a history that `shop --alone` recorded while the market restocked automatically", async (t) => {
   const items = ["tux", "fox"].map((name) => ({ name, price: 1, quantity: 100 }));
   const restock = { every: 1, when: 0, to: 100 };
   const market = await startMarket(t, {

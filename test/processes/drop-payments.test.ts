@@ -235,7 +235,7 @@ test("the example shop turns every payment into one order or one refund", async 
   );
 
   await t.test(
-    "when Stripe rate-limits the expiry of a checkout session, refunds are not delayed",
+    "refunds continue while Stripe rate-limits the shop's requests to expire a checkout session",
     async () => {
       const [{ session, number }, buyer] = [await buy(), await newBuyer()];
       const page = await buyer.checkOut();
@@ -297,7 +297,7 @@ test("the example shop turns every payment into one order or one refund", async 
   );
 
   await t.test(
-    "an exchange refunds only the price difference, and an unpaid difference is deducted from a later return",
+    "an exchange for a cheaper item refunds the difference, and an unpaid exchange surcharge is deducted from a later refund",
     async () => {
       const { session, number } = await buy();
       const cheaper = await exchange(number, 12_000);
@@ -324,7 +324,7 @@ test("the example shop turns every payment into one order or one refund", async 
   );
 
   await t.test(
-    "the extra cost of exchanges is charged only once their sum reaches Stripe's minimum amount",
+    "the buyer is asked to pay for exchanges only when the total owed reaches Stripe's minimum charge",
     async () => {
       const { buyer, number } = await buy();
       const dearer = await exchange(number, 14_930);

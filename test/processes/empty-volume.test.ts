@@ -159,7 +159,7 @@ test("when a market's data directory is lost but its archive exists, `up` does n
   // warning, and outdated-data.test.ts checks that the archive is read again later.
   if (isFullDepth) {
     await t.test(
-      "an archive that is unreadable at startup causes a warning; once it is readable, a second warning says that units may be sold twice",
+      "a new market warns that units may be sold twice if its archive becomes readable after startup and holds another market's orders",
       async (t) => {
         const mount = market.file("mount");
         const second = await startMarket(t, { standalone: true, words: ["--archive", join(mount, "shop")] });
@@ -174,7 +174,7 @@ test("when a market's data directory is lost but its archive exists, `up` does n
   }
 
   await t.test(
-    "with etcd, the host that would create the market refuses to create an empty one beside an archive, and restores it with --auto-restore",
+    "with etcd, the first host refuses to create a new market if the archive holds one, and `--auto-restore` restores that one",
     { skip: !hasEtcd && "etcd is not installed" },
     async (t) => {
       const etcd = await EtcdCluster.start(1);
@@ -191,7 +191,7 @@ test("when a market's data directory is lost but its archive exists, `up` does n
   );
 
   await t.test(
-    "--auto-restore resumes a restore that it began earlier; if the data is lost again, it restores the newest market in the archive",
+    "`--auto-restore` completes its own interrupted restore, and restores the newest archived market after a second data loss",
     async () => {
       const damaged = copyOfArchive();
       for (const path of globSync(`${damaged}/*/log/*/*/*`)) truncateSync(path, 5);

@@ -67,8 +67,8 @@ test("a market survives being moved by backup to three hosts on etcd, losing a h
     [undefined, "a", "c"],
   );
 
-  // First start watching events on host c without request traces. A second watch that asks for traces must still get
-  // those of the other hosts.
+  // Start two watchers on host c: the first without request traces, the second with them. The second must still receive
+  // the other hosts' traces.
   await c.watch();
   const kinds = new Set<string>();
   const tracing = new AbortController();

@@ -96,7 +96,7 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
   );
 
   await t.test(
-    "the shopkeeper can import a Shopify file, and a file whose columns must be assigned",
+    "the shopkeeper can import a Shopify file, and can map another file's unknown columns to item fields",
     async () => {
       await importFile(shopifyExportCsv);
       await row(/Runner.*41.*€129\.00 30/).waitFor();
@@ -259,7 +259,7 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
   );
 
   await t.test(
-    "a variant with many stock movements shows the newest, and its options can be edited",
+    "the shopkeeper can see the newest of a variant's many stock movements, and edit the variant's options",
     async () => {
       await api("PATCH", "shoes/1", { delta: 1_100 });
       const placed = await api("POST", "orders/batch", {
@@ -390,7 +390,7 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
   });
 
   await t.test(
-    "the shopkeeper can write off held and sold units, pause waiting-list offers, and clear a waiting list",
+    "the shopkeeper can write units off when releasing a hold or cancelling an order, and can pause and clear a waiting list",
     async () => {
       const vase = { name: "Vase", quantity: 1 };
       await api("POST", "shoes", { ...vase, priceMinor: 1, quantity: 2 });
@@ -556,7 +556,7 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
   );
 
   await t.test(
-    "the back office lists an item's orders from before it required shipping, and ships later orders from imported tracking numbers",
+    "the back office lists orders placed before their item required shipping, and importing tracking numbers fulfils later orders",
     async () => {
       await api("POST", "shoes", { name: "LP", priceMinor: 2000, quantity: 9 });
       await api("POST", "shoes", { name: "Box", priceMinor: 3000, uses: [{ name: "LP", units: 1 }] });

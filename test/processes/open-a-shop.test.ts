@@ -40,7 +40,7 @@ test("following docs/open-a-shop.md produces a paid order on a market that refus
   );
 
   await t.test(
-    "restarting the new shop creates no second admin key, and keeps the changed item defaults and access mode",
+    "restarting the new shop keeps its changed settings, and creates no second admin key",
     async () => {
       dataOf(await call(`${url}/item-defaults`, { token, method: "PATCH", body: { coversBundles: false } }));
       dataOf(

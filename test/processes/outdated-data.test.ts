@@ -92,7 +92,7 @@ test("a market refuses to start from a data directory that lacks orders which it
   );
 });
 
-test("an unreadable folder in the archive causes a warning in status, doctor and the metrics until the folder can be checked", async (t) => {
+test("an unreadable folder in the archive causes a warning in `status`, `doctor` and the metrics until the folder can be checked", async (t) => {
   const archive = temporaryDirectory(t);
   const unreadable = join(archive, "a".repeat(32), "market.json");
   mkdirSync(join(unreadable, ".."));

@@ -40,8 +40,8 @@ function documentedArguments(beginning: string): readonly string[] {
 }
 
 /**
- * Extracts the example files from the guide, keyed by file name. Asserts that each uses the port of the market that the
- * guide last started.
+ * Extracts the example files from the guide, keyed by file name. Asserts that each uses the same port as the preceding
+ * `bazaar up` command in the guide.
  */
 function readExamples(): ReadonlyMap<string, ExampleFile> {
   const examples = new Map<string, ExampleFile>();
@@ -62,8 +62,8 @@ function readExamples(): ReadonlyMap<string, ExampleFile> {
 }
 
 /**
- * Makes `import "bazaar"` load the client's sources below `folder`. A JavaScript file re-exports them, because Node
- * does not run TypeScript that lies inside `node_modules`.
+ * Makes `import "bazaar"` resolve to the client's sources for programs in `folder`. A JavaScript file re-exports the
+ * sources, because Node does not run TypeScript inside `node_modules`.
  */
 function linkClientPackage(folder: string): void {
   const linked = join(folder, "node_modules/bazaar");

@@ -190,7 +190,7 @@ test("the example test in docs/test-your-shop.md passes, and its client has a ty
 });
 
 // This test only imitates Jest's environment. test/toolchains runs the real Jest.
-test("the packages bazaar and bazaar-client work with require(), share the ClientFailure error type, and need no global crypto", async () => {
+test("the packages bazaar and bazaar-client work with `require()`, share the ClientFailure error type, and need no global crypto", async () => {
   const program = `delete globalThis.crypto;
     delete globalThis.TextEncoder;
     const { ClientFailure, signBuyerToken } = require("bazaar-client");

@@ -1,5 +1,6 @@
 /**
- * Opens every page that a market or its console serves or saves in a real browser, and checks that none has an error.
+ * Uses a real browser to check every page for errors, whether the market or its console serves the page or saves it to
+ * a file.
  */
 
 import assert from "node:assert/strict";
@@ -32,7 +33,7 @@ interface OpenedPage {
   readonly page: Page;
   /** The errors that have occurred in the page so far. */
   readonly wrong: readonly string[];
-  /** Resolves when no request of the page is under way, except for the console's endless stream. */
+  /** Resolves when the page has no pending requests, apart from the console's endless stream. */
   settled(): Promise<void>;
 }
 

@@ -51,7 +51,7 @@ test("the playground works offline from a single HTML file", { skip: skipWithout
   );
 
   await t.test(
-    "on a phone-sized screen, a playground scenario shows both systems' verdicts and highlights the affected order",
+    "on a phone-sized screen, a playground scenario shows that the course system fails and Bazaar survives, and highlights the affected order",
     async () => {
       await playStory(`${address}#story=leader-dies`);
       assert.deepEqual(await texts(".verdict"), ["✗ Violation.", "✓ Survived."]);
@@ -125,7 +125,7 @@ test("the playground works offline from a single HTML file", { skip: skipWithout
 
   if (isFullDepth)
     await t.test(
-      "the playground reports a violation for Bazaar, and not only for the course system, if Bazaar is built with a deliberate bug",
+      "the playground reports a violated guarantee if Bazaar is built with a deliberate bug",
       async () => {
         const mutated = join(directory, "mutant.html");
         await buildPlayground(mutated, "sessions-not-looked-up");

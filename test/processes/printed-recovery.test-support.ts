@@ -34,8 +34,8 @@ after(() => rmSync(root, { recursive: true, force: true }));
 const marketDirectory = join(root, "shop");
 export const archiveDirectory = join(marketDirectory, "archive");
 /**
- * Two backups of the prepared market. `early` was taken before the log was compacted. `recent` has every order except
- * the last, as the archive does.
+ * Two backups of the prepared market. `early` was taken before the log was compacted. `recent`, like the archive, has
+ * every order except the last.
  */
 export const backupFiles = {
   early: join(marketDirectory, "early.backup"),

@@ -135,7 +135,7 @@ async function exportAllTables(market: Market): Promise<readonly string[]> {
   return tables.map(({ stdout }) => stdout.replaceAll(/,v1:\w+:/g, ",v1:"));
 }
 
-test(`after random writes of every kind, retries, log inspection, the console, export and backup all still work (seed ${testSeed})`, async (t) => {
+test(`random writes of every kind do not break retries, \`log show\`, the console, exports or backups (seed ${testSeed})`, async (t) => {
   const receiver = createServer((_, response) => response.end()).listen(0, "127.0.0.1");
   await once(receiver, "listening");
   cleanUp(t, () => receiver.close());
@@ -189,7 +189,7 @@ test(`after random writes of every kind, retries, log inspection, the console, e
   );
 
   await t.test(
-    "after a customer is erased, repeated requests get replies without that customer, however the name was capitalised",
+    "after a customer is erased, replies to retried requests omit the customer's name, however it was capitalised",
     async () => {
       assert.ok(sent.some(({ first }) => first.body.includes("Erased@")));
       await runSuccessfully(market, "forget-customer", erasedCustomer);

@@ -22,7 +22,7 @@ const includedVat = (rate: number, amountMinor: number, line?: number) => ({
   ...(line === undefined ? { of: "shipping" } : { line }),
 });
 
-test("a record label runs a limited release in the back office, from adding items to the monthly tax report", {
+test("a music shop sells a limited edition through the back office, from adding items to the monthly tax report", {
   skip: skipWithoutChromium || whyCannotSetClock,
 }, async (t) => {
   const terminal = new Terminal("project", "label/data");

@@ -48,9 +48,8 @@ export async function waitForReplicaMessage(market: Market, name: string, words:
 }
 
 /**
- * Kills one leader after another until the replica with the highest id leads. That replica usually wins an election in
- * which all replicas take part. If another replica led, it would later transfer the leadership to that one, which could
- * disturb the test.
+ * Kills leaders until the preferred replica (the one with the highest id) leads. It usually wins an election in which
+ * all replicas take part. Any other leader would later hand over to it, which could disturb the test.
  */
 export async function makePreferredReplicaLeader(market: Market): Promise<void> {
   const preferred = (await market.processes("order")).at(-1)?.name;

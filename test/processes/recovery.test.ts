@@ -136,7 +136,7 @@ for (const { name, who, files } of isFullDepth ? fsyncFailureCases : fsyncFailur
   });
 }
 
-test("check --deep identifies a replica with an altered order, and repair rebuilds its database", async () => {
+test("`check --deep` identifies a replica with an altered order, and `repair` rebuilds its database", async () => {
   const { market, ledger } = recoveryFixture();
   await ledger.placeOrders(100);
   await market.untilHealthy();
@@ -299,7 +299,7 @@ for (const [name, directoryOf] of [
   ["log alone", (market: Market, victim: string) => join(market.replicaDirectory(victim), "log")],
 ] as const) {
   if (name === "log alone" && !isFullDepth) continue;
-  test(`a replica whose ${name} was emptied counts in no quorum until all other replicas have answered it`, async () => {
+  test(`a replica whose ${name} was emptied does not count towards a majority until all other replicas have answered it`, async () => {
     const { market, ledger } = recoveryFixture();
     await ledger.placeOrders(200);
     await market.untilHealthy();

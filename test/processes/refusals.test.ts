@@ -187,7 +187,7 @@ test("a failed start removes supervisor.json and the control socket's temporary 
   assert.deepEqual(readdirSync(temporary), []);
 });
 
-test("`up` restarts an interrupted market creation, but refuses to if the flags now name a different market", async (t) => {
+test("`up` retries an interrupted market creation only if the flags name the same market", async (t) => {
   const toys = present(builtinMarkets.get("toys"), "a market that is not the default");
   const market = await startMarket(t, {
     ...singleReplicaOptions,

@@ -128,7 +128,7 @@ test("a data directory written by the first release can still be opened, and giv
   );
 
   await t.test(
-    "a replica that lost its data and was refilled from a peer exports the same orders as release 1 did",
+    "a replica rebuilt from a peer's snapshot exports the same orders as the first release did",
     async () => {
       await market.killAndKeepDown("order-2");
       await forceLogCompaction(market);

@@ -61,9 +61,8 @@ function pickExpectedFields(expected: unknown, given: unknown): unknown {
 }
 
 /**
- * Reads the change feed as far as the page that was recorded at the release, and compares the changes with that page.
- * This may take several requests: a page can end early at its time limit, and never goes beyond the market's newest
- * position.
+ * Asserts that the change feed still matches the page that was recorded at the release. Reading that far may take
+ * several requests: a page can end early at its time limit, and never goes beyond the market's newest position.
  */
 async function assertChanges(url: string, expected: ReleasedPage): Promise<void> {
   const changes: unknown[] = [];

@@ -73,12 +73,12 @@ function remainingStock(sold: Readonly<Record<TicketType, number>>): Readonly<Re
   return { Hall: seats, Early: early, Regular: seats, Family: Math.floor(seats / seatsPerTicket.Family) };
 }
 
-test("three ticket types that share one hall sell exactly its capacity, with no stale read, while two leaders are killed", async (t) => {
+test("three ticket types that share a hall's seats sell exactly its capacity, with no stale read, although the leader is killed twice", async (t) => {
   const clients = (await market().frontendUrls()).map((url) => createClient(t, url));
   const clientOf = (i: number): BazaarClient => present(clients[i % 2], "a front-end");
   /**
    * The tickets sold so far, in acknowledged orders and holds. No ticket is ever returned, so a later read is stale if
-   * it shows more stock than these sales leave.
+   * it shows more stock than should remain.
    */
   const sold = { Early: 0, Regular: 0, Family: 0 };
   const stale: string[] = [];
@@ -306,7 +306,7 @@ test("products, customers' purchase counts, bundles, locations and a changed hol
   );
 });
 
-test("the example market file with products and bundles in docs/market-files.md starts, restarts and passes `shop` and `verify`", async (t) => {
+test("a market created from the example with bundles in docs/market-files.md can be restarted, and passes `shop` and `verify`", async (t) => {
   const page = readFileSync(new URL("../../docs/market-files.md", import.meta.url), "utf8");
   const [, text] = /^## Products, uses and locations$.*?^```json\n(.*?)^```/ms.exec(page) ?? [];
   const definition = JSON.parse(present(text, "the example")) as object;

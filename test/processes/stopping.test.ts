@@ -38,7 +38,7 @@ function processTreeIds({ pid = 0 }: ChildProcess): readonly number[] {
       const stat = readFileSync(`/proc/${child}/stat`, "utf8");
       return Number(stat.slice(stat.lastIndexOf(")") + 2).split(" ")[1]);
     } catch {
-      return 0; // It has ended.
+      return 0; // The process has exited.
     }
   };
   const parents = readdirSync("/proc").flatMap((name) =>
@@ -141,7 +141,7 @@ test("the market stops when its terminal is closed", { skip }, async (t) => {
   assertOrderlyExits(running);
 });
 
-test("a second Ctrl-C during shutdown kills the remaining processes, but one signal delivered twice at once does not", async (t) => {
+test("a second Ctrl-C during shutdown kills the remaining processes, unless it arrives together with the first", async (t) => {
   const market = await startMarket(t, { catalogs: 0 });
   for (const name of await market.followers()) await market.killAndKeepDown(name);
   // Without a majority this order stays pending, which delays the front-end's graceful shutdown.

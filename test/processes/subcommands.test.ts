@@ -36,7 +36,7 @@ async function waitForProcessState(
   });
 }
 
-test("up prints the market's address, and status shows every process", async () => {
+test("`up` prints the market's address, and `status` shows every process", async () => {
   const market = sharedMarket();
   assert.match(market.supervisorOutput, /ready in \d+\.\d s: http:\/\/127\.0\.0\.1:\d+\n/);
   assert.match(market.supervisorOutput, /catalogs +catalog-1 \d+/);
@@ -50,7 +50,7 @@ test("up prints the market's address, and status shows every process", async () 
   assert.match(second.stderr, new RegExp(`Port ${market.port} on 127.0.0.1 is taken by another program`));
 });
 
-test("one public port serves two front-ends, each of which has a port of its own", async () => {
+test("each of two front-ends listens on its own port, which differs from the market's public port", async () => {
   const market = sharedMarket();
   const { data } = JSON.parse((await call(`${market.url}/cluster`)).body) as { readonly data: ClusterStatus };
   const ports = data.processes.filter(({ role }) => role === "frontend").map(({ port }) => port);

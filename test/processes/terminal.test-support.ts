@@ -43,8 +43,8 @@ export class Terminal {
   };
 
   /**
-   * `folder` says whether npm scripts work in the terminal's folder. `data` is the relative path of the market's data
-   * directory.
+   * With `folder` set to "project", Bazaar's npm scripts work in the terminal's folder. `data` is the relative path of
+   * the market's data directory.
    */
   constructor(folder: "project" | "empty" = "project", data = "data") {
     this.data = join(this.directory, data);
@@ -53,8 +53,8 @@ export class Terminal {
       for (const name of ["bin", "scripts", "node_modules"])
         symlinkSync(join(root, name), join(this.directory, name));
     }
-    // Clean up on a signal too: the test runner ends a test file that times out with one, and `after` hooks do not run
-    // then.
+    // Also clean up on a signal. When a test file times out, the test runner kills it with a signal, and `after` hooks
+    // do not run.
     process.once("SIGTERM", this.#closeOnSignal);
     process.once("SIGINT", this.#closeOnSignal);
   }

@@ -20,7 +20,7 @@ after(() => rmSync(directory, { recursive: true }));
 const hourMs = 3_600_000;
 const mug = { name: "Mug", priceMinor: 1200, quantity: 2_000 };
 
-test("a test market's advanceTime expires holds and lets items reach their `availableFrom`, but does not expire buyers' tokens", async (t) => {
+test("a test market's `advanceTime` expires holds and makes scheduled items available, but leaves buyers' tokens valid", async (t) => {
   const availableFrom = new Date(Date.now() + 24 * hourMs).toISOString();
   const cups = Array.from({ length: 50 }, (_, i) => ({ ...mug, name: `Cup ${i}` }));
   await using market = await startMarket({
@@ -54,12 +54,12 @@ test("a test market's advanceTime expires holds and lets items reach their `avai
   assert.deepEqual(readdirSync(directory), []);
 });
 
-test("startMarket rejects with the reason if the market cannot start, and leaves no files", async () => {
+test("`startMarket` rejects with the reason if the market cannot start, and leaves no files", async () => {
   await assert.rejects(startMarket({ items: [{ ...mug, quantity: -1 }] }), /exited with 2.*quantity/s);
   assert.deepEqual(readdirSync(directory), []);
 });
 
-test("startMarket works without options, and stop() rejects if the market has crashed", async (t) => {
+test("`startMarket` works without options, and `stop()` rejects if the market has crashed", async (t) => {
   const market = await startMarket();
   t.after(() => market.stop().catch(() => undefined));
   await market.client.addItem(mug);

@@ -15,7 +15,7 @@ import {
 import { isRequestEvent } from "../../src/protocol/request-events.ts";
 import { cleanUp, startMarket, temporaryDirectory } from "./market.test-support.ts";
 
-test("`watch --requests` shows each request's steps, without client-supplied text, and only to the watcher that asked", async (t) => {
+test("`watch --requests` shows each request's steps only to the watcher that asked, and omits text that clients sent", async (t) => {
   const market = await startMarket(t, { words: ["--standalone", "--dialect", "asterix"] });
   const timeline = await market.watch();
   const watcher = spawn(process.execPath, [bazaarScriptPath, "watch", "--requests", "--data", market.data]);

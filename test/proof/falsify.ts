@@ -49,8 +49,8 @@ function replaceOperations(
 }
 
 /**
- * Returns a copy of the history in which the read `late` has the result of the older read `old`, or `undefined` without
- * `old`.
+ * Returns a copy of the history in which `late` returns the same result as the earlier read `old`. Returns `undefined`
+ * if there is no earlier read.
  */
 function injectStaleRead(
   operations: Operations,

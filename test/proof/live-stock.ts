@@ -25,7 +25,7 @@ const orderPace = {
   nextOrder: () => ({ name: item.name, quantity: 1 }),
 };
 const pageUpdateDelayMsMax = 2_000;
-/** The most that the browser pages watching the live stock may add to the p99 latency of orders. */
+/** The maximum increase in p99 order latency while browser pages watch the live stock. */
 const orderDelayMsMax = 100;
 
 export async function proveLiveStock(

@@ -14,8 +14,8 @@ import type { Findings } from "./findings.ts";
 
 const orderBody = { lines: [{ id: 1, quantity: 1 }] };
 /**
- * From this long after losing its majority, the market must refuse every order at once. The guarantee allows a delay of
- * a few seconds.
+ * Once the majority has been lost for this long, the market must refuse every order at once. The guarantee allows a
+ * delay of a few seconds.
  */
 const refusalsRequiredAfterMs = 3_000;
 const readWithinMs = 3_500;

@@ -15,8 +15,8 @@ const ordersBeforeBaseline = 200_000;
 const idleBeforeMeasurementMs = 10_000;
 const growthMiBMax = 100;
 /**
- * The number of further memory measurements while orders are added. Several are needed to tell a plateau from steady
- * growth.
+ * How many memory measurements follow the initial one, as orders are added. Several are needed to tell a plateau from
+ * steady growth.
  */
 const measurementCount = 4;
 const startMsMax = 5_000;

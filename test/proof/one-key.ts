@@ -97,7 +97,7 @@ function checkAnswersForKey(key: string, answers: readonly Answer[], findings: F
   );
   const positions = new Set(answers.map(({ headers }) => headers.get("bazaar-position")));
   findings.addFaultUnless(positions.size === 1, `${key} has several positions: ${[...positions].join(" ")}`);
-  // At most one answer may lack the mark of a replay. There may be none, because the original answer is lost if the
+  // All answers except the original must be marked as replayed. The original may be missing, because it is lost if the
   // leader dies after committing the order.
   const first = answers.filter(isNotReplayed).length;
   findings.addFaultUnless(first <= 1, `${key}: ${first} answers claim to be the first`);

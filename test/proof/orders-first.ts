@@ -35,8 +35,8 @@ const steadyClientPace = { rate: 100, cancelEvery: 10 } as const;
 /** Under competing load, the p99 latency of orders may be at most this multiple of the p99 without that load. */
 const slowdownFactorMax = 3;
 /**
- * The measurement with all loads together lasts this many times as long as the others. With their default of ten
- * seconds, it is then long enough for three large batches.
+ * The combined load is measured for this many times as long as each single load. At the default of ten seconds per
+ * load, that is enough for three large batches.
  */
 const combinedDurationFactor = 3;
 /**

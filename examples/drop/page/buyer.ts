@@ -109,8 +109,8 @@ export async function connectBuyer(show: (change: Partial<BuyerState>) => void) 
   let isExpecting = false;
 
   /**
-   * Reloads the buyer's waiting-list entry, hold and order. An entry turns into a hold, and a hold into an order, so
-   * reading them in this sequence cannot miss all three.
+   * Reloads the buyer's waiting-list entry, hold and order. An entry turns into a hold, and a hold into an order.
+   * Reading them in the same sequence finds at least one, even if the purchase advances between two reads.
    */
   async function refresh(): Promise<void> {
     const number = ++refreshes;

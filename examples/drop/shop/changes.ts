@@ -42,8 +42,8 @@ async function buildPaymentRequestText(
   number: number,
 ): Promise<string | undefined> {
   if (dueMinor === 0) return undefined;
-  // Find out whether the amount reaches Stripe's minimum charge, which only Stripe knows, by trying to create a payment
-  // page. That page is not used: it would expire before the mail is read, so the mail's link creates a new one.
+  // Only Stripe knows its minimum charge, so test the amount by trying to create a payment page. That page is not used:
+  // it would expire before the mail is read, so the mail's link creates a new one.
   const isChargeable = await startExchangeCheckout(first, dueMinor).then(
     (page) => page !== undefined,
     () => true,

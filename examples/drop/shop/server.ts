@@ -101,8 +101,8 @@ async function handleRequest(request: IncomingMessage): Promise<Reply> {
     case "POST /cancel": {
       const order = await findCustomersOwnOrder(searchParams.get("order"), customer);
       if (order === undefined) return [404, "This is not your order."];
-      // The market refuses to cancel an order whose units are shipped, but allows it once they are returned. Refuse
-      // that here, because cancelling would also refund the shipping cost.
+      // The market refuses to cancel a shipped order, unless its units have been returned. This shop refuses after a
+      // return too, because cancelling would also refund the shipping cost.
       if (order.returns.length > 0) return [409, "This order has a return. Please write to us."];
       const cancelled = await market.cancelOrder(order.number);
       return cancelled.kind === "refused" ? [409, cancelled.message] : [200, ""];

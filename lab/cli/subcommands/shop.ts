@@ -33,9 +33,9 @@ async function resolveMarketUrl(flags: FlagsOf<"shop">): Promise<string> {
 }
 
 /**
- * Chooses the credential that the shoppers send. With `--url`, or in a market that needs no API keys, it is the
- * environment variable BAZAAR_TOKEN, if set. Otherwise it is the operator's token from the data directory, so that
- * token is never sent to another market.
+ * Chooses the credential that the shoppers send. With `--url`, or in a market that needs no API keys, they send
+ * BAZAAR_TOKEN from the environment, if it is set. Otherwise they send the operator's token from the data directory.
+ * The operator's token therefore never goes to another market.
  */
 async function chooseShopperToken({ url, data }: FlagsOf<"shop">): Promise<string | undefined> {
   const isStranger = url !== undefined || accessStatus(await askStatus(data)).kinds.join() === "open";

@@ -27,8 +27,8 @@ export async function assertHistoryRejected(
 ): Promise<void> {
   const result = await verifyHistory(Readable.from([client.text]));
   assert.equal(result.kind, "illegal", formatVerdict(result));
-  // Allow the minimizer only histories with the original initial stock. Otherwise it could replace an order by a lower
-  // initial stock, and the diagram would not show that order.
+  // The minimizer must not change the initial stock. Otherwise it could drop an order and lower the initial stock
+  // instead, and the diagram would not show that order.
   const isAsBegun = ({ header: { initial } }: Recording): boolean =>
     initial === undefined || JSON.stringify(initial) === JSON.stringify(client.header.initial);
   const isIllegal = (one: Recording): boolean => checkLinearizable(one).kind === "illegal";

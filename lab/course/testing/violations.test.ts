@@ -35,7 +35,7 @@ function unitsWithoutAnOrder(world: CourseWorld, replica: number): number {
   return 10 - world.stock(itemName) - told;
 }
 
-test("without faults, the published protocol's history is accepted and its replicas have identical files", async () => {
+test("without faults, the course protocol passes the history check, and its replicas have identical order logs", async () => {
   const { world, client } = await startWorldAndClient();
   assert.equal(await client.read(1, itemName), 10);
   assert.equal(await client.order(1, buy(3)), 0);
@@ -96,7 +96,7 @@ test("the leader sends an order to one follower after the other, and answers the
 });
 
 for (const leg of ["asks", "answers"] as const) {
-  test(`an order placed while a replica catches up is stored by that replica exactly once (placed while the last peer ${leg === "asks" ? "is asked" : "answers"})`, async () => {
+  test(`a replica that is catching up stores a new order exactly once, even if ${leg === "asks" ? "its request for missed orders" : "the reply with its missed orders"} is delayed`, async () => {
     const { world, client } = await startWorldAndClient();
     world.kill("order-1");
     await client.order(1, buy(1));

@@ -30,8 +30,8 @@ const holdDurations = [1, 2, 3, 8] as const;
 const holdQuantities = [[1], [2], [3], [1, 1], [1, 2]] as const;
 const foreignAccessEveryMs = 400;
 /**
- * A buyer who tries to access another buyer's hold or order picks among this many of the newest, because new holds are
- * likely to be active.
+ * Attempts to access another buyer's hold or order target only the newest ones, because new holds are likely to be
+ * active. This is the number of candidates.
  */
 const recentHoldCount = 5;
 const firstBuyerClientId = 3_000_000;

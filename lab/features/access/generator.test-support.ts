@@ -23,7 +23,7 @@ export const generator: CommandGenerator<typeof access> = {
   "change-key": {
     weight: 2,
     arbitrary: fc
-      // Keys are known by the positions of their commands, which are low in these tests.
+      // An API key's id is the log position of the command that added it. Those positions are low in these tests.
       .record({
         id: requestId,
         key: fc.integer({ min: 3, max: 12 }).map(position),

@@ -34,7 +34,7 @@ function checkHoldsAgainstLimits(
   );
 }
 
-test("the unit limit applies to the sum of a buyer's active holds, unless the market is open", () => {
+test("the invariant check fails if a buyer's active holds together exceed `unitsPerBuyer`, unless the market has open access", () => {
   assert.equal(
     checkHoldsAgainstLimits("shop", [
       [0, 2, 3],
@@ -53,7 +53,7 @@ test("the unit limit applies to the sum of a buyer's active holds, unless the ma
   assert.equal(checkHoldsAgainstLimits("open", [[0, 9, 5]]), "");
 });
 
-test("the time for which a buyer holds an item adds up across holds, and resets after a break as long as the time limit", () => {
+test("the invariant check fails if a buyer's holds of an item together last longer than `secondsPerItem` without a long enough break", () => {
   assert.equal(
     checkHoldsAgainstLimits("shop", [
       [0, 4, 1],

@@ -21,8 +21,8 @@ export interface RecordedCall {
   /** The state of a buyer's token, by the front-end's clock. `doubtful`: it expired during the call, or the clock jumped. */
   readonly token?: "valid" | "expired" | "doubtful" | undefined;
   /**
-   * Whether this call read items, sent a token, and reached a front-end that believed that the market needs no
-   * credentials. Such a front-end may ignore the token.
+   * Whether this call read items with a token, while the front-end considered the market open to everyone. Such a
+   * front-end may ignore the token.
    */
   readonly isOpenRead?: boolean;
   readonly method: string;
@@ -49,8 +49,8 @@ export function describeCall({ by, method, url, start, status, reason = "" }: Re
 }
 
 /**
- * Whether the reply shows that the front-end accepted the credentials. Even the reason `unauthorized` shows that: a
- * caller with an API key can get it only from a replica, after the front-end has let the request pass.
+ * Whether the reply shows that the front-end accepted the credentials. A refusal with the reason `unauthorized` counts
+ * too. For a caller with an API key, it can only come from a replica, so the front-end must have forwarded the request.
  */
 function wereCredentialsAccepted({ status, reason }: RecordedCall): boolean {
   return (

@@ -37,7 +37,7 @@ test("the feed check accepts a change made with an active API key, and rejects o
   assert.match(findUnauthorizedChange([keyAdded, keyRevoked, orderByWebKey]) ?? "", /a revoked key/);
 });
 
-test("the feed check rejects an anonymous change while the market requires API keys, unless the change is a hold's expiry", () => {
+test("the change feed checker rejects anonymous changes, except hold expiries, while the market requires API keys", () => {
   const expiry = { position: 5, kind: "hold-ended", hold: { status: "expired" } };
   assert.equal(
     findUnauthorizedChange([accessChanged(1, "shop"), expiry, accessChanged(6, "open"), anonymousOrder]),
@@ -49,7 +49,7 @@ test("the feed check rejects an anonymous change while the market requires API k
   );
 });
 
-test("the feed check requires a change's author to be the API key that requested it; for a retried request, that is the first attempt's key", () => {
+test("the change feed checker requires each change to be attributed to the API key that first requested it", () => {
   const rotated: RecordedCall = { ...orderCall, by: { key: "web", keyId: 3 } };
   const batch: RecordedCall = {
     ...rotated,
@@ -65,7 +65,7 @@ test("the feed check requires a change's author to be the API key that requested
     assert.match(findWrongAuthor([orderByWebKey], calls) ?? "", /wrong author/);
 });
 
-test("the feed check rejects a successful anonymous read only if the market was certainly private during the whole read", () => {
+test("the change feed checker rejects a successful anonymous read only if the market was certainly private throughout the read", () => {
   const change: RecordedCall = { ...orderCall, by: operatorAuthor, method: "PATCH", url: "/access" };
   const changes: RecordedCall[] = [
     { ...change, start: 10, end: 20, position: 1 },

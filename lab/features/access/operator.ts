@@ -21,7 +21,10 @@ const orderlyRotationChance = 0.4;
 const partitionFrontendChance = 0.6;
 
 export class Operator {
-  /** The key that the shop's server sends, and signs tokens with. Until the first key is added, it is the operator's token. */
+  /**
+   * The API key with which the shop's server authenticates and signs buyers' tokens. Until the first key is added, this
+   * is the operator's token.
+   */
   shopKey: ApiKey;
   /** The port of the front-end that was partitioned last. The operator uses the other front-ends. */
   #isolatedFrontendPort: number | undefined;

@@ -23,8 +23,8 @@ import { type ReportTotal, Shop } from "./model-shop.ts";
 import { parcelImportRequest, requestForAction } from "./requests.ts";
 
 /**
- * Coverage goals: situations that simulated runs must reach. The key is what shows that the situation was reached: the
- * kind of an accepted action, or the reason of a refusal.
+ * Coverage goals: situations that simulated runs must reach. Each is keyed by the kind of an accepted action, or by the
+ * reason for a refusal.
  */
 const situations: Readonly<Record<string, string>> = {
   pay: "a hold was paid with its grand total",
@@ -86,8 +86,8 @@ const mailOrderClientId = 6_000_000;
 const roundPauseMsMax = 600;
 const retryMs = 300;
 /**
- * The timeout of attempt n is n times this. Early attempts time out quickly because a round waits for its slowest
- * request.
+ * The timeout starts at this value, and grows by the same amount with each retry, up to a limit. Early attempts time
+ * out quickly because a round waits for its slowest request.
  */
 const timeoutStepMs = 500;
 const repeatChance = 0.1;

@@ -65,7 +65,7 @@ test("the journal check fails unless each hold is made once, ends at most once, 
   assert.match(problem(lamp, confirmedHold, [holdMadeEntry, ordered], [dearer]), /became another order/);
 });
 
-test("the journal check requires a hold's sale to be recorded only after the hold has ended", () => {
+test("the journal check compares a hold's `marks.sales` field with the journal only after the hold has ended", () => {
   const marks = { sales: [position(2)] };
   const ended: JournalChange = { kind: "hold-ended", hold: releasedHold };
   assert.equal(

@@ -17,8 +17,8 @@ import type { CheckerRule } from "../../check/verdict.ts";
  */
 export const shortestSecondNs = 900_000_000;
 /**
- * Up to this many expiring hold lines are restocked at once; with more, restocking may lag. So if a history has more
- * held lines, the checker does not assume that an expired hold's units are back in stock.
+ * The maximum number of lines of expired holds that the market restocks at once. Any others may be restocked later. So
+ * if a history's holds have more lines, the checker does not assume that an expired hold's units are back in stock.
  */
 const linesReturnedAtOnceMax = 2_000;
 

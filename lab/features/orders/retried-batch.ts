@@ -73,7 +73,7 @@ export async function sendBatchUntilDecided(
       if (schedule.chance(reuseKeyChance)) await assertKeyReuseRefused(scene, orderRequests, key);
       return;
     }
-    // The client may give up, but only if the undecided orders certainly were not placed.
+    // The client may give up, but only if it is certain that none of the remaining orders was placed.
     if (open.length > 0 && !open.some((part) => part.mayHaveHappened) && schedule.chance(abandonChance))
       return;
     await clients.waitToRetry(schedule.pick(batchRetryDelaysMs) * (0.5 + schedule.random()));

@@ -45,10 +45,7 @@ type ReportSituation = (situation: (typeof admissionSituations)[number]) => void
  */
 type TicketVerdict = keyof typeof refusalSituations | "admitted" | "kept" | "unknown";
 
-/**
- * When a customer uses an admission, their other waiting-room tickets become invalid, if they were issued at least this
- * long before.
- */
+/** Using an admission invalidates the customer's other waiting-room tickets that are at least this old. */
 const ticketVoidMarginMs = 2_000;
 /** When the leader decides how many buyers to admit, its view of the free stock may be up to this many ticks old. */
 const leaderLagTicks = 15;
@@ -206,9 +203,10 @@ export class AdmissionChecker implements Judge {
   }
 
   /**
-   * Checks that a sale does not admit buyers too fast. At its opening, the limit is one buyer per free unit. It then
-   * grows, in case admitted buyers buy nothing: by that amount per admission period, or by doubling every half period,
-   * whichever is more. With `unitsPerBuyer`, the limit is always one buyer per that many free units.
+   * Checks that a sale does not admit buyers too fast. At the opening, the limit is one buyer per free unit. The limit
+   * then grows, in case admitted buyers buy nothing. It follows the higher of two curves: one adds a buyer per free
+   * unit every admission period, and the other doubles every half period. If `unitsPerBuyer` is set, the limit is
+   * always the free units divided by `unitsPerBuyer`, but at least 1.
    */
   #checkAdmissionRate(step: LogStep): void {
     const { tick, sale } = this.#market;

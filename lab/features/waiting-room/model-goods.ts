@@ -34,7 +34,7 @@ export const scarceItems: Readonly<Record<string, ScarceItem>> = {
 export const saleListing = { items: ["Pin"], products: ["Sneaker"] } as const;
 export const saleStocks: readonly string[] = ["Sneaker-41", "Sneaker-42", "Pin"];
 
-/** The units that the lines take from each stock. */
+/** Returns how many units of each item the lines need. A bundle counts as its components. */
 export function unitsNeededByStock(lines: readonly Line[]): ReadonlyMap<string, number> {
   const units = new Map<string, number>();
   for (const { name, quantity } of lines) {

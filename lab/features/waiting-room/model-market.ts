@@ -129,8 +129,9 @@ export class LowStockItemsModel {
   }
 
   /**
-   * Applies a tick or an `admit` command to the model. An `admit` admits nobody if, when it reaches the log, its sale
-   * is paused, has ended, is not yet open, or has promised not to admit those ranks yet (a barrier).
+   * Applies a tick or an `admit` command to the model. The sale may have changed by the time an `admit` reaches the
+   * log. Nobody is admitted if the sale is paused, has ended, is not yet open, or has promised not to admit those ranks
+   * yet (a barrier).
    */
   applyCommand({ isTick, thresholds = [], atMs, time }: LoggedCommand): void {
     const { sale, tick } = this;

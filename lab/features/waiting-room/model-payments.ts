@@ -40,7 +40,7 @@ export class PaymentJudge implements Judge {
   readonly #market: LowStockItemsModel;
   readonly #recording: Recording;
   readonly #reportSituation: ReportSituation;
-  /** For each hold, keyed by id: the feed's change that placed its order, or that said that a refund is due. */
+  /** Maps each hold's id to the change-feed entry that reports its outcome: an order was placed, or a refund is due. */
   readonly #outcomes = new Map<string, FeedChange>();
   /** The last active state of each hold, keyed by the hold's id. */
   readonly #lastActiveHolds = new Map<string, HoldOrOrder>();

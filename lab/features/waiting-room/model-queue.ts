@@ -114,9 +114,9 @@ function checkVisit(
 }
 
 /**
- * Checks that a buyer who was told to wait long before polling again (`retryIn`) was not admitted during that wait. A
- * wait is long if it exceeds a quarter of the time for which an admission is valid. A wait given before the sale opens
- * must end before anybody is admitted, or its length would reveal the buyer's place in the lottery.
+ * Checks that no buyer is admitted during a long pause between polls. The queue sets the pause with `retryIn`. A pause
+ * is long if it exceeds a quarter of the admission period. A pause set before the sale opens must end before anybody is
+ * admitted, or its length would reveal the buyer's place in the lottery.
  */
 function checkPollingPause(sale: Sale, visit: QueueVisit, reached: ReportSituation): void {
   const { rank = 0, retryIn = 0 } = visit.data ?? {};

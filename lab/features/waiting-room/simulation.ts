@@ -140,7 +140,7 @@ class ScarceGoodsParticipant implements Participant {
       });
     void store.runClient("seller", async () => {
       await seller.runSales();
-      // Wait until the market has offered units to every customer on a waiting list for whom there is stock.
+      // Give the market time to make all waiting-list offers that the stock allows.
       await clients.http.wait(1_000 * offerWithinTicks);
     });
     repeat("regular", () => regulars.shopOnce());

@@ -33,8 +33,8 @@ const descriptionByFrameKind = new Map<number, FrameDescription>([
 
 export class BazaarFrameLabeller {
   /**
-   * For each follower, the index of the last log entry with an order that it has been sent but has not yet
-   * acknowledged.
+   * For each follower, the index of the last unacknowledged log entry sent to it. Only entries that contain an order
+   * count.
    */
   readonly #unacknowledgedIndexByFollower = new Map<string, number>();
   /**

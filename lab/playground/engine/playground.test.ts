@@ -128,7 +128,7 @@ longTest(
     );
 
     await t.test(
-      "after the course protocol has processed an order twice, the look-up that the page suggests reveals the violation",
+      "when the course protocol processes an order twice, the playground suggests a look-up that reveals the violation",
       async () => {
         await ask({ kind: "start", seed: 1 });
         await act(buyLamp, 35);

@@ -18,7 +18,7 @@ import { StoryPlayer } from "./story-player.ts";
 import { networkConditions, SimulatedSystem } from "./system.ts";
 
 /**
- * The most simulated time, in microseconds, that one request of the page may advance, so that the web worker stays
+ * One request from the page advances simulated time by at most this many microseconds, so that the web worker stays
  * responsive.
  */
 const advanceUsMax = 1e6;

@@ -32,8 +32,8 @@ export interface Message {
 }
 
 /**
- * The maximum number of in-flight messages shown. Beyond it, background messages such as heartbeats that wait at a cut
- * link are hidden first, and then the oldest other messages.
+ * The maximum number of in-flight messages shown. If there are more, routine messages (such as heartbeats) are hidden
+ * first, provided that they are stuck at a cut link. After that, the oldest messages are hidden.
  */
 const inFlightMax = 80;
 const maxShownDeliveredMessages = 20;

@@ -16,7 +16,7 @@ const nodesPerRow = 3;
 const linkHighlightMs = 300;
 const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
 
-/** One coordinate of the four points of a cubic Bézier curve. */
+/** The x or y coordinates of a cubic Bézier curve's four control points. */
 type BezierCoordinates = readonly [number, number, number, number];
 
 interface Link {

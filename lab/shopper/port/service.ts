@@ -45,8 +45,8 @@ export interface ItemListing {
 }
 
 /**
- * The refusal reason under which `shop` counts orders answered with an HTML error page. It is kept apart because such a
- * page may only mean that the path is wrong.
+ * `shop` counts an order under this refusal reason if the reply is an HTML error page. These orders are counted
+ * separately, because such a page may just mean that the path is wrong.
  */
 export const htmlPageRefusalReason = "with an HTML page";
 

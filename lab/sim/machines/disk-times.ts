@@ -1,7 +1,7 @@
 /**
- * Simulates a disk's response times. Calls without a sync are fast. To save simulator events, such calls complete
- * together if they overlap; each such batch is called a *round*. Each sync has its own duration, which is occasionally
- * long. A hung disk completes nothing until it recovers.
+ * Simulates a disk's response times. Calls without a sync are fast. To save simulator events, such calls complete in
+ * one batch if they overlap. Each sync has its own duration, which is occasionally long. A hung disk completes nothing
+ * until it recovers.
  *
  * Callbacks run as events of the machine's process, and are dropped if that process ends first.
  */

@@ -235,7 +235,7 @@ test("a full simulated disk refuses writes that need more space than is free, an
   await file.pwrite(new Uint8Array(1_000), 1_000);
 });
 
-test("a replica's vote, and its marker that it must copy a snapshot, survive a power failure on a simulated disk", async () => {
+test("a replica's vote and its `behind.json` marker file survive a simulated power failure", async () => {
   const machine = new LogMachine(4);
   const vote = { term: term(3), votedFor: replicaId(2) };
   await writeVote(machine.log, vote);

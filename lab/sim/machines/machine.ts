@@ -41,7 +41,7 @@ export class Machine implements EventOwner {
   onError: ((error: unknown) => void) | undefined;
   /** Events that arrived during a pause. */
   readonly inbox: Event[] = [];
-  /** How many events wait for the end of a pause, or were delayed by it and have not run yet. */
+  /** The number of events that were delayed by a current or past pause, and have not run yet. */
   #delayedEventCount = 0;
 
   constructor(schedule: Schedule, { name, rate = 1 }: MachineOptions) {

@@ -12,7 +12,7 @@ export interface NetworkConditions {
   /** Minimum and maximum delay of a message, in milliseconds. */
   fastMs: number;
   slowMs: number;
-  /** Probability and maximum of an additional delay. */
+  /** The probability that a message gets an extra delay. `delayMs` is the longest such delay. */
   delayChance: number;
   delayMs: number;
   /** The probability that a packet is lost, so that TCP retransmits it and the message arrives `resendMs` later. */

@@ -78,8 +78,8 @@ const orderEveryMs = 250;
 /** By this time the market has certainly started. */
 const startedAfterMs = 3_000;
 /**
- * Runs with the scenario in overtaken-orders.ts inject no other faults at first. This is the length of that quiet
- * start, as a share of the fault phase.
+ * If a run includes the scenario in overtaken-orders.ts, it injects no other faults during this initial share of the
+ * fault phase.
  */
 const faultFreeStartShare = 0.3;
 /**

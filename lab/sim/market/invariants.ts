@@ -24,8 +24,8 @@ export class Invariants {
   readonly #hashesByPosition = new Map<number, { readonly hash: string; readonly by: string }>();
   readonly #progress = new Map<SimProcess, ReplicaProgress>();
   /**
-   * Maps "<replica name> <incarnation number>" to the start of the replica's process that used this number, to detect a
-   * number that is used twice.
+   * Maps "<replica name> <incarnation number>" to the generation of the process that used this number (see
+   * `Machine.generation`). This detects reused incarnation numbers.
    */
   readonly #generationsByIncarnation = new Map<string, number>();
 

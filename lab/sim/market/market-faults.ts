@@ -60,7 +60,7 @@ const diskDamages = {
 
 const machineOf = ({ machine }: { readonly machine: Machine }): Machine => machine;
 
-/** The number of orders from which a batch is large enough to span several log entries. */
+/** A batch with at least this many orders can span several log entries. */
 const largeBatchOrders = 5;
 
 /**
@@ -246,8 +246,8 @@ export class MarketFaults {
       const awayMs = schedule.pick([600, 3_000]) * (0.5 + schedule.random());
       // The faulty replica is sometimes the leader.
       const faulty = schedule.chance(0.3) ? holding.shift() : holding.pop();
-      // Sometimes slow the replica's disk, so that any data that it wrongly acknowledges before syncing can be lost for
-      // longer.
+      // Sometimes slow the replica's disk. If the replica wrongly acknowledges data before syncing it, this widens the
+      // window in which that data can be lost.
       if (faulty !== undefined && schedule.chance(0.5)) faulty.disk.times.slowness = 20;
       const strike = (): void => {
         const soon = (act: () => void): void => nemesis.later(schedule.random() * togetherMs, act);

@@ -14,8 +14,8 @@ import type { Shoppers } from "./shoppers.ts";
 
 const scenarioIntervalMs = 200;
 /**
- * How long the leader's messages to the front-end are delayed. It is shorter than the time that a front-end has to
- * acknowledge an invalidation.
+ * How long the leader's messages to the front-end are delayed. This is shorter than the front-end's time limit for
+ * acknowledging an invalidation.
  */
 const leaderMessageDelayMs = 80;
 

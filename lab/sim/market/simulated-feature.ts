@@ -70,13 +70,13 @@ export interface Participant {
    * The items whose stock the feature's own model checks. The general checkers treat their initial state as unknown.
    */
   readonly ownItems?: readonly string[];
-  /** The factor by which the shoppers act less often, to offset the processor time of the feature's clients. */
+  /** Slows the shoppers down by this factor, to make up for the CPU time that the feature's clients use. */
   readonly slowsShoppers?: number;
   /** Starts the feature's own clients. They end when `clients.isStopped`. */
   start?(): void;
   /**
-   * Describes what the feature's clients still have to do, or returns `undefined` if they are done. Once the faults and
-   * the other clients have stopped, they must finish within the recovery time limit.
+   * Describes what the feature's clients still have to do, or returns `undefined` if they are done. They must finish
+   * within the recovery time limit once the faults and the other clients have stopped.
    */
   unfinished?(): string | undefined;
   readonly actions?: readonly ShopperAction[];

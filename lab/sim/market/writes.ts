@@ -23,8 +23,8 @@ export interface Write {
   /** Extracts, from the `data` of a 200 reply, the fields to record in the history of operations. */
   readonly told: (data: unknown) => Pick<Operation, "number" | "value" | "lines" | "hold" | "linked">;
   /**
-   * Extracts the fields that the history records from an error reply. By default, the history records only the standard
-   * fields of a refusal, such as its reason and item.
+   * Given an error reply, returns the fields to record in the history. By default, only the standard fields of a
+   * refusal are recorded, such as its reason and item.
    */
   readonly refused?: (error: unknown) => Pick<Operation, "linked">;
 }

@@ -240,8 +240,8 @@ export class Socket extends EventEmitter {
   /** Send each Raft frame separately: it may be dropped, duplicated or reordered. */
   #sendFrames(bytes: Buffer): void {
     const { dropChance, duplicateChance, reorderChance } = this.#network.conditions;
-    // While no frame faults are active, send the buffer whole. Otherwise a frame that was delayed earlier could arrive
-    // in the middle of it.
+    // While no frame faults are active, send the buffer in one piece. If it were split, a frame that was delayed
+    // earlier could arrive between the pieces.
     if (dropChance + duplicateChance + reorderChance === 0) {
       this.#sendWhole(bytes);
       return;

@@ -79,7 +79,7 @@ describe("a store on a simulated disk", () => {
     await store.close();
   }
 
-  it("after a crash, the store has exactly the state after some log entry, and that entry is no older than the last flush", async () => {
+  it("after a crash, the store recovers a consistent state that includes every flushed log entry", async () => {
     let lost = 0;
     let kept = 0;
     for (let seed = 1; seed <= 25; seed++) {
@@ -148,7 +148,7 @@ describe("a store on a simulated disk", () => {
     await machine.openStore();
   });
 
-  it("a damaged store is quarantined when it is opened, and each open reports the quarantine until the new store has data", async () => {
+  it("opening a damaged store quarantines its file, and reopening the store still reports the quarantine", async () => {
     await fill();
     machine.disk.store.corrupt();
     await assert.rejects(machine.open({ create: true }), (error) => error instanceof StoreDamage);
@@ -179,7 +179,7 @@ describe("a store on a simulated disk", () => {
     assert.equal((await store.load()).state, undefined);
   });
 
-  it("the store refuses to open for another replica, or to be created anew if it already has a state", async () => {
+  it("an existing store cannot be opened by another replica, or created a second time", async () => {
     await fill();
     const other = { cluster: "sample", replica: 2 };
     await assert.rejects(

@@ -91,7 +91,7 @@ export const situations = {
     "a last known value was shown",
     "items were searched",
   ],
-  /** The situations that the tests which simulate only the replicated log (test/cluster) must reach. */
+  /** The situations that must be reached when only the replicated log is simulated (test/cluster). */
   log: [
     "elected",
     "elected although a voter abstained",

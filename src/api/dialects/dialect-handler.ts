@@ -64,8 +64,8 @@ export function indexDialectRoutes({ answers }: Dialect): ReadonlyMap<string, re
 }
 
 /**
- * Maps the name of each call of Bazaar's API that the course systems' APIs are translated to, such as `item`, to its
- * HTTP method and URL prefix.
+ * Returns the HTTP method and URL prefix of each Bazaar API call that dialects use, keyed by the call's name, such as
+ * `item`.
  */
 export function indexApiCalls(
   resource: string,

@@ -21,8 +21,8 @@ export interface RouteContext extends ChangeContext, ReadServices, Pick<ProcessH
   /** The most client connections that this front-end serves at a time. */
   readonly connectionsMax: number;
   /**
-   * Returns since when waiting buyers' polls have been backlogged, in this front-end or at the public port: the time at
-   * which that backlog was last empty. Returns `now()` if there is no backlog.
+   * Returns the time at which the current backlog of waiting-room polls began, in this front-end or at the public port,
+   * whichever is earlier. Returns `now()` if there is no backlog.
    */
   readonly backlogSinceMs: () => number;
   readonly items: ItemReader;

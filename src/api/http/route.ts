@@ -62,8 +62,8 @@ interface RouteDescription {
    */
   readonly errors?: readonly (Reason | Refusal["reason"] | ErrorKind)[];
   /**
-   * The kinds of commands that the handler submits apart from those in `changes`, without the request's idempotency
-   * key. They are listed so that the API documentation includes their refusals.
+   * Further kinds of commands that the handler submits, besides those in `changes`. They do not use the request's
+   * idempotency key. They are listed so that the API documentation includes their refusals.
    */
   readonly refusalsOf?: readonly Command["kind"][];
   /**
@@ -220,9 +220,9 @@ export function submit(call: AnyCall, command: NewCommand, options: SubmitOption
 }
 
 /**
- * Returns who made the request (API key, buyer and note), to be recorded in its commands. Returns undefined if the
- * market's rules version is too old to record this. A note is returned even then, so that the request is refused
- * instead of losing the note.
+ * Returns the actor (API key, buyer and note) to record in the request's commands. Returns undefined if there is no
+ * note and the market's rules version is too old to record actors. With a note, it always returns an actor, so that
+ * such a market refuses the request instead of dropping the note.
  */
 export function actorForCommands(
   { replicas }: ChangeContext,

@@ -50,7 +50,7 @@ function flattenUnion(schema: Fields, named: NamedSchemas): readonly Fields[] {
   return Array.isArray(oneOf) ? oneOf.flatMap((each) => flattenUnion(each, named)) : [schema];
 }
 
-/** Merges the schemas into one that accepts every value that any of them accepts. */
+/** Merges the schemas into one. A value that is valid for any of them is valid for the result. */
 function mergeSchemas(schemas: readonly Fields[], named: NamedSchemas): Fields {
   const forms = schemas.flatMap((schema) => flattenUnion(schema, named));
   const type = forms[0]?.type;

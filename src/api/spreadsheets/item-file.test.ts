@@ -246,7 +246,7 @@ test("long descriptions are shortened and line breaks removed, with a warning", 
   assert.match(await firstProblem(`name\n"${"a".repeat(5_000_000)}"\n`), /^2: A quotation mark/);
 });
 
-test("a `product` column is read as the item name, unless the file has options or --column maps it to the product", async () => {
+test("a `product` column supplies the item's name if it stands alone, and its product if the file also has variant options", async () => {
   const first = async (file: string): Promise<unknown> => withoutLines(await readFileRows(file))[0];
   const options = [{ name: "size", value: "42" }];
   assert.deepEqual(await first("Product\nAir\n"), { name: "Air" });
@@ -268,7 +268,7 @@ test("a `product` column is read as the item name, unless the file has options o
   });
 });
 
-test("rows for one item at several locations are merged, and the location column is ignored if nothing suggests stock locations", async () => {
+test("an import reads the `location` column only if the market has locations or the file lists an item at several", async () => {
   const file = "name,price,location,quantity\nA,1,north,2\nB,1,,3\n";
   assert.deepEqual(withoutLines(await readFileRows(`${file}a,,Default,4\nA,1,south,0\n`))[0], {
     ...{ name: "A", priceMinor: 100, quantity: 4 },

@@ -47,8 +47,8 @@ export interface ItemFileOptions extends TableOptions {
   readonly decimalMark?: DecimalMark;
   readonly location?: string;
   /**
-   * For titles that the file spells differently from the market: the market's spelling, keyed by the `nameKey` of the
-   * file's spelling. The reader substitutes them, so that the rows match the existing items and products.
+   * Maps the `nameKey` of a title in the file to the market's spelling of that title, where the two differ. The reader
+   * uses the market's spelling, so that the rows match the existing items and products.
    */
   readonly formerTitles?: ReadonlyMap<string, string>;
 }
@@ -71,8 +71,8 @@ export interface ItemFile {
   /** Tells whether the file's quantities at a location are units on hand or available units. */
   readonly meaningAt: (location: string) => QuantityMeaning;
   /**
-   * Whether the names in the column `location` are certainly stock locations, so that the import may create those that
-   * the market lacks.
+   * Whether the import may create the locations that the `location` column names. True only if those names are
+   * certainly stock locations.
    */
   readonly addsLocations: boolean;
   /** The headings that were ignored. Valid only after all rows have been read. */

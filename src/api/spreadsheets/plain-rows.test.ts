@@ -37,7 +37,7 @@ const adjustedTableCases: Readonly<
 };
 
 for (const [what, [file, rows, warning]] of Object.entries(adjustedTableCases))
-  test(`a generic table is adjusted to fit the market, with a warning, if it has: ${what}`, async () => {
+  test(`an import adjusts a generic spreadsheet's rows and warns if it finds: ${what}`, async () => {
     const read = await summarizeFile(file);
     assert.deepEqual(read.rows, rows);
     assert.match(read.warnings.join("\n"), warning);

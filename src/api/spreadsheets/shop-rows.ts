@@ -58,8 +58,8 @@ class UniqueNames {
 }
 
 /**
- * For a table that is not a known shop platform's export: returns what identifies a row's variant. That is the row's
- * own name, or else its product's name, together with its options.
+ * Identifies the variant in a row of a generic table (not a shop platform's export). The identity consists of the row's
+ * name and options. A row without a name uses its product's name.
  */
 function identifyTableVariant(
   { variant, options = [], beside }: ShopItem,
@@ -84,8 +84,8 @@ export class ShopRows {
   readonly #committedHeadings: readonly string[];
   readonly #reader: ShopReader;
   /**
-   * A separate reader for the pass over the file that `addSource` makes. A reader may remember the previous row, so it
-   * cannot also serve the pass that `read` makes.
+   * A separate reader for `addSource`. It cannot share a reader with `read`, because each makes its own pass over the
+   * file, and a reader may remember the previous row.
    */
   readonly #sourceReader: ShopReader;
   readonly #productNames = new UniqueNames();
@@ -108,8 +108,8 @@ export class ShopRows {
   }
 
   /**
-   * The first pass over the file: shows a record to the format's readers, because a row may depend on later ones. Must
-   * be called for all records before the first call of `read`.
+   * The first pass over the file: lets the format's readers inspect a record in advance, because a row's meaning may
+   * depend on later rows. Must be called for all records before the first call of `read`.
    */
   survey(record: readonly string[], cells: ColumnCells): void {
     const row = this.#cellLookup(record);

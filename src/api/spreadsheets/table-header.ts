@@ -21,8 +21,8 @@ export interface TableHeader extends ColumnChoice {
   readonly shop: ShopHeader | undefined;
   readonly restrictions: readonly Restriction[];
   /**
-   * The heading of a column whose cells are plain option values, such as `XL` instead of `size=XL`, if the user chose
-   * it with `--column options=HEADING`. An empty string means that the user turned the options column off.
+   * The heading that the user chose with `--column options=HEADING`. Set only if that column has bare values, such as
+   * `XL` instead of `size=XL`. An empty string means that the user turned the options column off.
    */
   readonly namedOption: string | undefined;
 }
@@ -30,7 +30,7 @@ export interface TableHeader extends ColumnChoice {
 /** The possible cell separators. If several fit a file equally well, the first in this list is chosen. */
 const cellSeparators = [",", ";", "\t", "|"] as const;
 
-/** The header is searched for in this many records, which leaves room for a title and notes above the table. */
+/** How many records to search for the header. A title and notes may come before the table. */
 const headerSearchRowsMax = 50;
 
 /** This many rows are examined to decide whether a column holds quantities or yes/no values. */

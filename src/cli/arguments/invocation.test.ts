@@ -18,7 +18,7 @@ test("commands suggested in messages are rewritten to match how the user started
   }
 });
 
-test("when Bazaar is installed as a package, messages suggest the bazaar command instead of the repository's npm scripts", () => {
+test("when Bazaar is installed as a package, messages suggest the `bazaar` command instead of the repository's npm scripts", () => {
   const text = "npm run bazaar -- kill all, then `npm start -- --data lessons`, or `npm start`";
   const npx = { npm_lifecycle_event: "npx" };
   assert.equal(rewriteCommandHints(text, npx, false), text);

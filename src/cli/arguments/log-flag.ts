@@ -40,8 +40,8 @@ export function engineFlag(help: string): Flag<LogChoice | undefined> {
 }
 
 /**
- * Declares a flag that accepts the URL of an external log engine (etcd or PostgreSQL), or `embeddedLog` for the built-in
- * log.
+ * Declares a flag that accepts the URL of an external log engine (etcd or PostgreSQL), or the word "embedded" for the
+ * built-in log.
  */
 export function optionalEngineFlag(help: string): Flag<LogChoice | undefined> {
   return {

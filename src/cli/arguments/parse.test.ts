@@ -136,7 +136,7 @@ test("properties of Object.prototype are not mistaken for subcommands or flags",
   assert.match(await refusalMessage("up", "--constructor"), /no flag/);
 });
 
-test("help lists every subcommand but the internal ones, and every flag of a subcommand", () => {
+test("`help` lists every subcommand but the internal ones, and every flag of a subcommand", () => {
   const overview = helpText(undefined);
   for (const [name, spec] of Object.entries(subcommands)) {
     assert.equal(overview.includes(`\n  ${name} `), spec.internal !== true, name);
@@ -155,7 +155,7 @@ test("every subcommand and setting that a feature declares is registered in the 
   assert.equal(new Set(featureSettings.map(({ name }) => name)).size, featureSettings.length);
 });
 
-test("every subcommand is implemented, either as a request to the supervisor or as a module with a run function", async () => {
+test("every subcommand is implemented, either as a request to the supervisor or as a module with a `run` function", async () => {
   for (const [name, { request }] of Object.entries(subcommands))
     assert.equal(typeof (request ?? (await loadProgram(name)).run), "function", name);
 });

@@ -60,7 +60,7 @@ test("flags override variables, variables override the settings file, and lists 
   });
 });
 
-test("every flag of the up subcommand can also be set by its own environment variable and by a key in the settings file", async () => {
+test("every flag of the `up` subcommand can also be set by its own environment variable and by a key in the settings file", async () => {
   const taken = [
     ...secretVariables.flatMap((name) => [name, `${name}_FILE`]),
     "BAZAAR_URL",

@@ -244,8 +244,8 @@ export async function resolveFlags(
   environment: NodeJS.ProcessEnv,
 ): Promise<ResolvedFlags> {
   const names = settingNamesReadBy(run.subcommand);
-  // Most subcommands only call a running market, and need only BAZAAR_TOKEN. Their user may lack permission to read the
-  // files of the other secrets.
+  // Most subcommands only call a running market, so they load only BAZAAR_TOKEN. The user may not have permission to
+  // read the other secret files.
   const needed = subcommandSpec(run.subcommand).settings === undefined ? ["BAZAAR_TOKEN"] : secretVariables;
   const secrets = await loadSecrets(names.length === 0 ? [] : needed, environment);
   const given = await collectRawSettings(run, environment);

@@ -64,26 +64,26 @@ const healthyFacts: DoctorFacts = {
   webhooks: [{ id: 4, status: "active" }],
 };
 
-test("a healthy market passes all applicable checks of the doctor command", () => {
+test("a healthy market passes all applicable checks of the `doctor` command", () => {
   const passed = ["processes", "access", "tls", "disks", "limits", "archive", "sales", "webhooks"];
   assert.deepEqual(diagnose(healthyFacts), { findings: [], unchecked: [], passed });
 });
 
-test("doctor reports a warning about a sale's settings as a notice, the lowest severity", () => {
+test("`doctor` reports a warning about a sale's settings as a notice, the lowest severity", () => {
   const warning = { title: "The sale has hidden items", meaning: "Nobody sees them.", advice: "Show them." };
   assert.partialDeepStrictEqual(diagnose({ ...healthyFacts, saleWarnings: [warning] }).findings, [
     { ...warning, topic: "sales", severity: "notice" },
   ]);
 });
 
-test("doctor reports no extra problem if it cannot read the access settings or the retired items", () => {
+test("`doctor` reports no extra problem if it cannot read the access settings or the retired items", () => {
   assert.deepEqual(
     diagnose({ ...healthyFacts, access: "no answer", retiredItems: "no answer" }),
     diagnose(healthyFacts),
   );
 });
 
-test("doctor reports each kind of fault exactly once, with the expected severity and topic", () => {
+test("`doctor` reports each kind of fault exactly once, with the expected severity and topic", () => {
   const cases: readonly (readonly [Partial<DoctorFacts>, ...string[]])[] = [
     [{ access: { kind: "shop" } }, "notice access: Strangers can see your sales figures"],
     [{ retiredItems: [{ name: "Draft" }] }, "notice access: Strangers can see retired items"],
@@ -209,7 +209,7 @@ test("doctor reports each kind of fault exactly once, with the expected severity
   }
 });
 
-test("with one of three replicas down, doctor warns that another failure stops the market, and gives the restart command", () => {
+test("with one of three replicas down, `doctor` warns that another failure stops the market, and gives the restart command", () => {
   const { findings } = diagnose({
     ...healthyFacts,
     cluster: clusterWithArchive({ "order-1": { life: "down", up: false } }),
@@ -221,7 +221,7 @@ test("with one of three replicas down, doctor warns that another failure stops t
   assert.equal(findings[0]?.advice, "Start it. Run `bazaar start order-1`.");
 });
 
-test("doctor lists a topic as unchecked, rather than passed, if it could not fetch the metrics, API keys or webhooks", () => {
+test("`doctor` reports a check as not done, rather than passed, if it could not fetch the metrics, API keys or webhooks", () => {
   const { findings, unchecked, passed } = diagnose({
     ...healthyFacts,
     metrics: [],
@@ -235,7 +235,7 @@ test("doctor lists a topic as unchecked, rather than passed, if it could not fet
   assert.deepEqual([findings, passed], [[], ["processes", "disks", "archive", "sales"]]);
 });
 
-test("doctor lists disks as unchecked while the free space of any host is unknown", () => {
+test("`doctor` lists disks as unchecked while the free space of any host is unknown", () => {
   for (const facts of [factsWithFrontend({ host: "c" }), factsWithFrontend({}, { silentHosts: ["c"] })])
     assert.deepEqual(diagnose({ ...healthyFacts, ...facts }).unchecked, [
       { topic: "disks", reason: "The free space of the host c is unknown." },

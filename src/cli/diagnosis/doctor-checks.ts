@@ -31,8 +31,8 @@ export interface DoctorFacts {
   /** The API keys, or an error message if they could not be listed. */
   readonly keys: readonly { readonly status: string; readonly scopes: readonly string[] }[] | string;
   /**
-   * The market's access settings, or an error message if they could not be fetched. `doctor` ignores such an error,
-   * here and in `retiredItems`, because it uses both only for suggestions.
+   * The market's access settings, or an error message if they could not be fetched. `doctor` uses this field and
+   * `retiredItems` only for suggestions, so it ignores errors in both.
    */
   readonly access: { readonly kind: string; readonly hideSalesFigures?: boolean } | string;
   readonly retiredItems: readonly { readonly name: string; readonly hidden?: boolean }[] | string;

@@ -1,6 +1,6 @@
 /**
- * Determines what a draining host still waits for before it can be stopped, from its cluster status. This module does
- * no I/O.
+ * Uses a draining host's cluster status to determine what must still happen before the host can be stopped. This module
+ * does no I/O.
  */
 import type { ClusterStatus } from "../../protocol/process.ts";
 import { countWithNoun } from "../../protocol/process-events.ts";
@@ -8,8 +8,8 @@ import { countWithNoun } from "../../protocol/process-events.ts";
 type Row = ClusterStatus["processes"][number];
 
 /**
- * When a host is drained, how long to wait for another host to announce that it can become the leader. A host that has
- * just started needs a few status messages to do so.
+ * How long a drain waits for another host to announce that it can become the leader. A host that has just started needs
+ * a few status messages to do so.
  */
 const successorDiscoveryMs = 5_000;
 

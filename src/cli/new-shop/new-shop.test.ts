@@ -18,7 +18,7 @@ function createTempDirectory(t: TestContext): string {
   return directory;
 }
 
-test("init asks again after an invalid answer, and takes the default for an empty one", async () => {
+test("`init` asks again after an invalid answer, and takes the default for an empty one", async () => {
   const [answers, prompts] = [["", "euro", " eur ", "maybe", "N"], [] as string[]];
   const choices = await collectShopChoices(
     noFlags,
@@ -29,13 +29,13 @@ test("init asks again after an invalid answer, and takes the default for an empt
   assert.match(prompts[2] ?? "", /"euro" is not a current ISO 4217 code/);
 });
 
-test("without a terminal, init requires --currency, and refuses an invalid currency or an empty name", async () => {
+test("without a terminal, `init` requires --currency, and refuses an invalid currency or an empty name", async () => {
   await assert.rejects(collectShopChoices(noFlags, "shop"), /needs --currency/);
   await assert.rejects(collectShopChoices({ ...noFlags, currency: "€" }, "shop"), /--currency "€" is not/);
   await assert.rejects(collectShopChoices({ ...noFlags, name: " " }, "shop"), /--name " " is empty/);
 });
 
-test("items added to the market.json that init wrote inherit its itemDefaults, unless they override them", (t) => {
+test("items added to the market.json that `init` wrote inherit its `itemDefaults`, unless they override them", (t) => {
   const directory = createTempDirectory(t);
   writeShop(directory, shopChoices);
   const items = [
@@ -61,7 +61,7 @@ test("items added to the market.json that init wrote inherit its itemDefaults, u
   assert.equal(parseDefinition({ ...file, itemDefaults: { saleUnitsPerBuyer: 0 } }).ok, false);
 });
 
-test("init overwrites no file, and leaves no partial shop after a failure", (t) => {
+test("`init` overwrites no file, and leaves no partial shop after a failure", (t) => {
   const directory = createTempDirectory(t);
   mkdirSync(join(directory, "data"));
   assert.throws(() => requireNoShop(directory), /data already exists/);

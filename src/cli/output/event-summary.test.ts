@@ -126,7 +126,7 @@ test("the event sorter orders events by their timestamps, even if an earlier eve
   assert.deepEqual(eventTimes(order.takeReady(110)), [5.1, 5.2]);
 });
 
-test("the event sorter delays recent events so that it can sort them by time, and takeAll releases them at once", () => {
+test("the event sorter buffers recent events, and `takeAll` returns them immediately in time order", () => {
   const order = new EventSorter();
   order.add(diskFullEventAt(1), 0);
   order.add(diskFullEventAt(90), 90);

@@ -100,9 +100,7 @@ export class EventSummary {
   readonly #warnings = new WarningDeduplicator();
   #newestEventAt = 0;
 
-  /**
-   * `committed` gives the index of the last committed entry and the number of orders at the time when watching begins.
-   */
+  /** `committed` is the commit index and the order count at the start of watching. */
   constructor(committed: CommitProgress) {
     this.#reportedProgress = committed;
   }

@@ -68,7 +68,7 @@ export function eventLine(summary: Summary, coloured: boolean, time = timeOfDay(
   return `${time}  ${nameColour(name)}${padded}${resetColour}  ${toneColours[tone]}${text}${resetColour}`;
 }
 
-/** `NO_COLOR` with any value but an empty one turns colours off (https://no-color.org). */
+/** Any non-empty value of `NO_COLOR` turns colours off (https://no-color.org). */
 export function useColours(stream: { readonly isTTY?: boolean }, environment: NodeJS.ProcessEnv): boolean {
   return stream.isTTY === true && (environment.NO_COLOR ?? "") === "" && environment.TERM !== "dumb";
 }

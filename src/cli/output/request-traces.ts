@@ -1,6 +1,6 @@
 /**
- * Assembles the steps that the processes report into one trace for each request. This module reads no clock: callers
- * pass the current time.
+ * Builds one trace per request from the steps that the processes report. This module reads no clock: callers pass the
+ * current time.
  */
 import { isRequestEvent } from "../../protocol/request-events.ts";
 import type { TimelineEvent } from "../../protocol/timeline.ts";
@@ -8,8 +8,8 @@ import type { TimelineEvent } from "../../protocol/timeline.ts";
 /** After a write is answered, its trace waits this long for steps from replicas that were not part of the majority. */
 const lateStepsWaitMs = 100;
 /**
- * If a request is still unanswered after this time, its trace is printed without the answer. The timeout is this long
- * because a long poll of the change feed may take a minute.
+ * How long to wait for a request's answer before printing its trace anyway. This must exceed the minute that a long
+ * poll of the change feed may take.
  */
 const unansweredTimeoutMs = 90_000;
 const recentEventsMax = 1_000;

@@ -21,7 +21,7 @@ function statusTextWith(...processes: Row[]): string {
   return statusText({ ...market, leader: "order-1", term: 7, processes });
 }
 
-test("status shows each process with its role, the positions of catalogs, and the hit rates of caches", () => {
+test("`status` shows each process with its role, the positions of catalogs, and the hit rates of caches", () => {
   const lines = statusTextWith(
     processRow("order", 1, { state: "leader", position: 40, orders: 12, stateHash: "0123456789abcdef" }),
     processRow("catalog", 2, { position: 39 }),
@@ -37,7 +37,7 @@ test("status shows each process with its role, the positions of catalogs, and th
   assert.equal(lines.slice(7).join(""), "", "there is nothing to add");
 });
 
-test("status shows each host's disk, and advises when one is nearly full or fills fast", () => {
+test("`status` shows each host's disk, and advises when one is nearly full or fills fast", () => {
   const disk = { dataBytes: 300 * mebibyte, freeBytes: 10_240 * mebibyte, totalBytes: 20_480 * mebibyte };
   const disks = [
     { ...disk, fullInSeconds: 30 * 86_400 },
@@ -53,7 +53,7 @@ test("status shows each host's disk, and advises when one is nearly full or fill
   ]);
 });
 
-test("status shows the market's access mode, and prints a warning once even if several front-ends report it", () => {
+test("`status` shows the market's access mode, and prints a warning once even if several front-ends report it", () => {
   const open = { access: "open", warnings: ["Anybody can order."] };
   const below = (...rows: Row[]): string | undefined => statusTextWith(...rows).split("\n\n")[2];
   const first = processRow("frontend", 1, open);
@@ -66,7 +66,7 @@ test("status shows the market's access mode, and prints a warning once even if s
   assert.match(below(first, closed) ?? "", /^access: open or shop, depending on the front-end$/m);
 });
 
-test("status lists the processes that must be upgraded before the market adopts the new rules version", () => {
+test("`status` lists the processes that must be upgraded before the market adopts the new rules version", () => {
   const knownRules = latestRules;
   const leader = processRow("order", 1, { state: "leader", rules: 1, knownRules });
   const known = [leader, processRow("catalog", 2, { knownRules })];
@@ -89,7 +89,7 @@ test("status lists the processes that must be upgraded before the market adopts 
   );
 });
 
-test("status lists cut and slowed network links below the process table, and a two-way cut takes one line", () => {
+test("`status` lists cut and slowed network links below the process table, and a two-way cut takes one line", () => {
   const cuts = [
     { from: "order-1", to: "order-2" },
     { from: "order-3", to: "order-1" },
@@ -110,7 +110,7 @@ test("status lists cut and slowed network links below the process table, and a t
   ]);
 });
 
-test("status reports a replica's hung disk, and says whether orders wait or the other replicas continue", () => {
+test("`status` reports a replica's hung disk, and says whether orders wait or the other replicas continue", () => {
   const said = statusTextWith(
     processRow("order", 1, { state: "leader", diskHangsMs: 12_900 }),
     processRow("order", 2, { state: "follower", diskHangsMs: 1_000 }),
@@ -122,7 +122,7 @@ test("status reports a replica's hung disk, and says whether orders wait or the 
   );
 });
 
-test("status lists recovering replicas and full disks below the process table", () => {
+test("`status` lists recovering replicas and full disks below the process table", () => {
   const said = statusTextWith(
     processRow("order", 1, { state: "leader", diskFull: true }),
     processRow("order", 2, { state: "recovering", recovering: "waits for order-3 to answer" }),

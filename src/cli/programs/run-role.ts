@@ -30,8 +30,8 @@ const garbageCollectorFlags = [
 ];
 
 /**
- * The configuration of any process except those of `--log course`, the unsafe teaching protocol, which have their own
- * entry points.
+ * The configuration of a production process. It excludes the processes of `--log course` (the unsafe teaching
+ * protocol), because they have their own entry points.
  */
 type ProductionConfig = Exclude<ProcessConfig, CourseConfig>;
 type ConfigForRole<Role> = Extract<ProductionConfig, { readonly role: Role }>;

@@ -8,9 +8,7 @@ import type { ArchiveRestoreResult } from "../../storage/archive/restore/restore
 import { openArchiveNotes, raiseWarning } from "../../storage/archive/shipping/local-notes.ts";
 import { RecordFile } from "./record-file.ts";
 
-/**
- * In these cases the restore did apply a later change to the restored market, but the operator must review the result.
- */
+/** The reasons for listing a change even though the restore carried it over. The operator must review such changes. */
 const reasonsToReview: readonly UncarriedChange["reason"][] = [
   "written-off-elsewhere",
   "not-undone",

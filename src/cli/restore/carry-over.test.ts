@@ -151,7 +151,7 @@ test("a restore reports no gap in the archive when the newest full copy is newer
   );
 });
 
-test("after one or two restores, retrying a re-applied shipment, return or refund gets its stored reply", async (t) => {
+test("after a restore, retrying a shipment, return or refund made after the restore point gets the stored reply", async (t) => {
   const [shop, moment] = await createShopWithOrders(t);
   const requests = [ship(0, oneUnit), returnUnits(1), refund(2, 100)];
   await shop.run(...requests);

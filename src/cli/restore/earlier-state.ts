@@ -38,7 +38,7 @@ export interface MarketToRebuild {
 }
 
 /**
- * Builds the error for a backup or archive onto which the market's log cannot be replayed. `loss` describes what a
+ * Builds the error for when the market's log cannot be replayed onto a backup or archive. `loss` describes what a
  * restore without `--keep-log` would lose.
  */
 export function incompatibleSourceFailure(
@@ -86,8 +86,8 @@ async function fillFromBackupFile(
     const { cluster, secret, restorations } = market.origin;
     const isOwn = origin.cluster === cluster;
     // Also accept the backup file that this market was restored from, because it reproduces the market's initial state.
-    // To tell that the market was restored from a file, check that `restoration.accepted` is empty: only a restore from
-    // an archive fills that field.
+    // An empty `restoration.accepted` shows that the source was a file: only a restore from an archive fills that
+    // field.
     const restoration = restorations.at(-1);
     const isFirstState =
       origin.secret === secret &&

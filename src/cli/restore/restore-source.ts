@@ -38,8 +38,8 @@ import { describeState, preservedCommandsLine } from "./restore-text.ts";
 import { parseUndoFlag } from "./undo-flag.ts";
 
 /**
- * A backup file or archive to restore from. `check` verifies it, and `fill` loads it into a store. Both come with a
- * printed summary of its contents, and throw `CommandFailure` if it is damaged.
+ * A backup file or archive to restore from. `check` verifies it, and `fill` loads it into a store. Either way, a
+ * summary of its contents is printed, and damage causes a `CommandFailure`.
  */
 export interface RestoreSource {
   readonly origin: MarketOrigin;
@@ -150,8 +150,8 @@ async function openArchiveSource(
     scratch: join(directory, "newest.tmp"),
     onFull: createFullDiskNotifier(directory),
   };
-  // Only `--check` reads every object in the archive. So only with `--check` do the printed time ranges show the gaps
-  // that damaged objects cause.
+  // The printed time ranges show gaps from damaged objects only with `--check`, because only then is every object in
+  // the archive read.
   const damaged = check ? await findArchiveDamage(archive) : undefined;
   const copies = archive.inventory.copies.filter(({ folder }) => !damaged?.has(folder));
   const segments = archive.inventory.segments.filter(({ key }) => !damaged?.has(key));

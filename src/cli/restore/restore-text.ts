@@ -52,8 +52,8 @@ export function describeState(
 }
 
 /**
- * Returns a summary line for a point-in-time restore. It counts, by kind, the later commands that were kept although
- * they came after the restore point. `kinds` has one element per command.
+ * Returns a summary line that counts, by kind, the commands kept from after the restore point. `kinds` has one element
+ * per command.
  */
 export function preservedCommandsLine(kinds: readonly string[]): string {
   const counted = Array.from(

@@ -130,7 +130,7 @@ for (const [rules, afterRestore] of [
     assert.deepEqual(severities(restored), ["notice", "notice"]);
   });
 
-test("a late payment that must be refunded is still reported as refund-due after a point-in-time restore", async (t) => {
+test("a late payment that must be refunded is still reported as `refund-due` after a point-in-time restore", async (t) => {
   const shop = await ArchivedShop.create(t, latestRules);
   const [active, ended, waiting, later, ofLaterItem] = [1, 2, 3, 4, 5] as const;
   const all = [active, ended, waiting, later, ofLaterItem];
@@ -181,7 +181,7 @@ test("after a restore, wrong and duplicate payments are still refused, and the c
   assert.deepEqual((await store.digest()).problems, []);
 });
 
-test("a restore still reads past a damaged archive segment, to avoid later order numbers and repeat later customer erasures", async (t) => {
+test("a restore reads past a damaged archive segment, so that order numbers are not reused and erased customers stay erased", async (t) => {
   const shop = await ArchivedShop.create(t, latestRules);
   const moment = Date.now();
   await shop.run(hold(1), release(1), { ...buy("Lamp", 10), customer: "customer-1" }, settle(1));

@@ -219,7 +219,7 @@ async function runForOutcomes(shop: ArchivedShop, ...commands: Command[]): Promi
   return (await shop.run(...commands)).map(text).join(", ");
 }
 
-test("repeating the payment for a shipped order that a restore dropped causes neither a refund nor a new order", async (t) => {
+test("if a restore drops an order that was already shipped, repeating its payment causes neither a refund nor a new order", async (t) => {
   const payments = () => [settle(1), settle(2), settle(3), settle(4)];
   const restored = await restoreDroppingCommands(
     t,

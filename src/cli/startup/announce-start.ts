@@ -24,8 +24,8 @@ const courseProtocolWarning =
   "`pause order-3`; docs/course/published-protocol.md explains why. Do not keep real data in it.\n";
 
 /**
- * If the market is protected by a token other than the operator's BAZAAR_TOKEN (one from an earlier start, or a
- * generated one), prints a notice that says so.
+ * Prints a notice if the market's token is not the operator's BAZAAR_TOKEN, but was generated or kept from an earlier
+ * start.
  */
 export function announceToken(system: RunningSystem, output: UpOutput): void {
   const { tokenFile, earlierTokenHash } = system.cluster;
@@ -125,8 +125,8 @@ async function waitForLeader({ supervisor }: RunningSystem, output: UpOutput): P
 }
 
 /**
- * Prints the market's access mode (open, shop or private). The mode is part of the replicated state, so it is known
- * only once a front-end of this host runs.
+ * Prints the market's access mode (open, shop or private). The mode is part of the replicated state, so it is unknown
+ * until a front-end is running on this host.
  */
 async function announceAccess(
   { supervisor, cluster }: RunningSystem,

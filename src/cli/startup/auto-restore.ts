@@ -46,8 +46,8 @@ export async function autoRestore(
 ): Promise<void> {
   const { data } = start;
   const notes = openArchiveNotes(data);
-  // After an interrupted restore, start again only if that restore was automatic. An operator's restore may have used
-  // another source or point in time.
+  // Retry an interrupted restore only if it was automatic. An operator's restore may have used another source or point
+  // in time.
   const wasAutomatic = [...(await readStandingWarnings(notes)).keys()].some((key) =>
     key.includes(warningName),
   );
@@ -103,8 +103,8 @@ async function listArchivedMarkets({ location, name, ignored }: StartContext): P
     location,
   )) {
     if (await isIgnored(folder, ignored)) {
-      // `ignoredIds` tells the restore whose later changes not to re-apply. A market stored at the archive's root is
-      // left out of it: it has no folder named after its id, and a restore never re-applies its changes anyway.
+      // The restore does not re-apply the later changes of the markets in `ignoredIds`. A market stored at the
+      // archive's root is not listed: it has no folder named after its id, and its changes are never re-applied anyway.
       if (folder.location !== location) ignoredIds.push(folder.id);
       continue;
     }

@@ -75,8 +75,8 @@ async function detectDamageOnOpen(
     await store.close();
     return undefined;
   } catch (error) {
-    // Report only database damage here. Any other error need not keep the remaining replicas from starting, and the
-    // affected replica reports it when it starts.
+    // Report only database damage here. After any other error, the other replicas can still start, and this replica
+    // reports the error itself.
     return error instanceof StoreDamage ? { directory, cause: error.message, isDamaged: true } : undefined;
   }
 }

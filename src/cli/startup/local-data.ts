@@ -20,8 +20,8 @@ import { readLocalHistory, type StoredReplica } from "../../storage/archive/comp
 import { openReadOnlyView, type ReadOnlyView } from "../../storage/sqlite/read-only-view.ts";
 
 /**
- * How long to watch the external log engine for signs of a leader. While any host runs, a leader writes to the engine
- * within this time, even across a failover.
+ * How long to watch etcd or PostgreSQL for signs of a leader. If any host is running, a leader writes there within this
+ * time, even during a failover.
  */
 const leaderPolling = { withinMs: 3_000, everyMs: 150 };
 

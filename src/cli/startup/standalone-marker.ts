@@ -1,4 +1,7 @@
-/** An empty marker file records that the last start had `--standalone`, so that advice for the stopped market can repeat the flag. */
+/**
+ * An empty marker file records that the market was last started with `--standalone`. Messages that suggest how to
+ * restart it can then include the flag.
+ */
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 

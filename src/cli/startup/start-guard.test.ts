@@ -33,7 +33,7 @@ test("`up` finds an earlier market in the archive and refuses to create a new on
   await assert.rejects(up(), /No new market was created/);
 });
 
-test("if S3 lists an archived market but refuses to read it, `up` starts anyway and records a warning", async (t) => {
+test("if S3 lists an archived market but denies read access to it, `up` starts anyway and records a warning", async (t) => {
   const { s3, data, up } = await setUpArchivedMarket(t);
   s3.fault = ({ method }) =>
     method === "GET" ? { kind: "refused", status: 403, code: "AccessDenied" } : undefined;

@@ -99,8 +99,8 @@ async function checkForMissingSales(
     if (!isDeepStrictEqual(note, { location, ignored })) await writeStartNote(notes, { location, ignored });
   } catch (error) {
     if (!(error instanceof ArchiveFailure)) throw error;
-    // Normally the findings are stored, and the replicas print their warnings. Storing failed, so print the warnings
-    // here.
+    // Print the warnings here, because the findings could not be stored. Normally the replicas print them from the
+    // stored findings.
     warn(
       `The data was compared with the archive, but the result cannot be saved in the data directory: ${error.message}.`,
     );

@@ -54,7 +54,10 @@ export function requireJoinFlags(flags: FlagsOf<"up">): void {
   );
 }
 
-/** The files of `--tls-cert` and `--tls-key`, if they are given. Throws `CommandFailure` if they cannot be used. */
+/**
+ * Opens the files named by `--tls-cert` and `--tls-key`, if those flags are given. Throws `CommandFailure` if the files
+ * cannot be used.
+ */
 export async function openCertificateFiles(flags: FlagsOf<"up">): Promise<CertificateFiles | undefined> {
   const { "tls-cert": cert, "tls-key": key } = flags;
   if (cert !== undefined && key !== undefined) return await CertificateFiles.open({ cert, key });
@@ -122,7 +125,9 @@ export function unprotectedSellsWarning(
   return "Orders of type sell increase the stock, and anyone can place them without the token. To require the token, start with --guard-sells.";
 }
 
-/** `--allow-origin`: throws `CommandFailure` for a text that is neither `*` nor an origin as browsers send it. */
+/**
+ * Throws `CommandFailure` unless each `--allow-origin` value is `*` or an origin in the exact form that browsers send.
+ */
 export function requireValidOrigins(given: readonly string[]): void {
   for (const origin of given) {
     const normalised = normaliseOrigin(origin);

@@ -29,7 +29,7 @@ const warningEvent = (message: string): TimelineEvent => ({
   event: { kind: "warning", message },
 });
 
-test("`up --print json` prints every access log line, but only this host's events at or above the log level", async () => {
+test("`up --print json` prints access log lines, and omits events that are from other hosts or below the log level", async () => {
   const { output, lines } = createCapturedOutput("warn");
   output.announce("ready", "ready", {});
   output.event({ at: 1, process: "order-1", event: { kind: "process-started", pid: 1 } }, true);

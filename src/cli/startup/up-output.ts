@@ -12,8 +12,8 @@ import { WarningDeduplicator } from "../output/warning-deduplicator.ts";
 const closeTimeoutMs = 500;
 
 /**
- * Events that are logged only at debug level. Processes report them only while `watch` or another watcher is connected,
- * and then many times a second.
+ * Events that are logged only at debug level, because they can occur many times a second. Processes report them only
+ * while a watcher, such as `watch`, is connected.
  */
 const debugEvents: ReadonlySet<string> = new Set(["entries-committed", "items-invalidated"]);
 

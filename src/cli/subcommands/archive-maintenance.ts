@@ -23,10 +23,7 @@ import { takeBackup } from "../../storage/backup/take-backup.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { readMarketOrigin } from "../restore/backup-origin.ts";
 
-/**
- * When the replica that started this maintenance process exits, the process has this long to delete an unfinished full
- * copy before it kills itself.
- */
+/** If the parent replica exits, this process has this long to delete an unfinished full copy. It then kills itself. */
 const cleanupTimeoutMs = 1_000;
 
 export async function run({
@@ -59,8 +56,8 @@ export async function run({
       openArchiveNotes(data),
       origin,
     ).catch((error: unknown) => {
-      // If the comparison with the archive fails, continue anyway: the maintenance below may free space in a full
-      // archive or disk. The next run repeats the comparison.
+      // Continue even if the archive could not be compared with the local data. The archive or disk may be full, and
+      // the maintenance below may free space. The next run repeats the comparison.
       if (!(error instanceof ArchiveFailure)) throw error;
     });
     await maintainArchive({

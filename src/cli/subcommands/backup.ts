@@ -1,4 +1,7 @@
-/** `backup FILE`: copies a running market into one file, without stopping orders, or the files of a stopped replica. */
+/**
+ * `backup FILE`: writes a backup to one file, either from a running market (without stopping orders) or from a stopped
+ * replica's files.
+ */
 import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
 import { constants, setPriority, tmpdir } from "node:os";
@@ -48,8 +51,8 @@ async function filesIfReplicaUnavailable(data: string, name: string): Promise<Re
 }
 
 /**
- * If the replicas' disks are too full for a live backup, returns the replica whose files to back up instead: the one
- * named by `from`, or else the one with the newest log.
+ * Chooses a replica for a backup from its files, if the replicas' disks are too full for a live backup. Returns the
+ * replica named by `from`, or else the one with the newest log.
  */
 async function findReplicaOnFullDisk(
   data: string,

@@ -1,6 +1,6 @@
 /**
- * `check`: compares the states of all order replicas. Collects the hashes that they publish until the hashes of all
- * live replicas at one position are known. With `--deep`, each replica first recomputes its hash from its database.
+ * `check`: compares the states of all order replicas. It collects their published hashes until all live replicas have
+ * reported one for the same position. With `--deep`, each replica first recomputes its hash from its database.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { CommandFailure, type ExitCode, exitCodes } from "../../lib/command-line/command-failure.ts";
@@ -30,7 +30,10 @@ interface CollectedHashes {
   readonly comparison: StateComparison;
 }
 
-/** Collect hashes until those of all live replicas at one position are known, or until `commonPositionTimeoutMs` is over. */
+/**
+ * Collects hashes until all live replicas have reported one for the same position, or until `commonPositionTimeoutMs`
+ * has passed.
+ */
 async function collectHashes(data: string, known: readonly ReplicaHash[]): Promise<CollectedHashes> {
   const until = performance.now() + commonPositionTimeoutMs;
   const sightings = new Map<string, ReplicaHash>();
@@ -55,7 +58,7 @@ async function collectHashes(data: string, known: readonly ReplicaHash[]): Promi
   }
 }
 
-/** The findings of `--deep`, for which each replica recomputes a digest of its database. */
+/** The findings of `--deep`, which makes each replica recompute the digest of its database. */
 interface DigestFindings {
   /** A description of each problem. */
   readonly problems: readonly string[];

@@ -18,8 +18,8 @@ import { formatEntryJson, formatEntryLines, logHeader } from "../output/log-line
 const printToStderr = (line: string): boolean => process.stderr.write(`${line}\n`);
 
 /**
- * The last entry that is known to be committed: the commit index of a running replica, otherwise the last entry in
- * its database, which includes only committed entries.
+ * Returns the index of the last entry known to be committed. For a running replica, that is its commit index. Otherwise
+ * it is the last entry in the replica's database, which includes only committed entries.
  */
 async function lastCommittedIndex(data: string, name: string, { directory }: ReplicaFiles): Promise<number> {
   const running = await runningReplicaStatus(data, name);

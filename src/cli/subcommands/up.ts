@@ -194,7 +194,7 @@ async function buildSystemOptions(
 function fileWriters(engine: SystemOptions["engine"], runSettings: RunSettings): FileWriters {
   return {
     format: async (replica, identity) => {
-      // A replica whose log is not the built-in Raft log needs only an empty directory.
+      // A replica needs only an empty directory, unless it uses the built-in Raft log.
       if (engine !== "embedded") await mkdir(replica, { mode: 0o700 });
       else
         await (await import("../../processes/replica/format-replica.ts")).formatReplica(

@@ -64,7 +64,7 @@ test("a market that requires API keys refuses writes without a key or with a rev
   assert.equal(outcome(run(place, { key })), "unauthorized");
 });
 
-test("recording a command's caller needs rules version 6, and a retry that differs in its note or buyer is refused", () => {
+test("a retry may come from a different caller, but is refused if its note or buyer differs", () => {
   const { key, run } = shopWithApiKey();
   const again = { ...place, id: inSession(500) };
   assert.equal(requiredRules({ ...again, by: operator }), 6);
@@ -125,7 +125,7 @@ test("a hold beyond a buyer's unit limit is refused, and the same request succee
   assert.equal(outcome(run(more, buyer("ann"))), "hold");
 });
 
-test("a buyer who has used up the hold time for an item must wait just as long before holding it again", () => {
+test("a buyer who has used up the time limit for holding an item can hold it again only after a waiting period", () => {
   const { run, buyer, hold, wait } = shopWithApiKey({ secondsPerItem: 100 });
   assert.equal(hold("ann", 60).seconds, 60);
   wait(61);
@@ -144,7 +144,7 @@ test("a buyer who has used up the hold time for an item must wait just as long b
   assert.equal(hold("ann", 900).seconds, 100);
 });
 
-test("releasing a hold gives its unused time back to the buyer's time limit, except for the current tick", () => {
+test("a hold that is released immediately uses only one second of the buyer's time limit", () => {
   const { shop, key, run, buyer, hold, wait } = shopWithApiKey({ secondsPerItem: 10 });
   for (let i = 0; i < 3; i++) {
     assert.equal(outcome(run({ kind: "confirm-hold", hold: hold("ann", 900).id }, { key })), "placed");

@@ -26,7 +26,7 @@ const evictionsPerTick = 2_000;
 const itemHoldTime = record("a kept item", {
   id: existingItemId,
   /**
-   * For how many ticks (seconds) in total the buyer has held this item, counting a running hold up to its end at
+   * The total time, in ticks (seconds), that the buyer has held this item. An active hold counts in full, up to
    * `until`.
    */
   used: varint(),

@@ -62,8 +62,9 @@ export function checkBuyerUnitLimit(
 }
 
 /**
- * Returns for how many of the `requested` ticks (about a second each) the buyer may hold these items, counted from now.
- * Returns a refusal if the buyer's time limit does not reach beyond the tick `heldUntil`.
+ * Returns how many ticks (about a second each) from now the buyer may hold these items, up to `requested`. Returns a
+ * refusal if the buyer's time runs out by the tick `heldUntil`, or if the buyer has recently held too many different
+ * items.
  */
 function allowedTicks(
   market: Market,
@@ -103,8 +104,8 @@ function allowedTicks(
 }
 
 /**
- * Returns the items for which a hold uses up its buyer's time limit. They include the components of bundles. Otherwise
- * a buyer could hold a component for ever by alternating between two bundles that contain it.
+ * Returns the ids of a hold's items, including bundle components. All of them count against the buyer's time limit.
+ * Otherwise a buyer could hold a component for ever by alternating between two bundles that contain it.
  */
 const heldItemIds = ({ lines }: HoldRow): readonly ItemId[] => [
   ...new Set(partsOf(lines).map(({ id }) => id)),
@@ -139,8 +140,8 @@ function chargeHoldTime(transaction: Transaction, buyer: string, id: Hash128): v
 }
 
 /**
- * Each buyer may hold an item only for a limited total time. This gives back the time that a hold did not use. The
- * current tick (about a second) is not given back, or a buyer could hold an item for ever by making a new hold in every
+ * Credits a hold's unused time back to its buyer, who may hold each item only for a limited total time. The current
+ * tick (about a second) is not credited. Otherwise a buyer could hold an item for ever by making a new hold in every
  * tick.
  */
 function creditUnusedHoldTime(transaction: Transaction, hold: HoldRow): void {

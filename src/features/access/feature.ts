@@ -169,8 +169,8 @@ const setAccess = command({
 });
 
 /**
- * Applies `up --access` or `--min-access`. Every front-end of that run of `up` submits this command, but only the first
- * takes effect. So a restarted front-end does not undo a later change of the access mode.
+ * Applies `up --access` or `--min-access`. Every front-end submits this command, but it takes effect only once per run
+ * of `up`. So a restarted front-end does not undo a later change of the access mode.
  */
 const applyStartupAccessFlag = command({
   ...commandDefaults,
@@ -251,8 +251,8 @@ export const access = {
     refusal: unauthorized,
     // The front-end has already checked the API key, but the key may have been revoked while the command was in flight.
     admits(market, { kind, id, by }) {
-      // Tell clients' commands from the market's own. A client's command has a request id, with the single exception of
-      // `forget-customer`.
+      // Distinguish client commands from the market's internal ones. Every client command except `forget-customer` has
+      // a request id.
       const isRequest = id !== undefined || kind === "forget-customer";
       if (by?.key === undefined) return !isRequest || accessSettingsOf(market).kind === "open";
       return by.key.id === 0 || rowsOf(market, apiKeysTable).get(by.key.id)?.status === "active";

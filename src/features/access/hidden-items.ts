@@ -25,8 +25,8 @@ const isRefusalAboutItem = (decision: AnyDecision): decision is RefusalWithItem 
   "reason" in decision && (decision.reason === "insufficient-stock" || decision.reason === "item-not-found");
 
 /**
- * If a hidden component is short, rewrites the refusal in terms of the requested bundle, so that the component is not
- * revealed.
+ * If a hidden component has too little stock, rewrites the refusal in terms of the requested bundle, so that the
+ * component is not revealed.
  */
 function hideComponentInShortage(market: Market, refusal: Shortage, reference: ItemReference): Shortage {
   const item = resolveItem(market, reference);

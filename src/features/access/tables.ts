@@ -21,7 +21,7 @@ export const accessKinds = ["open", "shop", "private"] as const;
 export type AccessKind = (typeof accessKinds)[number];
 
 /**
- * The leader sends front-ends an access level as one number. This bit is set in it while sales figures are hidden. The
+ * The leader sends the access level to front-ends as a single number. This bit means that sales figures are hidden. The
  * lower bits are an index into `accessKinds`.
  */
 export const figuresHiddenBit = 64;

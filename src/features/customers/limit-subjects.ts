@@ -30,7 +30,7 @@ function addItemAndProduct(subjects: LimitSubject[], item: Item): void {
 
 /**
  * Returns the items and products whose terms of sale apply to an order line, without duplicates. The line's item and
- * its product come first. Then follow the components whose terms also apply inside bundles, and their products.
+ * its product come first. A bundle's components and their products follow, if their terms also apply inside bundles.
  */
 export function limitSubjectsOf(market: Market, { id, uses = [] }: OrderLine): readonly LimitSubject[] {
   const subjects: LimitSubject[] = [];
@@ -40,11 +40,11 @@ export function limitSubjectsOf(market: Market, { id, uses = [] }: OrderLine): r
 }
 
 /**
- * Whether purchases of `item` count towards the subject's purchase limit: `item` must be the subject itself or, if the
+ * Whether purchases of `item` count towards the subject's purchase limit. `item` must be the subject itself or, if the
  * subject is a product, one of its variants.
  *
- * With `takenAt`, the position of a purchase, counting must also have begun by that position. Each variant has its own
- * start (`countedSince`), because it may have joined the product later.
+ * `takenAt`, if given, is the log position of the purchase. A purchase before `countedSince` does not count. Each
+ * variant has its own `countedSince`, because it may have joined the product later.
  */
 function countsTowardsSubject(
   { item: own, product }: LimitSubject,

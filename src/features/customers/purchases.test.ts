@@ -96,7 +96,7 @@ test("when the table of per-customer purchase counts is full, new customers are 
   }
 });
 
-test("per-customer purchase counts of retired items are evicted oldest first, and identically after a restart", () => {
+test("the oldest per-customer purchase counts of retired items are evicted first, even after a restart", () => {
   const { shop, setTerms, buy } = limitedShop();
   for (const name of ["Rope", "Lamp"]) {
     for (const customer of ["a", "b"]) buy(name, customer);

@@ -20,8 +20,8 @@ import { type LimitKey, limitedUnitsPerUnit, limitSubjectsOf } from "./limit-sub
 export const customerRules = ruleSet(
   {
     /**
-     * Maximum number of purchase counts, each for one customer and one limited item or product. At the maximum,
-     * purchases that need a new count are refused.
+     * Maximum number of purchase counts. There is one count per customer and limited item or product. At the maximum, a
+     * purchase is refused if it would add a count.
      */
     purchaseCountsMax: 250_000,
     /**
@@ -103,9 +103,8 @@ function addToPurchaseCount(
 /**
  * Adds the units of `lines` to a customer's purchase counts, or subtracts them if `sign` is -1.
  *
- * `since` is the log position at which the customer took the units. Purchase limits that were set after it ignore these
- * units. `countedAt` is a log position at which the units were already counted: limits that existed then do not count
- * them again.
+ * `since` is the log position of the purchase. Limits that were set later are skipped. If the units were counted
+ * before, `countedAt` is the position at which that happened. Limits that already existed then are skipped too.
  */
 export function countPurchases(
   transaction: Transaction,

@@ -207,8 +207,8 @@ const changeHoldCommand = command({
     affectsHeldItems(request, writeSet);
     addLineItemsToWriteSet(request, writeSet);
     writeSet.forecast.revised.push(request.hold[0]);
-    // Adding units to a hold that was offered from a waiting list may shorten it. So the prediction of cache
-    // invalidations must assume that it can expire at the next tick.
+    // Adding units to a waiting-list offer may bring its expiry forward. So assume that it can expire at the next tick
+    // when predicting cache invalidations.
     if (indexOf(writeSet.market, holdsTable).find(request.hold)?.marks?.isOffer)
       writeSet.forecast.shortestTimer = Math.min(writeSet.forecast.shortestTimer, 1);
   },

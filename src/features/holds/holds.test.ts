@@ -168,7 +168,7 @@ test("held units count as stock, both for automatic restocking and for the limit
   );
 });
 
-test("when many holds expire at once, each command ends only a limited number, and ended holds are later dropped from memory", () => {
+test("when many holds expire at once, their units return to stock over several commands", () => {
   const shop = openShop();
   shop.overrideRules({
     expiredLinesPerCommand: 2,

@@ -28,8 +28,8 @@ export const hasFinalOutcome = (hold: HoldRow | undefined): boolean =>
   (hold?.end?.order ?? hold?.marks?.refundCause) !== undefined;
 
 /**
- * Returns why the payment with this reference was refused, or undefined if it was not. The default is the hold's own
- * reference.
+ * Returns why the payment with this reference was refused, or undefined if it was not. `reference` defaults to the
+ * hold's own reference.
  */
 export function paymentRefusalCause(hold: HoldRow, reference = hold.reference): string | undefined {
   if (hold.marks?.refused === undefined || reference === undefined) return undefined;

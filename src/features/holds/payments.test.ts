@@ -37,7 +37,7 @@ function settle(shop: Shop, word: number, searched = 0, recorded = 0, payment = 
   return reply.kind === "refused" ? reply.refusal.reason : reply.kind;
 }
 
-test("a late payment for an evicted hold is refused as `hold-unloaded` if the payment's copy of the hold may be outdated", () => {
+test("a late payment is refused as `hold-unloaded` if its hold has left memory and the command has no up-to-date copy", () => {
   const shop = openShop();
   shop.overrideRules({ endedHoldLinesMax: 1 });
   const recorded = holdAndRelease(shop, 1);
@@ -50,7 +50,7 @@ test("a late payment for an evicted hold is refused as `hold-unloaded` if the pa
   assert.equal(shop.orders.length, 1);
 });
 
-test("a late payment can buy an ended hold's units for 30 days", () => {
+test("a late payment is accepted for up to 30 days after its hold ended", () => {
   const shop = openShop();
   const [first, second] = [holdAndRelease(shop, 1), holdAndRelease(shop, 2)];
   shop.market.ticks = ticks(30 * 86_400 - 1);

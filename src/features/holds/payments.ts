@@ -88,9 +88,9 @@ export type LatePaymentCheck = (
 type CheckedSettlement = AnyCommand & Settlement & { readonly retakeCheck?: LatePaymentCheck };
 
 /**
- * Adds a check to the command `settle-hold`, for payments that arrive after their hold has ended. `check` runs just
- * before the hold's units are taken from stock again. The returned policy does not run `check` itself, but passes it to
- * the command, which must record a refusal as a refund that is due.
+ * Returns a policy that adds `check` to `settle-hold`. If a payment arrives after its hold has ended, `check` runs just
+ * before the units are taken from stock again. The command runs the check, not the policy, because on a refusal it must
+ * record that a refund is due.
  */
 export const checkBeforeLatePayment = (check: LatePaymentCheck): Policy<CheckedSettlement> => ({
   refusals: [],
@@ -106,9 +106,9 @@ const holdRetaken = keyedByHold(holdChange("hold-retaken", 120, 0));
 const holdNotLoadedRefusal = { reason: "hold-unloaded" } as const;
 
 /**
- * Loads a hold that is no longer in memory from the journal (the stored history of changes), at the row that the
- * front-end's search found. Refuses with `hold-unloaded` if that row may be outdated: since the search, the hold may
- * have changed and been evicted from memory again.
+ * Loads an evicted hold from the journal (the stored history of changes), using the row that the front-end found.
+ * Refuses with `hold-unloaded` if that row may be outdated: after the front-end's search, the hold may have changed and
+ * been evicted from memory again.
  */
 function holdFromJournal(
   transaction: Transaction,
@@ -116,8 +116,8 @@ function holdFromJournal(
 ): HoldRow | typeof holdNotLoadedRefusal | undefined {
   const { market } = transaction;
   const [oldest] = indexOf(market, holdsTable).ended.byId.values();
-  // Find the latest position at which an evicted hold can have ended. If no ended hold is left in memory, use this
-  // bound: a hold is evicted `endedHoldTicks` ticks after it ends, and each tick takes a position.
+  // Every evicted hold ended at or before this position. If no ended hold is left in memory, the bound follows from two
+  // facts: a hold is evicted `endedHoldTicks` ticks after it ends, and each tick advances the position.
   const forgottenThrough = oldest?.end?.position ?? market.position - holdRules.of(market).endedHoldTicks;
   if (searched === 0 || searched < forgottenThrough) return holdNotLoadedRefusal;
   const changes =
@@ -259,8 +259,8 @@ const settleCommand = command({
   affects(request, writeSet) {
     affectsHeldItems(request, writeSet);
     const hold = indexOf(writeSet.market, holdsTable).find(request.hold);
-    // A payment after the hold has ended takes the units from stock again. It uses each bundle's current components,
-    // which may differ from the held ones.
+    // A late payment takes the units from stock again, using each bundle's current components. These may differ from
+    // the components that were held.
     for (const { id } of hold?.lines ?? []) writeSet.addItem({ kind: "id", id });
     if (request.recorded !== 0) writeSet.all = true;
     writeSet.forecast.orders++;

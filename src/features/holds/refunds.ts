@@ -1,7 +1,6 @@
 /**
- * Defines the change-feed record which says that a payment for a hold must be refunded. The shop then pays the money
- * back, and that cannot be undone. So a point-in-time restore keeps these records even if they come after its target
- * time.
+ * Defines the change-feed records that tell the shop to refund a payment for a hold. A refund cannot be undone, so a
+ * point-in-time restore keeps these records even if they come after its target time.
  */
 
 import { type Codec, optional, record, type ValueOf } from "../../lib/codec.ts";
@@ -56,8 +55,8 @@ const holdWithPayment: Codec<HoldRow & { readonly payment?: string }> = {
 };
 
 /**
- * The change-feed record which says that a payment for a hold was refused, and must be refunded. It does not change the
- * state of the hold itself.
+ * The change-feed record of a refused payment, which the shop must refund. It does not change the state of the hold
+ * itself.
  */
 export const paymentRefused = keyedByHold(
   change({
@@ -135,8 +134,8 @@ function restoredHold(market: Market, hold: HoldRow, position = market.position)
 }
 
 /**
- * The command that re-records a due refund which a point-in-time restore dropped. It must handle every state of the
- * hold in the restored market: active, ended, evicted from memory, or not yet created.
+ * Records again that a refund is due, after a point-in-time restore has dropped the original record. In the restored
+ * market, the hold may be active, ended, evicted from memory, or not yet created.
  */
 export const keepRefund = command({
   kind: "keep-refund",

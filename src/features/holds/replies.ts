@@ -139,7 +139,7 @@ export const holdTooLong = refusal(
 );
 
 /**
- * Refuses to add units to a hold whose remaining time is longer than this client may reserve units for. `ticks` is the
+ * Refuses to add units to a hold, because they would be held for longer than this client is allowed. `ticks` is the
  * allowed duration.
  */
 export const holdCannotGrow = refusal(

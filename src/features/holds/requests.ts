@@ -16,7 +16,7 @@ import { linesBody, requestedLines } from "../orders/order-request.ts";
 export const holdRequestLimits = {
   /** How long units can be held, extensions included. */
   ticksMax: 14 * 24 * 60 * 60,
-  /** The longest hold by default. From version 8 of the rules, the operator can allow more. */
+  /** The default limit on a hold's duration. From rules version 8 on, the operator can raise it. */
   ticksByDefault: 24 * 60 * 60,
   /** Maximum total units of a hold, which equals the maximum of an order. */
   unitsMax: 100 * 1_000_000,
@@ -107,14 +107,15 @@ export const holdRules = ruleSet(
     /** Whether a hold keeps the outcome of each of its payments. */
     keepsPayments: false,
     /**
-     * A payment that arrives after its hold has expired normally takes the units again. If this is true, the payment is
-     * refunded instead in two cases: a bundle's contents have changed since the hold, or a newer sale of its items has
-     * a queue.
+     * If a payment arrives after its hold has expired, the units are normally taken from stock again. With this rule,
+     * the payment is refunded instead if:
+     * - a bundle's contents have changed since the hold was made; or
+     * - the hold's items are in a newer sale that has a queue.
      */
     retakesOnlyAsHeld: false,
     /**
-     * Whether the limit on how long a buyer may hold an item applies to all units that `change-hold` adds. If false, it
-     * applies only to items that are new to the hold.
+     * Whether the buyer's time limit applies to all units that `change-hold` adds. If false, it applies only to items
+     * that are new to the hold.
      */
     limitsAddedUnits: false,
     /** Whether an order also stores its hold's reference when the confirmation supplies a different one. */

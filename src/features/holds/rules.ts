@@ -122,8 +122,7 @@ export function sellHeldUnits(
   place: () => PlacedDecision,
 ): PlacedDecision {
   for (const line of hold.lines) tradeLine(transaction, line, "held", "customers");
-  // Count the units towards the customer's purchase limits again, because a limit may have been set after the hold was
-  // made.
+  // Count the units towards any purchase limits that were set after the hold was made or last changed.
   countPurchases(
     transaction,
     hold.lines,
@@ -279,7 +278,7 @@ export function expiredHolds(market: Market, tick: number): readonly HoldRow[] {
   return expired.sort((a, b) => a.position - b.position);
 }
 
-/** Whether some hold has expired that no command has ended yet. */
+/** Whether any hold is past its expiry but has not been ended yet. */
 export function hasExpiredHolds(market: Market): boolean {
   for (const { expires } of indexOf(market, holdsTable).active.byId.values())
     if (expires <= market.ticks) return true;

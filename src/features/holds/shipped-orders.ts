@@ -42,9 +42,8 @@ class ShippedHoldIndex implements TableIndex<ShippedHold> {
 }
 
 /**
- * Lists the holds that became an order which was shipped, and then lost in a restore from backup. Only a restore adds
- * rows, at most one per lost order. Rows are never deleted, because a payment callback for the hold may arrive at any
- * time.
+ * Lists the holds whose orders were shipped and then lost in a restore from backup. Only a restore adds rows, at most
+ * one per lost order. Rows are never deleted, because a payment callback for the hold may arrive at any time.
  */
 export const shippedHoldsTable = table({
   name: "shipped_holds",
@@ -82,8 +81,8 @@ const commandDefaults = {
 } as const;
 
 /**
- * The command with which a restore records that it has dropped a shipped order that came from this hold. The command
- * works whether the restored market's hold is active, ended, no longer in memory, or not made yet.
+ * Records that a restore dropped this hold's order after it had been shipped. In the restored market, the hold may be
+ * active, ended, evicted from memory, or not yet created.
  */
 export const recordShippedHold = command({
   ...commandDefaults,

@@ -1,6 +1,6 @@
 /**
- * The market's holds. Active holds reserve units. Ended ones are remembered for a while, so that a late request learns
- * what became of its hold.
+ * The market's holds. An active hold reserves units. Ended holds are kept for a while, so that a late request can be
+ * told how its hold ended.
  */
 
 import type { Described } from "../../lib/codec.ts";
@@ -66,7 +66,7 @@ export const holdRow = record("a hold", {
     128,
     record("a hold's marks", {
       /**
-       * Set if the hold offers units to a customer on a waiting list. The hold's `position` is then that of the
+       * Set if this hold is an offer to a customer on a waiting list. The hold's `position` is then that of the
        * waiting-list entry.
        */
       isOffer: optional(1, constant(true)),
@@ -236,8 +236,8 @@ export const holdsTable = table({
     marks: ["hold_marks", "position", "marks"],
   },
   isPersonal: true,
-  // Sorts the active holds first, by creation, and then the ended holds in the order in which they ended. Holds that
-  // one command ended are sorted by creation.
+  // Active holds come first, in creation order. Ended holds follow in the order in which they ended, with ties broken
+  // by creation order.
   compare: (a, b) => (a.end?.position ?? 0) - (b.end?.position ?? 0) || a.position - b.position,
   index: (rows) => new HoldIndex(rows),
   reserves: ({ end, lines }) => (end === undefined ? partsOf(lines) : []),
@@ -261,7 +261,7 @@ export const holdsTable = table({
  */
 export const extraTickPerHold = 1;
 
-/** Until when the buyer can rely on the hold, in Unix milliseconds. It may end up to a second later. */
+/** Returns the time until which the hold is guaranteed, in Unix milliseconds. The hold may end up to a second later. */
 export function heldUntil(hold: HoldRow): number {
   const { expires } = hold;
   // A tick lasts a second, but ticks can be late or skipped. So count from the latest moment for which the hold has

@@ -25,8 +25,8 @@ export interface TakenLine {
 export interface UnitsToTake {
   readonly admission: LinesRequest["admission"];
   /**
-   * The units that the request would newly take. Units that a changed hold already has are subtracted, and lines for
-   * unknown items are left out.
+   * The additional units that the request would take. For `change-hold`, units already in the hold are subtracted.
+   * Lines for unknown items are left out.
    */
   readonly lines: readonly TakenLine[];
   readonly customer: string | undefined;

@@ -28,10 +28,7 @@ import { importerTable, stagedPartsTable } from "./tables.ts";
 
 const commandDefaults = { since: journalSince, loads: nothing, replies: [importReply] } as const;
 
-/**
- * Estimates the cost of an import: decoding and checking this many bytes of its rows is one work unit (about a
- * microsecond).
- */
+/** Decoding and checking this many bytes of import rows costs about one work unit (roughly a microsecond). */
 const bytesPerWorkUnit = 10;
 /**
  * How many uploaded parts of an import the leader applies per tick. Each is a separate command, so that orders can run

@@ -24,7 +24,7 @@ const commitCommand = (parts: number) =>
   ({ kind: "commit-import", id: inSession(9), import: [1, 2, 3, 4], parts }) as const;
 const marketWithStores = { ...goods, locations, items: makeItems(30, { stocks }) };
 
-test("a chunk of an import whose items have many locations is applied in several commands, even across restarts", () => {
+test("an import is applied in several smaller steps if its items have many locations, even across restarts", () => {
   let shop = openShop(marketWithStores);
   const late = editRows(1, { priceMinor: 3 });
   shop.run([
@@ -45,7 +45,7 @@ test("a chunk of an import whose items have many locations is applied in several
   );
 });
 
-test("an import that lowers the stock of too many items with many locations is refused", () => {
+test("an import is refused if its stock reductions exceed the size limit because the items have many locations", () => {
   const shop = openShop(marketWithStores);
   shop.overrideRules({ importRemovalCharactersMax: 10_000 });
   const { replies, items } = shop.run([
@@ -70,7 +70,7 @@ test("an import that edits a product's existing variants does not count them twi
   assert.equal(shop.runOne(stageImportCommand(inSession(1), 1, [add("One more")])).kind, "refused");
 });
 
-test("an order costs more work in a market with many locations, and an oversized market definition is refused", () => {
+test("having many locations raises an order's estimated processing cost, and can make a market definition too large", () => {
   assert.match(
     validateNewDefinition({ ...marketWithStores, items: makeItems(1_000, { stocks }) })[0]?.problem ?? "",
     /bazaar import/,

@@ -60,8 +60,8 @@ const rowKinds = [
     stocks: optional(4, otherLocationChanges),
     source: optional(16, itemSource),
     /**
-     * How many of the units added at other locations (`stocks`) are taken from the location `default` (moved-units.ts).
-     * They are not included in `delta`, the change at `default`.
+     * The number of units that move from the location `default` to the locations in `stocks` (moved-units.ts). They are
+     * included in `stocks`, but not in `delta`.
      */
     moved: optional(32, varint()),
   }),

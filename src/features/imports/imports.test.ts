@@ -82,7 +82,7 @@ test("an import that moves stock to another location moves fewer units if some w
   assert.deepEqual([item?.quantity, item?.places?.[0]?.quantity], [9, 9]);
 });
 
-test("an import is refused if it adds an item whose identity in the source shop system was already imported", () => {
+test("importing the same item from another shop system a second time is refused, even under a new name", () => {
   const shop = openShop();
   const sourced = (name: string) => ({
     ...addItemRow(name),

@@ -8,8 +8,8 @@ import type { Item } from "../../market/state/market.ts";
 import type { ItemEdit } from "../items/edit-fields.ts";
 
 /**
- * `additions` is an edit that adds units at some locations. This returns an edit that also takes `moved` units from the
- * default location. If the default location has fewer, the additions are reduced by the shortfall.
+ * Extends the edit `additions`, which adds units at other locations, so that it also takes `moved` units from the
+ * default location. If the default location has too few, the additions are reduced by the shortfall.
  */
 export function withMovedUnits(item: Item, additions: ItemEdit, moved = 0): ItemEdit {
   if (moved === 0 || additions.stocks === undefined) return additions;

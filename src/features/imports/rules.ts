@@ -45,9 +45,9 @@ export const importRules = ruleSet(
      */
     importIdleTicks: 10,
     /**
-     * These two limits apply to the items that one import command changes. They bound the characters that those items'
-     * locations and components take. The change feed reports each changed item in full, and all changes of one command
-     * must fit into one page of it.
+     * Limits on the total size, in characters, of the locations and components of the items that one command changes.
+     * The first applies to `commit-import`, and the second to `apply-import`. They are needed because the change feed
+     * shows each changed item in full, and a command's changes must fit on one page.
      */
     importRemovalCharactersMax: 2_000_000,
     importCharactersPerCommand: 100_000,

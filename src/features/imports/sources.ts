@@ -30,8 +30,8 @@ type SourceRow = Described<typeof sourceRow>;
 class SourceIndex implements TableIndex<SourceRow> {
   readonly #rowsByHandle = new Map<string, readonly SourceRow[]>();
   /**
-   * Maps the digest that identifies a variant in its shop system to the ids of the items imported with it. Usually
-   * there is only one item, whose id is then stored without a set.
+   * The ids of imported items, keyed by their variant digest. A digest usually has only one item, whose id is stored
+   * directly instead of in a set.
    */
   readonly #itemsByVariant = new Map<string, ItemId | Set<ItemId>>();
 

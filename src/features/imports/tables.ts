@@ -51,7 +51,7 @@ function linksOfRows(rows: Uint8Array): PartLinks {
 class ImportIndex implements TableIndex<StagedPart> {
   /** The parts that are not applied yet, in order. */
   readonly parts: StagedPart[] = [];
-  /** For each element of `parts`: its changes to which product an item belongs to, and to which items a bundle uses. */
+  /** Each part's edits of product membership and bundle components, in the same order as `parts`. */
   readonly links: PartLinks[] = [];
   /** The total size of the rows of `parts`. */
   bytes = 0;
@@ -103,8 +103,8 @@ export const stagedPartsTable = table({
 });
 
 /**
- * Stores who started the accepted import, until all its parts are applied, so that their changes are attributed to that
- * caller.
+ * Stores who started the accepted import, so that its changes can be attributed to that caller. The row is kept until
+ * all parts are applied.
  */
 export const importerTable = table({
   name: "importer",

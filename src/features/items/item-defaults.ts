@@ -18,7 +18,10 @@ import { correctionsSince, integritySince } from "../../market/versions.ts";
 
 export const itemDefaultsRow = record("the defaults for new items", fields);
 
-/** The table has one row once the defaults were changed. Until then, the defaults in the market's definition apply. */
+/**
+ * This table is empty until the defaults are first changed, and then has one row. While it is empty, the defaults in
+ * the market's definition apply.
+ */
 const defaultsTable = table({
   name: "item_defaults",
   since: integritySince,

@@ -59,7 +59,7 @@ test("`maxPerCustomer` counts a customer's orders since the limit was set, excep
   assert.equal(reasonOf(shop.runOne(buyLampCommand(9, 3, "Ann"))), "placed");
 });
 
-test("the time that sale dates are checked against does not go back when the leader's clock steps back slightly", () => {
+test("a small backward step of the leader's clock does not undo the start or end of an item's sale period", () => {
   const shop = openShop();
   shop.runOne(
     editLampCommand(0, { terms: { availableFrom: at + 1_000, availableUntil: at + 2_000, maxPerOrder: 4 } }),

@@ -125,15 +125,12 @@ function unitsToRestock(rule: RestockRule, item: Market["items"][number]): numbe
   return item.supplied + units > Number.MAX_SAFE_INTEGER ? 0 : units;
 }
 
-/**
- * The most restocked items that are invalidated in the caches one by one. If a tick may restock more, all cached items
- * are invalidated.
- */
+/** If a tick may restock more items than this, all cached items are invalidated instead of individual ones. */
 const individuallyInvalidatedRestocksMax = 1_000;
 
 /**
- * Adds to the write set the items that a tick may restock: those whose stock is low now, and those that unapplied log
- * entries may change before the tick.
+ * Adds the items that a tick may restock to the write set. These are the items with low stock now, plus any that
+ * unapplied log entries may change before the tick.
  */
 export function addRestockedItems(writeSet: WriteSet): void {
   const rule = restockRuleAt(writeSet.market, writeSet.tick);

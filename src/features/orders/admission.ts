@@ -7,8 +7,8 @@ import { hash, text } from "../../market/values/field-codecs.ts";
 
 export const lotBits = 52;
 /**
- * The latest arrival time, in seconds after a sale opens (over a year). A higher value would make the buyer's rank an
- * unsafe integer.
+ * The maximum arrival time, in seconds after a sale opens. It is a little over a year. Beyond it, a buyer's rank would
+ * not be a safe integer.
  */
 export const arrivalMax = 2 ** 25 - 2;
 

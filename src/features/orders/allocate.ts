@@ -153,7 +153,7 @@ function sumDemands(market: Market, lines: readonly OrderLine[]): ReadonlyMap<It
 const totalFreeUnitsAt = (demand: Demand, locations: readonly string[]): number =>
   locations.reduce((sum, location) => sum + freeUnitsAt(demand, location), 0);
 
-/** Returns the location that lacks the fewest units. Ties go to the earlier location. */
+/** Returns the location with the smallest shortfall. Ties go to the earlier location. */
 function bestStockedLocation(demands: readonly Demand[], locations: readonly string[]): string {
   const missing = locations.map((location) =>
     demands.reduce((sum, demand) => sum + Math.max(0, demand.units - freeUnitsAt(demand, location)), 0),

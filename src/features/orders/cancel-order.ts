@@ -1,10 +1,10 @@
 /**
- * Decides whether an order is cancelled. A cancellation reverses the order's effect on the stock, for all lines or
- * for none, without the units that were returned before. The order itself and the items' volumes do not change: the
- * trade took place.
+ * Decides whether an order can be cancelled. A cancellation atomically reverses the order's effect on the stock, except
+ * for units that were already returned. The order itself and the items' traded volumes do not change, because the trade
+ * did take place.
  *
- * Cancelling a purchase may lift the stock above the market's maximum, for example after a restock. The goods
- * exist, and the buyer has a right to return them. (Rules version 1 refused such a cancellation.)
+ * Cancelling a purchase may lift the stock above the market's maximum, for example after a restock. The goods exist,
+ * and the buyer has a right to return them. (Rules version 1 refused such a cancellation.)
  */
 
 import type { ValueOf } from "../../lib/codec.ts";
@@ -84,7 +84,7 @@ function checkStockForCancellation(
   return undefined;
 }
 
-/** Returns a refusal if putting the cancelled units back would make the stock exceed the largest safe integer. */
+/** Returns a refusal if restocking the cancelled units would raise the stock above the largest safe integer. */
 function checkStockOverflow({ quantity, requested }: Item): Refusal | undefined {
   return Number.isSafeInteger(quantity + requested)
     ? undefined

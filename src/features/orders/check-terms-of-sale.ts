@@ -62,8 +62,8 @@ export function checkTermsOfSale(market: Market, request: TermsRequest, line: nu
 }
 
 /**
- * Returns a value that is equal for items that count as interchangeable in an exchange. All variants of one product are
- * interchangeable. So are items without a product that have the same `availableUntil` date.
+ * Returns a grouping key: items with the same key are interchangeable in an exchange. Variants are grouped by their
+ * product, and other items by their `availableUntil` date.
  */
 const exchangeGroupOf = ({ links, terms }: Item): string | number | undefined =>
   links?.product?.name ?? terms?.availableUntil;

@@ -78,8 +78,8 @@ export class EncodedOrders {
   }
 
   /**
-   * Finds the shortest range of orders [`from`, `to`) whose estimated cost reaches `partWork`. If there is none, the
-   * range has all remaining orders.
+   * Returns the next part of the batch as the range [`from`, `to`). It takes orders until their estimated cost reaches
+   * `partWork`, or none are left.
    */
   partFrom(from: number, partWork: number): { readonly to: number; readonly work: number } {
     let to = from;

@@ -62,11 +62,11 @@ export function checkParcelStock(market: Market, parcel: Parcel) {
 }
 
 /**
- * Chooses the units of a parcel, and the location from which it ships. Unless `location` is given, units ship from
- * where the order took them.
+ * Chooses a parcel's units and the location it ships from. Unless `location` is given, units ship from where the order
+ * reserved them.
  *
- * That location may have run out, because parcels of other orders were sent from it instead of from their own location.
- * If exactly one location has a surplus for that reason, and can fill the parcel, the parcel ships from there.
+ * That location may have run out, because it shipped other orders whose units were reserved elsewhere. Those other
+ * locations then have a surplus. If there is exactly one, and it can fill the parcel, the parcel ships from there.
  */
 export function packParcel(
   market: Market,
@@ -88,8 +88,8 @@ export function packParcel(
 }
 
 /**
- * Adjusts the stock when a parcel uses another location than the one that the order took its units from. `sign` is -1
- * when the parcel leaves, and 1 when it comes back.
+ * Adjusts the stock when a parcel's units were reserved at one location but ship from another. `sign` is -1 when the
+ * parcel leaves, and 1 when it comes back.
  */
 export function recordParcelAtOtherLocation(
   transaction: Transaction,

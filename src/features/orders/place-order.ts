@@ -32,9 +32,8 @@ type Refusal = OneOf<typeof lineRefusals>;
 export type InvalidAdjustments = ValueOf<typeof invalidAdjustments>;
 
 /**
- * Decides an order, after the checks of other features, such as waiting lists and sales, have passed (app/policies.ts).
- * If there are several reasons to refuse it, the refusal comes from the first failing check, and names the first line
- * that fails it.
+ * Places or refuses an order. Other features, such as waiting lists and sales, have already run their checks
+ * (app/policies.ts). A refusal comes from the first check that fails, and names the first failing line.
  */
 export function placeOrder(
   transaction: Transaction,

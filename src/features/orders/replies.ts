@@ -36,8 +36,8 @@ export const cancelledReply = reply({
 });
 
 /**
- * The reply to a return. It is also the reply to cancelling an order that has returns, and only then includes
- * `cancelledAt`.
+ * The reply to a return, or to the cancellation of an order that has returns. `cancelledAt` is set only for a
+ * cancellation.
  */
 export const returnedReply = reply({
   kind: "returned",

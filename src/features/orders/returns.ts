@@ -150,8 +150,8 @@ function planReturnLine(
 }
 
 /**
- * Whether, for each of its lines, the return takes back all shipped units or all unshipped units. Such a return is
- * exempt from the size limit `returnedPartsPerOrder`, because cancelling the order would not have the same effect.
+ * Whether every line of the return takes back either all shipped or all unshipped units of its order line. Such a
+ * return is exempt from the size limit `returnedPartsPerOrder`, because cancelling the order is no substitute for it.
  */
 function returnsAllRemainingUnits(state: OrderState, lines: readonly PlannedLine[]): boolean {
   const units = unitsByLine(state);
@@ -271,8 +271,8 @@ const returnUnitsCommand = command({
     order: varint<OrderNumber>(),
     ...returnBody,
     /**
-     * The number of the order for which the returned units were exchanged. Only a restore from a backup sets this
-     * field, when it keeps an exchange's return but drops that new order.
+     * The number of an exchange's replacement order. It is set only by a restore from backup that keeps the exchange's
+     * return, but drops the replacement order.
      */
     exchangedFor: optional(16, varint<OrderNumber>()),
   },

@@ -176,8 +176,8 @@ const leaveCommand = command({
 });
 
 /**
- * Offers free units to customers on waiting lists, if that was not possible when the units were freed. Such a delay is
- * caused by the limit on offers per command, by a sale date, or by a sale's queue.
+ * Makes the waiting-list offers that could not be made when their units were freed. An offer can be delayed by the
+ * limit on offers per command, by a sale date, or by a sale's queue.
  */
 const makeOffersCommand = command({
   ...commandDefaults,

@@ -5,7 +5,7 @@ import { formatHash } from "../../lib/hash128.ts";
 import { orderNumber } from "../../lib/units.ts";
 import { counters } from "../../market/state/market.ts";
 
-test("a waiting-list offer is recorded with the command that freed its units, and not with earlier commands of the same caller", () => {
+test("the journal attributes a waiting-list offer to the command that freed its units", () => {
   const shop = openShop();
   const by = { key: { id: 0, name: "local" } };
   const entry = {

@@ -66,8 +66,10 @@ function entryGroupsWithinStock(market: Market, item: Item): readonly EntryGroup
 }
 
 /**
- * Returns the order lines that a waiting-list entry would be offered now. If no offer is possible, returns "customer"
- * if the obstacle concerns only this entry's customer, or "anybody" if it concerns every entry for this quantity.
+ * Returns the order lines that can be offered for this waiting-list entry now. If no offer is possible, returns who is
+ * blocked:
+ * - "customer": only this entry's customer.
+ * - "anybody": everyone who waits for this item and quantity.
  */
 function linesToOffer(market: Market, row: EntryRow): readonly OrderLine[] | "customer" | "anybody" {
   const { item: id, quantity, customer = "" } = row;
@@ -168,9 +170,9 @@ export function makeOffers(transaction: Transaction, items: readonly Item[]): vo
 }
 
 /**
- * Refuses a request that needs units which are withheld for customers on waiting lists. Only the waiting lists of items
- * for which `isServed` returns true count. As a simplification, if one waiting-list entry can be filled, all entries
- * for the same item and quantity are assumed to be fillable.
+ * Refuses a request that needs units withheld for customers on waiting lists. An item's waiting list is ignored unless
+ * `isServed(item)` is true. As a simplification, if one entry can be filled, all entries for the same item and quantity
+ * are assumed to be fillable.
  */
 export function checkWithheldUnits(
   market: Market,

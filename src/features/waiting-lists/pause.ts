@@ -1,6 +1,6 @@
 /**
- * Lets an operator pause the offers of units to customers on waiting lists. During the pause, the units that those
- * customers wait for are not sold to other buyers either.
+ * Lets an operator pause waiting-list offers. During the pause, units stay reserved for the waiting customers, and are
+ * not sold to other buyers.
  */
 import { flag, integer, record, varint } from "../../lib/codec.ts";
 import { change } from "../../market/changes/change.ts";

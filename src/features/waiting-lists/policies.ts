@@ -68,8 +68,8 @@ export const noOfferExtensionPolicy: Policy<AnyCommand & RecordOf<typeof extensi
 };
 
 /**
- * Predicts what offers to waiting lists may change, and adds that to the `writeSet` (the items that a log entry may
- * affect). An offer changes every stock that its item uses, and starts an expiry timer.
+ * Adds the possible effects of waiting-list offers to `writeSet` (the items that a log entry may affect). An offer
+ * changes the stock of its item and of any components, and starts an expiry timer.
  */
 function affectsOffers(writeSet: WriteSet): void {
   const { market, forecast, items } = writeSet;

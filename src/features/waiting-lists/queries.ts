@@ -34,8 +34,8 @@ export const entriesOfCustomer = (market: Market, customer: string): readonly En
 type CompetingItemsCache = Map<string, readonly Item[]>;
 
 /**
- * Returns the other items whose waiting lists compete with this entry for units, as bundles with a common component do.
- * If some of the entry's components are too scarce to fill it, only competition for those counts.
+ * Returns the other items whose waiting lists compete with this entry for units, such as bundles that share a
+ * component. If some components have too little stock to fill the entry, only those components are considered.
  */
 function competingItemsOf(
   market: Market,

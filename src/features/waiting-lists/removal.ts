@@ -35,8 +35,8 @@ export function isEvictable(market: Market, id: ItemId): boolean {
 }
 
 /**
- * Removes erased customers from the waiting lists. If there are none and the lists are nearly full, it evicts the
- * oldest entries for items that are no longer sold.
+ * Removes the waiting-list entries of erased customers. If there are no such entries and the lists are nearly full,
+ * evicts the oldest entries for items that are no longer sold.
  */
 export function dropObsoleteEntries(transaction: Transaction): void {
   const { market } = transaction;

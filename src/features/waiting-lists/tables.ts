@@ -81,7 +81,9 @@ export const entryFields = {
 export const entryRow = record("an entry of a waiting list", entryFields);
 export type EntryRow = Described<typeof entryRow>;
 
-/** Returns the number that orders an entry in its waiting list. Ranks are unique, and the lowest is served first. */
+/**
+ * Returns an entry's rank, which is its sort key in the waiting list. Ranks are unique, and the lowest is served first.
+ */
 export const rankOf = ({ rank, position }: EntryRow): Position => rank ?? position;
 
 export const byRank = (a: EntryRow, b: EntryRow): number => rankOf(a) - rankOf(b);

@@ -85,7 +85,7 @@ test("waiting-list entries for items that are no longer sold are evicted only wh
   assert.deepEqual(firstItems(), [1, 4, 5]);
 });
 
-test("if the units of an offer made under rules version 8 are written off, the customer gets their waiting-list place back", () => {
+test("a customer returns to their waiting-list place if the units offered to them under rules version 8 are written off", () => {
   const { shop, id, join, entries } = soldOutShop(salesSince);
   join(1, "ann");
   const { position, hold } = entries()[0] ?? assert.fail();
@@ -110,7 +110,7 @@ test("an erased customer does not return to the waiting list, whether their offe
   }
 });
 
-test("when a customer is erased, their offer is released and goes to the next waiting customer at once", () => {
+test("when a customer is erased, the units offered to them go to the next waiting customer at once", () => {
   const { shop, id, join } = soldOutShop();
   shop.runOne({ kind: "adopt-rules", version: correctionsSince });
   for (const customer of ["ann", "bob"]) join(1, customer);

@@ -1,11 +1,11 @@
 /**
- * Barriers let the buyers in a long queue poll less often. A barrier is a promise, stored in the log, that no buyer
- * from a given rank on is admitted before a given tick. A front-end may then tell those buyers not to poll until
- * shortly before that tick (api/routes/waiting-room/pauses.ts). So every buyer polls again, and is counted as present,
- * before their turn can come, even if processes die meanwhile.
+ * Barriers let the buyers in a long queue poll less often. A barrier is a promise, stored in the log: buyers at or
+ * behind a given rank will not be admitted before a given tick. A front-end may then tell those buyers not to poll
+ * until shortly before that tick (api/routes/waiting-room/pauses.ts). So every buyer polls again and is counted as
+ * present before their turn can come, even if processes die meanwhile.
  *
- * The leader places the barriers from estimates. A wrong estimate slows the sale or causes more polls, but never
- * changes the order of admission.
+ * The leader plans barriers from estimates. A wrong estimate slows the sale or causes more polls, but never changes the
+ * order of admission.
  */
 import { ticks as asTicks } from "../../lib/units.ts";
 import { ruleSet } from "../../market/rules.ts";
@@ -22,8 +22,8 @@ export const barrierRules = ruleSet(
      */
     barrierTicksMax: 0,
     /**
-     * A sale's barriers (promises not to admit later ranks yet) are planned and expire only at multiples of this many
-     * ticks. That bounds how many barriers a sale has.
+     * Barriers, which delay admissions, start and end only at multiples of this many ticks. That limits the number of
+     * barriers per sale.
      */
     barrierEveryTicks: 10,
     /**
@@ -42,8 +42,8 @@ export const barrierRules = ruleSet(
      */
     unbarredPerUnit: 2,
     /**
-     * A barrier blocks the admission of buyers far back in the queue for some ticks (seconds). For each tick that it
-     * lasts, it leaves this many more buyers per front-end unblocked.
+     * A barrier delays the admission of buyers far back in the queue. The longer it lasts, the further back it starts:
+     * by this many buyers per front-end for each tick (second).
      */
     unbarredPerTick: 100,
   },
@@ -58,23 +58,17 @@ export const maxPollSecondsWithoutBarrier = ({ admissionSeconds }: SaleRow): num
   Math.min(30, admissionSeconds / 4);
 
 /**
- * Returns the lowest queue rank that may not be admitted at this tick, because of a barrier (a promise not to admit
- * later ranks yet). Returns infinity if there is none.
+ * Returns the lowest queue rank whose admission is blocked by a barrier at this tick, or infinity if no rank is
+ * blocked.
  */
 export const lowestBlockedRank = ({ barriers }: SaleRow, ticks: number): number =>
   barriers?.find(({ until }) => until > ticks)?.rank ?? Number.POSITIVE_INFINITY;
 
-/**
- * Returns the first tick at which a buyer of this rank may be admitted, given the sale's barriers (promises not to
- * admit later ranks yet).
- */
+/** Returns the first tick at which the sale's barriers allow a buyer of this rank to be admitted. */
 export const firstAdmissibleTick = ({ barriers }: SaleRow, rank: number): number =>
   barriers?.findLast((barrier) => barrier.rank <= rank)?.until ?? 0;
 
-/**
- * Adds barriers (promises not to admit later ranks before some tick) to the sale. Drops those that have expired, and
- * those that a stricter one makes redundant.
- */
+/** Adds admission barriers to the sale. Drops any barrier that has expired, or is covered by a stricter one. */
 export function withBarriers(
   { barriers = [], ...sale }: SaleRow,
   added: readonly Barrier[],

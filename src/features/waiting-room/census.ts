@@ -8,8 +8,8 @@ import { boolean, type Described, integer, list, record, varint } from "../../li
 import { lotteryBitsInRank } from "./admission.ts";
 
 /**
- * The maximum number of ranks (places in the queue) that a front-end's report lists for admitted buyers, for waiting
- * buyers, and in its sample of the whole queue.
+ * The maximum number of ranks (places in the queue) in each part of a front-end's report: admitted buyers, waiting
+ * buyers, and the sample of the whole queue.
  */
 const listedRanksMax = { admitted: 10_000, waiting: 4_000, sample: 1_000 } as const;
 
@@ -56,8 +56,8 @@ export interface RankSelection {
 export const allRanks: RankSelection = { bound: Number.POSITIVE_INFINITY, level: 0 };
 
 /**
- * Estimates, from a front-end's last report of waiting buyers (`last`), which places in the queue its next report must
- * cover. If the estimate is too low, that report ends earlier, but has no gaps.
+ * Uses a front-end's previous report of waiting buyers (`last`) to estimate which ranks its next report must cover. If
+ * the estimate is too low, the next report covers less of the queue, but has no gaps.
  */
 export function nextRankSelection(last: Census, threshold: number): RankSelection {
   const bound = rankWithBuyersAhead(last, threshold, 1.25 * listedRanksMax.waiting);

@@ -291,8 +291,8 @@ const admitCommand = (unitsAwaited: WaitingListDemand) =>
         const rises =
           isAdmitting && below > admissionThresholdOf(sale) && below <= lowestBlockedRank(sale, market.ticks);
         const expires = ticks(market.ticks + sale.admissionSeconds + extraTickPerHold);
-        // Buyers are admitted in waves, each of which expires. Drop the expired waves except the last, which shows up
-        // to which place in the queue buyers have missed their turn.
+        // Buyers are admitted in waves, each of which expires. Drop all expired waves but the last, which marks the
+        // rank below which buyers have missed their turn.
         const first = Math.max(
           0,
           sale.waves.findLastIndex((wave) => wave.expires <= market.ticks),

@@ -59,7 +59,7 @@ export function isReservedForSaleQueue(market: Market, item: Item): boolean {
 }
 
 /**
- * Returns the hold with more ids in `marks.sales`: those of the sales that include any of the `taken` items.
+ * Finds the sales that include any of the `taken` items, and returns the hold with their ids added to `marks.sales`.
  * late-payments.ts reads these ids.
  */
 export function withSaleIds(market: Market, hold: HoldRow, taken: readonly Item[]): HoldRow {
@@ -100,7 +100,7 @@ const netSaleUnitsRequested = (market: Market, sale: SaleRow, { requested, excha
   saleUnitsInLines(market, sale, takenLines(market, requested)) -
   countSaleUnits(market, sale, exchange?.returned ?? []);
 
-/** Counts the units of this sale that the hold being changed already has. */
+/** If the request changes a hold, counts the sale's units that are already in that hold. */
 const saleUnitsAlreadyHeld = (market: Market, sale: SaleRow, { hold }: UnitsToTake): number =>
   countSaleUnits(
     market,
@@ -117,9 +117,9 @@ function isAdministrator({ market, actor }: Transaction): boolean {
 
 /**
  * Looks up the admission of a waiting-room ticket. Returns:
- * - `standing`: the ticks for which the admission is still valid, or `waiting` or `missed`.
+ * - `standing`: the number of ticks until the admission expires, or `waiting` or `missed`.
  * - `position`: the log position at which the customer last used an admission.
- * - `isUsed`: whether that use has spent this ticket.
+ * - `isUsed`: whether this ticket is used up.
  */
 function admissionStateOf(market: Market, sale: SaleRow, admission: Admission) {
   if (isPresaleAdmission(sale, admission)) {
@@ -177,8 +177,8 @@ export const {
       const requested = netSaleUnitsRequested(market, sale, taking);
       if (taking.exchange !== undefined && requested <= 0) continue;
       const grows = requested > saleUnitsAlreadyHeld(market, sale, taking);
-      // A sale whose `pacing` is `scarcest` sets aside units of every item for admitted buyers. There, swapping one
-      // item in a hold for another needs the same admission as enlarging the hold.
+      // With `pacing` set to `scarcest`, units of every item are reserved for admitted buyers. So swapping one item in
+      // a hold for another is treated like adding units.
       const why = admissionVerdict(market, sale, taking, grows || sale.pacing === "scarcest");
       if (why === "admitted") spent = sale;
       else if (why !== "kept") return { reason: "not-admitted", sale: sale.name, why };

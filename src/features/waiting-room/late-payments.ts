@@ -10,9 +10,9 @@ import { salesCoveringItem } from "./gate.ts";
 import { isPaused, type SaleRow, usedAdmissionsTable } from "./tables.ts";
 
 /**
- * Whether this hold was made with an admission from the sale's queue. A hold made under rules version 8 does not record
- * its sales, so the sale's used admissions are scanned for it. That is cheap enough, because a late payment reserves a
- * hold's units again at most once.
+ * Whether this hold was made with an admission from the sale's queue. Holds made under rules version 8 do not record
+ * their sales, so the sale's used admissions are searched too. The cost is acceptable, because an ended hold's units
+ * are taken again at most once.
  */
 function wasHoldAdmitted(market: Market, sale: SaleRow, hold: HoldRow): boolean {
   if (hold.marks?.sales?.includes(sale.id)) return true;

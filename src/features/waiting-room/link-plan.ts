@@ -23,7 +23,7 @@ import { type SaleRow, salesTable } from "./tables.ts";
 const protectionFields = {
   name: itemName,
   why: choice(["leaves-sale", "two-sales", "loses-terms", "held", "too-large"]),
-  /** The name of the sale, product or bundle component because of which the item's edit is refused. */
+  /** The name of the sale, product or bundle component that prevents the edit. */
   by: itemName,
 };
 export const itemProtected = refusal(
@@ -149,9 +149,9 @@ function findRenames(before: LinkPlan, after: LinkPlan): Refusal | undefined {
 function checkSaleMembership(before: LinkPlan, after: LinkPlan, key: ItemKey): Refusal | undefined {
   const [had, has] = [salesIncludingComponents(before, key), salesIncludingComponents(after, key)];
   const own = directSalesOf(after, key);
-  // A bundle belongs to the sales of its components. An import may apply the bundle's row before the row that puts its
-  // new component into a sale. `meanwhile` has the sales that the bundle would belong to between those two rows, when
-  // it must not drop out of a sale either.
+  // A bundle belongs to the sales of its components, and must not drop out of a sale even temporarily. An import may
+  // apply the bundle's row first, and only then the row that adds its new component to the sale. `meanwhile` lists the
+  // bundle's sales between those two rows.
   const meanwhile = plannedComponentsOf(after, key).flatMap(({ id }) =>
     directSalesOf(typeof id === "string" ? after : before, id),
   );
@@ -249,8 +249,8 @@ function checkHeldItems(before: LinkPlan, after: LinkPlan): Refusal | undefined 
 export function planLinks(market: Market, edits: readonly LinkEdit[]): Refusal | Renames {
   if (!linkRules.of(market).protectsLinks) return new Map();
   const hasSales = indexOf(market, salesTable).byName.size > 0;
-  // Skip the edits that add new items (identified by a name) unless some edit sets bundle components, because only then
-  // can a new item conflict with a sale. This keeps a large first import cheap.
+  // A new item (identified by its name) can conflict with a sale only if some edit sets bundle components. Otherwise
+  // new items are skipped, which keeps a large first import cheap.
   const checksAdditions = hasSales && edits.some(({ uses }) => uses !== undefined);
   const before = newPlan(market, []);
   const after = newPlan(

@@ -72,7 +72,7 @@ test("an import is refused if renaming a product would change more rows than the
   assert.partialDeepStrictEqual(shop.runOne(commitCommand), { refusal: { why: "too-large" } });
 });
 
-test("an import that gives an item a new component is refused if a buyer holds the item after the import's upload began", () => {
+test("an import cannot turn an item into a bundle if a buyer placed a hold on the item during the upload", () => {
   const shop = openShop();
   shop.run([...partsAddingComponent, holdCommand(30)]);
   assert.partialDeepStrictEqual(shop.runOne(commitCommand), {
@@ -80,7 +80,7 @@ test("an import that gives an item a new component is refused if a buyer holds t
   });
 });
 
-test("an item cannot be held or put into a new sale while a committed import has yet to add its component, even after a restart", () => {
+test("an item cannot be held or added to a new sale while an import is turning it into a bundle, even after a restart", () => {
   const first = openShop();
   first.run([...partsAddingComponent, commitCommand, { kind: "apply-import" }]);
   for (const shop of [new Shop(restoreMarket(marketState(first.market)), first), first]) {

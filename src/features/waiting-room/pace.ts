@@ -41,8 +41,8 @@ export const admissionStep = extendedRecord(
   record("a step of a sale", {
     sale: commandPosition,
     /**
-     * Buyers with a rank (place in the queue) under `below` are now admitted. `count` is how many of them are newly
-     * admitted.
+     * The new admission threshold: all buyers with a lower rank (place in the queue) are admitted. `count` is the
+     * number of newly admitted buyers.
      */
     below: varint(),
     count: varint(),
@@ -64,8 +64,8 @@ interface AdmissionRateState {
    */
   queue: Census | undefined;
   /**
-   * `ledSince` is the tick since which this replica has been the leader. `reportedSince` is the tick since which it has
-   * continuously had recent reports of waiting buyers from front-ends.
+   * `ledSince` is the tick at which this replica became the leader. From the tick `reportedSince` until now, it has
+   * always had recent reports from front-ends.
    */
   ledSince: number;
   reportedSince: number;
@@ -78,7 +78,7 @@ interface AdmissionRateState {
   taken: number;
 }
 
-/** Creates the empty map from sale ids to what the leader tracks for admitting each sale's buyers. */
+/** Creates an empty map of the leader's admission state for each sale, keyed by sale id. */
 const newAdmissionRateStates = (): Map<number, AdmissionRateState> => new Map();
 
 function admissionRateStateOf(market: Market, sale: SaleRow): AdmissionRateState {
@@ -150,9 +150,9 @@ function targetShopperCount(
 }
 
 /**
- * Returns how many more buyers can be admitted so that each can get `unitsPerBuyer` units. `promised` of the `free`
- * units are set aside for buyers who are already admitted. If nothing is promised, at least one buyer is admitted for
- * any remaining units.
+ * Returns how many more buyers can be admitted so that each can get `unitsPerBuyer` units. `free` includes the
+ * `promised` units, which are set aside for buyers already admitted. If some units are free and none are promised, the
+ * result is at least 1.
  */
 function countServableBuyers(free: number, promised: number, unitsPerBuyer: number): number {
   const fitting = Math.floor((Math.min(free, shoppersMax * unitsPerBuyer) - promised) / unitsPerBuyer);
@@ -184,9 +184,8 @@ function nextAdmissionStep(
     Object.assign(watch, { ledSince: ticks, reportedSince: ticks });
   if (!hasFreshReport) watch.reportedSince = ticks;
   Object.assign(watch, { lastStep: ticks, queue: undefined });
-  // If a front-end's report of its waiting buyers is missing, admit nobody until those buyers have had time to poll
-  // another front-end. Otherwise they would be admitted along with the reported buyers, which would admit more buyers
-  // than planned.
+  // If a front-end's report is missing, admit nobody until its buyers have had time to poll another front-end.
+  // Otherwise they would be admitted uncounted, on top of the planned number.
   const isIncomplete =
     ticks - watch.reportedSince <= reportLifetimeTicks(sale) &&
     sale.frontends.some((id) => !watch.reports.has(id));

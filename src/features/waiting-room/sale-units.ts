@@ -16,9 +16,11 @@ interface Line {
 export const lineForItem = ({ id, links }: Item, quantity = 1): Line => ({ id, quantity, uses: links?.uses });
 
 /**
- * Counts how many units these order lines take from the sale. Each ordered unit counts as follows:
- * - If its item is not in the sale: the units of its bundle components that are in the sale.
- * - If its item is in the sale: the same, but at least 1. It is exactly 1 if the sale has no `unitsPerBuyer`.
+ * Counts how many units these order lines take from the sale. Only items and components that are in the sale count.
+ * - A plain item counts as 1 per ordered unit.
+ * - A bundle outside the sale counts as the units of its components.
+ * - A bundle in the sale counts as the units of its components, but at least 1. If the sale has no `unitsPerBuyer`, it
+ *   counts as exactly 1.
  */
 export function countSaleUnits(market: Market, sale: SaleRow, lines: readonly Line[]): number {
   const isOfSale = (id: ItemId): boolean => saleOfItem(market, itemWithId(market, id))?.id === sale.id;

@@ -27,8 +27,9 @@ export function itemsNeedingTicket(market: Market, sale: SaleItemsAndProducts): 
 /**
  * Returns the items that count as a sale's stock: those that need the sale's ticket and satisfy `isSold`.
  *
- * They are sorted for a greedy count, with the items that use the fewest component units first. The true maximum would
- * require solving a packing problem. The greedy count can really be sold, and is 0 only if nothing is left.
+ * Items that use the fewest component units come first, so that the stock can be counted greedily. Finding the true
+ * maximum would be a packing problem. The greedy count never exceeds what can be sold, and is 0 only if nothing is
+ * left.
  */
 function itemsCountedAsStock(
   market: Market,
@@ -45,8 +46,8 @@ function itemsCountedAsStock(
 }
 
 /**
- * Counts how many units of these items can be bought in total. Items may share stock, as bundles do, so each item in
- * turn takes as much as is left. `unitsOf` returns the units in each stock.
+ * Counts how many units of these items can be bought in total. Bundles may share components, so the count is greedy:
+ * each item in turn takes as much as is left. `unitsOf` returns the stock of an item or component.
  */
 function countBuyableUnits(
   market: Market,
@@ -83,11 +84,12 @@ export const currentAndUpcomingItems = (market: Market, sale: SaleItemsAndProduc
   });
 
 /**
- * Finds the item that would run out first if all buyers chose it, and how many units (as the sale counts them) they
- * could buy until then. That is the worst case over all choices of items.
+ * Finds the item that would run out first if all buyers chose it. Also returns how many units they could buy, as
+ * counted by `countSaleUnits`. That is the worst case over all choices of items.
  *
  * Sold-out items are skipped. An item whose last units are held counts as 0 units, which stops admissions. If those
- * units come back, they must go to the first buyer in line, and an earlier admission might have expired by then.
+ * units come back, they must go to the first buyer in line. Admitting that buyer now could let the admission expire
+ * before then.
  */
 export function findScarcestItem(
   market: Market,

@@ -35,8 +35,8 @@ export const saleLimits = {
   unitsPerBuyerMax: 1_000_000,
   admittedPerTick: 2_000,
   /**
-   * The longest time for which a sale may promise queued buyers that they will not be admitted yet (barriers.ts). Every
-   * buyer's polling interval is shorter.
+   * The maximum duration of a barrier, which delays the admission of buyers far back in the queue (barriers.ts). Every
+   * buyer's polling interval is shorter than this.
    */
   barrierTicks: 600,
   /** Maximum number of front-ends whose reports of waiting buyers the leader uses. */
@@ -112,7 +112,7 @@ const barrier = record("a barrier", { rank: varint(), until: varint<Ticks>() });
 export type Barrier = Described<typeof barrier>;
 
 /**
- * A sale's promises that buyers from place `rank` on are not admitted before the tick `until`. They are sorted so that
+ * The sale's barriers, each of which delays the admission of buyers at or behind a given rank. They are sorted so that
  * both `rank` and `until` increase.
  */
 export const barriersField = { barriers: optional(16, list(barrier, 1)) };
@@ -171,7 +171,10 @@ export const isPaused = ({ state }: SaleRow): boolean => state === "paused" || s
  */
 export const admissionThresholdOf = ({ waves }: SaleRow): number => waves.at(-1)?.below ?? 0;
 
-/** Returns the place in the queue (rank) below which all buyers' admissions have expired by the tick `ticks`. */
+/**
+ * Returns a threshold rank (place in the queue). At the tick `ticks`, the admissions of all buyers below it have
+ * expired.
+ */
 export const missedRankThreshold = ({ waves }: SaleRow, ticks: number): number =>
   waves.findLast(({ expires }) => expires <= ticks)?.below ?? 0;
 
@@ -244,7 +247,7 @@ export const salesTable = table({
   }),
 });
 
-/** Finds the sale with this name that has not ended, or else the newest ended one. */
+/** Finds a sale by name. If all sales with that name have ended, returns the newest one. */
 export function findSale(market: Market, name: string): SaleRow | undefined {
   const folded = foldName(name);
   const running = indexOf(market, salesTable).byName.get(folded);
@@ -267,8 +270,8 @@ const usedAdmissionRow = record("a used admission", {
   lot: varint(),
   rank: varint(),
   /**
-   * A queue ticket records the second in which its buyer joined the queue. This customer's tickets from before this
-   * second can no longer be used.
+   * This customer's tickets are valid only if their arrival second (when the buyer joined the queue) is at least this
+   * value.
    */
   validFrom: varint(),
   /** The log position of the order or hold for which the buyer used their admission to the sale. */
@@ -278,8 +281,8 @@ const usedAdmissionRow = record("a used admission", {
 type UsedAdmissionRow = Described<typeof usedAdmissionRow>;
 
 /**
- * For each sale's id: which admitted buyers have used their admission, and how many units they took. The leader
- * estimates from this how many more buyers to admit.
+ * Tracks, per sale, which buyers have used their admission and how many units they took. The leader uses this to
+ * estimate how many more buyers to admit.
  */
 class UsedAdmissionIndex implements TableIndex<UsedAdmissionRow> {
   readonly bySale = new Map<number, { readonly ranks: Set<number>; units: number }>();

@@ -170,9 +170,9 @@ const webhooksQuery = query({
 });
 
 /**
- * Keeps a point-in-time restore from reviving removed webhooks or old secrets. `market` is the restored state, and
- * `newest` is the latest known state. Returns commands that repeat on `market` the webhook removals and secret
- * rotations that happened in between.
+ * Keeps a point-in-time restore from reviving removed webhooks or old secrets. Returns commands that replay the webhook
+ * removals and secret rotations made after the restore point. `market` is the restored state, and `newest` is the
+ * latest known state.
  */
 function repeatRemovalsAndRotations(market: Market, newest: Market): readonly AnyCommand[] {
   return rowsOf(market, webhooksTable)

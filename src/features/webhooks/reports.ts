@@ -69,7 +69,8 @@ function applyReport(
 }
 
 /**
- * Frees the webhooks whose delivering front-end has not reported for too long, so that another front-end can take over.
+ * Releases a front-end's claim on a webhook if the front-end has been silent for too long. Another one can then take
+ * over the deliveries.
  */
 export function expireWebhookClaims(transaction: Transaction): void {
   const { market } = transaction;

@@ -34,7 +34,7 @@ function sendReport(
     .find(({ id }) => id === given.webhook);
 }
 
-test("the log position up to which a webhook has been delivered starts at the webhook's creation, and never decreases", () => {
+test("a webhook's delivery cursor starts at the log position of the webhook's creation, and never moves back", () => {
   const shop = openShop();
   const webhook = addWebhook(shop, 0);
   assert.deepEqual(webhook, { id: position(3), url, at, delivered: position(3) });
@@ -97,7 +97,7 @@ test("a webhook is marked as failed when deliveries have failed for the whole re
   assert.equal(sendReport(shop, 1, { webhook, error, isFinal: true })?.failure?.isFinal, true);
 });
 
-test("a webhook stops counting as failing after one successful delivery, even if more changes of the same command are still undelivered", () => {
+test("one successful delivery clears a webhook's failure, even if its delivery cursor has not advanced", () => {
   const shop = openShop();
   const webhook = addWebhook(shop, 0).id;
   const error = "status 500";

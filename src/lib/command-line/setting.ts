@@ -10,7 +10,7 @@ import type { Flag, FlagValues } from "./flags.ts";
 export interface Setting<Value = unknown> extends Flag<Value> {
   /** The name of the flag, without the leading dashes. */
   readonly flag: string;
-  /** If set, `up --log course`, which runs without features, ignores this setting instead of refusing it. */
+  /** If true, `up --log course` ignores this setting instead of refusing it. That mode runs without features. */
   readonly isIgnorable?: true;
 }
 
@@ -39,8 +39,8 @@ export const secretVariables: readonly string[] = [
 ];
 
 /**
- * Returns the name of the environment variable that gives child processes the path of the file with the secret `name`,
- * so that they can reload it.
+ * Returns the name of the environment variable that holds the path of a secret's file. Child processes use that path to
+ * reload the secret `name`.
  */
 export const sourceFileVariable = (name: string): string => `${name}_SOURCE_FILE`;
 

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { makeDirectory } from "./sync-directory.ts";
 
-test("makeDirectory syncs the parent of each directory that it creates, and of no other directory", (t) => {
+test("`makeDirectory` syncs the parent of each directory that it creates, and of no other directory", (t) => {
   const directory = realpathSync(mkdtempSync(join(tmpdir(), "bazaar-made-")));
   t.after(() => rmSync(directory, { recursive: true }));
   const data = join(directory, "shop", "data");
@@ -15,6 +15,6 @@ test("makeDirectory syncs the parent of each directory that it creates, and of n
   assert.deepEqual(makeDirectory(data), []);
 });
 
-test("makeDirectory throws instead of retrying forever when the file system refuses the directory, as /proc does", () => {
+test("`makeDirectory` throws instead of retrying forever when the file system refuses the directory, as /proc does", () => {
   assert.throws(() => makeDirectory("/proc/none/data"), { syscall: "mkdir" });
 });

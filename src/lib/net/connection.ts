@@ -58,8 +58,8 @@ export class Connection {
   readonly #sendBuffer = new ByteWriter(16 * 1024);
   #flushScheduled = false;
   /**
-   * The chunks received so far of an incomplete frame. `#partialFrameBytes` is their total size, and
-   * `#expectedFrameBytes` the size of the complete frame.
+   * The chunks of a partly received frame. `#partialFrameBytes` is their total size, and `#expectedFrameBytes` is the
+   * size of the complete frame.
    */
   #partialFrameChunks: Buffer[] = [];
   #partialFrameBytes = 0;

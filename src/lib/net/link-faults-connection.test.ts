@@ -255,8 +255,8 @@ test("while a simulated network cut lasts, a refused connection attempt is not r
   const address = { host: "127.0.0.1", port: await unusedPort() };
   const behind = startRecordingDialer(t, { ...address, name: "b" });
   injectLinkRules(t, { cuts: [aToB, bToA] });
-  // Wait until two later connection attempts have been refused. By then the operating system has certainly refused the
-  // first attempt of `behind` too.
+  // Wait until two later connection attempts have been refused. By then the operating system has certainly also refused
+  // the first attempt of the dialer named `behind`.
   await startRecordingDialer(t, address).refused;
   await startRecordingDialer(t, address).refused;
   assert.deepEqual(behind.seen, []);

@@ -56,7 +56,7 @@ const arbitraryQueueAction = fc.oneof(
   fc.record({ kind: fc.constant("setFault" as const), fault: arbitraryFault }),
 );
 
-test("a fault queue delivers every chunk in order, whatever sequence of cuts, delays and losses is injected", () => {
+test("`FaultQueue` delivers every chunk in order, whatever network faults are injected", () => {
   fc.assert(
     fc.property(arbitraryFault, fc.array(arbitraryQueueAction, { maxLength: 60 }), (first, steps) => {
       const passed: number[] = [];
@@ -84,7 +84,7 @@ test("a fault queue delivers every chunk in order, whatever sequence of cuts, de
   );
 });
 
-test("a fault queue delivers 5,000 delayed chunks once their delay is over", async () => {
+test("`FaultQueue` delivers 5,000 delayed chunks once their delay is over", async () => {
   const count = 5_000;
   const all = Promise.withResolvers<void>();
   let passed = 0;

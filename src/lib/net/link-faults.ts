@@ -1,10 +1,10 @@
 /**
  * Injected network faults, for teaching and tests: links that are cut or slow. The supervisor sends each process the
- * link rules that concern it. `linkFaultBetween` derives from them the faults of the connection to one peer, and `Connection`
- * applies those faults. This needs no special permissions and works on every operating system.
+ * link rules that concern it. `linkFaultBetween` turns those rules into the faults for one peer, and `Connection`
+ * applies them. This needs no special permissions and works on every operating system.
  *
- * A cut link simulates a partition, not a closed socket. Data is held back, as TCP would retransmit it, and arrives
- * when the link is healed. Attempts to connect get no response, and the peer's exit goes unnoticed. If only one
+ * A cut link simulates a partition, not a closed socket. Data is held back and arrives when the link is healed, as if
+ * TCP had retransmitted it. Attempts to connect get no response, and the peer's exit goes unnoticed. If only one
  * direction is cut, existing connections still carry data in the other direction. New connections cannot be made,
  * because a handshake needs both directions.
  */

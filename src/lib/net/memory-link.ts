@@ -87,8 +87,8 @@ const memoryPortsByAddress = new Map<string, MemoryPort>();
 const addressKey = ({ host, port }: Address): string => `${host}:${port}`;
 
 /**
- * From now on, this process connects to `address` through memory instead of TCP. It must itself listen on that address.
- * Other processes still connect by TCP.
+ * Makes this process connect to `address` through memory instead of TCP. The listener for that address must be in this
+ * process too. Other processes still connect by TCP.
  */
 export function linkInMemory(address: Address): void {
   memoryPortsByAddress.set(addressKey(address), new MemoryPort());

@@ -12,7 +12,7 @@ test("two markets never choose the same port, even before either listens on it",
   assert.equal(chosen.size, 200);
 });
 
-test("PortBlocks.choose skips the port that the caller excludes", async () => {
+test("`PortBlocks.choose` skips the port that the caller excludes", async () => {
   const ports = new PortBlocks(seededRandom(2));
   const next = (await ports.choose(internalHost)) + 1;
   assert.notEqual(await ports.choose(internalHost, next), next);

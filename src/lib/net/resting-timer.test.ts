@@ -18,19 +18,19 @@ function setUpMockedTimer(t: TestContext, restMs: number) {
   return { timer, owner, ticks, passUntil };
 }
 
-test("a RestingTimer with a busy owner ticks at its regular interval, however often wake is called", (t) => {
+test("a `RestingTimer` that is not idle ticks at its regular interval, even if `wake()` is called repeatedly", (t) => {
   const { timer, ticks, passUntil } = setUpMockedTimer(t, 0);
   passUntil(35, () => timer.wake());
   assert.deepEqual(ticks, [10, 20, 30]);
 });
 
-test("an idle RestingTimer sleeps slightly longer than requested, because Node timers may fire early", (t) => {
+test("an idle `RestingTimer` sleeps slightly longer than requested, because Node timers may fire early", (t) => {
   const { ticks, passUntil } = setUpMockedTimer(t, 48.5);
   passUntil(115);
   assert.deepEqual(ticks, [10, 60, 110]);
 });
 
-test("wake makes an idle RestingTimer tick within one interval, and further calls do not postpone that tick", (t) => {
+test("calling `wake()` makes an idle `RestingTimer` tick within one interval, and further calls do not postpone that tick", (t) => {
   const { timer, ticks, passUntil } = setUpMockedTimer(t, 100);
   passUntil(30);
   assert.equal(timer.isResting, true);
@@ -40,7 +40,7 @@ test("wake makes an idle RestingTimer tick within one interval, and further call
   assert.deepEqual(ticks, [10, 40]);
 });
 
-test("a RestingTimer that is closed from inside its tick callback never ticks again", (t) => {
+test("a `RestingTimer` that is closed from inside its tick callback never ticks again", (t) => {
   const { timer, owner, ticks, passUntil } = setUpMockedTimer(t, 100);
   passUntil(10);
   owner.tick = () => {

@@ -51,7 +51,7 @@ test("a preloaded thread starts even after its source files were deleted", async
   await thread.terminate();
 });
 
-test("stripTypes caches its output on disk, and regenerates a cached file that is damaged", (t) => {
+test("`stripTypes` caches its output on disk, and regenerates a cached file that is damaged", (t) => {
   const directory = mkdtempSync(join(tmpdir(), "bazaar-javascript-"));
   t.after(() => rmSync(directory, { recursive: true }));
   const module = JSON.stringify(new URL("./strip-types.ts", import.meta.url));

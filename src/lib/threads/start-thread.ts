@@ -59,7 +59,7 @@ export function startThread<Data>(entry: URL, data: Data, resourceLimits: Resour
 }
 
 /**
- * Reads the module at `url` into `sources`, and then its relative imports, recursively. Type-only imports are not
+ * Reads the module at `url` into `sourcesByUrl`, and then its relative imports, recursively. Type-only imports are not
  * followed, because stripping the types removes them.
  */
 function addSources(url: string): void {

@@ -12,7 +12,7 @@ import { type ChangeRow, change } from "./change.ts";
 /** The API key that sent a command. `id` is 0 for a credential that the market does not store. */
 const actingKey = record("a key", { id: varint(), name: text("a key's name") });
 
-/** Only a restore sets this: the position at which the original market executed the command that is now reapplied. */
+/** Set only when a restore reapplies a command: the command's position in the original market. */
 const carriedFrom = optional(8, varint<Position>());
 
 export const actor = record("an actor", {
@@ -50,8 +50,8 @@ export function withActors<C extends { readonly by?: Actor }>(command: Codec<C>)
 }
 
 /**
- * The journal change that says who caused the other changes of the same command. The feed does not show it as a
- * separate change.
+ * The journal record of who sent a command. The feed shows it as part of the command's other changes, not as a separate
+ * change.
  */
 export const actorRecorded = change({
   kind: "acted",

@@ -54,7 +54,8 @@ interface ChangeBehaviour<T> {
   /** Renders the change for the feed. */
   show(change: T, renderer: Renderer, row: RenderContext): RenderedChange;
   /**
-   * Returns extra JSON properties, without braces, for the change feed to add to an order that the same command placed.
+   * Returns extra JSON properties, without braces. If the same command placed an order, the change feed adds them to
+   * that order.
    */
   orderFields?(change: T): string | undefined;
   /**

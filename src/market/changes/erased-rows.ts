@@ -86,8 +86,8 @@ export interface PersonalFields {
 }
 
 /**
- * Returns the row with personal data that a change or reply has in `field`. `field` must be the one named as `personal`
- * in the declaration of that change or reply.
+ * Returns the row with personal data from a change or reply. `field` must be the field that its declaration names as
+ * `personal`.
  */
 export const personalRowAt = <Field extends string>(
   of: { readonly kind: string },

@@ -67,8 +67,8 @@ export const amountsPaidPerLine = (order: PricedLines): readonly number[] =>
   lineAmounts(order).map(({ share }) => share);
 
 /**
- * Returns how much was paid for `quantity` units of an order line. The line has `ordered` units and cost `share` in
- * total. `before` units were returned earlier, which matters for rounding.
+ * Returns how much was paid for `quantity` units of an order line. `ordered` is the line's total quantity, and `share`
+ * is the total paid for it. `before` counts the units that were returned earlier, which affects rounding.
  */
 export function amountPaidForUnits(share: number, ordered: number, before: number, quantity: number): number {
   const ofFirst = (units: number): number => Number((BigInt(share) * BigInt(units)) / BigInt(ordered));

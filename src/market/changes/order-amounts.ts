@@ -16,7 +16,7 @@ type PricedOrder = Pick<OrderRow, "lines" | "totalMinor" | "details">;
 export const grandTotal = ({ totalMinor, details }: PricedOrder): number =>
   totalMinor + sumOfAdjustments(details?.adjustments);
 
-/** Returns the problem if the adjustments are invalid for these lines. */
+/** Returns why the adjustments are invalid for these lines, or `undefined` if they are valid. */
 export function adjustmentsProblem(
   { lines, totalMinor }: Pick<OrderRow, "lines" | "totalMinor">,
   adjustments: readonly Adjustment[],

@@ -99,8 +99,8 @@ export const paidAmounts = (parts: readonly PaymentPart[]): readonly number[] =>
   parts.map(({ paid }) => paid);
 
 /**
- * Deducts `amount`, the excess of a discount over the price of the lines that it applies to, from other parts of the
- * payment. It uses up the first of the `groups`, then the next, and so on.
+ * When a discount exceeds the price of its lines, deducts the excess (`amount`) from other parts of the payment. Each
+ * of the `groups` is used up before the next.
  */
 function deductDiscount(amount: number, groups: readonly (readonly PaymentPart[])[]): void {
   let left = amount;

@@ -62,7 +62,7 @@ test("a refund's breakdown includes the taxes of the lines or the shipping that 
   );
 });
 
-test("after the refund for a return is reversed, the next refund counts as paying for those returned units", () => {
+test("if the refund for a return is reversed, the next refund is attributed to the returned units", () => {
   assertBreakdowns(
     orderWithTwoTaxRates,
     [returnStep(1, 1650), "1000 0 500 0 A=100 B=50"],
@@ -86,7 +86,7 @@ test("order-wide taxes are refunded in proportion to the returned lines, roundin
   );
 });
 
-test("when a discount exceeds the price of the goods, the excess and the included tax count against shipping", () => {
+test("if a discount exceeds the price of the goods, the refund's breakdown deducts the excess from shipping", () => {
   assertBreakdowns(
     orderOf([100], [shipping, { kind: "discount", amountMinor: -300 }, tax("C", 64, { included: true })]),
     [returnStep(0, 0), "100 -100 0 0"],

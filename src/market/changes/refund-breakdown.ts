@@ -37,10 +37,7 @@ interface RefundedPortion extends PaymentPart {
   readonly from: PaymentPart;
 }
 
-/**
- * The parts of a payment (lines, shipping, fees) from which a refund should be taken first, each with the most that may
- * be taken from it.
- */
+/** The parts of a payment (lines, shipping, fees) that a refund should draw on first, each with a maximum amount. */
 type LimitsByPart = ReadonlyMap<PaymentPart, number>;
 
 /**
@@ -125,8 +122,8 @@ class UnrefundedBalance {
     const { kind, refundId, refundMinor } = step;
     if (kind === "reversal") return this.#applyReversal(refundId);
     const portions = kind === "return" ? this.#applyReturn(step) : this.#applyRefund(step);
-    // Add whatever remains of each part to the order's last refund. Even a part for which nothing was paid, because it
-    // was fully discounted, has a price and a discount that must appear in some refund.
+    // Add whatever remains of each part to the order's last refund. Nothing was paid for a fully discounted part, but
+    // its price and discount must still appear in some refund.
     if (kind === "cancellation" || (refundMinor > 0 && sum(paidAmounts(this.#parts)) === 0))
       portions.push(...this.#parts.map((part) => takeFraction(part, 1, 1)));
     this.#portionsByRefundId.set(refundId, portions);

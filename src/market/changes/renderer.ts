@@ -35,7 +35,7 @@ export interface Renderer {
   readonly digits: number;
   /** Returns the JSON for the `data` field of the response to a new order. */
   placed(order: OrderRow, secret?: string, current?: Partial<OrderState>): string;
-  /** Returns the JSON for the `data` field of the response to an order's look-up or cancellation. */
+  /** Returns the JSON for the `data` field of the response when an order is looked up or cancelled. */
   order(state: OrderState): string;
   /** Returns the JSON for the `data` field of a response with an item. */
   item(item: ItemRow): string;

@@ -15,8 +15,8 @@ export const currentMetadata = (history: OrderHistory): Metadata | undefined =>
   (eventsOfKind(history, "order-changed").at(-1)?.texts ?? history.order.details)?.metadata;
 
 /**
- * Returns the customer to whom the order's current metadata belongs, so that erasing them removes it. In the middle of
- * an erasure, the order may already lack its customer, while its last metadata change still names them.
+ * Returns the customer who owns the order's current metadata. Erasing that customer must remove the metadata. Partway
+ * through an erasure, the customer may be gone from the order but still be named in its last metadata change.
  */
 export const metadataOwner = (history: OrderHistory): string | undefined =>
   history.order.customer ?? eventsOfKind(history, "order-changed").at(-1)?.texts.customer;

@@ -163,9 +163,9 @@ function hasRecordedChanges({ market: { position }, orders, journal }: Transacti
 }
 
 /**
- * Records in the journal who sent the command, with the sender's optional note. The note may contain personal data, so
- * it is linked to a customer and erased with them. That is the customer of `order` if given, and otherwise the
- * command's customer.
+ * Records the command's sender and their optional note in the journal. The note may contain personal data, so it is
+ * erased together with a customer: the one who placed `order` if that is given, and otherwise the one named in the
+ * command.
  */
 function recordActor(
   transaction: Transaction,
@@ -195,9 +195,9 @@ function recordActor(
 }
 
 /**
- * An optimisation for batches, whose orders all come from one API key. If the journal's last row records only that
- * `key` sent a command, this appends a row that shares the same `entries` array, and returns true. The store then
- * copies and serialises that array only once.
+ * An optimisation for batches, whose orders all come from one API key. If the journal's last row contains nothing but
+ * `key` as the sender, appends a row with the same `entries` array, and returns true. The store then copies and
+ * serialises that array only once.
  */
 function reuseLastActorRow({ market, at, journal }: Transaction, key: NonNullable<Actor["key"]>): boolean {
   const { entries = [] } = journal.at(-1) ?? {};

@@ -53,14 +53,14 @@ interface CommandBehaviour<C, Replies, Refusals, Changes> {
    */
   loads(command: C): RowsToLoad;
   /**
-   * Adds the items that the command may change to `writeSet`, the set of items that its log entry may change. It must
-   * also note there any effect that makes this prediction unreliable for later commands, such as renaming an item.
+   * Adds the items that the command may change to `writeSet`. It must also record any effect that makes the items of
+   * later commands harder to predict, such as a rename.
    */
   affects(command: C, writeSet: WriteSet): void;
   /**
-   * Returns the items that the front-end *claims* for this command: it stops serving them from its cache before it
-   * sends the command. The leader then need not wait for that front-end to acknowledge their invalidation
-   * (docs/design/caches.md). Define this only for a command that names all the items that it usually changes.
+   * Returns the items that the front-end *claims*: it stops serving them from its cache before it sends the command.
+   * The leader then need not wait for that front-end to acknowledge their invalidation (docs/design/caches.md). Define
+   * `claims` only if the command normally changes just the items that it names.
    */
   claims?(command: C): readonly ItemReference[];
   /** The estimated cost of applying the command, in the units that market/values/work.ts defines. */
@@ -95,8 +95,8 @@ interface CommandDescription<Kind, From, Body, Later, C> {
    */
   readonly body: Body;
   /**
-   * Fields that were added to the command after its release, when the encoding of `body` had no flag bit left for them.
-   * A command with any of these fields is encoded with `code` as its first byte (see `extendedMember` in codec.ts).
+   * Fields that were added after the command was released, and did not fit into the flag bits of `body`. If a command
+   * has any of them, its encoding starts with `later.code` (see `extendedMember` in codec.ts).
    */
   readonly later?: { readonly code: number; readonly body: Later };
   /**
@@ -135,8 +135,8 @@ export interface CommandKind<
     Omit<CommandBehaviour<C, Replies, Refusals, Changes>, "decide"> {
   readonly from: Sender;
   /**
-   * The codec for only those fields that a retry must repeat unchanged. It omits the request id and the other fields
-   * marked with `outsideBody`.
+   * Encodes only the fields that must be the same in a retry. It omits the request id and the other fields marked with
+   * `outsideBody`.
    */
   readonly body: Member<C>;
   decide(transaction: Transaction, command: C): AnyDecision | undefined;

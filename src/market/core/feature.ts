@@ -39,8 +39,8 @@ export interface AccessControlRules {
 }
 
 /**
- * A kind of change that a point-in-time restore must keep, because the shop has acted on it, such as by refunding
- * money.
+ * A kind of change that must survive a point-in-time restore, because the shop has already acted on it, for example by
+ * refunding money.
  */
 export interface IrreversibleChange<T = AnyChange> {
   readonly change: ChangeKind<T>;
@@ -82,15 +82,11 @@ export interface Feature {
   /** Called when the market has adopted newer rules. `before` is the previous rules. */
   adopted?(transaction: Transaction, before: Rules): void;
   /**
-   * Hooks that let the feature keep data which a point-in-time restore would otherwise lose. Each returns commands,
-   * without request ids, that the restored market applies before any others. `market` is the state at the restore
-   * point.
+   * Hooks for preserving the feature's data across a point-in-time restore. Each hook returns commands without request
+   * ids, and the restored market applies them first. `market` is the state at the restore point.
    */
   readonly rewind?: {
-    /**
-     * Returns the commands that copy the data that must survive the restore from `newest`, the market's latest archived
-     * state.
-     */
+    /** Returns commands that copy data into the restored market from `newest`, the latest archived state. */
     carryOver?(market: Market, newest: Market): readonly AnyCommand[];
     /**
      * Called for each command that the restore drops. If that command's effect must survive, returns a command that

@@ -118,7 +118,7 @@ test("replies stored under rules version 1 are still replayed after the market a
   assert.equal(shop.orders.length, 2);
 });
 
-test("a market reloaded from its state keeps its rules version, and the time until which it accepts idempotency keys stored under version 1", () => {
+test("a reloaded market keeps its rules version and the expiry time of idempotency keys from rules version 1", () => {
   const shop = openShop(undefined, 1);
   shop.run([tick, { kind: "adopt-rules", version: 2 }, { kind: "adopt-rules", version: 2 }]);
   const { rules, earlierKeysUntil } = shop.market;

@@ -142,8 +142,8 @@ function deduplicateInBatch(
 }
 
 /**
- * One reply of a batch is stored under the batch's own idempotency key. If this is such a reply, returns its order's
- * index in the batch, and otherwise `undefined`.
+ * If the reply is stored under a batch's own idempotency key, returns the index of its order in that batch. Otherwise
+ * returns `undefined`.
  */
 function placeInBatch({ id }: StoredReply): number | undefined {
   return id.kind === "key" ? id.place : undefined;

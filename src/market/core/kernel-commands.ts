@@ -113,9 +113,9 @@ export function kernelCommands(features: readonly Feature[], latestRules: number
       describe: () => "open session",
     }),
     /**
-     * A front-end confirms that it has delivered every reply of its session with a sequence number below `below`, so
-     * the market can delete them. The market keeps the replies listed in `open`, because their clients were told
-     * "outcome unknown" and may retry.
+     * A front-end confirms that it has delivered its session's replies, so that the market can delete them. This covers
+     * all sequence numbers less than `below`, except those in `open`. Their clients were told "outcome unknown" and may
+     * retry.
      */
     command({
       ...commandDefaults,

@@ -16,12 +16,12 @@ export interface Policy<C extends AnyCommand, Refusals = never> {
   /** The kinds of change that the policy itself may add to the change feed. */
   readonly changes?: readonly ChangeKind[];
   /**
-   * Either returns a refusal, or calls the `decide` argument once, which runs the remaining policies and then the
-   * command. The policy may pass it an amended copy of the command, and may replace a refusal that it returns with
-   * another one.
+   * Either returns a refusal, or calls the `decide` callback once. The callback runs the remaining policies and then
+   * the command. The policy may pass it an amended copy of the command. If the callback returns a refusal, the policy
+   * may substitute a different one.
    *
-   * Nothing is rolled back. So a policy must not refuse after the command has succeeded. And whatever the policy writes
-   * beforehand stays, even if the command is refused.
+   * Nothing is rolled back. So a policy must not refuse after the command has succeeded, and the policy's earlier
+   * writes remain even if the command is refused.
    */
   readonly decide: <Decision extends AnyDecision>(
     transaction: Transaction,

@@ -18,7 +18,7 @@ import type { RequestId } from "../values/request-id.ts";
 
 const { answerLifetimeTicks, sessionsMax } = rulesOf(latestRules);
 
-/** Advances the market's clock by `byTicks`, without applying tick commands. */
+/** Returns a copy of the shop with its clock advanced by `byTicks`. No tick commands are applied. */
 function shopAfterTicks(shop: Shop, byTicks: number): Shop {
   const state = marketState(shop.market);
   const counters = { ...state.counters, ticks: ticks(state.counters.ticks + byTicks) };
@@ -135,7 +135,7 @@ test("the market keeps a request's stored reply while the front-end's acknowledg
   assert.equal(shop.runOne(order(inSession(1), "buy", named("Lamp", 1))).kind, "too-old");
 });
 
-test("a delayed request is still applied if the front-end's acknowledgement of later requests listed it as unanswered", () => {
+test("a request that arrives late is still applied if the front-end has reported it as unanswered", () => {
   const shop = openShop();
   shop.runOne(acknowledgement(5, [3]));
   assert.equal(shop.runOne(order(inSession(3), "buy", named("Lamp", 1))).kind, "placed");
@@ -143,7 +143,7 @@ test("a delayed request is still applied if the front-end's acknowledgement of l
   assert.equal(shop.runOne(order(inSession(2), "buy", named("Lamp", 1))).kind, "too-old");
 });
 
-test("once a request's reply is acknowledged, a delayed acknowledgement that lists it as unanswered cannot make it run again", () => {
+test("an outdated acknowledgement from a front-end cannot make a completed request run again", () => {
   const shop = openShop();
   const command = order(inSession(3), "buy", named("Lamp", 1));
   shop.runOne(command);
@@ -166,7 +166,7 @@ test("the market answers `done` when a front-end acknowledges replies for a sess
   assert.equal(shop.runOne(acknowledgement(9, [], 50)).kind, "done");
 });
 
-test("acknowledging the largest possible sequence number deletes the stored replies without iterating over the range", () => {
+test("acknowledging the largest possible sequence number deletes the stored replies without looping over every lower number", () => {
   const shop = openShop();
   shop.runOne(order(inSession(0), "buy", named("Lamp", 1)));
   shop.runOne(acknowledgement(Number.MAX_SAFE_INTEGER));

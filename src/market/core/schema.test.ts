@@ -109,7 +109,7 @@ test("stored replies of every kind survive encoding and decoding, and have disti
   assert.equal(schema.kindOfReply(refused).describe(refused), "refused, too-long: 9 letters");
 });
 
-test("a journal row can encode the kinds of change that a command declares, and those that a feature's periodic task declares", () => {
+test("a journal row can encode changes from both commands and periodic tasks", () => {
   const tick = { changes: [makeChange("ticked", 51)], affects: noItems, run() {} };
   const entries = [{ kind: "note-added" }, { kind: "ticked" }];
   encodeAndVerify(assembleWith({ tick }).journalRow, { position: position(1), at: 0, entries });

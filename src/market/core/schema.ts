@@ -181,15 +181,15 @@ function buildChangeCodecs(
 }
 
 /**
- * The table codes that orders, stored replies, cancellations and journal rows use in their row hashes. No feature's
- * table may use them.
+ * Table codes reserved for the row hashes of orders, stored replies, cancellations and journal rows. No feature's table
+ * may use them.
  */
 const appendOnlyCodes = [2, 3, 4, 6];
 
 /** The fields of a `MarketState` that are not tables. No table may have one of these names. */
 const stateFields = ["definition", "sessionAnswers", "counters"] satisfies (keyof MarketState)[];
 
-/** Asserts that names and codes are unique where no `union` codec checks that already. */
+/** Asserts that names and codes are unique. Skips those that a `union` codec already checks. */
 function assertDistinct(
   features: readonly Feature[],
   tables: readonly Table[],
@@ -264,7 +264,7 @@ export function assembleSchema(features: readonly Feature[], policies: AnyPolicy
     bodyHash(command) {
       scratch.reset();
       body.write(scratch, command);
-      // Hash who sent the command, except for the API key, so that a request can be retried with another API key.
+      // Include the sender in the hash, but leave out the API key, so that a retry may use a different key.
       if ((command.by?.buyer ?? command.by?.note) !== undefined) {
         const { key: _, ...others } = command.by as Actor;
         actor.write(scratch, others);

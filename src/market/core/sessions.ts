@@ -69,8 +69,8 @@ export function limitStoredReplies(transaction: Transaction, session: Session): 
 }
 
 /**
- * Deletes the session's stored replies with a sequence number below `below`, except those listed in `open`, which the
- * front-end still needs.
+ * Deletes the session's stored replies whose sequence numbers are less than `below`. Keeps those listed in `open`,
+ * because the front-end still needs them.
  *
  * A number in `open` is ignored if it was already acknowledged. Otherwise a delayed message could make the market treat
  * that request as new, and apply it twice.

@@ -25,8 +25,8 @@ export interface PendingEffects {
   /** The number of commands that may create an order. */
   orders: number;
   /**
-   * The shortest timer, in ticks, that the unapplied commands start and that will change stock when it fires, such as a
-   * hold's expiry. It is infinite if there is none.
+   * The unapplied commands may start timers that change stock, such as a hold's expiry. This is the shortest of them in
+   * ticks, or infinity if there is none.
    */
   shortestTimer: number;
 }
@@ -34,8 +34,8 @@ export interface PendingEffects {
 /** What is known about the earlier log entries that are not applied yet. */
 export interface UnappliedEntries extends Readonly<PendingEffects> {
   /**
-   * Returns the write sets of the unapplied entries, if known. It is a function rather than an array, so that each
-   * write set does not keep all earlier ones from being garbage-collected.
+   * Returns the write sets of the unapplied entries, if known. An array here would keep all earlier write sets from
+   * being garbage-collected.
    */
   readonly writeSets?: () => readonly WriteSet[];
 }
@@ -128,7 +128,7 @@ export class WriteSet {
     if (item?.links?.uses !== undefined) for (const { id } of item.links.uses) this.items.add(id);
   }
 
-  /** Adds every item that an unapplied command before the current one may change or create. */
+  /** Adds every item that earlier, unapplied commands may change or create. */
   addUnappliedItems(): void {
     const earlier = this.#earlierEntries.writeSets?.();
     if (earlier === undefined || [this, ...earlier].some(({ all, lists }) => all || lists)) this.all = true;

@@ -29,8 +29,8 @@ const stocksMarket: MarketDefinition = {
 };
 
 /**
- * `maxQuantity` equals the initial stock, because the course system that this market reproduces never let a sell order
- * raise the stock above that.
+ * `maxQuantity` equals the initial stock, because in the original course system a sell order could not raise the stock
+ * above its initial level.
  */
 const numberedStocksMarket: MarketDefinition = {
   name: "numbered-stocks",

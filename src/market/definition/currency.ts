@@ -8,8 +8,8 @@ import type { MarketDefinition } from "./definition.ts";
  * Currency codes, grouped by their number of decimals. Codes for which ISO defines no decimals, such as metals, get
  * two.
  *
- * Keep withdrawn currencies in this list unless they have two decimals. An unknown code gets two, so removing any other
- * would change the amounts of existing markets.
+ * Unknown codes also get two decimals. So do not remove a withdrawn currency with a different number of decimals: that
+ * would change the amounts in existing markets.
  */
 const currencies: readonly (readonly [decimals: number, codes: string])[] = [
   [0, "BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX UYI VND VUV XAF XOF XPF"],

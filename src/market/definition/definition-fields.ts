@@ -51,7 +51,7 @@ export class FieldReader {
     return [];
   }
 
-  /** Reads the text field `name`, and validates it by the rules for texts that are newly stored in the market. */
+  /** Reads the text field `name`, and applies the stricter validation for new texts. */
   newText(name: string): string {
     const text = this.text(name);
     return typeof this.get(name) === "string" ? this.checkedText(name, text) : text;

@@ -29,8 +29,8 @@ export class StockReader {
   /** Whether each item read so far is a bundle, keyed by case-folded name. */
   readonly #isBundleByName = new Map<string, boolean>();
   /**
-   * The names of the items read so far that are not bundles. They are added to `#isBundleByName` only when the file
-   * turns out to contain a bundle, which saves work for most files.
+   * The names of the non-bundle items read so far. Most files have no bundles, so these names are added to
+   * `#isBundleByName` only when a bundle appears.
    */
   readonly #plainItems: string[] = [];
 

@@ -49,8 +49,8 @@ const reservedResources: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Resource names that collide with API routes added in later releases. A new market cannot use them. In an older market
- * that does, the path still serves the items.
+ * Resource names that collide with API routes added in later releases. A new market cannot use them. If an older market
+ * uses one, that path still serves its items.
  */
 const resourcesReservedForNewMarkets: ReadonlySet<string> = new Set([
   "changes",

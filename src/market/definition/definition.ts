@@ -85,7 +85,7 @@ export interface MarketDefinition {
   /** The locations besides `default`. */
   readonly locations?: readonly LocationDefinition[];
   readonly items: readonly ItemDefinition[];
-  /** The total number of initial items, if `items` has only the first of them (bootstrap.ts). */
+  /** The total number of initial items. Set if the list `items` is truncated (bootstrap.ts). */
   readonly itemCount?: number;
   readonly restock?: RestockRule;
   /** The maximum stock of one item. A sell order that would exceed it is refused. */

@@ -1,6 +1,6 @@
 /**
- * Computes the sale dates and purchase limits that a bundle inherits from those of its components that set
- * `coversBundles`.
+ * Computes the sale dates and purchase limits that a bundle inherits. Only components with `coversBundles` pass them
+ * on.
  */
 import { present } from "../../lib/assert.ts";
 import type { ItemLinks } from "./item-links.ts";
@@ -13,8 +13,8 @@ interface ItemWithTerms {
 type Component = NonNullable<ItemLinks["uses"]>[number];
 
 /**
- * Whether the item's sale dates and limits also apply to bundles that contain it. Setting `coversBundles` on either the
- * item or its product passes on the terms of sale of both.
+ * Whether the item's sale dates and limits also apply to bundles that contain it. If either the item or its product
+ * sets `coversBundles`, bundles inherit from both.
  */
 export const coversBundles = ({ terms, links }: ItemWithTerms): boolean =>
   (terms?.coversBundles ?? links?.product?.terms?.coversBundles) === true;

@@ -10,8 +10,8 @@ import { foldName } from "../values/names.ts";
 import type { ItemReference } from "./item-reference.ts";
 
 /**
- * Identifies an item that a front-end has stopped serving from its cache (has *claimed*). It is the item's id, or else
- * its case-folded name, because a front-end often does not know the id of an ordered item.
+ * Identifies a claimed item by its id or its case-folded name. Names are allowed because a front-end often does not
+ * know the id of an ordered item.
  */
 export type ClaimKey = ItemId | string;
 
@@ -21,8 +21,8 @@ export interface ClaimableItem {
 }
 
 /**
- * Returns the ids and case-folded names by which a front-end reports that it has stopped serving these items from its
- * cache. Duplicates are removed. Items that are referred to by sku are left out, because skus cannot be used for this.
+ * Converts item references to claim keys, without duplicates. References by SKU are skipped, because an item cannot be
+ * claimed by its SKU.
  */
 export function claimKeys(references: readonly ItemReference[]): readonly ClaimKey[] {
   const keys = new Set<ClaimKey>();

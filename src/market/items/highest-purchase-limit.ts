@@ -4,8 +4,8 @@ interface PurchaseLimits {
 }
 
 /**
- * Returns the highest purchase limit among these items, taking each item's stricter one of `maxPerOrder` and
- * `maxPerCustomer`. Returns undefined if no item has a limit.
+ * Returns the highest purchase limit among these items, or undefined if none has a limit. An item's limit is the lower
+ * of its `maxPerOrder` and `maxPerCustomer`.
  */
 export function highestPurchaseLimit(items: readonly PurchaseLimits[]): number | undefined {
   let greatest = 0;

@@ -39,7 +39,7 @@ export const productRequest = record("a product", {
 });
 export type ProductRequest = Described<typeof productRequest>;
 
-/** How many units of a component one unit of the bundle takes. */
+/** The number of units of a component in one bundle. */
 export const unitsPerBundle = integer(1, quantityMax, "a number of used units");
 
 export const componentsRequest = list(

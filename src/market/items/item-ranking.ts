@@ -12,7 +12,7 @@ export type ItemSortOrder = "id" | "name" | "stock" | "sales";
 export interface ItemRankingQuery extends Omit<ItemFilter, "after"> {
   /** `stock` sorts by lowest stock first, and `sales` by highest volume first. */
   readonly sort: ItemSortOrder;
-  /** Selects only items of which at most this many units can be bought. */
+  /** Selects only items with at most this many available units. */
   readonly maxQuantity?: number;
   /** Selects only items that sort after this one, for fetching the next page. */
   readonly after?: ItemRank;

@@ -1,9 +1,9 @@
 /**
- * Computes at which locations an item's units are, and how many of them can be bought.
+ * Computes an item's stock per location, and how many units can be bought.
  *
- * An item's `quantity`, `held` and `supplied` are sums over the locations that sell. Its `places` list the locations
- * other than `default`, and whatever remains of the sums is at `default`. So an item that is only at `default` stores
- * nothing about locations.
+ * An item's `quantity`, `held` and `supplied` are totals over all locations whose stock is for sale. Its `places` field
+ * lists every location except `default`. The stock at `default` is the remainder of the totals. So an item that is only
+ * at `default` stores nothing about locations.
  */
 import { present } from "../../lib/assert.ts";
 import { type Codec, type Described, flag, list, optional, record, signed, varint } from "../../lib/codec.ts";
@@ -19,13 +19,13 @@ export const defaultLocation = "default";
 
 export const locationName = itemText("a location");
 
-/** A list with at most one element for each location. */
+/** Creates a codec for a list with at most one element per location. */
 export const perLocation = <T>(codec: Codec<T>, least = 1): Codec<readonly T[]> =>
   list(codec, least, requestLimits.locationsMax, "a number of locations");
 
 const locationStock = record("an item's units at a location", {
   location: locationName,
-  /** Set if this location does not sell. The item's totals then exclude its units. */
+  /** Set if this location's stock is not for sale. The item's totals then exclude it. */
   isAside: flag(1),
   quantity: varint(),
   held: varint(),
@@ -50,12 +50,12 @@ export type LocationStock = Described<typeof locationStock>;
 /** An item's units at each location other than `default`, in the order in which the locations were created. */
 export const stockPerLocationCodec = perLocation(locationStock);
 
-/** A change of an item's stock. Its initial supply plus all its movements equals its current stock. */
+/** A change to an item's stock. The item's current stock is its initial supply plus all its movements. */
 export interface StockMovement {
   readonly id: ItemId;
   /** The change in the number of units that can be bought. */
   readonly quantity: number;
-  /** The change in the number of units that holds reserve. */
+  /** The change in the number of units reserved by holds. */
   readonly held: number;
   /** If absent, the location is `default`. */
   readonly location?: string;
@@ -166,7 +166,7 @@ export function physicalStockByLocation(item: StockedItem): readonly LocationSto
 }
 
 /**
- * Returns the locations that physically have units of the item which the records count as stock of another location.
+ * Returns the locations that physically have units of the item on behalf of another location (`displaced` is positive).
  */
 export const locationsWithDisplacedUnits = (item: StockedItem): readonly string[] =>
   stockByLocation(item).flatMap(({ location, displaced = 0 }) => (displaced > 0 ? location : []));
@@ -175,8 +175,8 @@ const componentWithId = (items: readonly StockedItem[], id: number): StockedItem
   present(items[id - 1], "a used item");
 
 /**
- * Returns what selling one unit of the item takes from stock: the id and number of units for the item itself, if it has
- * its own stock, and for each of its components.
+ * Returns the stock needed to sell one unit of the item, as item ids with numbers of units. The list has each
+ * component, and also the item itself if it has its own stock.
  */
 export function stocksTakenPerUnit({
   id,

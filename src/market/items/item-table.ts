@@ -98,7 +98,7 @@ export function addToItemTable<I extends NamedItem>(table: ItemTable<I>, item: I
   invalidateTextBlock(table, item.id);
 }
 
-/** Returns the product's variants. The product's name may have any spelling. */
+/** Returns the product's variants. The look-up ignores the case of A–Z. */
 export const variantsOf = <I extends NamedItem>({ variants }: ItemTable<I>, product: string): readonly I[] =>
   variants.get(foldName(product)) ?? [];
 

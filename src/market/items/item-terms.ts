@@ -12,14 +12,16 @@ export interface ItemTerms {
   readonly retired?: true;
   /** Maximum units in one order. */
   readonly maxPerOrder?: number;
-  /** Units that one customer may buy or hold, over all orders that are not cancelled. */
+  /** The maximum number of units that one customer may buy or hold in total. Cancelled orders do not count. */
   readonly maxPerCustomer?: number;
   /** The item is on sale from `availableFrom` (inclusive) to `availableUntil` (exclusive), in Unix milliseconds. */
   readonly availableFrom?: number;
   readonly availableUntil?: number;
   /** What one unit is, such as `g` or `bottle`. Only a label. */
   readonly unit?: string;
-  /** The item is invisible to buyers, and to anonymous callers unless the market is open. */
+  /**
+   * The item is hidden from buyers. It is also hidden from anonymous callers, unless the market's access mode is open.
+   */
   readonly hidden?: true;
   /**
    * If true, sold units stay committed until they are shipped. `false` only serves to override the default for new

@@ -102,7 +102,7 @@ export function makeTextBlock(items: readonly SearchedTexts[]): TextBlock {
   return { texts, topics, signature };
 }
 
-/** Returns by how many bits a hash must be shifted right to become a bit index into this Bloom filter (`signature`). */
+/** Returns the right shift that turns a hash into a bit index of the Bloom filter `signature`. */
 function signatureShift(signature: Uint32Array): number {
   return Math.clz32(signature.length * 32 - 1);
 }

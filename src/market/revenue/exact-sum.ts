@@ -21,7 +21,7 @@ export function addExact(a: ExactSum, b: ExactSum): ExactSum {
 }
 
 /**
- * This varint value marks a sum that follows as a decimal string. No ordinary sum uses the value, because it would
+ * This varint value means that the sum follows as a decimal string. The value is otherwise unused, because it would
  * encode −0.
  */
 const decimalStringMarker = 1;

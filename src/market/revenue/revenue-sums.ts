@@ -1,6 +1,6 @@
 /**
- * Sums revenue by the quarter-hour in which each order was placed. Quarter-hours are used because in every time zone,
- * hours and days consist of whole ones.
+ * Sums revenue by the quarter-hour in which each order was placed. Quarter-hours are used because hours and days start
+ * on a quarter-hour boundary in every time zone.
  *
  * A return or cancellation is subtracted from the quarter-hour of its order. So sums over separate stretches of the log
  * can simply be added, and the sums for one stretch may be negative.

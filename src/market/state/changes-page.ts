@@ -21,11 +21,11 @@ export interface ChangesFilter {
   /** Selects only changes of this item's stock. */
   readonly item?: ItemId;
   /**
-   * Selects only this customer's changes, in any spelling of the name. Cancellations are left out, because their rows
-   * store no personal data.
+   * Selects only this customer's changes. Names are compared in normalised form. Cancellations are left out, because
+   * their rows store no personal data.
    */
   readonly customer?: string;
-  /** Selects only the changes that concern the thing with this id, such as a hold (`key` in change.ts). */
+  /** Selects only changes to the object with this id, such as a hold (`key` in change.ts). */
   readonly key?: Hash128;
   /** Selects only the commands that placed or changed this order. The order must exist. */
   readonly order?: OrderNumber;
@@ -52,9 +52,7 @@ export interface ChangeSources {
   orderOf(cancellation: CancellationRow): OrderState;
 }
 
-/**
- * Returns the rows from which to build the feed of a single order: only that order's rows after the position `after`.
- */
+/** Returns the source rows for a single order's change feed, limited to positions greater than `after`. */
 export function sourcesOfOrder(
   state: OrderState,
   after: Position,
@@ -129,10 +127,7 @@ function filterRow(row: ChangeRow, matches: (change: AnyChange) => boolean): Cha
 
 const isActor = ({ kind }: AnyChange): boolean => kind === actorRecorded.name;
 
-/**
- * `part` has some of the changes of `row`. Returns `part` with the record of who made the changes, which is copied from
- * `row`. An empty `part` is returned as it is.
- */
+/** `part` is a filtered copy of `row`. Adds back the record of who made the changes, unless `part` is empty. */
 function keepActor(row: ChangeRow, part: ChangeRow): ChangeRow {
   return part.changes.length === 0
     ? part

@@ -69,9 +69,9 @@ export interface Item extends NamedItem {
   hash: Hash128 | undefined;
   /** Whether the item has changed since `hash` was computed. */
   hashStale: boolean;
-  /** Whether the log entry that is being applied has already added this item to its list of changed items. */
+  /** Whether the current transaction already lists this item as changed. */
   inTransaction: boolean;
-  /** Scratch space: the total units of this item that the order being decided requests. It is 0 between orders. */
+  /** Scratch space: the total quantity of this item in the current order. It is 0 between orders. */
   requested: number;
 }
 
@@ -81,7 +81,7 @@ export interface Session {
   open: readonly number[];
   tick: Ticks;
   readonly answers: SessionAnswers;
-  /** Whether the log entry that is being applied has already added this session to its list of changed sessions. */
+  /** Whether the current transaction already lists this session as changed. */
   inTransaction: boolean;
 }
 

@@ -86,7 +86,7 @@ export function refusal<const Reason extends string, F extends AnyFields>(
 }
 
 /**
- * Adds optional fields to a refusal that a released version already has. The extended form gets a second wire code (see
+ * Adds optional fields to a refusal that has already been released. The extended form gets a second wire code (see
  * `extendedMember` in codec.ts).
  */
 export function extendedRefusal<
@@ -166,7 +166,7 @@ export interface Replayed<Reply = AnyReply> extends AnyReply {
 }
 
 /**
- * The replies that the market's core gives by itself, without executing the command, such as the stored reply to a
- * repeated request.
+ * The replies that the market's core returns without executing the command, such as the stored reply to a repeated
+ * request.
  */
 export type ReplyWithoutDecision = OneOf<typeof plainReplies> | Replayed;

@@ -21,8 +21,8 @@ export interface SessionAnswers {
   /** The ring buffer. Its length is a power of two. */
   slots: (HashedAnswer | undefined)[];
   /**
-   * Replies that found their slot in the ring buffer occupied. That happens if a sequence number stays unacknowledged
-   * for long, or arrives out of order.
+   * Replies whose slot in the ring buffer was already occupied. That happens if a sequence number stays unacknowledged
+   * for a long time, or arrives out of order.
    */
   readonly overflow: Map<number, HashedAnswer>;
 }

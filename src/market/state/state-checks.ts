@@ -33,7 +33,7 @@ export function stateProblem(schema: StateSchema, state: MarketState): string | 
   );
 }
 
-/** Checks that each item's held units, in total and at each location, equal what its active holds reserve. */
+/** Checks that each item's held units match its active holds, both in total and at each location. */
 export function heldUnitsProblem(schema: StateSchema, state: MarketState): string | undefined {
   const reserved = reservedUnits(schema, state);
   for (const item of state.items) {

@@ -1,6 +1,6 @@
 /**
- * The tables, codecs and hash functions of all features, as far as they are needed to store a market's state.
- * `assembleSchema` (market/core/schema.ts) builds it from the list of features.
+ * The part of the schema that is needed to store a market's state: the tables, codecs and hash functions of all
+ * features. `assembleSchema` (market/core/schema.ts) builds it from the list of features.
  */
 import type { Codec } from "../../lib/codec.ts";
 import type { Hash128 } from "../../lib/hash128.ts";

@@ -1,6 +1,6 @@
 /**
- * Rows of earlier entries that `apply` needs but the market does not keep in memory, because they grow with history:
- * orders, journal rows, and the replies stored under idempotency keys.
+ * The rows that must be loaded from the store for `apply`: orders, journal rows, and the replies stored under
+ * idempotency keys. The market does not keep them in memory, because their number grows with its history.
  */
 
 import type { Hash128 } from "../../lib/hash128.ts";

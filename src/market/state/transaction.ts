@@ -37,8 +37,8 @@ export interface Transaction {
   /** Set only by the transaction that bootstraps the market. */
   definition: MarketDefinition | undefined;
   /**
-   * Who sent the current command. A command that completes an earlier one, as applying an import does, may replace this
-   * with the sender of the earlier command.
+   * The sender of the current command. Some commands complete an earlier one, for example by applying an import. They
+   * may set this field to the earlier command's sender.
    */
   actor: Actor | undefined;
   readonly items: Item[];
@@ -49,7 +49,7 @@ export interface Transaction {
   /** The returns of goods that this transaction has recorded, by order number. */
   readonly returns: Map<OrderNumber, ReturnRow[]>;
   readonly events: Map<OrderNumber, readonly OrderEvent[]>;
-  /** The rows that this transaction adds to the journal, which the change feed is read from, in order of position. */
+  /** The journal rows added by this transaction, in order of position. The change feed is read from the journal. */
   readonly journal: (JournalRow & { readonly entries: AnyChange[] })[];
   /** How many of the rows in `journal` have been added to the state hash. */
   journalHashed: number;

@@ -109,7 +109,7 @@ export function commitUnits(transaction: Transaction, parts: readonly LinePart[]
 }
 
 /**
- * Records that units physically moved from one location to another, without changing where they are booked. See
+ * Records that units physically moved to another location, while they stay booked at the original one. See
  * rebooking.ts.
  */
 export function displaceUnits(

@@ -19,8 +19,8 @@ export function changeLinks(
 }
 
 /**
- * Makes the item a variant of a product. It takes the product's spelling and terms of sale from the existing variants.
- * Only its purchases from now on count towards the product's limit.
+ * Makes the item a variant of a product. The product's canonical name and terms of sale are copied from its existing
+ * variants. Earlier purchases of the item do not count towards the product's limit.
  */
 export function joinProduct(market: Market, item: Item, request: ProductRequest): void {
   const siblings = variantsOf(market, request.name);

@@ -55,7 +55,7 @@ export const allLocations = (market: Market): readonly Location[] => [
   ...indexOf(market, locationsTable).byName.values(),
 ];
 
-/** Finds a location by any spelling of its name. */
+/** Finds a location by name, ignoring the case of A–Z. */
 export const findLocation = (market: Market, name: string): Location | undefined =>
   indexOf(market, locationsTable).byName.get(foldName(name));
 

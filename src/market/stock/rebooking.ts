@@ -1,8 +1,8 @@
 /**
- * A parcel can leave from another location than the one at which its units are booked. Orders and holds keep their
- * booked location, and each location records in `displaced` how its physical stock differs from its booked stock. After
- * every command, `rebookUnits` moves free units between locations in the books, to remove as much of that difference as
- * it can. So a location never offers more units for sale than it physically has.
+ * A parcel may ship from one location although its units are booked (recorded) at another. Orders and holds keep their
+ * booked location. Each location tracks the difference between its physical and its booked stock in `displaced`. After
+ * every command, `rebookUnits` reassigns free units between locations to reduce that difference as far as possible. So
+ * a location never offers more units for sale than it physically has.
  */
 import { list, optional, record, signed } from "../../lib/codec.ts";
 import { change } from "../changes/change.ts";
@@ -31,8 +31,8 @@ export const unitsRebooked = change({
 });
 
 /**
- * Moves free units in the books from the location `short`, which physically has fewer units than are booked there, to
- * the location `surplus`, which physically has more.
+ * Reassigns free units from the location `short` to the location `surplus`. `short` physically has fewer units than are
+ * booked there, and `surplus` has more.
  */
 function rebookBetween(transaction: Transaction, item: Item, short: string, surplus: string): void {
   const stock = stockAt(item, short);
@@ -74,9 +74,9 @@ function netMovements(movements: readonly StockMovement[]) {
 }
 
 /**
- * Corrects the booked locations of the items whose stock the current command has changed, where those differ from the
- * units' physical locations. Records the net movements, including the command's own physical moves, as one change.
- * `from` is the index of the command's first movement in `transaction.movements`.
+ * Brings booked stock closer to physical stock, for the items that the current command has changed. Records the net
+ * movements as one change, together with the command's own physical moves. `from` is the index of the command's first
+ * movement in `transaction.movements`.
  */
 export function rebookUnits(transaction: Transaction, from: number): void {
   const { market, movements } = transaction;

@@ -42,7 +42,7 @@ const insufficientStock = extendedRefusal(
   ),
   50,
   {
-    /** Units that are reserved for others, and may come back. */
+    /** Units that are reserved for other buyers, and may become available again. */
     held: optional(1, varint()),
     /** The ordered bundle, if the item that ran out is one of its components. */
     usedBy: optional(2, itemName),

@@ -44,7 +44,7 @@ test("`all` returns rows sorted by key, or by the table's `compare` function if 
   );
 });
 
-test("a change set lists only the last version of each row, and only the removal for a row that was stored and then removed", () => {
+test("a change set lists only the last write or removal of each row", () => {
   const changes = new ChangeSet();
   assert.deepEqual(changes.list(), []);
   assert.equal(changes.put(cellsTable, cell(1, "a", 1)), true);

@@ -20,7 +20,7 @@ import { existingItemId, lineIndex, orderFields, quantity, text } from "../value
 import { metadata } from "../values/metadata.ts";
 import { requestLimits } from "../values/request-limits.ts";
 
-/** The units that an order event sets aside for shipping ("commits"), or stops setting aside. */
+/** The units that an order event commits (sets aside for shipping) or uncommits. */
 export const committedUnits = list(
   record("committed units", { id: existingItemId, quantity: varint(), location: optional(1, locationName) }),
   1,
@@ -51,15 +51,15 @@ const orderNumberField = varint<OrderNumber>();
 export const refundedParts = ["goods", "shipping", "fee"] as const;
 
 /**
- * What a refund without returned goods is for: the goods, shipping or a fee (`of`), or one order line (`line`). The
- * default is the whole order.
+ * The part of an order that is refunded when no goods are returned. `of` selects the goods, the shipping charge or a
+ * fee, and `line` selects one order line. The default is the whole order.
  */
 export const refundTarget = { of: optional(16, choice(refundedParts)), line: optional(32, lineIndex) };
 export type RefundTarget = RecordOf<typeof refundTarget>;
 
 /**
- * Marks a refund or a refund's reversal that happened after the order was cancelled. Positions cannot be compared
- * instead, because stored replies do not include the cancellation's log position.
+ * Marks a refund, or its reversal, as made after the order was cancelled. A flag is needed because stored replies do
+ * not include the cancellation's log position.
  */
 const afterCancellationFlag = optional(64, constant(true));
 

@@ -19,7 +19,7 @@ const unitsFromLocation = record("a source", {
 export type UnitsFromLocation = Described<typeof unitsFromLocation>;
 
 /**
- * A codec for the list of locations from which units were taken, in the order of taking. If the list is absent, all
+ * A codec for the locations that supplied the units, in the order in which they were used. If the list is absent, all
  * units came from the location `default`.
  */
 const sourceLocationsField = (least: number) => optional(1, perLocation(unitsFromLocation, least));
@@ -74,7 +74,7 @@ export const orderLines = extendedList(
   "a number of lines",
 );
 
-/** Units of one item at one location that a line has taken. */
+/** The units that an order line took from one item's stock at one location. */
 export interface LinePart {
   readonly id: ItemId;
   readonly quantity: number;

@@ -76,8 +76,8 @@ export const itemsTable = table({
     2,
     {
       /**
-       * The units of orders or holds that were written off instead of being returned to stock, at the location
-       * `default`. A write-off lowers the item's `supplied` counter, but not its `quantity`.
+       * The number of ordered or held units that were written off at the location `default` instead of being restocked.
+       * A write-off lowers the item's `supplied` counter, but not its `quantity`.
        */
       writtenOff: optional(1, varint()),
       /** Sold units that are not shipped yet, at all locations; absent if there are none. */
@@ -125,8 +125,8 @@ export const cancellationHash = rowHash(4, cancellationRow);
 const returnedLine = { line: lineIndex, id: existingItemId, quantity };
 
 /**
- * Units that a return has put back into stock. `aside` counts them instead of `quantity` if they went to a location
- * whose stock is not for sale.
+ * Units that were restocked by a return. If the location's stock is not for sale, they are counted in `aside` rather
+ * than in `quantity`.
  */
 const restockedUnits = record("restocked units", {
   id: existingItemId,
@@ -193,8 +193,8 @@ export interface OrderState extends OrderChanges {
 }
 
 /**
- * An order with any part of its later history (returns, events, cancellation). For example, it may have only what
- * happened before the cancellation.
+ * An order with some or all of its later history: returns, events and cancellation. For example, the history may stop
+ * just before the cancellation.
  */
 export type OrderHistory = Pick<OrderState, "order"> & Partial<OrderChanges>;
 
@@ -248,14 +248,14 @@ export const orderStateRow: Codec<OrderState> = {
 };
 
 /**
- * The market stores the reply to each numbered request of a front-end until that front-end says that it no longer needs it.
- * Such a notice lists the numbers of the requests that are still open. This is the maximum length of that list.
+ * The maximum length of `openSequences`. When a front-end acknowledges replies, it sends that list to say which stored
+ * replies it still needs.
  */
 export const openSequencesMax = 65_536;
 
 /**
- * The sequence numbers of a session's requests whose replies are not acknowledged yet, although they are lower than its
- * `below` mark. In ascending order.
+ * A session acknowledges all replies with a sequence number less than `below`. This list has the exceptions, in
+ * ascending order.
  */
 export const openSequences = list(varint(), 0, openSequencesMax, "a number of open sequences");
 

@@ -1,5 +1,5 @@
 /**
- * The table of skipped order numbers: those of orders that a restore dropped, which are never used again. They are the
+ * The table of skipped order numbers. When a restore drops orders, their numbers are never used again. They are the
  * only gaps in the numbering, so any other missing order means that data is damaged.
  *
  * The numbering jumps over a skipped range only when the next order is placed. So the market's `nextOrder` is always

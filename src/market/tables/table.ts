@@ -12,7 +12,7 @@ import type { Counters } from "../values/counters.ts";
 
 export type KeyPart = number | string;
 
-/** A structure that a feature derives from the rows, to find them by something else than their key. */
+/** A secondary index, which lets a feature find rows by something other than their key. */
 export interface TableIndex<Row> {
   /** Called for every change of a row. `before` is undefined for an insertion, and `after` for a removal. */
   replace(before: Row | undefined, after: Row | undefined): void;

@@ -7,7 +7,7 @@ import { byDepth } from "../../lib/depth.test-support.ts";
 import { customerKey } from "./customer-key.ts";
 import { exceedsNameLength } from "./names.ts";
 
-test("spellings of a customer that differ in white space, invisible characters or an e-mail address's case normalise alike", () => {
+test("normalising a customer's name removes extra white space and invisible characters, and lowercases e-mail addresses", () => {
   for (const [key, ...spellings] of [
     [
       "a@example.org",

@@ -37,14 +37,14 @@ function patternForRunOf(characters: string): RegExp {
 }
 
 /**
- * Converts to lower case, with two exceptions to Unicode's rules: `İ` would become two characters, and the result for
- * `Σ` would depend on its place in the word.
+ * Converts to lower case, with two exceptions to Unicode's rules. `İ` becomes a plain `i` rather than two characters,
+ * and sigma becomes `σ` even at the end of a word.
  */
 const lowerCase = (text: string): string => text.replaceAll("İ", "i").toLowerCase().replaceAll("ς", "σ");
 
 /**
- * Returns the normalised form of a customer's name. It is never empty, and within the length limit for names if
- * `customer` is. The function is idempotent.
+ * Returns the normalised form of a customer's name, which is never empty. If `customer` is within the length limit for
+ * names, so is the result. The function is idempotent.
  */
 export function customerKey(customer: string): string {
   if (plainAsciiPattern.test(customer)) return customer;

@@ -13,7 +13,7 @@ import type { ItemId, Position } from "../../lib/units.ts";
 import { exceedsNameLength, textProblem } from "./names.ts";
 import { requestLimits } from "./request-limits.ts";
 
-/** A codec for a string that is no longer than a name may be. `what` names the value in errors. */
+/** A codec for a string with the same length limit as names. `what` describes the value in error messages. */
 export function text(what: string): Codec<string> {
   return {
     ...string,
@@ -40,7 +40,8 @@ export function itemText(
 }
 
 /**
- * A codec for bytes that copies them when decoding, so that they can outlive the frame or log entry that carried them.
+ * A codec for byte strings. Decoding copies the bytes, so that they can outlive the frame or log entry that carried
+ * them.
  */
 export const ownBytes: Codec<Uint8Array> = { ...bytes, read: (reader) => new Uint8Array(reader.bytes()) };
 

@@ -15,7 +15,8 @@ export type MetadataChange = readonly { readonly key: string; readonly value: st
 const utf8 = new TextEncoder();
 const printableAscii = /^[ -~]*$/;
 
-// Metadata is validated whenever it is decoded, so `utf8Bytes` and `exceedsCodePoints` avoid copying typical strings.
+// Returns the text's length in UTF-8 bytes. This function and `exceedsCodePoints` avoid copying typical strings,
+// because metadata is validated every time it is decoded.
 const utf8Bytes = (text: string): number => (printableAscii.test(text) ? text : utf8.encode(text)).length;
 const exceedsCodePoints = (text: string, max: number): boolean => text.length > max && [...text].length > max;
 

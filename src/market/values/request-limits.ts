@@ -7,17 +7,16 @@ import { isoTimeMax } from "../../lib/iso-time.ts";
 export const requestLimits = {
   bodyBytes: 4 * 1024 * 1024,
   linesPerOrder: 100,
-  /** Maximum number of "parts" in an order. A part is the units that one line takes of one item at one location. */
+  /**
+   * Maximum number of parts in an order. Each line has one part for each item and location that it takes units from.
+   */
   partsPerOrder: 1_000,
   /**
-   * Maximum number of parts in all returns of an order, so that the order still fits into a reply. A part is the units
-   * that one line has of one item at one location.
+   * Maximum number of parts (see `partsPerOrder`) in all returns of an order, so that the order still fits into a
+   * reply.
    */
   returnedPartsPerOrder: 10_000,
-  /**
-   * Maximum number of parts in all fulfillments of an order and their cancellations. A part is the units that one line
-   * has of one item at one location.
-   */
+  /** Maximum number of parts (see `partsPerOrder`) in all fulfillments of an order and their cancellations. */
   shippedPartsPerOrder: 5_000,
   adjustmentsPerOrder: 250,
   usesPerItem: 20,

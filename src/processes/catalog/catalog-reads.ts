@@ -43,7 +43,7 @@ export function createReadHost(): CatalogReadHost {
 const neverMatchingSearchText = "\uffff";
 
 /**
- * Builds the search index ahead of the first search. Otherwise that search would do it, which takes seconds with
+ * Builds the search index in advance. Otherwise the first search would have to build it, which takes seconds with
  * 1,000,000 items.
  */
 export function buildSearchIndex(host: CatalogReadHost): void {

@@ -42,8 +42,8 @@ const checksPerSilence = 4;
 
 export class FeedClient {
   /**
-   * The oldest rules version that a front-end must support to be served by this catalog, as a replica last announced
-   * it.
+   * The latest access notice from a replica. It gives the minimum rules version that a front-end must support to use
+   * this catalog.
    */
   gate: AccessSettingsNotice = openAccessNotice;
   readonly #options: FeedClientOptions;
@@ -55,10 +55,7 @@ export class FeedClient {
   #redialTimer: NodeJS.Timeout | undefined;
   /** The highest position that a reader has waited for. */
   #highestAwaitedPosition = position(0);
-  /**
-   * Whether the connected replica has asked to be told `#highestAwaitedPosition`, the highest position that a reader
-   * waits for.
-   */
+  /** Whether the connected replica has asked for reports of `#highestAwaitedPosition`. */
   #reportsAwaited = false;
 
   constructor(options: FeedClientOptions) {

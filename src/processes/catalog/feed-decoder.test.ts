@@ -63,7 +63,7 @@ test("clearing the decoder drops the frames that it has not delivered yet", asyn
   assert.deepEqual(taken, [["change", 3]]);
 });
 
-test("a decoding error is thrown by add() for a small frame, and passed to the error callback for a large frame", async () => {
+test("a decoding error is thrown by `add()` for a small frame, and passed to the error callback for a large frame", async () => {
   const { frames, failed, turn } = createDecoder();
   const cut = (rows: Uint8Array): Uint8Array => rows.subarray(0, -1);
   assert.throws(

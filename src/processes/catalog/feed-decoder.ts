@@ -51,8 +51,8 @@ export class FeedDecoder {
   #isDecodeScheduled = false;
 
   /**
-   * `onInput` receives the decoded frames in order. `onError` receives the errors of decoding that was deferred to a
-   * later turn of the event loop, after `add` has returned.
+   * `onInput` receives the decoded frames in order. Decoding may continue after `add` has returned, and errors from
+   * then on go to `onError`.
    */
   constructor(onInput: (input: FeedInput) => void, onError: (error: unknown) => void) {
     this.#onInput = onInput;
@@ -60,8 +60,8 @@ export class FeedDecoder {
   }
 
   /**
-   * Decodes the frame: usually at once, but a large frame over several turns of the event loop. Throws `DecodeError` if
-   * it finds malformed rows before it returns.
+   * Decodes the frame, usually at once. A large frame takes several turns of the event loop. Throws `DecodeError` if
+   * malformed rows are found during this call.
    */
   add(frame: FeedFrame): void {
     this.#queuedFrames.push(frame);

@@ -169,8 +169,8 @@ test("under random faults, a catalog serves the right items at a position that n
         for (const commands of batches) history.add(...commands);
         const world = new World(history, applied);
         for (const each of actions) world.act(each);
-        // Let every replica apply all entries, without injecting new faults. The frames in transit may still lack one
-        // that an earlier fault dropped.
+        // Let every replica apply all entries, without injecting new faults. An earlier fault may still have left a gap
+        // in the frames in transit.
         for (const _ of history.entries)
           for (let replica = 0; replica < replicaCount; replica++) world.apply(replica);
         while (world.deliver());

@@ -109,7 +109,7 @@ test("after switching to a lagging replica, a catalog keeps serving its newer st
   assertServes(follower, of, 5);
 });
 
-test("a catalog switches replicas if the feed skips or repeats an entry, or interrupts its list of all items", () => {
+test("a catalog switches replicas if changes or parts of the item list arrive out of sequence", () => {
   const of = createHistory();
   const spoil: ((follower: FeedFollower) => FeedDecision)[] = [
     (follower) => sendChange(follower, of, 4),
@@ -173,7 +173,7 @@ test("a catalog switches replicas when no frame has arrived for longer than the 
   assert.equal(followedReplica(pass(1), follower), 0);
 });
 
-test("a catalog waits twice as long for each further replica that is up to date but idle, and only briefly for one that never responds", () => {
+test("a catalog doubles its silence timeout, up to a limit, each time it switches to a replica that has no new changes", () => {
   const of = createHistory();
   const follower = createFeedFollower(3, 0, silenceMs);
   const patience = (): number => {

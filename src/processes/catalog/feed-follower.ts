@@ -80,8 +80,8 @@ const noAction: FeedDecision = { kind: "none" };
 const reconnectPauseMs = 50;
 const reconnectPauseMsMax = 1_000;
 /**
- * How often the silence timeout may double. It doubles when an up-to-date feed falls silent, because then the cause may
- * be that no replica has new entries.
+ * The maximum number of times that the silence timeout doubles. It doubles when an up-to-date feed falls silent,
+ * because the other replicas may have no new entries either.
  */
 const silenceDoublingsMax = 4;
 

@@ -1,4 +1,4 @@
-/** A market's history as its change feed sends it. Shared by the tests of this folder. */
+/** A market's history, in the form of change feed frames. Shared by the tests in this folder. */
 
 import { changedItems } from "../../app/fixture.test-support.ts";
 import type { Command } from "../../app/schema.ts";

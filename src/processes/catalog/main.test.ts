@@ -1,4 +1,4 @@
-/** Runs a catalog like its process does, over TCP, between fake replicas and a fake front-end. */
+/** Tests a real catalog over TCP, with fake replicas and a fake front-end. */
 
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";

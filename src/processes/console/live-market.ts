@@ -46,7 +46,7 @@ const stopWatchingAfterMs = 10_000;
 /** The interval at which a stopped market is checked for a restart. */
 const reconnectIntervalMs = 1_000;
 const pastEventsMax = 300;
-/** The maximum number of events in a recording, which is sent in one reply. */
+/** The maximum number of events in a recording of the market's history. The whole recording is sent in one reply. */
 const recordedEventsMax = 10_000;
 /** The maximum number of points in a recording's chart. Points are at least a second apart. */
 const chartPointsMax = 600;
@@ -195,8 +195,8 @@ export class LiveMarket {
   }
 
   /**
-   * Publishes the market's status and events. Resolves when the market stops, if it is not running, or when `stop` is
-   * aborted.
+   * Publishes the market's status and events until the market stops or `stop` is aborted. Resolves early if the market
+   * is not running.
    */
   async #watch(stop: AbortSignal, isFirst: boolean): Promise<void> {
     const { directory } = this.#options;

@@ -17,7 +17,7 @@ const searchedBytesMax = 48 * 1024 * 1024;
 /** The timeout for API calls. A paused front-end accepts requests but never answers them. */
 const apiTimeoutMs = 5_000;
 
-/** An order's trace includes the events within this time before and after it. */
+/** An order's trace includes events from this many milliseconds before and after the order. */
 const eventWindowMs = 1_500;
 
 interface LogSearchResult {

@@ -64,7 +64,7 @@ describe("during a failover", () => {
     replica(2).lead(3, 1, false);
   });
 
-  test("an order that the leader refuses with not-leader is retried instead of failed", async () => {
+  test("an order that the leader refuses with `not-leader` is retried instead of failed", async () => {
     const taken = replica(1).submissions;
     replica(1).refusal = "not-leader";
     const placing = post(`${world.url}/orders`, { name: "FishCo", quantity: 1 });

@@ -52,9 +52,7 @@ interface Frontend extends MarketServices {
   features: readonly StartedFeature[];
   isStopping: boolean;
   isDraining: boolean;
-  /**
-   * The time since which connections have been waiting at the supervisor's public port. Undefined if none are waiting.
-   */
+  /** When connections began to queue up at the supervisor's public port. Undefined if none are waiting. */
   portBacklogSinceMs: number | undefined;
 }
 
@@ -248,7 +246,7 @@ async function stopFrontend(frontend: Frontend, http: HttpListener): Promise<voi
   const { replicas, sessionKeeper, batchWindow, items, features, pages } = frontend;
   if (frontend.isStopping) return;
   frontend.isStopping = true;
-  // Give up the cache lease first, so that the leader no longer delays writes until this process acknowledges them.
+  // Give up the cache lease first, so that writes no longer wait for this process's acknowledgements.
   items.leased.stop();
   for (const { part } of features) part?.stop?.();
   batchWindow.hurry();

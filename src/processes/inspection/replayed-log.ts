@@ -34,12 +34,12 @@ class Replay {
   readonly #market: Market = emptyMarket();
   readonly #rowCache: StoredRowCache;
   /**
-   * The index of the last entry that can be replayed. The scan that found which rows to keep stopped there, so later
-   * entries may need rows that were not kept.
+   * The index of the last entry that can be replayed. The first pass over the log ended there, so later entries may
+   * need rows that were not kept.
    */
   readonly through: number;
 
-  /** `needed` lists the rows that the entries up to `through` read. */
+  /** `needed` lists the rows required to replay the log up to the index `through`. */
   constructor(needed: NeededRows, through: number) {
     this.#rowCache = new StoredRowCache(schema, needed);
     this.through = through;

@@ -60,7 +60,7 @@ function connectAs(t: TestContext, role: Hello["role"]) {
   return { calls, frame, acceptor };
 }
 
-test("a replica passes a connection from a peer replica to the peer handler, and one from a state copier to the copier handler", (t) => {
+test("a replica routes connections for replication and connections for copying its state to separate handlers", (t) => {
   for (const role of ["order", "copier"] as const) {
     const { calls, frame, acceptor } = connectAs(t, role);
     const name = role === "order" ? "peer" : role;

@@ -44,7 +44,7 @@ const addItemCommand: Command = {
   item: { name: "New", priceMinor: 1, quantity: 1 },
 };
 
-/** Whether invalidating `scope` would drop every cached item and list that these changed or new rows affect. */
+/** Whether `scope` covers every cached item and list affected by these changed or new rows. */
 function scopeIncludesChanges(
   scope: InvalidationScope,
   rows: readonly ItemRow[],
@@ -59,8 +59,8 @@ function scopeIncludesChanges(
 }
 
 /**
- * Appends random entries of these commands, and applies each up to three entries later. Asserts that the invalidation
- * computed when an entry was appended includes every item that it changes.
+ * Appends random entries built from these commands, and applies them with a lag of up to three entries. Each entry's
+ * invalidation is computed when the entry is appended. Asserts that it covers every item that the entry changes.
  */
 function assertInvalidationsAreComplete(definition: typeof goods, command: fc.Arbitrary<Command>): void {
   const entries = fc.array(fc.array(command, { minLength: 1, maxLength: 6 }), { maxLength: 25 });
@@ -117,7 +117,7 @@ test("invalidations also include the items that an automatic restock changes aft
   assertInvalidationsAreComplete({ ...goods, items, restock: { everyTicks: 1, when: 19, to: 20 } }, command);
 });
 
-test("an entry's invalidation lists each ordered item once, whether orders refer to it by id or by name in any case", () => {
+test("an entry's invalidation lists each ordered item once, even if the orders use its id and different spellings of its name", () => {
   const commands = [
     order(inSession(1), "buy", named("rope", 1), named("Lamp", 1)),
     order(inSession(2), "sell", named("ROPE", 1)),
@@ -243,7 +243,7 @@ const cancelCommand = (number: number): Command => ({
   order: orderNumber(number),
 });
 
-test("OrderItemLookup returns the items that a cancellation affects only after it has loaded the order from the store", async () => {
+test("`OrderItemLookup` returns the items that a cancellation affects only after it has loaded the order from the store", async () => {
   const store = sampleStoreWith(5);
   const [items, command] = [new OrderItemLookup(store), cancelCommand(3)];
   assert.equal(items.itemsOfOrder(command), undefined);
@@ -256,7 +256,7 @@ test("OrderItemLookup returns the items that a cancellation affects only after i
   assert.equal(items.load(tick), undefined);
 });
 
-test("OrderItemLookup leaves an order's items unknown if the store lacks the order or is overloaded", async () => {
+test("`OrderItemLookup` leaves an order's items unknown if the store lacks the order or is overloaded", async () => {
   const busy = {
     ordersNumbered: () => Promise.reject(new OperatingFailure("unavailable", "too many reads wait")),
   };
@@ -267,7 +267,7 @@ test("OrderItemLookup leaves an order's items unknown if the store lacks the ord
   }
 });
 
-test("a front-end can acknowledge an entry before it is appended only if its items are known, not being renamed, and in no bundle", () => {
+test("an invalidation can be acknowledged in advance only if its items are known, are not being renamed, and are in no bundle", () => {
   const shop = openShop().market;
   const toClaim = (
     ahead: Partial<typeof nothingUnapplied> = {},

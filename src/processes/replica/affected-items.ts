@@ -57,8 +57,8 @@ export class OrderItemLookup {
 }
 
 /**
- * Computes the write set of one entry: the items that its `commands` may change. `earlier` describes the entries that
- * are appended before it and not yet applied to `market`.
+ * Computes the write set of one entry: the items that its `commands` may change. `earlier` describes the preceding
+ * entries that have not been applied to `market` yet.
  */
 export function computeWriteSet<C extends AnyCommand>(
   market: Market,

@@ -29,7 +29,7 @@ test("the bootstrap file yields the command that loads the next initial items, h
   }
 });
 
-test("reading a missing, truncated or corrupted bootstrap file fails with wrong-data", async () => {
+test("reading a missing, truncated or corrupted bootstrap file fails with `wrong-data`", async () => {
   const refused = (error: unknown) => error instanceof OperatingFailure && error.code === "wrong-data";
   await assert.rejects(readBootstrapFile(join(directory, "none"))(undefined), refused);
   writeFileSync(path, encodeBootstrapFile(definition));

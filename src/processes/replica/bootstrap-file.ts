@@ -45,8 +45,8 @@ export function encodeBootstrapFile(definition: MarketDefinition): Uint8Array {
 }
 
 /**
- * Returns a function that reads, on each call, the next command that creates the market or adds initial items. Only the
- * leader calls that function, and only while the market lacks some of its initial items.
+ * Returns a function that reads the next bootstrap command from the file. Only the leader calls that function, and only
+ * while the market lacks some of its initial items.
  */
 export function readBootstrapFile(path: string): BootstrapCommands {
   return async (existingItems) => {
@@ -70,8 +70,8 @@ export function readBootstrapFile(path: string): BootstrapCommands {
 }
 
 /**
- * Reads the next of the commands that create the market and its initial items. `existingItems` is the market's number
- * of items so far, or `undefined` if the market does not exist yet.
+ * Reads the next bootstrap command. `existingItems` is the market's number of items so far, or `undefined` if the
+ * market does not exist yet.
  */
 async function readCommand(file: FileHandle, existingItems: number | undefined): Promise<Command> {
   const header = new ByteReader(await readExactly(file, 0, headerBytes));

@@ -95,7 +95,7 @@ test("a new leader resumes loading the initial items after the last applied comm
   }
 });
 
-test("if the log refuses a bootstrap command, the leader retries at the next call of proceed()", async () => {
+test("if the log refuses a bootstrap command, the leader retries at the next call of `proceed()`", async () => {
   const { market, state, leader, applyNext } = createFakeLog();
   const { bootstrapper } = leader();
   state.refuses = true;

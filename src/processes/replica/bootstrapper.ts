@@ -9,13 +9,13 @@ import { OperatingFailure } from "../../lib/failure.ts";
 import { isBootstrapped, type Market } from "../../market/state/market.ts";
 
 /**
- * The maximum number of commands with initial items that are appended but not yet applied. Allowing several lets the
- * leader read the next command from its file while earlier ones are written to disk.
+ * The maximum number of bootstrap commands that are appended but not yet applied. With several in flight, the leader
+ * can read the next one from its file while earlier ones are written to disk.
  */
 const unappliedCommandsMax = 4;
 
 /**
- * Returns the next of the commands that create a market and add its initial items. `existingItems` is the market's
+ * Returns the next bootstrap command, which creates the market or adds initial items. `existingItems` is the market's
  * number of items so far, or `undefined` if the market does not exist yet. Rejects with `OperatingFailure` if the
  * command cannot be read.
  */
@@ -29,8 +29,8 @@ export interface BootstrapperHost {
   /** Appends the command to the log. Throws `OperatingFailure` if the log cannot accept it now. */
   append(command: Command): void;
   /**
-   * Called with the reason why the next command with initial items cannot be read. The same reason is not reported
-   * twice in a row. The next call of `proceed` tries again.
+   * Called if the next bootstrap command cannot be read. The same reason is not reported twice in a row. The next call
+   * to `proceed` tries again.
    */
   onProblem(reason: string): void;
   onFatal(error: unknown): void;
@@ -44,10 +44,7 @@ export class Bootstrapper {
    */
   #appendedItemCount: number | undefined;
   #totalItemCount = 0;
-  /**
-   * Tracks the commands that were appended but may not be applied yet. Each is represented by the number of items that
-   * the market has before it.
-   */
+  /** One element for each appended command that may not be applied yet: the market's item count before that command. */
   #inFlight: number[] = [];
   #isAppendingCommands = false;
   /**

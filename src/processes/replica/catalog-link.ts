@@ -30,7 +30,7 @@ const catalogLinkLimits = {
    * disconnected.
    */
   queuedChangeBytes: 32 * 1024 * 1024,
-  /** While a snapshot is being sent: how often to check whether the catalog has read enough to be sent more rows. */
+  /** How often to check whether the catalog is ready for more rows of a snapshot. */
   pollMs: 10,
 } as const;
 
@@ -53,7 +53,7 @@ export class CatalogLink {
   readonly #connection: Pick<Connection, "send" | "close" | "closed" | "queuedBytes">;
   /** The snapshot that is being sent. Undefined once its last part is sent. */
   #snapshot: ItemsSnapshot | undefined;
-  /** How many of the snapshot's rows are sent. */
+  /** The number of snapshot rows sent so far. */
   #sentRows = 0;
   #queuedChanges: Uint8Array[] = [];
   #queuedChangeBytes = 0;

@@ -94,7 +94,7 @@ export class ChangeFeed {
     return Math.min(latestRules, ...links.map((link) => link.knownRules));
   }
 
-  /** Whether some catalog has a read that waits for a log position that this replica has not reached yet. */
+  /** Whether a read at any catalog is waiting for this replica to reach a later log position. */
   get isAwaited(): boolean {
     for (const { awaited } of this.#catalogs) if (awaited > this.#host.market.position) return true;
     return false;
@@ -129,8 +129,8 @@ export class ChangeFeed {
   }
 
   /**
-   * Disconnects all catalogs, because the changes they received do not lead to the current state. They reconnect and
-   * start again.
+   * Disconnects all catalogs, because their feeds cannot be continued to the current state. They reconnect and start
+   * again.
    */
   restart(): void {
     for (const link of this.#catalogs) link.disconnect("the change feed was restarted from a new state");

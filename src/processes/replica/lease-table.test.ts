@@ -70,7 +70,7 @@ function createTable() {
 
 const scope: InvalidationScope = { kind: "items", items: [itemId(5)] };
 
-test("a lease session starts at the position of the newest appended command, and keeps that start when it is renewed", () => {
+test("a lease session starts at the latest appended log position, and renewing the lease does not change that start", () => {
   const { state, events, frontend } = createTable();
   state.leaderTerm?.appended(
     logIndex(9),
@@ -254,7 +254,7 @@ function tableWithClaim() {
   return { ...made, one, append };
 }
 
-test("if a front-end has acknowledged an invalidation in advance, the leader does not wait for it, and sends it the invalidation later", () => {
+test("the leader does not wait for a front-end that has acknowledged an invalidation in advance", () => {
   const { leases, table, frontend, one, append } = tableWithClaim();
   const other = frontend("b");
   other.ask(0);
@@ -273,7 +273,7 @@ test("if a front-end has acknowledged an invalidation in advance, the leader doe
   );
 });
 
-test("the leader still waits for a front-end to acknowledge an invalidation if the front-end's advance acknowledgement (claim) does not apply", () => {
+test("the leader sends an invalidation as usual if the front-end's advance acknowledgement does not cover it", () => {
   const cases: readonly ((made: ReturnType<typeof tableWithClaim>) => void)[] = [
     ({ append }) => append(1, 5, 6),
     ({ table }) => table.invalidate(logIndex(1), position(41), scope),
@@ -302,7 +302,7 @@ test("the leader still waits for a front-end to acknowledge an invalidation if t
   }
 });
 
-test("a log entry that a front-end acknowledged in advance counts as acknowledged only after the front-end acknowledges the previous entry", () => {
+test("a front-end's advance acknowledgement of a log entry takes effect only after it acknowledges the previous entry", () => {
   const { leases, state, table, one, append } = tableWithClaim();
   append(1, 6);
   append(2, 5);
@@ -313,7 +313,7 @@ test("a log entry that a front-end acknowledged in advance counts as acknowledge
   assert.equal(one.ask(1)?.session, 1);
 });
 
-test("the leader retries a refused lease request once after confirming its leadership, unless the request is outdated by then", async () => {
+test("after confirming its leadership, the leader grants the lease requests that it had to refuse, unless they are outdated", async () => {
   const { leases, state, table, frontend } = createTable();
   const [late, waiting, gone, repeated] = [frontend("a"), frontend("b"), frontend("c"), frontend("d")];
   leases.granting = false;

@@ -1,14 +1,15 @@
 /**
  * The leader's side of cache leases (protocol/lease.ts). A lease lets a front-end answer reads from its cache. In
- * return, the log commits an entry only when every lease holder has acknowledged its invalidation, or its lease has
- * expired.
+ * return, the log commits an entry only when every lease holder has acknowledged the entry's invalidation, or that
+ * holder's lease has expired.
  *
  * Each lease belongs to a session on one connection. When the connection ends, the session ends but the lease does not:
  * the front-end may not have noticed yet, and still answers from its cache. The log waits until that lease expires.
  *
  * A front-end may *claim* items that it is about to write, which acknowledges their invalidation in advance. An entry
  * that changes only claimed items is *covered*: the leader acknowledges it on the front-end's behalf. Messages about
- * claims wait to be sent with the next other message, at the latest with the changed items or a lease renewal.
+ * claims are not sent on their own. They go out with the next message to that front-end, at the latest with the changed
+ * items or a lease renewal.
  */
 import { ByteWriter } from "../../lib/bytes.ts";
 import { ignoreOperatingFailure } from "../../lib/failure.ts";
@@ -62,7 +63,10 @@ interface LeaseSession {
   /** Identifies this lease session, both to the replicated log and in messages to the front-end. */
   readonly number: number;
   readonly start: Position;
-  /** When the lease has certainly expired unless renewed, even if the front-end's clock runs slower than ours. */
+  /**
+   * The time by which the lease will certainly have expired unless it is renewed, even if the front-end's clock runs
+   * slower than ours.
+   */
   expiresAtMs: number;
   /** Whether the front-end has shown that it received the lease. */
   confirmed: boolean;
@@ -191,8 +195,8 @@ export class LeaseTable {
       this.#penalizeIfSlow(link, held);
       held.unacknowledged = index < held.lastUncovered.index ? held.lastUncovered : undefined;
     }
-    // Later invalidations may have been sent since. If none is outstanding, the front-end has acknowledged them all in
-    // advance (by claims), so include them in this acknowledgement.
+    // Invalidations after `index` may have been sent too. If none of them awaits an acknowledgement, the front-end's
+    // claims cover them all, so acknowledge them as well.
     const includesCovered = held.unacknowledged === undefined && held.lastSent > index;
     this.#host.leases.acknowledge(session, includesCovered ? held.lastSent : index);
   }
@@ -258,8 +262,8 @@ export class LeaseTable {
    * Tells every front-end with a lease to drop the cached items that an entry may change. Call this when the entry is
    * appended.
    *
-   * A front-end need not acknowledge the invalidation if it has done so in advance (by a claim) for all items in
-   * `toClaim`. If `toClaim` is undefined, every front-end must acknowledge.
+   * A front-end that has claimed all items in `toClaim` need not acknowledge the invalidation. If `toClaim` is
+   * undefined, every front-end must acknowledge it.
    */
   invalidate(
     index: LogIndex,

@@ -55,9 +55,9 @@ const divergenceCheckMs = 5_000;
 const finalFlushTimeoutMs = 10_000;
 
 /**
- * SQLite checkpoints its write-ahead log after as many pages as fit into one segment of the replicated log, clamped
- * between `min` and `max`. `bytes` is the page size. The maximum is low because a checkpoint of 16 MiB delayed the
- * replicated log's writes to the same disk by up to 90 ms.
+ * Bounds on the number of pages between two checkpoints of SQLite's write-ahead log. Within these bounds, the interval
+ * matches the size of one segment of the replicated log. `bytes` is the page size. The maximum is low because a
+ * checkpoint of 16 MiB delayed the replicated log's writes to the same disk by up to 90 ms.
  */
 const checkpointPages = { min: 32, max: 512, bytes: 4_096 } as const;
 
@@ -153,8 +153,8 @@ async function openStorage(config: OrderConfig, host: ProcessHost, random: Rando
   const { needsRebuild, ...loaded } = await openStore(config, host, (isFull) => onStoreSpace(!isFull));
   const { store, stored, market } = loaded;
   const reportLostLog = ({ message }: LostLog): OperatingFailure => {
-    // Tell the supervisor how far this replica's database has got, so that no replica whose log ends earlier becomes
-    // the leader.
+    // Report the position of this replica's database to the supervisor. This prevents a replica with a shorter log from
+    // leading.
     host.reached?.(market.position, true);
     return new OperatingFailure("wrong-data", rescueAdvice(message, config, market));
   };

@@ -59,7 +59,7 @@ test("while two log entries await their commit, new commands are collected into 
   assert.equal(decodeBatch((appended[2] as { payload: Uint8Array }).payload).commands.length, 2);
 });
 
-test("the leader's own periodic commands go ahead of clients' commands, and a newer make-offers replaces a queued one", async () => {
+test("the leader's own periodic commands go ahead of clients' commands, and a newer `make-offers` replaces a queued one", async () => {
   const { proposals, appended, add } = createProposals();
   const tick: Command = { kind: "tick" };
   const offers = (id: number): Command => ({ kind: "make-offers", items: [itemId(id)] });
@@ -72,7 +72,7 @@ test("the leader's own periodic commands go ahead of clients' commands, and a ne
   );
 });
 
-test("take() returns a proposed entry and who submitted its commands, and returns nothing the second time", async () => {
+test("`take()` returns a proposed entry with its submitters, and returns `undefined` the second time", async () => {
   const { proposals, appended, add } = createProposals();
   add(7, 8);
   await nextTurn();
@@ -84,7 +84,7 @@ test("take() returns a proposed entry and who submitted its commands, and return
   assert.equal(proposals.take(token), undefined);
 });
 
-test("when leadership ends, appended commands fail with outcome-unknown, and queued ones with not-leader", async () => {
+test("when leadership ends, appended commands fail with `outcome-unknown`, and queued ones with `not-leader`", async () => {
   const { proposals, failed, add } = createProposals();
   add(1);
   await nextTurn();
@@ -102,7 +102,7 @@ test("if the log refuses an entry, its submitters get the log's failure code", a
   assert.deepEqual(failed, ["1 unavailable", "2 unavailable"]);
 });
 
-test("commands fail with not-leader if the replica has no term in which it may append", async () => {
+test("commands fail with `not-leader` if the replica is not acting as leader", async () => {
   const { appended, failed, state, add } = createProposals();
   state.fence = undefined;
   add(1, 2);
@@ -111,7 +111,7 @@ test("commands fail with not-leader if the replica has no term in which it may a
   assert.deepEqual(failed, ["1 not-leader", "2 not-leader"]);
 });
 
-test("a command fails with unavailable if 100,000 commands are already queued", () => {
+test("a command fails with `unavailable` if 100,000 commands are already queued", () => {
   const { failed, add } = createProposals();
   for (let correlationId = 1; correlationId <= 100_001; correlationId++) add(correlationId);
   assert.deepEqual(failed, ["100001 unavailable"]);

@@ -77,8 +77,9 @@ export interface ProposalsHost {
   /** Returns the current Unix time in milliseconds, which is recorded in each entry as `at`. */
   wallClock(): number;
   /**
-   * Returns the size of the order that the command cancels or returns, if known, for estimating the command's cost. The
-   * size is the number of pairs of an item (or bundle component) and a location in the order.
+   * If the command cancels or returns an order, this gives that order's size, if known. The size is the number of
+   * (item, location) pairs in the order, where a bundle's components count as items. It is used to estimate the
+   * command's cost.
    */
   partsOfOrder?(command: Command): number | undefined;
   /** Overrides `limits.workPerEntry` with a lower limit, for tests. */
@@ -134,9 +135,9 @@ export class Proposals {
   }
 
   /**
-   * Queues, right behind the tick, a command that the leader has computed from the current state, such as admitting
-   * buyers. It overtakes clients' commands. If a command of the same kind from an earlier tick is still queued, it is
-   * replaced.
+   * Queues one of the leader's own commands right behind the tick, ahead of clients' commands. The leader computes such
+   * commands from the current state, for example to admit buyers. If one of the same kind is still queued from an
+   * earlier tick, it is replaced.
    */
   #addBehindTick(proposal: Proposal): void {
     const older = this.#waiting.findIndex(({ command }) => command.kind === proposal.command.kind);

@@ -122,7 +122,7 @@ test("a leader bootstraps the market and then accepts commands", async (t) => {
   assert.deepEqual(reply, { kind: "session-opened", position: 2, session: 2 });
 });
 
-test("a market still counts as idle when a front-end renews its webhook assignment, but not after an order or a delivery result", async (t) => {
+test("orders and webhook delivery results end a market's idle state, but a front-end's routine webhook report does not", async (t) => {
   // Remove the restock rule, because a restock would keep the market from being idle.
   const { restock: _restock, ...definition } = goods;
   const { logs, start } = createReplicaGroup(t, definition);
@@ -494,7 +494,7 @@ test("a follower delays entries to apply them in bulk, but applies them at once 
   assert.equal(await settle(), 0);
 });
 
-test("a follower applies entries at once if a catalog is waiting for them, or runs an old version that cannot say whether it is", async (t) => {
+test("a follower applies entries at once if a catalog waits for them, or if the catalog does not report what it waits for", async (t) => {
   const { leader, follower, order } = await pausingFollower(t);
   const catalog = new CatalogLink(new FakeConnection());
   follower.replica.feed.follow(catalog);

@@ -79,10 +79,7 @@ export interface ReplicaOptions {
    * store holds that state durably. When it rejects, for example because `signal` was aborted, all copying has stopped.
    */
   readonly copyState: ApplierHost["copyState"];
-  /**
-   * Returns the newest version of the market's rules that all other replicas, and the processes connected to them,
-   * support.
-   */
+  /** Returns the newest rules version supported by all other replicas and by the processes connected to them. */
   readonly rulesKnownByPeers: () => Promise<number>;
   /** The commands that create the market in an empty log. */
   readonly bootstrapCommands: BootstrapCommands;
@@ -265,7 +262,7 @@ export class Replica {
     return this.#readHost.lists;
   }
 
-  /** The newest version of the market's rules that this replica and every process connected to it support. */
+  /** The newest rules version supported by this replica and by every process connected to it. */
   get knownRules(): number {
     return Math.min(this.feed.knownRules, ...Array.from(this.#frontendLinks, (link) => link.knownRules));
   }
@@ -503,8 +500,8 @@ export class Replica {
   }
 
   /**
-   * Whether nothing has changed for several ticks, so that the replicated log may switch to its idle mode (quiesce).
-   * This also requires a rules version that guarantees that every replica supports that mode.
+   * Whether the replicated log may switch to its idle mode (quiesce). Nothing must have changed for several ticks, and
+   * the rules version must be new enough that every replica supports that mode.
    */
   get #isIdle(): boolean {
     return (

@@ -14,7 +14,10 @@ import { openMemoryStore } from "../../storage/store/memory-store.ts";
 import { Replica } from "./replica.ts";
 import { RulesUpgrade } from "./rules-upgrade.ts";
 
-/** Creates a `RulesUpgrade` with a fake host. The test answers its requests for the other replicas' rules versions. */
+/**
+ * Creates a `RulesUpgrade` with fake callbacks. When it asks for the other replicas' rules versions, the test supplies
+ * the answer.
+ */
 function createUpgrade(here = latestRules) {
   const questions: PromiseWithResolvers<number>[] = [];
   const proposed: Command[] = [];
@@ -82,7 +85,7 @@ test("the leader runs only one check for a rules upgrade at a time, and none onc
   assert.equal(proposed.length, 1);
 });
 
-test("queryLowestRulesVersion returns the lowest version that the replicas support, and counts an old or unreachable replica as version 1", async (t) => {
+test("`queryLowestRulesVersion` returns the lowest version that the replicas support, and counts an old or unreachable replica as version 1", async (t) => {
   const [two, three] = await Promise.all(
     [2, 3].map((id) => openSource(t, id, sampleStoreWith(1), { knownRules: () => id })),
   );

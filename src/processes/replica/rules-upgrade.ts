@@ -1,10 +1,10 @@
 /**
  * Upgrades the market to the newest version of its rules that every participant supports: all replicas (voters and
- * learners), and all front-ends and catalogs connected to them. So an operator can replace the processes of a running
- * system one by one with a newer version, and the new rules take effect after the last one.
+ * learners), and all front-ends and catalogs connected to them. So an operator can upgrade the processes of a running
+ * system one by one, and the new rules take effect after the last one.
  *
  * A process that does not answer counts as supporting only version 1. The check cannot account for processes that join
- * later. An older process that does so finds a command that it does not know, and stops without harm.
+ * later. If an outdated process joins, it encounters an unknown command and stops without doing harm.
  */
 import type { Command } from "../../app/schema.ts";
 import { latestRules } from "../../app/schema.ts";
@@ -12,7 +12,7 @@ import type { Market } from "../../market/state/market.ts";
 
 export interface RulesUpgradeHost {
   readonly market: Pick<Market, "rules">;
-  /** Returns the newest rules version that this replica and every process connected to it support. */
+  /** Returns the newest rules version supported by this replica and by every process connected to it. */
   knownLocally(): number;
   /** Asks all other replicas for their `knownLocally` rules version, and returns the lowest. Never rejects. */
   knownByPeers(): Promise<number>;

@@ -38,12 +38,12 @@ test("one replica that reports two different state hashes for the same position 
   assert.equal(found.kind, "different");
 });
 
-test("comparing replicas that have no hash at the same position reports no-common-position", () => {
+test("comparing replicas that have no hash at the same position reports `no-common-position`", () => {
   const apart = [hashAt("order-1", 1, "aa"), hashAt("order-2", 2, "bb")];
   assert.deepEqual(compareStates(replicaNames, apart), { kind: "no-common-position" });
 });
 
-test("minorityReplicas names the replica whose hash differs from the majority's, and nobody if no hash has a majority", () => {
+test("`minorityReplicas` names the replica whose hash differs from the majority's, and nobody if no hash has a majority", () => {
   const third = hashAt("order-3", 7, "aa");
   assert.deepEqual(minorityReplicas([hashAt("order-1", 7, "aa"), hashAt("order-2", 7, "bb"), third]), [
     "order-2",

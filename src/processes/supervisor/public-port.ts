@@ -157,8 +157,8 @@ export class PublicPort {
   }
 
   /**
-   * Picks the front-end for the next connection, round robin. Returns `undefined` if no front-end responds, or if the
-   * one whose turn it is has not yet accepted its previous connection and is still being waited for.
+   * Picks the front-end for the next connection, round robin. Returns `undefined` if no front-end responds. Also
+   * returns `undefined` while it waits for the next front-end in line to accept its previous connection.
    */
   #pickNextFrontend(): Target | undefined {
     const now = performance.now();

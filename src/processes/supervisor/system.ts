@@ -113,8 +113,8 @@ interface ClusterPlan {
   /** The cluster that already exists in the data directory, if any. */
   readonly existing: OpenedCluster | undefined;
   /**
-   * On this host's first start with a log in etcd or PostgreSQL: its new identity, and the market that it found there
-   * to join, if any.
+   * This host's new identity, and the existing market to join, if any. Set only on the host's first start, and only if
+   * the log is in etcd or PostgreSQL.
    */
   readonly firstStart: FirstStart | undefined;
   readonly market: MarketDefinition;
@@ -125,7 +125,10 @@ interface ClusterPlan {
   readonly secret: string;
 }
 
-/** Owns everything that a start has opened so far, so that a failed start and a normal stop release it in the same way. */
+/**
+ * Owns all resources that were opened during startup, so that a failed start and a normal stop release them in the same
+ * way.
+ */
 class SystemResources {
   supervisor: Supervisor | undefined;
   control: ControlServer | undefined;
@@ -257,8 +260,8 @@ async function launchMarket(startup: Startup, down: () => Promise<void>): Promis
     localToken,
     ...resolveTokens(directory, options.host, options.forgetsToken),
   };
-  // Subcommands normally authenticate with `localToken`, which front-ends of older versions do not accept. So if the
-  // market has a generated token, give them that one instead.
+  // Subcommands normally authenticate with `localToken`, which older front-ends do not accept. So if the market has a
+  // generated token, let the subcommands use that instead.
   if (cluster.tokenFile !== undefined && cluster.token !== undefined)
     recordSupervisor(startup, control, url, cluster.token);
   const tokenHash = storedTokenHash(directory);

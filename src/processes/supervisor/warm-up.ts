@@ -22,8 +22,8 @@ import { isDiskSpaceLow, measureDisk } from "./data-directory/disk-usage.ts";
 
 const warmUpLoad = { orders: 20_000, clients: 16, items: 100, withinMs: 60_000 } as const;
 /**
- * The warm-up is aborted if the real market has applied more commands per second than this, on average since the
- * warm-up began.
+ * The warm-up is aborted if the real market's load exceeds this many commands per second, averaged since the warm-up
+ * began.
  */
 const busyCommandsPerSecond = 50;
 const responseTimeoutMs = 30_000;

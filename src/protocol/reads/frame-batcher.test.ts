@@ -9,7 +9,7 @@ import { createRequester, splitIntoFrames } from "./frame-batcher.ts";
 
 const frameBytesMax = 1024 * 1024;
 
-test("splitIntoFrames packs all messages into frames in order, and gives an oversized message a frame of its own", () => {
+test("`splitIntoFrames` packs all messages into frames in order, and gives an oversized message a frame of its own", () => {
   fc.assert(
     fc.property(fc.array(fc.nat(frameBytesMax * 2), { maxLength: 40 }), (sizes) => {
       const runs = [...splitIntoFrames(sizes, (size) => size)];

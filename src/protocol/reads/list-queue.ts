@@ -113,8 +113,8 @@ export class ListQueue {
   }
 
   /**
-   * Drops the queries that no front-end waits for any more, because the read deadline has passed or the connection is
-   * lost.
+   * Drops the queries whose read deadline has passed or whose connection is lost. No front-end is waiting for them any
+   * more.
    */
   #dropAbandoned(nowMs: number): void {
     this.#queue = this.#queue.filter((list) => {

@@ -237,7 +237,7 @@ test("the handshake is encoded as in released versions, and is refused if its cl
   assert.throws(() => readHello(new ByteReader(Uint8Array.of(4, ...body.subarray(1))), "c"), DecodeError);
 });
 
-test("readMessage decodes a message by its frame kind, and refuses an unknown kind or trailing bytes", () => {
+test("`readMessage` decodes a message by its frame kind, and refuses an unknown kind or trailing bytes", () => {
   assert.deepEqual(readMessage(copyRequests, 50, new ByteReader(Uint8Array.of(9))), {
     kind: "orders",
     cursor: 9,

@@ -111,7 +111,7 @@ export class PositionWaiters {
   }
 }
 
-/** The failure for requests that still wait when the process stops. */
+/** The error for requests that are still waiting when the process stops. */
 export function stoppingFailure(): OperatingFailure {
   return new OperatingFailure("unavailable", "This process is stopping.");
 }

@@ -130,8 +130,8 @@ type OrdersQuery = ValueOf<typeof originalOrdersQuery> & {
 };
 
 /**
- * The successive wire encodings of the query for a list of orders. They all have the kind `orders`, so each is named by
- * its numeric code.
+ * The wire encodings of the order list query, from the oldest to the newest. They all have the kind `orders`, so each
+ * is named by its numeric code.
  */
 const orderListEncodings = [
   originalOrdersQuery,

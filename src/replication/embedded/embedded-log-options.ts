@@ -53,8 +53,8 @@ export type EmbeddedEvent =
   | { readonly kind: "log-lost"; readonly reason: string; readonly setAside: string | undefined }
   | { readonly kind: "recovered" }
   /**
-   * The peers know a newer incarnation than this one. This process exits, and the next start uses a newer
-   * incarnation still.
+   * The peers have seen a higher incarnation number than this process has. It exits, and the next start uses a number
+   * above theirs.
    */
   | { readonly kind: "life-outlived" }
   | { readonly kind: "compacted"; readonly through: LogIndex }

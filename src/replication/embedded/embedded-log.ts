@@ -212,8 +212,8 @@ export class EmbeddedLog implements ReplicatedLog {
   }
 
   /**
-   * Whether this replica may lack entries that it has acknowledged. That is so from a start that cut a torn tail off
-   * the log, until the replica has caught up with a leader.
+   * Whether this replica may lack entries that it has acknowledged. This becomes true if a torn tail is cut off the log
+   * at startup, and stays true until the replica has caught up with a leader.
    */
   get inDoubt(): boolean {
     return this.#raft.doubtful;
@@ -238,8 +238,8 @@ export class EmbeddedLog implements ReplicatedLog {
   }
 
   /**
-   * Tells the log whether the store's disk has free space. Without it, this replica should not lead, and accepts
-   * entries only until its reserved disk space is used up.
+   * Tells the log whether the store's disk has free space. While that disk is full, this replica should not lead, and
+   * accepts entries only until its reserved disk space is used up.
    */
   setReaderHasRoom(room: boolean): void {
     this.#storeHasDiskSpace = room;
@@ -299,8 +299,8 @@ export class EmbeddedLog implements ReplicatedLog {
   announceCommit(): void {
     const { commit, leaderState } = this.#raft;
     const followers = [...(leaderState?.progress.keys() ?? [])];
-    // The result of this leadership check is not needed. It only triggers a heartbeat, which carries the commit index.
-    // Concurrent checks share one heartbeat.
+    // The barrier's result is not needed. Its only purpose here is to trigger a heartbeat, which carries the commit
+    // index. Concurrent barriers share one heartbeat.
     if (followers.some((id) => this.#sentCommitIndexes.get(id) !== commit))
       this.barrier().catch(ignoreOperatingFailure);
   }

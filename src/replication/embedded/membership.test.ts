@@ -107,7 +107,7 @@ describe("membership changes in a running Raft group", { concurrency: true }, ()
     assert.equal(next.members?.length, 2);
   });
 
-  it("postponeTransfer succeeds only on the leader, and fails once a leadership transfer has begun", {
+  it("`postponeTransfer` succeeds only on the leader, and fails once a leadership transfer has begun", {
     timeout,
   }, async (t) => {
     const group = await startGroup(t);

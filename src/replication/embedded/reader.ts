@@ -15,8 +15,8 @@ import type { WriteAheadLog } from "../wal/write-ahead-log.ts";
 import { clearBehindMark, writeBehindMark } from "./behind-mark.ts";
 
 /**
- * A replica that has `most` committed entries waiting to be applied may not lead. It may lead again once that number
- * falls below `again`.
+ * A replica may not lead once its backlog of committed but unapplied entries reaches `most`. It may lead again when the
+ * backlog falls below `again`.
  */
 const applyLagLimits = { most: 1_000, again: 100 } as const;
 /** The approximate size limit, in bytes, of one batch of entries that `committed` yields. */

@@ -49,7 +49,7 @@ test("the leader delays and batches entries for the slower follower, until that 
   assert.equal(append(5), "2:5");
 });
 
-test("the leader never delays a new heartbeat round, or the first entry after an idle period, for a slow follower", (t) => {
+test("the leader sends a new heartbeat, and the first entry after an idle period, to a slow follower without delay", (t) => {
   const { append, pass } = setUpLeader(t, 2);
   assert.deepEqual([append(2), append(undefined, 2)], ["1:2", "1:round 2:2 2:round"]);
   assert.equal(append(3, 3), "1:3 2:3");

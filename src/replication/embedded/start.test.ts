@@ -96,7 +96,7 @@ test("a replica without peers does not start if its log is missing", async () =>
 });
 
 for (const hasNoPeers of [true, false])
-  test(`${hasNoPeers ? "without" : "with"} peers, a log that a torn write left behind the store restarts after the store's last applied entry, and keeps its membership`, async () => {
+  test(`if a torn write cut applied entries from the log, a replica ${hasNoPeers ? "without" : "with"} peers continues the log after the last applied entry`, async () => {
     await rm(directory.path, { recursive: true });
     await EmbeddedLog.format(
       directory.path,
@@ -163,7 +163,7 @@ test("startup deletes an outdated snapshot-install marker (behind.json), so that
   await wal.close();
 });
 
-test("startup keeps the marker of a snapshot install (behind.json) if the store was still copying that snapshot", async () => {
+test("startup keeps the marker file `behind.json` if a snapshot was still being copied", async () => {
   await writeLogAndClose([1, 1, 2], 3);
   await writeBehindMark(directory, 9);
   await (await startTestLog({ applied: entryId(3, 2), copying: true })).wal.close();

@@ -76,8 +76,8 @@ export async function startLog(options: StartOptions): Promise<StartedLog> {
 }
 
 /**
- * The loss to report if the log was lost at an earlier start and has not been recovered yet. It is reported again,
- * because the earlier process may have exited before doing so.
+ * Reported if an earlier start found the log lost, and the replica has not recovered yet. The loss is reported at each
+ * start, because the earlier process may have exited before reporting it.
  */
 const logLostAtEarlierStart = {
   reason: "The log was lost before an earlier start, and the replica has not recovered since.",
@@ -195,8 +195,8 @@ async function reconcileLog(
 }
 
 /**
- * Whether a crash tore entries off the log's end that the store has already applied. Returns false if those entries may
- * include a membership change, because the log's membership could then be outdated.
+ * Whether the store has already applied entries that a crash tore off the log's end. A replica with peers gets false if
+ * those entries may include a membership change, because the log's membership could then be outdated.
  */
 async function hasAppliedTornTailEntries(
   { directory, applied, copying, hasNoPeers }: StartOptions,

@@ -33,7 +33,7 @@ const fullDiskFiles: WalFiles = {
   },
 };
 
-test("readVote returns the newest term and vote, or undefined if none was recorded", async () => {
+test("`readVote` returns the newest term and vote, or undefined if none was recorded", async () => {
   assert.equal(await readVote(directory), undefined);
   for (const written of [
     makeVote(1, 3),
@@ -66,7 +66,7 @@ test("an empty vote file left by a crash reads as no vote, and the next write re
   assert.equal((await readFile(voteFilePath())).length, 1024);
 });
 
-test("after a torn write to the vote file, readVote returns the previous vote, and the next write succeeds", async () => {
+test("after a torn write to the vote file, `readVote` returns the previous vote, and the next write succeeds", async () => {
   await writeVote(directory, makeVote(1, 1));
   await writeVote(directory, makeVote(2, 2));
   const bytes = await readFile(voteFilePath());
@@ -78,14 +78,14 @@ test("after a torn write to the vote file, readVote returns the previous vote, a
   assert.deepEqual(await readVote(directory), makeVote(3, 3));
 });
 
-test("readVote throws WalDamaged if both slots of the vote file are corrupt", async () => {
+test("`readVote` throws WalDamaged if both slots of the vote file are corrupt", async () => {
   await writeVote(directory, makeVote(1, 1));
   await writeVote(directory, makeVote(2, 2));
   await writeFile(voteFilePath(), (await readFile(voteFilePath())).fill(0x5a));
   await assert.rejects(readVote(directory), WalDamaged);
 });
 
-test("writing a new vote preserves the index and term of the membership entry recorded in the vote file", async () => {
+test("the vote file keeps the membership entry's index and term when a new vote is written", async () => {
   const mark = { index: logIndex(7), term: term(2) };
   assert.equal(await readMembershipEntry(directory), undefined);
   await writeVote(directory, { term: term(2), votedFor: replicaId(1) }, mark);
@@ -94,7 +94,7 @@ test("writing a new vote preserves the index and term of the membership entry re
   assert.deepEqual(await readMembershipEntry(directory), mark);
 });
 
-test("isOlder compares log entries by term first, and by index only within a term", () => {
+test("`isOlder` compares log entries by term first, and by index only within a term", () => {
   const mark = { index: logIndex(7), term: term(2) };
   const behind = (index: number, ofTerm: number) =>
     isOlderEntry({ index: logIndex(index), term: term(ofTerm) }, mark);

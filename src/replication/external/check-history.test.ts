@@ -11,7 +11,7 @@ const entryId = (index: number, of: number) => ({ index: logIndex(index), term: 
 const isLostLogMatching = (message: RegExp) => (error: unknown) =>
   error instanceof LostLog && message.test(error.message);
 
-test("checkHistory throws LostLog if the external log is gone, belongs to another market, or lacks the replica's last applied entry", async () => {
+test("`checkHistory` throws LostLog if the external log is gone, belongs to another market, or lacks the replica's last applied entry", async () => {
   const shared = new MemoryEngine();
   const engine = shared.connect();
   await assert.rejects(checkHistory(engine, "ours", entryId(0, 0)), isLostLogMatching(/is gone/));

@@ -13,7 +13,7 @@ export const isOtherMarketsLog = (record: LogRecord, cluster: string): boolean =
   (record.cluster ?? cluster) !== cluster;
 
 /**
- * Reads the log's head record from etcd or PostgreSQL. Throws `LostLog` if that log is missing, belongs to another
+ * Reads the log's control record from etcd or PostgreSQL. Throws `LostLog` if that log is missing, belongs to another
  * market, or lacks `applied`, the last entry that the store has applied. Any other error means that the check was
  * inconclusive.
  */

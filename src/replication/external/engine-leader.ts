@@ -54,7 +54,7 @@ export class EngineLeader {
   #ended = false;
 
   /**
-   * `record` is the log's metadata record, which this replica has just written to etcd or PostgreSQL to become leader.
+   * `record` is the log's control record, which this replica has just written to etcd or PostgreSQL to become leader.
    * `sentAt` is when it sent that write. `leasesEnded` says that all leases of former leaders have expired.
    */
   constructor(host: EngineLeaderHost, record: LogRecord, sentAt: number, leasesEnded: boolean) {
@@ -108,7 +108,7 @@ export class EngineLeader {
   }
 
   /**
-   * Records the log's new first index in its metadata record in etcd or PostgreSQL. The older entries are not deleted
+   * Writes the log's new first index to its control record in etcd or PostgreSQL. The older entries are not deleted
    * yet. Resolves to whether the write succeeded.
    */
   async trim(point: TrimPoint): Promise<boolean> {
@@ -145,9 +145,8 @@ export class EngineLeader {
   }
 
   /**
-   * Whether the log's metadata record in etcd or PostgreSQL is as this leader expects: it has this leader's term, and
-   * its last index is `#durableIndex`. The leader may write only while this is true. It becomes false if a write that
-   * the leader abandoned took effect after all.
+   * Whether the log's control record still has this leader's term, and `#durableIndex` as its last index. The leader
+   * may write only while this is true. It becomes false if an abandoned write took effect after all.
    */
   get #ownsNewestRecord(): boolean {
     const { newest } = this.#host.writer;
@@ -226,8 +225,8 @@ export class EngineLeader {
   }
 
   /**
-   * Builds the next version of the log's metadata record in etcd or PostgreSQL. It copies the newest version, updates
-   * the last index, the commit index and the byte count, and then applies `changes`.
+   * Builds the next version of the log's control record. It copies the newest version, updates the last index, the
+   * commit index and the byte count, and then applies `changes`.
    */
   #buildNextRecord(changes: Partial<LogRecord>, last = this.#durableIndex, size = 0): LogRecord {
     const before = this.#host.writer.newest;

@@ -3,9 +3,9 @@
  * own servers. This lets several machines run one market, because none of them holds a part of the log that the others
  * need.
  *
- * The replicas share one *log record* on the engine (engine.ts), which the leader replaces with every write. A replica
- * that sees no new record for a second takes over by writing a record with a higher term. It uses only its own clock,
- * and only to decide when to try. The engine decides which of two competing writes succeeds.
+ * The replicas share one *control record* on the engine (`LogRecord` in engine.ts), which the leader replaces with
+ * every write. A replica that sees no new record for a second takes over by writing a record with a higher term. It
+ * uses only its own clock, and only to decide when to try. The engine decides which of two competing writes succeeds.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { OperatingFailure } from "../../lib/failure.ts";
@@ -262,7 +262,8 @@ export class EngineLog implements OperatedLog {
 
   /**
    * Resolves when etcd or PostgreSQL is confirmed to have `entry`, or when this log is closed. Call it before using a
-   * snapshot from another replica: the database may have lost the snapshot's last entry without that replica noticing.
+   * snapshot from another replica: etcd or PostgreSQL may have lost the snapshot's last entry without that replica
+   * noticing.
    */
   async confirmEntryExists(entry: EntryId): Promise<void> {
     const { engine, cluster } = this.#options;
@@ -322,8 +323,8 @@ export class EngineLog implements OperatedLog {
   }
 
   /**
-   * Reads the log record from etcd or PostgreSQL to check who leads, and resolves to whether there was an answer. The
-   * read is always sent after this call, so that it is fresh: calls made while a read is in flight share the next read.
+   * Reads the log's control record to check who leads, and resolves to whether etcd or PostgreSQL answered. To be
+   * fresh, the read must be sent after this call. So calls made while a read is in flight share the next read.
    */
   #checkLeadership(): Promise<boolean> {
     this.#nextLeadershipCheck ??= this.#currentLeadershipCheck.then(() => {
@@ -345,17 +346,14 @@ export class EngineLog implements OperatedLog {
   }
 
   /**
-   * Subscribes to new log records, and returns a function that unsubscribes. Only followers subscribe. A leader would
-   * just get its own records back, and learns from its next write whether it still leads.
+   * Subscribes to changes of the log's control record, and returns a function that unsubscribes. Only followers
+   * subscribe. A leader would just get its own records back, and learns from its next write whether it still leads.
    */
   #watchRecords(): () => void {
     return this.#options.engine.watch((record) => this.#writer.observeRecord(record));
   }
 
-  /**
-   * Handles a new version of the log's shared status record (term, leader, last index), which another replica has
-   * written.
-   */
+  /** Handles a new version of the log's control record (term, leader, last index), written by another replica. */
   #onNewRecord(record: LogRecord): void {
     // Check whether etcd or PostgreSQL was rolled back to older data. A newer record does not rule that out, because
     // another replica may have become leader after the rollback and written it.
@@ -421,7 +419,8 @@ export class EngineLog implements OperatedLog {
 
   async #takeOver(): Promise<void> {
     const before = this.#writer.newest;
-    // Re-read the log record first: the leader may be alive, and this replica may simply have missed its last write.
+    // Re-read the control record first: the leader may be alive, and this replica may simply have missed its last
+    // write.
     if (!(await this.#writer.refresh()) || this.#writer.newest !== before || this.#closed) return;
     const { cluster, id: leader, incarnation } = this.#options;
     const sentAt = performance.now();
@@ -465,8 +464,8 @@ export class EngineLog implements OperatedLog {
   #currentLeadership(): Leadership {
     const { term: current, leader } = this.#writer.newest;
     const leading = this.#leader !== undefined;
-    // After this replica has lost the leadership, the newest log record may still name it as leader. Report no leader
-    // then.
+    // After this replica has lost the leadership, the newest control record may still name it as leader. In that case,
+    // report no leader.
     return { term: current, leader: leader === this.#options.id && !leading ? undefined : leader, leading };
   }
 
@@ -492,8 +491,8 @@ export class EngineLog implements OperatedLog {
       const progress = this.#members.map((id) => Number(known.get(`${progressKeyPrefix}${id}`) ?? 0));
       const point = await findTrimPoint(engine, record, progress, keptBytes);
       if (point !== undefined && !(await leader.trim(point))) return;
-      // Delete the stored entries before the log's start, even if that start has not moved now. An earlier leader may
-      // have moved it, and stopped before it deleted them.
+      // Delete the stored entries before the log's first index, even if this call has not advanced that index. An
+      // earlier leader may have advanced it, and then stopped before deleting the entries.
       const { index: through } = (point ?? record).base;
       if (point !== undefined) onEvent({ kind: "compacted", through });
       await engine.removeChunks(through);

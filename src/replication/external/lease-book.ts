@@ -10,7 +10,7 @@ import { type LogIndex, logIndex } from "../../lib/units.ts";
 import { leaseTimes } from "../raft/lease-times.ts";
 
 interface Lease {
-  /** When the lease has certainly expired, even if its holder's clock runs slower. */
+  /** The time by which the lease will certainly have expired, even if its holder's clock runs slower. */
   expiresAt: number;
   acknowledged: LogIndex;
 }
@@ -45,7 +45,7 @@ export class LeaseBook {
     this.#leases.delete(holder);
   }
 
-  /** Returns the highest index, at most `index`, that all holders of live leases have acknowledged. */
+  /** Returns the highest index that all holders of live leases have acknowledged. The result is capped at `index`. */
   acknowledgedThrough(index: LogIndex, now: number): LogIndex {
     let limit: number = index;
     for (const { expiresAt, acknowledged } of this.#leases.values())

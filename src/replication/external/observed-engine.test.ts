@@ -34,7 +34,7 @@ test("when errors from several etcd or PostgreSQL servers alternate, each distin
   assert.equal(reports.length, 4);
 });
 
-test("problem() returns a repeated request's error until the request succeeds or is no longer sent", async (t) => {
+test("`problem()` returns the error of a request that keeps failing, until the request succeeds or its retries stop", async (t) => {
   let words: string | undefined = "permission denied";
   const { clock, engine, trimAfter } = setUpFailingEngine(t, () => words);
   await trimAfter(0);

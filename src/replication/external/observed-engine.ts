@@ -14,8 +14,8 @@ const distinctMessagesMax = 8;
 const persistentFailureMs = 2_000;
 
 /**
- * Failures further apart than this do not count as one continuous streak. It must exceed the interval between calls of
- * the rarest request, which trims the log.
+ * Failures further apart than this belong to separate streaks. The value must exceed the interval at which the log is
+ * trimmed, because trimming is the least frequent request.
  */
 const streakGapMsMax = 15_000;
 

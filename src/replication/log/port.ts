@@ -55,8 +55,8 @@ export interface Leases {
    * Grants a new lease (`fresh`), or renews one that is still live. A new lease needs a `holder` number that was never
    * used before. Its holder need not acknowledge entries that were appended earlier.
    *
-   * Returns for how many milliseconds from now the holder may rely on the lease, or `undefined` if no lease can be
-   * granted. A failed renewal means that the lease has ended.
+   * Returns the lease's remaining duration in milliseconds, or `undefined` if no lease can be granted. A failed renewal
+   * means that the lease has ended.
    */
   grant(holder: number, fresh: boolean): number | undefined;
   /** Reports that the lease holder has processed all entries up to the index `through`. */

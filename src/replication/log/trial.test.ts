@@ -35,7 +35,7 @@ class SingleMemberGroups {
   }
 }
 
-test("a conformance test is rerun with a new log group if its leader is deposed unexpectedly", async ({
+test("a conformance test is rerun with new replicas if the leader is deposed unexpectedly", async ({
   signal,
 }) => {
   const groups = new SingleMemberGroups();
@@ -55,14 +55,14 @@ test("a conformance test is not rerun if it crashes the leader on purpose", asyn
   assert.deepEqual([groups.opened.length, groups.closed], [1, 1]);
 });
 
-test("a failing conformance test is not rerun, and its log group is closed", async ({ signal }) => {
+test("a failing conformance test is not rerun, and its replicas are shut down", async ({ signal }) => {
   const groups = new SingleMemberGroups();
   const rule = async (): Promise<void> => assert.fail("broken");
   await assert.rejects(runUntilLeaderIsStable(groups.open, rule, signal), /broken/);
   assert.deepEqual([groups.opened.length, groups.closed], [1, 1]);
 });
 
-test("aborting a conformance test rejects its pending waits and closes its log group", async () => {
+test("aborting a conformance test stops it from waiting, and shuts down its replicas", async () => {
   const groups = new SingleMemberGroups();
   const outer = new AbortController();
   const begun = Promise.withResolvers<void>();

@@ -5,7 +5,7 @@ import { logLimits } from "./log-limits.ts";
 import { Replica } from "./one-replica.test-support.ts";
 import { raftTimes } from "./raft-times.ts";
 
-test("unanswered AppendEntries probes do not count against a follower's in-flight limit, so one late reply resumes replication", () => {
+test("a leader resumes replication at a follower's first reply, even after several large AppendEntries requests went unanswered", () => {
   const replica = new Replica();
   replica.becomeLeader();
   replica.fastDisk = false;

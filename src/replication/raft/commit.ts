@@ -36,7 +36,7 @@ export function advanceCommit(raft: Raft): void {
 }
 
 /**
- * Emits a `deliverCommittedEntries` effect for the entries that are both committed and on this replica's own disk. So neither the store
+ * Emits a `deliver` effect for the entries that are both committed and on this replica's own disk. So neither the store
  * nor a reply to a client is ever ahead of the local log. Called at the end of each step.
  */
 export function deliverCommittedEntries(raft: Raft): void {

@@ -19,11 +19,14 @@ export type Input =
   /** Change the members. Ignored if `findChangeRefusal` gives a reason. Leaders promote learners without being asked. */
   | { readonly kind: "change-membership"; readonly change: MembershipChange }
   /**
-   * For `forMs`, a leader does not transfer leadership merely because it prefers another replica: somebody is about
-   * to act on the present leader.
+   * For the next `forMs` milliseconds, stops the leader from handing over to a preferred replica, because somebody is
+   * about to act on the current leader. Transfers for other reasons still happen.
    */
   | { readonly kind: "postpone-transfer"; readonly forMs: number }
-  /** Lets a leader suspend its heartbeats once, as soon as the group is idle, unless an entry is proposed first. */
+  /**
+   * Allows the leader to suspend its heartbeats the next time that the group is idle. The permission applies once, and
+   * lapses if an entry is proposed first.
+   */
   | { readonly kind: "quiesce" }
   /** A client is waiting, so quiescence ends: the leader's silence counts towards the election timeout from now on. */
   | { readonly kind: "wake" }
@@ -70,8 +73,8 @@ export interface HardState {
 
 export type Effect =
   /**
-   * Write the term, vote and entries durably, and then send a `persisted` input with this `ticket`. The entries replace
-   * any on disk at the first one's index or later.
+   * Write the term, vote and entries durably, and then send a `persisted` input with this `ticket`. Existing entries on
+   * disk are replaced, starting at the index of the first new entry.
    */
   | {
       readonly kind: "persist";
@@ -80,8 +83,8 @@ export type Effect =
       readonly entries: readonly Entry[];
     }
   /**
-   * The uncommitted entries from `from` to `to` were removed from this log. Whoever waits for them must not expect a
-   * result.
+   * The uncommitted entries in the range `from`..`to` were removed from this log. Callers that are waiting for them
+   * must not expect a result.
    */
   | { readonly kind: "truncated"; readonly from: LogIndex; readonly to: LogIndex }
   | { readonly kind: "send"; readonly message: Message }
@@ -96,7 +99,8 @@ export type Effect =
       readonly hardState: HardState;
     }
   /**
-   * This replica lacks entries up to `through` that every log has compacted. It needs a snapshot that includes them.
+   * This replica lacks entries up to `through`, and all other replicas have compacted them away. It needs a snapshot
+   * that includes them.
    */
   | { readonly kind: "behind"; readonly through: LogIndex }
   /** The holder may use its lease for `remainingMs` from now. */
@@ -109,7 +113,10 @@ export type Effect =
    * above `newestKnown`.
    */
   | { readonly kind: "stale-incarnation"; readonly newestKnown: number }
-  /** A recovering replica has caught up: remove the recovering mark from disk durably, then report `recovered`. */
+  /**
+   * A recovering replica has caught up. Durably delete the marker that says it is recovering, and then send the input
+   * `recovered`.
+   */
   | { readonly kind: "recovered" }
   /** Entries up to `through` are committed and on this replica's disk: pass them to the state machine. */
   | { readonly kind: "deliver"; readonly through: LogIndex }

@@ -100,7 +100,7 @@ test("a learner abstains instead of refusing its vote when its log is newer than
   assert.deepEqual(ballots, ["abstained", "granted"]);
 });
 
-test("a replica that lost its log abstains from voting until the end of its recovery is recorded on disk", () => {
+test("a replica that lost its log votes again only after it has recorded on disk that it has recovered", () => {
   const replica = new Replica({ recovering: true, log: [1] });
   replica.receive("append", 3, 1, { prevIndex: logIndex(1), prevTerm: term(1), commit: logIndex(1) });
   replica.receive("recover-grant", 3, 1, { index: logIndex(1) });
@@ -113,7 +113,7 @@ test("a replica that lost its log abstains from voting until the end of its reco
   assert.deepEqual(ballots, ["abstained", "granted"]);
 });
 
-test("when all replicas start together, a replica with a lower id waits a limited time for the highest id to campaign first", () => {
+test("when all replicas start together, a replica delays its campaign so that the one with the highest id can go first", () => {
   const replica = new Replica({ isCommonStart: true });
   replica.tick(raftTimes.commonStartMs);
   assert.equal(replica.raft.role, "follower");
@@ -125,7 +125,7 @@ test("when all replicas start together, a replica with a lower id waits a limite
   assert.equal(alone.raft.role, "leader");
 });
 
-test("at startup, a replica stops waiting for the preferred leader once that one cannot win, or another leader appears", () => {
+test("at startup, a replica stops waiting for the highest-numbered replica to win if that one's log is behind, or a leader appears", () => {
   for (const kind of ["vote-request", "append"] as const) {
     const replica = new Replica({ isCommonStart: true, log: [1, 1] });
     replica.receive(kind, 3, 2);

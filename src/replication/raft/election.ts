@@ -217,8 +217,8 @@ function becomeLeader(raft: Raft): void {
   // torn (recovery.ts).
   const payload = encodeMembership(present(raft.log.members, "a leader knows the members"));
   raft.log.append({ index: termStartIndex, term: raft.term, kind: "membership", payload });
-  // Winning proves that this replica has all committed entries, even if the end of its log was damaged. In that case it
-  // has won either without counting its own vote, or with the votes of all voters that are able to vote.
+  // Winning proves that this replica has all committed entries, even if the end of its log was damaged. A replica with
+  // such damage can win in only two ways: without counting its own vote, or unanimously apart from abstentions.
   clearDoubt(raft);
   raft.effects.push({ kind: "leadership" });
   startHeartbeatRound(raft);
@@ -247,7 +247,7 @@ function hasRecentLeaderContact(raft: Raft): boolean {
  * ignored request does not raise the term.
  *
  * The request is answered even if this replica's log does not list the candidate as a member, or this replica as a
- * voter. The membership entry that says so may not have arrived yet.
+ * voter. The log may simply lack the latest membership entry.
  */
 export function handleVoteRequest(raft: Raft, message: VoteRequest): void {
   if (!isTransferElection(raft, message) && hasRecentLeaderContact(raft)) return;
@@ -309,8 +309,8 @@ export function handleVoteReply(raft: Raft, message: VoteReply): void {
   }
   if (!refused && message.leasesDrained && message.term === raft.term) {
     raft.leasesDrained = true;
-    // A vote that reports that the former leader's leases have expired may arrive after the election was won. The new
-    // leader can then stop waiting for those leases.
+    // The former leader's vote reports that its leases have expired. Even if that vote arrives after the election was
+    // won, the new leader can stop waiting for those leases.
     if (raft.leaderState !== undefined) endFormerLeaseWait(raft, raft.leaderState);
     advanceCommit(raft);
   }

@@ -35,11 +35,10 @@ const caughtUpLagEntriesMax = 1_000;
  */
 const targetLatencyFactorMax = 2;
 const targetLatencyMarginMs = 20;
-/** How long the follower that is to take over leadership has to win its election. */
+/** How much time the target of a transfer gets to win its election. */
 const targetElectionTimeoutMs = raftTimes.electionTimeoutMinMs;
 /**
- * After a failed transfer, how long a leader that is unfit to lead (for example because its disk is full) waits before
- * it tries again.
+ * The delay before a failed transfer is retried, if the leader is unfit to lead (for example because its disk is full).
  */
 const retryTransferMs = 1_000;
 

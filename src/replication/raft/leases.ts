@@ -25,7 +25,10 @@ export function formerLeaseWaitMs(raft: Raft): number {
   return raft.config.leaseMs * leaseTimes.driftMargin;
 }
 
-/** The highest index that the leader may commit now without overtaking the acknowledgements of live lease holders. */
+/**
+ * The highest index that the cache leases allow the leader to commit now. Every holder of a live lease must acknowledge
+ * an entry before it is committed.
+ */
 export function leaseCommitLimit(raft: Raft, leaderState: LeaderState): LogIndex {
   if (raft.now < leaderState.formerLeasesExpireAt) return raft.commit;
   let limit: number = raft.log.lastIndex;

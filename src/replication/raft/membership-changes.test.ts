@@ -46,7 +46,7 @@ test("a membership change is refused until the previous one is committed", () =>
   assert.deepEqual(voterIds(replica), [1, 2]);
 });
 
-test("a removal takes effect when its entry is appended, so it commits without the removed member's acknowledgement", () => {
+test("the log entry that removes a member commits without that member's acknowledgement", () => {
   const replica = establishedLeader();
   requestChange(replica, removeReplica(3));
   const { commit } = replica.raft;
@@ -55,7 +55,7 @@ test("a removal takes effect when its entry is appended, so it commits without t
   assert.equal(replica.raft.leaderState?.progress.has(replicaId(3)), false);
 });
 
-test("removing a member is refused if too few of the remaining voters are responsive and have a complete state", () => {
+test("removing a member is refused if too few of the remaining voters are responsive and ready", () => {
   const silent = establishedLeader();
   silent.tick(250);
   acknowledge(silent, 3);
@@ -87,7 +87,7 @@ test("a new member stays a learner until its addition is committed and it has ca
   assert.deepEqual(voterIds(replica), [1, 2, 3, 4]);
 });
 
-test("a follower that does not know the membership is not counted for commits, so the leader appends the membership entry again", () => {
+test("if a follower does not know the membership, the leader does not count its acknowledgement, and appends the membership again", () => {
   const replica = establishedLeader();
   replica.propose();
   const { lastIndex } = replica.raft.log;

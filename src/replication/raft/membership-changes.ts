@@ -29,11 +29,14 @@ export type ChangeRefusal =
   | "not-leading"
   /** No entry of the current term is committed yet, or the previous change is not. */
   | "too-early"
-  /** The change would have no effect, or leave no voter. */
+  /** The change would have no effect, or would leave the group without voters. */
   | "pointless"
-  /** The learner has not caught up, or has no complete state. */
+  /** The learner has not caught up, or its state machine is incomplete. */
   | "not-ready"
-  /** After the change, no majority of the voters would answer, or have a complete state. */
+  /**
+   * After the change, fewer than a majority of the voters would be responsive. For a removal, they must also have a
+   * complete state machine.
+   */
   | "no-majority"
   /** The change would remove the leader. The leader transfers leadership instead; ask its successor. */
   | "leads";
@@ -48,8 +51,8 @@ export function findChangeRefusal(raft: Raft, change: MembershipChange): ChangeR
   // waits for the term's first commit.
   if (log.membersFrom > raft.commit) return "too-early";
   if (change.kind === "promote" && !isPromotable(leaderState.progress.get(change.id))) return "not-ready";
-  // Check this before checking whether the leader would be removed, so that an impossible change does not trigger a
-  // leadership transfer.
+  // Check the majority first. Otherwise a request to remove the leader would trigger a leadership transfer even if the
+  // removal is impossible.
   if (!isMajorityResponsive(raft, leaderState, after, change.kind === "remove")) return "no-majority";
   return isVoter(after, raft.config.id) ? undefined : "leads";
 }

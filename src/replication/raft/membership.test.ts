@@ -44,7 +44,7 @@ test("every membership change keeps the members sorted and unique, changes at mo
   );
 });
 
-test("applyChange adds a new member as a learner, and returns undefined for a change that has no effect", () => {
+test("`applyChange` adds a new member as a learner, and returns undefined for a change that has no effect", () => {
   const members = bootstrapMembership([1, 2].map(replicaId));
   assert.equal(applyChange(members, { kind: "add", id: replicaId(2), address: "" }), undefined);
   assert.equal(applyChange(members, { kind: "promote", id: replicaId(2) }), undefined);
@@ -59,7 +59,7 @@ test("decoding an invalid membership throws DecodeError", () => {
     assert.throws(() => decodeMembership(bytes), DecodeError);
 });
 
-test("MembershipHistory undoes a change on truncation, keeps the current members on compaction, and forgets them on clear", () => {
+test("`MembershipHistory` undoes a change when the log is truncated, and keeps the current members when it is compacted", () => {
   const [one, two, three] = [1, 2, 3].map((count) =>
     bootstrapMembership([1, 2, 3].slice(0, count).map(replicaId)),
   );

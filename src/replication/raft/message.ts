@@ -80,8 +80,8 @@ export interface Append extends Envelope {
    */
   readonly round: number;
   /**
-   * Tells a restarted follower that it has caught up: it again holds every entry that it may have acknowledged before
-   * the restart. The value is then the follower's incarnation number, and otherwise 0.
+   * Set to a restarted follower's incarnation number to tell it that it has caught up: it again holds every entry that
+   * it may have acknowledged before the restart. Otherwise 0.
    */
   readonly caughtUpIncarnation: number;
 }
@@ -171,8 +171,8 @@ export interface RecoverGrant extends Envelope {
 }
 
 /**
- * Tells a replica that its incarnation number (its count of starts) is lower than one that it has used before, which
- * means that it lost its counter. Its peers ignore it until it restarts with a higher number.
+ * Tells a replica that it has used a higher incarnation number before, so it must have lost the counter of its starts.
+ * Its peers ignore it until it restarts with a higher number.
  */
 export interface StaleIncarnation extends Envelope {
   readonly kind: "stale-incarnation";

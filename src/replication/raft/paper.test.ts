@@ -202,7 +202,7 @@ test("§5.3: the leader includes its commit index in later AppendEntries message
   assert.ok(replica.takeSentMessages("append").every((append) => append.commit === 1));
 });
 
-test("§5.3: a follower delivers a committed entry only after its own disk has it", () => {
+test("§5.3: a follower passes a committed entry to the state machine only after the entry is on its own disk", () => {
   const replica = new Replica();
   replica.fastDisk = false;
   replica.receive("append", 2, 1, { entries: [entry(1, 1)], commit: logIndex(1) });

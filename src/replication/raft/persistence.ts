@@ -142,10 +142,7 @@ export function handlePersisted(raft: Raft, ticket: number): void {
   advanceCommit(raft);
 }
 
-/**
- * Sends the messages that were held back until a disk write became durable, if it now is. Held messages from older
- * terms are dropped.
- */
+/** Sends the held messages whose disk writes are now durable. Those from older terms are dropped instead. */
 function releaseHeldMessages(raft: Raft): void {
   if (raft.heldMessages.length === 0) return;
   const waiting: typeof raft.heldMessages = [];

@@ -18,9 +18,9 @@ interface InFlightAppend {
 }
 
 /**
- * A follower that lost its log has asked up to which index it must catch up before it may vote again (recovery.ts). The
- * leader answers once all other voters have confirmed the heartbeat round `round`. `index` is the leader's last index
- * at the start of that round.
+ * A pending request from a follower that lost its log. The follower asks how far it must catch up before it may vote
+ * again (recovery.ts). The leader answers once all other voters have confirmed the heartbeat round `round`. `index` is
+ * the leader's last index at the start of that round.
  */
 export interface RecoveryBarrierRequest {
   readonly incarnation: number;
@@ -68,13 +68,13 @@ export interface Progress {
    */
   diskSpace: DiskSpace;
   /**
-   * Set while a follower that lost its log waits to be told up to which index it must catch up before it may vote again
+   * Set while a follower that lost its log is waiting to learn how far it must catch up before it may vote again
    * (recovery.ts).
    */
   barrier: RecoveryBarrierRequest | undefined;
   /**
-   * `lastContactAt` is when the follower last answered. `caughtUpSince` is since when it has continuously been caught
-   * up and able to lead.
+   * `lastContactAt` is when the follower last answered. The follower has been continuously caught up and able to lead
+   * since `caughtUpSince`.
    */
   lastContactAt: number;
   caughtUpSince: number | undefined;

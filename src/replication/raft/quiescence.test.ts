@@ -67,7 +67,7 @@ test("a pre-vote request to an idle group wins no vote, and makes the leader res
   assert.deepEqual(sent, [["append", "append"], ["wake"]]);
 });
 
-test("while heartbeats are suspended, a follower's election timeout does not run until it is woken or the suspension expires", () => {
+test("while heartbeats are suspended, a follower campaigns only after it is woken or the suspension expires", () => {
   const [woken, alone] = [quiescedFollower(), quiescedFollower()];
   for (let i = 0; i < 10; i++) {
     woken.input({ kind: "wake" });
@@ -79,6 +79,6 @@ test("while heartbeats are suspended, a follower's election timeout does not run
   assert.equal(alone.raft.role, "pre-candidate");
 });
 
-test("a follower adopts the commit index of a quiesce message only if its log matches", () => {
+test("when the leader suspends its heartbeats, a follower adopts the leader's commit index only if their logs match", () => {
   assert.deepEqual([quiescedFollower(1).raft.commit, quiescedFollower(2).raft.commit], [1, 0]);
 });

@@ -6,7 +6,7 @@ import { bootstrapMembership, type Membership } from "./membership.ts";
 import type { Ballot } from "./message.ts";
 import { type ElectionResult, highestReachedByMajority, tallyElection } from "./quorum.ts";
 
-test("highestReachedByMajority returns the largest value that a majority of the voters has reached", () => {
+test("`highestReachedByMajority` returns the largest value that a majority of the voters has reached", () => {
   fc.assert(
     fc.property(fc.array(fc.nat(20), { minLength: 1, maxLength: 7 }), (reached) => {
       const value = highestReachedByMajority(reached);
@@ -37,7 +37,7 @@ test("votes of learners do not count in an election", () => {
   assert.equal(tallyBallots([yes], makeMembership(1, 2)), "won");
 });
 
-test("when a voter's torn log makes an election wait for all voters, it still does not wait for learners", () => {
+test("an election that needs every voter's reply because of a torn write does not wait for learners", () => {
   assert.equal(tallyBallots([doubtful, no], makeMembership(1, 1)), "won");
   assert.equal(tallyBallots([doubtful, yes, no], makeMembership(2, 1)), "won");
 });

@@ -39,6 +39,6 @@ test("after a restart with a torn log, the commit index starts at 0 even if the 
   assert.equal(createRestartedRaft(true, 5).commit, 0);
 });
 
-test("createRaft fails an assertion if the store has applied entries beyond the end of an undamaged log", () => {
+test("`createRaft` fails an assertion if the store has applied entries beyond the end of an undamaged log", () => {
   assert.throws(() => createRestartedRaft(false, 5), /the store is not ahead of the log/);
 });

@@ -115,11 +115,11 @@ export interface LeaderState {
 /** The state of a replica that is recovering from a lost log (recovery.ts). */
 export interface Recovery {
   /**
-   * A leader tells a recovering replica up to which index it must copy the log before it has recovered. `index` is the
-   * lowest such answer, and `term` is the newest term in which one was given.
+   * The index that this replica must catch up to, as granted by a leader. If there were several grants, this holds
+   * their lowest `index` and their newest `term`.
    *
-   * Any one answer is sufficient, because the replica neither votes nor counts towards majorities meanwhile. The lowest
-   * is kept because a higher index may never be reached: a former leader's entries may no longer exist anywhere.
+   * Any one grant is sufficient, because the replica neither votes nor counts towards majorities meanwhile. The lowest
+   * index is kept because a higher one may never be reached: a former leader's entries may no longer exist anywhere.
    */
   barrier: { readonly index: LogIndex; readonly term: Term } | undefined;
   nextRequestAt: number;
@@ -188,7 +188,7 @@ export interface Raft {
   leaderState: LeaderState | undefined;
   /**
    * True if a partly written (torn) end of the log was cut off, so entries that this replica had acknowledged may be
-   * missing. Its vote then counts only if all voters that do not abstain vote the same way (see `tallyElection`).
+   * missing. Its vote then counts only if the election is unanimous, apart from abstentions (see `tallyElection`).
    */
   doubtful: boolean;
   /** Set while this replica recovers from a lost log, and does not count towards any majority (recovery.ts). */
@@ -296,7 +296,7 @@ export function peerIds({ config, log }: Raft): readonly ReplicaId[] {
   return ids.filter((id) => id !== config.id);
 }
 
-/** The number of voters with a higher id, not counting the replica `without`: 0 for the highest, 1 for the next, and so on. */
+/** Counts the voters whose id is higher than `id`, excluding the replica `without`. */
 export function countVotersWithHigherId(
   members: Membership | undefined,
   id: ReplicaId,

@@ -63,8 +63,8 @@ export function handleRecoverRequest(raft: Raft, message: RecoverRequest): void 
 }
 
 /**
- * Grants each pending recovery request for which all other voters have now answered a heartbeat round sent after the
- * request. Called whenever a follower answers a new round.
+ * Grants each pending recovery request once all other voters have answered a heartbeat round that began after the
+ * request arrived. Called whenever a follower answers a new round.
  */
 export function grantRecoveryBarriers(raft: Raft, leaderState: LeaderState): void {
   for (const [peer, progress] of leaderState.progress) {

@@ -130,7 +130,7 @@ function repeatMembershipIfUnknown(raft: Raft, { knowsMembers }: Accepted | Reje
 export function handleRejected(raft: Raft, message: Rejected): void {
   const progress = progressOf(raft, message.from);
   recordReply(raft, message);
-  // Ignore an outdated rejection. That includes one at or before `match`, up to which the logs are known to agree.
+  // Ignore an outdated rejection. For example, the logs are already known to agree up to `match`.
   if (message.prevIndex <= progress.match || message.prevIndex >= progress.next) return;
   const common = raft.log.lastIndexWithTermAtMost(message.hintIndex, message.hintTerm);
   // The last common entry was compacted, so the follower needs a snapshot.

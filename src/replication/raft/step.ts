@@ -166,11 +166,11 @@ function reportMembershipChange(raft: Raft): void {
 function tickLeader(raft: Raft, leaderState: LeaderState, isLate: boolean): void {
   const alone = voterCount(present(raft.log.members, "a leader knows the members")) === 1;
   const isSilent = raft.now - majoritySilentSince(leaderState) >= raftTimes.electionTimeoutMinMs;
-  // If this process was paused, the followers' silence may be its own fault. So give them one heartbeat interval to
-  // answer before stepping down.
+  // If this process was paused, the followers may only seem to be silent. So give them one heartbeat interval to answer
+  // before stepping down.
   //
-  // If the silence already exceeds an election timeout, this grace period is not given again until a majority confirms
-  // another heartbeat. Grace periods during a shorter silence do not count towards that limit.
+  // After an election timeout of silence, only one more grace period is allowed until a majority confirms another
+  // heartbeat.
   if (isLate && !(isSilent && leaderState.grace.round === leaderState.confirmedRound))
     leaderState.grace = {
       round: isSilent ? leaderState.confirmedRound : undefined,

@@ -29,8 +29,8 @@ export interface BaseRecord extends LogBase {
 }
 
 /**
- * The last entry before the new start of a log that is reset to a snapshot. If `members` is absent, the replica learns
- * the membership from its leader.
+ * The last entry that a snapshot includes. When the log is reset to that snapshot, it continues after this entry. If
+ * `members` is absent, the replica learns the membership from its leader.
  */
 export type ResetBase = LogBase & Partial<Pick<BaseRecord, "members">>;
 

@@ -59,7 +59,7 @@ test("compaction deletes the oldest whole segments, and the remaining entries ca
   await again.wal.close();
 });
 
-test("compaction keeps at least keptBytes of old entries, and not much more than that", async () => {
+test("compaction keeps at least `keptBytes` of old entries, and not much more than that", async () => {
   for (const keptBytes of [0, 1_000, 5_000, 9_000, 1_000_000]) {
     const { files, model } = await writeMultiSegmentLog(1, 100);
     const { wal } = await WriteAheadLog.open(new LogDirectory(dir, files), testIdentity, {

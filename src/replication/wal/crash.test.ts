@@ -38,7 +38,7 @@ function randomWrite(random: Random, model: LogModel): WalWrite {
 
 /**
  * Tracks the states that the log may be in after a crash. Each contains all acknowledged writes, plus any prefix of the
- * later ones. Of the last write, only the term and vote may have survived, because they are written before the entries.
+ * later ones. The last write may survive in part: its term and vote are written before its entries.
  */
 class PossibleLogStates {
   #models: LogModel[] = [new LogModel()];

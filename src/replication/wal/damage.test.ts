@@ -129,7 +129,7 @@ test("an intact log is not mistaken for one with a torn tail", async () => {
   await wal.close();
 });
 
-test("a last write that lacks its final 1 to 40 bytes, or ends within its header, is cut off and reported as torn", async () => {
+test("an incomplete write at the end of the log is removed, and reported as torn", async () => {
   const given = await writeTestLog(4);
   const { files, image, last } = given;
   const places = [
@@ -173,7 +173,7 @@ test("a last write with any one sector missing is cut off, even if it is the fir
   }
 });
 
-test("a last write of which no byte reached the disk is not reported as a torn tail", async () => {
+test("the log reports no torn write if none of its last write reached the disk", async () => {
   const { files, before, last } = await writeTestLog(4);
   zeroBytes(files, last.path, last.from, last.to);
   const { wal, recovered } = await openTestWal(files, dir, segmentBytes);

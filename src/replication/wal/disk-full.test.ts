@@ -121,7 +121,7 @@ for (const tellsFree of [true, false]) {
   });
 }
 
-test("on a full disk, the log accepts entries until its segment has room only for one maximum-size entry plus the space reserved for votes", async () => {
+test("on a full disk, the log stops accepting entries while it still has room for one large entry and for votes", async () => {
   const files = new CrashFiles(seededRandom(1));
   const large = 64 * kib * kib;
   await WriteAheadLog.format(new LogDirectory(dir, files), testIdentity, { segmentBytes: large });

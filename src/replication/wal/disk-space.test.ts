@@ -7,7 +7,7 @@ const retryImmediately = (again: () => void): (() => void) => {
   return () => clearImmediate(timer);
 };
 
-test("DiskSpaceWaiter retries an operation that fails with a full disk until it succeeds", async () => {
+test("`DiskSpaceWaiter` retries an operation after each disk-full error until the operation succeeds", async () => {
   let tries = 0;
   let waits = 0;
   const act = async (): Promise<void> => {
@@ -22,7 +22,7 @@ test("DiskSpaceWaiter does not retry an error other than a full disk", async () 
   await assert.rejects(new DiskSpaceWaiter(retryImmediately).retry(broken), /broken/);
 });
 
-test("closing a DiskSpaceWaiter makes waiting and later retries return false", async () => {
+test("after a `DiskSpaceWaiter` is closed, pending and later calls to `retry` return false", async () => {
   const space = new DiskSpaceWaiter(() => () => {});
   const full = (): Promise<void> => Promise.reject(diskFullError("no room"));
   assert.equal(await space.retry(full, () => void setImmediate(() => space.close())), false);

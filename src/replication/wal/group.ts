@@ -1,7 +1,7 @@
 /**
  * A *group* is a batch of log writes that goes to disk together (group commit). Entries are encoded directly into the
- * group's buffer; of each write, only the completion callback is kept separately. The buffer leaves room at its start
- * for a segment header, which is written together with the segment's first group.
+ * group's buffer. Only each write's completion callback is kept separately. The buffer leaves room at its start for a
+ * segment header, which is written together with the segment's first group.
  */
 import { crc32 } from "node:zlib";
 import { assert } from "../../lib/assert.ts";

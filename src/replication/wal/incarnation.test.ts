@@ -13,7 +13,7 @@ import { LogDirectory } from "./log-directory.ts";
 
 const directory = "/replica";
 
-test("every start gets a higher incarnation than all earlier starts, despite crashes and lost writes", async () => {
+test("a replica's incarnation number increases at every start, despite crashes and lost writes", async () => {
   let deaths = 0;
   for (let seed = 1; seed <= 50; seed++) {
     const random = seededRandom(seed);

@@ -44,9 +44,7 @@ export async function nextIncarnation(directory: LogDirectory): Promise<number> 
   return last + 1;
 }
 
-/**
- * Thrown to make the process exit when its peers have seen a higher incarnation number of this replica than its own.
- */
+/** Thrown to make the process exit when peers report that this replica has already used a higher incarnation number. */
 export class IncarnationOutdated extends OperatingFailure {
   constructor(own: number, known: number) {
     super(
@@ -75,9 +73,9 @@ function incarnationAtTime(wallClockMs: number, random: Random): number {
 const skippedIncarnationsMin = 1_000_000 * incarnationsPerMs;
 
 /**
- * Makes the next start use an incarnation number that is a large, random distance above `known`, the highest one that
- * the peers have seen. Slightly higher numbers may have been used without the peers knowing. If two runs had the same
- * number, acknowledgements of the first would be mistaken for those of the second.
+ * Makes the next start skip a large, random range of incarnation numbers after `known`, the highest one that the peers
+ * have seen. Slightly higher numbers may have been used without the peers knowing. If two runs had the same number,
+ * acknowledgements of the first would be mistaken for those of the second.
  */
 export async function skipPastIncarnation(
   directory: LogDirectory,

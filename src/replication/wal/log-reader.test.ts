@@ -48,7 +48,7 @@ async function readAll(path: string, from = 0): Promise<readonly Entry[]> {
   return entries;
 }
 
-test("readLog returns the current entries of an open log after each write, truncation, compaction and reset", async () => {
+test("`readLog` returns the current entries of an open log after each write, truncation, compaction and reset", async () => {
   await withLog(async (path, wal, model) => {
     assert.deepEqual(await readAll(path), []);
     for (let i = 0; i < 40; i++) {
@@ -65,7 +65,7 @@ test("readLog returns the current entries of an open log after each write, trunc
   });
 });
 
-test("readLog returns entries without a gap even if the log is compacted during the read", async () => {
+test("`readLog` returns entries without a gap even if the log is compacted during the read", async () => {
   await withLog(async (path, wal, model) => {
     for (let i = 1; i <= 300; i++) {
       await writeToLogAndModel(wal, model, { from: i, count: 1, term: 1, bytes: 150 });

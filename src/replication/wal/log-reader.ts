@@ -21,8 +21,8 @@ import { readSegmentHeader, segmentHeaderBytes, segmentName, type WalIdentity } 
 import { listSegments } from "./segments.ts";
 
 /**
- * How often to retry opening the segments if a concurrent compaction deletes one. After that, the segment counts as
- * missing.
+ * The maximum number of attempts to open the segments, which a concurrent compaction may be deleting. After that, a
+ * segment counts as missing.
  */
 const openAttemptsMax = 20;
 

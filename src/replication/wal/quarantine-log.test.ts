@@ -140,7 +140,7 @@ test("a replacement log's incarnation number is above those of the quarantined l
   );
 });
 
-test("createRecoveringLog refuses a directory that still contains a log, even one without format.json", async () => {
+test("`createRecoveringLog` refuses a directory that still contains a log, even one without format.json", async () => {
   const files = await diskWithDamagedLog(1);
   const image = files.image();
   const again = () =>
@@ -187,7 +187,7 @@ test("if a crash interrupts quarantining and replacing a damaged log, the next s
   assert.ok(deaths > byDepth(15, 60), `${deaths} starts died`);
 });
 
-test("after a crash during clearRecovering, the log is intact, and is marked either as recovering or as recovered", async () => {
+test("after a crash during `clearRecovering`, the log is intact, and is marked either as recovering or as recovered", async () => {
   const files = await diskWithDamagedLog(1);
   await simulateStartup(files);
   const image = files.image();

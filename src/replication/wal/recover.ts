@@ -61,8 +61,8 @@ async function rewriteLastGroup(file: WalFile, state: LogState): Promise<void> {
 }
 
 /**
- * The place where the log's valid data ends. If more log data follows it, the log is damaged, and `found` describes
- * how.
+ * Where the log's valid data ends. `found` is the description of the damage to report if more log data turns up after
+ * this point.
  */
 interface LogEnd {
   readonly segment: string;

@@ -109,8 +109,8 @@ export class SegmentList {
   }
 
   /**
-   * The number of the segment file that contains the log's second-to-last group (one write to disk). If the log has
-   * fewer than two groups, it is the number of the first segment.
+   * The number of the segment file that contains the log's second-to-last group (disk write). Falls back to the first
+   * segment if the log has fewer than two groups.
    */
   get segmentOfSecondLastGroup(): number | undefined {
     let groups = 0;

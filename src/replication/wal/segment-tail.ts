@@ -1,6 +1,6 @@
 /**
- * Inspects the data after the last valid group (write) of a segment. Preallocated space is all zeros. Any other data is
- * a torn write, or damage if a valid group *follows* it.
+ * Inspects the rest of a segment, from where its chain of valid groups (writes) ends. Zeros are preallocated space. Any
+ * other data is a torn write, unless it includes the valid header of a later group. In that case the log is damaged.
  */
 import { crc32 } from "node:zlib";
 import type { WalFile } from "./files.ts";
@@ -20,8 +20,8 @@ export interface SegmentTail {
   /** The offset after the last non-zero byte, or `undefined` if all inspected bytes are zero. */
   readonly usedTo: number | undefined;
   /**
-   * The offset of a valid header of a later write (a group of entries), found beyond the point where the log seemed to
-   * end. If there is one, the log is damaged: a torn write cannot explain it.
+   * The offset of a later group's valid header, if one was found beyond the apparent end of the log. A torn write
+   * cannot explain such a header, so the log is damaged.
    */
   readonly laterGroup: number | undefined;
 }

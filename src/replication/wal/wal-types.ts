@@ -11,7 +11,7 @@ import type { MembershipRun } from "../raft/membership-history.ts";
 import type { Entry } from "../raft/message.ts";
 import type { RetryTimer } from "./disk-full.ts";
 
-/** One write to the log. Its entries overwrite any stored entries at the first one's index or later. */
+/** One write to the log. It replaces all stored entries from the index of its first entry onwards. */
 export interface WalWrite {
   readonly hardState?: HardState;
   readonly entries: readonly Entry[];

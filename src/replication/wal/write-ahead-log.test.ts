@@ -174,7 +174,7 @@ test("a single write that is larger than a segment is stored completely", async 
   await second.wal.close();
 });
 
-test("opening a log loads as many of the newest entries into memory as fit into tailBytes", async () => {
+test("opening a log loads as many of the newest entries into memory as fit into `tailBytes`", async () => {
   const files = new CrashFiles(seededRandom(1));
   await WriteAheadLog.format(new LogDirectory(dir, files), testIdentity, { segmentBytes: 2_048 });
   const model = new LogModel();

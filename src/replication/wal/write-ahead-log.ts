@@ -51,8 +51,8 @@ export class WriteAheadLog {
   readonly #directory: LogDirectory;
   readonly #options: WalOptions;
   /**
-   * The index of the entries and segments on disk. It also has the group's memberships, including those in writes that
-   * are not durable yet.
+   * Tracks the entries and segments on disk. It also holds the Raft membership history, including changes that are not
+   * durable yet.
    */
   readonly #logState: LogState;
   readonly #queue: GroupQueue;
@@ -287,8 +287,8 @@ export class WriteAheadLog {
   }
 
   /**
-   * Deletes the file that records that a torn write was cut off the end of the log. Call this once the replica has
-   * caught up. Later starts then no longer report the torn write.
+   * Deletes the record of a torn write, so that later starts no longer report it. Call this once the replica has caught
+   * up.
    */
   async clearCut(): Promise<void> {
     await removeRecord(this.#directory, cutFileName);

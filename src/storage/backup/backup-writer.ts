@@ -29,8 +29,8 @@ export interface BackupOutput {
 }
 
 /**
- * Thrown when the rows already in the backup were copied from an earlier attempt's snapshot, and do not fit the
- * snapshot that is being copied now. No replica is damaged: the caller should copy another snapshot.
+ * Thrown when the backup holds rows from an earlier attempt that do not match the current snapshot. No replica is
+ * damaged: the caller should copy another snapshot.
  */
 export class RowsFromOtherSnapshot extends Error {
   override readonly name = "RowsFromOtherSnapshot";

@@ -67,7 +67,7 @@ test("a backup contains the whole state, and a store restored from it passes the
   assert.equal(contents.index, index);
 });
 
-test("a restore closes all front-end sessions, so that their requests from after the backup are never executed", async (t) => {
+test("a restore closes all front-end sessions that were open in the backup", async (t) => {
   const model = sampleStoreWith(60);
   const output = new MemoryOutput();
   await backUp(output, [await openSource(t, 1, model)]);
@@ -119,7 +119,7 @@ test("when the replica being copied fails, the backup continues from the next re
   );
 });
 
-test("a backup that must switch replicas skips a snapshot that is older than the rows already copied", async (t) => {
+test("when its source replica fails, a backup does not continue from a replica that is behind the rows already copied", async (t) => {
   const older = sampleStoreWith(40);
   const model = sampleStoreWith(70);
   const dying = await openSource(

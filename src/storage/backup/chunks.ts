@@ -158,8 +158,8 @@ export async function readFirstAndLastChunks(
   const { size } = await file.stat();
   const tailAt = Math.max(0, size - tailBytes);
   const tail = await readAt(file, size, tailAt, tailBytes);
-  // Search backwards for the start of the last chunk: the offset from which the previous hash, header and packed bytes
-  // hash to the file's final checksum.
+  // Search backwards for the start of the last chunk. At the right offset, hashing the previous checksum and the chunk
+  // gives the file's final checksum.
   for (let at = tail.length - hashBytes - headerBytes; first !== undefined && at >= hashBytes; at--) {
     if (!tail.subarray(-hashBytes).equals(sha256(tail.subarray(at - hashBytes, -hashBytes)))) continue;
     const { kind, bytes } = unpackChunk(

@@ -19,8 +19,8 @@ const fileExistsFailure = (path: string): CommandFailure =>
   usageFailure(`${path} exists already.`, "Choose another name, or overwrite the file with --force.");
 
 /**
- * The backup file is synced after each this many bytes. A single sync of a large backup would block the syncs of the
- * replicas' logs on the same disk, and so delay orders.
+ * The number of bytes written between syncs of the backup file. A single sync of a large backup would block the syncs
+ * of the replicas' logs on the same disk, and so delay orders.
  */
 const syncEveryBytes = 8 * 1024 * 1024;
 

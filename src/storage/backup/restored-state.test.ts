@@ -5,7 +5,7 @@ import { positionAfterRestore } from "./restored-state.ts";
 const nowMs = Date.UTC(2026, 11, 19);
 const secondMs = 1_000;
 
-test("a second restore of one backup starts at a position beyond any that the first restored market can have reached", () => {
+test("when a backup is restored twice, the second market starts at a higher position than the first can have reached", () => {
   const first = positionAfterRestore(12_345, nowMs);
   const again = positionAfterRestore(12_345, nowMs + 60 * secondMs);
   const fastest = 500_000;

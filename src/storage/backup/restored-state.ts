@@ -14,8 +14,8 @@ import type { Counters } from "../../market/values/counters.ts";
 import type { Restoration } from "../../protocol/restoration.ts";
 
 /**
- * The rate at which the clock is converted into a restored market's starting position. No market applies this many
- * commands per millisecond, so that position is ahead of every existing market's.
+ * A restored market's starting position is derived from the clock, at this many positions per millisecond. No market
+ * applies commands that fast, so the result is ahead of every existing market's position.
  */
 const positionsPerMs = 1_000;
 /** The time that corresponds to position 0. It is 2020 rather than 1970, to keep positions small. */

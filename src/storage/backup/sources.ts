@@ -23,9 +23,10 @@ function serviceAddress({ id, name, address, port }: ProcessStatus): ServiceAddr
 const isCopyable = (row: ProcessStatus): boolean => row.up && row.state !== "recovering";
 
 /**
- * Returns a log index that is at least that of every acknowledged entry. This is the highest last index that a majority
- * of the replicas report: every acknowledged entry is on a majority, and any two majorities overlap. So no leader is
- * needed. Returns `undefined` if fewer than a majority answered with a log that is known to be complete.
+ * Returns an upper bound on the index of any acknowledged entry. It takes the highest last index among the replicas
+ * that answered, which must be a majority. That suffices even without a leader: every acknowledged entry is on a
+ * majority, and any two majorities overlap. Returns `undefined` if fewer than a majority answered with a log that is
+ * known to be complete.
  */
 export function maxPossiblyAcknowledgedIndex(replicas: readonly ProcessStatus[]): number | undefined {
   const voters = replicas.filter(({ membership = "voter" }) => membership === "voter");

@@ -49,7 +49,7 @@ describe("the SQLite store on a full disk", () => {
   });
   afterEach(() => scratch.end());
 
-  it("on a full disk, the store reports it and still answers reads, and writes all buffered rows once space is freed", async () => {
+  it("the store reports a full disk, still answers reads, and writes its buffered rows once space is freed", async () => {
     const store = await scratch.open(disk.options);
     const model = openMemoryStore();
     const entries = sampleRows();

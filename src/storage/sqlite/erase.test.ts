@@ -78,7 +78,7 @@ test("an erased customer's data does not survive in database pages that were fre
   assert.ok(!readFileSync(scratch.file).includes(customer));
 });
 
-test("an erased customer's metadata and tracking texts disappear from reads at once, and from the SQLite files after the next flush", async () => {
+test("an erased customer's metadata and tracking numbers disappear from reads at once, and from the SQLite files at the next flush", async () => {
   const store = await scratch.open();
   const shop = new Shop();
   let [index, keys] = [0, 0];

@@ -93,7 +93,7 @@ test("a queued request for an order list is rejected without being read if its d
   );
 });
 
-test("a dedicated thread for lists starts only after 500 ms of reading, and the shared thread serves lists until it is ready", async () => {
+test("order lists move from the shared reader thread to their own thread after they have taken 500 ms in total", async () => {
   const threads = new FakeReadThreads();
   assert.deepEqual([await threads.readList(499), threads.startedCount], [0, 0]);
   assert.deepEqual([await threads.readList(1), threads.startedCount], [0, 1]);

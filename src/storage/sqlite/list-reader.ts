@@ -20,8 +20,8 @@ import { Turns } from "./turns.ts";
 const waitingRequestsMax = 32;
 
 /**
- * A dedicated thread for list queries is started once they have taken this long in total on the shared reader thread. A
- * few short queries cost less than starting a thread.
+ * List queries get a dedicated thread once they have used this much time in total on the shared reader thread. A few
+ * short queries cost less than starting a thread.
  */
 const sharedThreadMsMax = 500;
 

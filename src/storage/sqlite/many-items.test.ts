@@ -48,7 +48,7 @@ describe("a store with very many items", () => {
   beforeEach(() => scratch.begin());
   afterEach(() => scratch.end());
 
-  it("a store with 60,000 items stays within its threads' memory limits while it receives a snapshot, reopens, verifies its data and opens a snapshot", async () => {
+  it("a store with 60,000 items can be copied, reopened and verified within its threads' memory limits", async () => {
     const source = openMemoryStore();
     source.append(logIndex(1), term(1), bootstrapRows());
     const copied = await scratch.open();

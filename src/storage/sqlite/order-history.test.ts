@@ -13,7 +13,7 @@ const scratch = new Scratch();
 beforeEach(() => scratch.begin());
 afterEach(() => scratch.end());
 
-test("countOrders counts the orders placed before each given time, in the database of the most advanced replica", async () => {
+test("`countOrders` counts the orders placed before each given time, in the database of the most advanced replica", async () => {
   const orders: OrderState[] = [];
   for (const [replica, entries] of [1, 90, 20].entries()) {
     const dir = join(scratch.dir, `order-${replica + 1}`);
@@ -41,6 +41,6 @@ test("countOrders counts the orders placed before each given time, in the databa
   assert.equal(history.at(-1)?.orders, orders.length);
 });
 
-test("countOrders returns undefined if the data directory has no replica database", () => {
+test("`countOrders` returns undefined if the data directory has no replica database", () => {
   assert.equal(countOrders(scratch.dir, [[0, 9_999]]), undefined);
 });

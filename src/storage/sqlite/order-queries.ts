@@ -67,8 +67,8 @@ export function prepareOrderQueries(
 ): OrderQueries {
   const one = database.prepare(`${orderStatesSql} WHERE number = +?`);
   const newest = database.prepare(`${orderStatesSql} WHERE number > +? AND number < +? ORDER BY number DESC`);
-  // Finds out whether an order is missing although its number has been assigned. It checks the counter and the orders
-  // in one statement, because the order may have been written since the caller's first look-up.
+  // Detects an order that is missing although its number has been assigned. One statement checks both the counter and
+  // the orders, because the order may have been written since the caller's first look-up.
   const missingOrder = database.prepare(
     "SELECT 1 FROM state WHERE next_order > +$number AND NOT EXISTS (SELECT 1 FROM orders WHERE number = +$number) " +
       "AND NOT EXISTS (SELECT 1 FROM skipped_orders WHERE first <= +$number AND next > +$number)",

@@ -38,7 +38,7 @@ export type ReaderQueries = ReturnType<typeof prepareQueries>;
  */
 const rowsPerMessage = 2_000;
 
-/** One message's share of a snapshot: some rows of one of the state's tables, such as the items. */
+/** The part of a snapshot that is sent in one message: a batch of rows from a single table, such as the items. */
 export type SnapshotPart = readonly [table: string, rows: readonly unknown[]];
 
 function* splitStateIntoParts(state: MarketState): Generator<SnapshotPart, undefined> {

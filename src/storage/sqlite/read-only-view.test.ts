@@ -103,7 +103,7 @@ describe("a read-only view of a replica's database", () => {
     },
   );
 
-  it("openReadOnlyView returns undefined if there is no state yet, and throws if the file is not a database", async () => {
+  it("`openReadOnlyView` returns undefined if there is no state yet, and throws if the file is not a database", async () => {
     assert.equal(openReadOnlyView(scratch.dir), undefined);
     await (await scratch.open()).close();
     assert.equal(openReadOnlyView(scratch.dir), undefined);
@@ -111,7 +111,7 @@ describe("a read-only view of a replica's database", () => {
     assert.throws(() => openReadOnlyView(scratch.dir), failsWithWrongData(/damaged/));
   });
 
-  it("openReadOnlyView closes its SQLite connection when it fails to read the database", async () => {
+  it("`openReadOnlyView` closes its SQLite connection when it fails to read the database", async () => {
     await createFilledDatabase(scratch, 5);
     const database = new Database(scratch.file, { timeout: 0 });
     database.exec("UPDATE state SET hashes = '['");

@@ -36,7 +36,7 @@ export interface ReadOnlyView {
   /** Whether the market has locations other than `default`. */
   readonly hasLocations: boolean;
   /**
-   * The orders up to a position, in their state at that position, ascending by number. `through` must not exceed
+   * Yields the orders as they were at the position `through`, by ascending number. `through` must not exceed
    * `position`.
    */
   orders(through: Position): Iterable<OrderState>;

@@ -33,7 +33,7 @@ describe("snapshots of the SQLite store", () => {
     assert.equal(scratch.failures.length, 0);
   });
 
-  it("at the limit of open snapshots, a new snapshot evicts only one that has been idle long enough", async (t) => {
+  it("when two snapshots are open, a third replaces one of them only if that one has reached its idle timeout", async (t) => {
     const store = await scratch.open({ snapshotIdleMs: 200 });
     appendEntryRange(sampleRows(), 0, 10, [store]);
     await store.flush();

@@ -38,7 +38,7 @@ export class SnapshotPool {
   readonly #snapshots = new Set<PooledSnapshot>();
   #closed = false;
 
-  /** `idleMs` is how long a snapshot must have been unread before it may be closed to make room for another. */
+  /** A snapshot that has not been read for `idleMs` may be closed to make room for another. */
   constructor(startThread: () => ReadThread, idleMs: number) {
     this.#startThread = startThread;
     this.#idleMs = idleMs;

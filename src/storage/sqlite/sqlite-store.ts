@@ -66,15 +66,18 @@ const transactionPauseMs = 400;
 const pauseUnderLoad = { orderBytes: 32 * 1024, pauseMs: 2_000 } as const;
 
 /**
- * Log entries that change only the counters, such as most ticks, cause a write only once this many entries are
- * unwritten. Meanwhile they are safe in the log.
+ * Log entries that change only the counters, such as most ticks, do not trigger a write until this many entries have
+ * accumulated. Meanwhile they are safe in the log.
  */
 const counterOnlyEntriesMax = 30;
 
 const changesOnlyCounters = ({ counters: _, ...rows }: RowChanges): boolean =>
   Object.values(rows).every((each) => Array.isArray(each) && each.length === 0);
 
-/** After searching a large write buffer, the next search waits for this multiple of the time that the search took. */
+/**
+ * A search of a large write buffer is followed by a pause before the next search. The pause is the search's duration
+ * multiplied by this ratio.
+ */
 const searchPauseFactor = 2;
 
 /**

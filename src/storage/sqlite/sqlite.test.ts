@@ -276,7 +276,7 @@ describe("the SQLite store's file", () => {
     assert.equal(scratch.failures.length, 1);
   });
 
-  it("after kill -9, the database holds exactly the state after one log entry, no older than the last flushed one", async () => {
+  it("after `kill -9`, the database contains every flushed log entry, and no partly applied one", async () => {
     for (let round = 0; round < byDepth(1, 1, 2); round++) {
       const reported = await appendAndKill(scratch.dir, 2 + round);
       const store = await scratch.open();
@@ -299,7 +299,7 @@ describe("a copy into the SQLite store", () => {
   beforeEach(() => [scratch, crashed].map((each) => each.begin()));
   afterEach(() => Promise.all([scratch, crashed].map((each) => each.end())));
 
-  it("after a crash while copying another replica's state, the store keeps only the fully written row ranges and can resume the copy", async () => {
+  it("after a crash while copying another replica's state, the store resumes the copy from the last complete batch of rows", async () => {
     const source = openMemoryStore();
     appendEntryRange(sampleRows(), 0, 400, [source]);
     const snapshot = await source.openSnapshot();

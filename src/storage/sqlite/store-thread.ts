@@ -28,8 +28,8 @@ const pendingCallsMax = 10_000;
 export const threadLimits = { maxYoungGenerationSizeMb: 16, maxOldGenerationSizeMb: 256 };
 
 /**
- * A thread's heap limit grows with the database's row count. This caps the count of rows other than items, because a
- * damaged file may report any number.
+ * The maximum number of non-item rows that count towards a thread's heap limit. The cap is needed because a damaged
+ * file may report any row count.
  */
 const otherRowsMax = 2_000_000;
 

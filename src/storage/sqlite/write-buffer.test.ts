@@ -30,7 +30,7 @@ function countItemsInFirstTransaction(firstIdOf: (index: number) => number): num
   return changedItems(tail.sealOldest()).length;
 }
 
-test("the write buffer spreads many different items over several transactions, but merges repeated changes of one item", () => {
+test("the write buffer limits the items per transaction, and counts an item that changed repeatedly only once", () => {
   assert.equal(
     countItemsInFirstTransaction((index) => 1 + (index - 1) * itemsPerEntry),
     40_000,

@@ -194,9 +194,9 @@ function stateInstaller(
   const sessionAnswers = sessionAnswersWriter(database);
   const erase = customerEraser(database);
   /**
-   * The copy may include erasures of customers. This applies them to the older rows: those that the store already had,
-   * and those copied from an older snapshot. It must run in the transaction that verifies the whole copy, because until
-   * then the store's own state still includes those customers' data.
+   * Erases customers from the older rows, if the copy includes new erasures. The older rows are those that the store
+   * already had, and those copied from an older snapshot. Call this in the transaction that verifies the whole copy:
+   * until then, the store's own state still includes those customers' data.
    */
   const eraseNewly = (): void => {
     const sum = copyMarkHashSum(database);
@@ -228,9 +228,7 @@ function stateInstaller(
   };
 }
 
-/**
- * Throws if the copied state is older than the store's own, because a store must never go back behind a durable state.
- */
+/** Throws if the copied state is older than the store's own. A durable state must never be rolled back. */
 function refuseOlderState(database: Database.Database, { index, state: { counters } }: StateToInstall): void {
   const own = readState(database);
   if (own === undefined) return;

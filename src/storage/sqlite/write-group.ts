@@ -177,8 +177,7 @@ export function appendOnlyWriters(
 }
 
 /**
- * Returns a stored reply's values for the last columns of the tables `answers` and `session_answers`, which are the
- * same in both.
+ * Converts a stored reply to the values of the trailing columns that `answers` and `session_answers` have in common.
  */
 function answerColumns({ body, tick, outcome }: StoredReply) {
   return [

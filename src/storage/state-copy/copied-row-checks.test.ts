@@ -48,7 +48,7 @@ function checkInRanges<Table extends AppendOnlyTable>(
   return cursor;
 }
 
-test("checking a range of copied rows returns the cursor for the next range, and an empty range leaves the cursor unchanged", () => {
+test("validating a batch of copied rows returns the cursor for the next batch, or the same cursor if the batch is empty", () => {
   assert.equal(checkInRanges("orders", orders), counters.nextOrder);
   assert.equal(checkInRanges("answers", answers), answers.at(-1)?.position);
   assert.equal(checkInRanges("cancellations", cancellations), cancellations.at(-1)?.position);
@@ -108,7 +108,7 @@ const damagedRowsByTable: {
   },
 };
 
-test("the check of copied rows refuses rows that are missing, duplicated, out of order, or inconsistent with the copied state", () => {
+test("a state copy refuses a batch whose rows are missing, duplicated, out of order, or inconsistent with the state", () => {
   const refused = <Table extends AppendOnlyTable>(table: Table): void => {
     for (const [what, rows] of Object.entries<AppendOnlyRows[Table][]>(damagedRowsByTable[table]))
       assert.throws(() => checkRows(table, rows), DecodeError, `${table} with ${what}`);
@@ -119,11 +119,11 @@ test("the check of copied rows refuses rows that are missing, duplicated, out of
   refused("journal");
 });
 
-test("the check of copied rows refuses a stored reply at or before the position where the requested range starts", () => {
+test("a state copy refuses a stored reply whose position is not after the requested cursor", () => {
   assert.throws(() => checkRows("answers", answers, answers[0]?.position), DecodeError);
 });
 
-test("checkRange refuses an encoded range of rows with an extra or a missing byte", async () => {
+test("`checkRange` refuses a batch of copied rows that is one byte too long or too short", async () => {
   for (const table of ["orders", "answers"] as const) {
     const bytes = await sampleSnapshot.rows(table, 0, 1e9);
     for (const bad of [Uint8Array.of(...bytes, 0), bytes.subarray(0, -1)])

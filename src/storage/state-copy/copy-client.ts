@@ -20,8 +20,9 @@ const answerTimeoutMs = 5_000;
 const archivedTimeoutMs = 300;
 
 /**
- * Thrown when a source replica cannot continue the copy. If `damaged` is true, it sent invalid data, and the operator
- * must be told. Otherwise it was unreachable, silent or refused, and may serve a later attempt.
+ * Thrown when a source replica cannot continue the copy. If `damaged` is true, the source sent invalid data, and the
+ * operator must be told. Otherwise the source was unreachable, timed out or refused the request, and can be tried again
+ * later.
  */
 export class SourceFailed extends Error {
   override readonly name = "SourceFailed";
@@ -105,7 +106,7 @@ export class CopyClient {
 
 /**
  * Asks each peer for the newest rules version that it supports, and returns the lowest answer. A peer that does not
- * answer counts as version 1, because releases of that age do not understand the question.
+ * answer counts as version 1, because releases that support only version 1 do not understand this request.
  */
 export async function queryLowestRulesVersion(
   peers: readonly ServiceAddress[],

@@ -46,7 +46,7 @@ function openWatchedSource(
   return openSource(t, id, watched);
 }
 
-test("copying a replica's state in many small ranges produces a store that equals the source", async (t) => {
+test("copying a replica's state in many small batches produces a store that equals the source", async (t) => {
   const model = sampleStoreWith(entryCount);
   const source = await openSource(t, 2, model);
   const store = openMemoryStore();

@@ -162,7 +162,7 @@ export function describeStoreConformance(name: string, subject: StoreUnderTest):
     beforeEach(() => append(30));
     after(() => subject.close());
 
-    it("when flush() resolves, every log entry appended before the call is durable", async () => {
+    it("when `flush()` resolves, every log entry appended before the call is durable", async () => {
       const index = last;
       const flushed = store.flush();
       append(1);
@@ -182,7 +182,7 @@ export function describeStoreConformance(name: string, subject: StoreUnderTest):
       }
     });
 
-    it("ordersNumbered returns the requested orders in sequence, with their cancellations, and undefined for unknown numbers", async () => {
+    it("`ordersNumbered` returns the requested orders in sequence, with their cancellations, and undefined for unknown numbers", async () => {
       const next = await nextOrder();
       const numbers = Array.from({ length: next + 1 }, (_, number) => orderNumber(next - number));
       for (const asked of [numbers, [numbers[3], numbers[0], numbers[3]], []] as (typeof numbers)[]) {

@@ -121,7 +121,7 @@ export function describeCopying(name: string, subject: StoreUnderTest): void {
       await snapshot.close();
     });
 
-    it("a snapshot returns at least one row per range however small the size limit, and an empty range after the last row", async () => {
+    it("a read from a snapshot returns at least one row however small the byte limit, and none after the last row", async () => {
       appendSampleEntries(entries, logIndex(0), 50, [store]);
       const snapshot = await store.openSnapshot();
       const { nextOrder, position: last } = snapshot.state.counters;
@@ -241,7 +241,7 @@ export function describeCopying(name: string, subject: StoreUnderTest): void {
       await assertSame();
     });
 
-    it("a state copy can end with an older snapshot than it began with, but not with one older than the store's own state", async () => {
+    it("a state copy can switch to an older snapshot, unless that snapshot is older than the receiving store's own state", async () => {
       const early = appendSampleEntries(entries, logIndex(0), 30, [store, source]);
       const older = await source.openSnapshot();
       appendSampleEntries(entries, early, 20, [store, source]);

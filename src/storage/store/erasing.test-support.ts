@@ -48,7 +48,7 @@ export function describeErasing(name: string, subject: StoreUnderTest): void {
       await subject.close();
     });
 
-    it("customer erasures are applied to a store that copies another store's state, even if the copy spans several snapshots", async () => {
+    it("customers erased at the source during a state copy are also erased in the receiving store", async () => {
       const [target, source] = [await subject.open(), openMemoryStore()];
       const entries = sampleEntriesWithErasures();
       const both = appendSampleEntries(entries, logIndex(0), 60, [target, source]);

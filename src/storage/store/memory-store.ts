@@ -420,7 +420,7 @@ export class MemoryStore implements Store {
 /** One more than the number of the last order. */
 const nextOrderNumberOf = (orders: readonly OrderRow[]): number => (orders.at(-1)?.number ?? -1) + 1;
 
-/** Erases customer data from `orders` and `journal`, for each erasure that the journal rows `newest` record. */
+/** Applies the customer erasures recorded in `newest` to `orders` and `journal`. */
 function applyErasures(
   { orders, journal }: Pick<AppendOnlyTableRows, "orders" | "journal">,
   newest: readonly JournalRow[],

@@ -56,8 +56,8 @@ function matchesSearch(history: OrderHistory, { text, items }: NonNullable<Order
 }
 
 /**
- * Whether the order has units of this item that were sold as needing no shipping, and that the buyer has neither
- * cancelled nor returned. For a bundle, this considers its components, and its own stock if it has any.
+ * Whether the buyer still has units of this item that were sold without requiring shipping. Cancelled and returned
+ * units do not count. For a bundle, this checks its components, and its own stock if it has any.
  */
 function hasUnitsSoldWithoutShipping(history: OrderHistory, item: number): boolean {
   const { order, cancellation } = history;

@@ -15,7 +15,7 @@ const sampleOrder = (number: number): OrderRow => ({
   at: 0,
 });
 
-test("a filtered page of orders gets a `next` cursor if a cancellation or erasure that is not yet on disk removes one of its orders", () => {
+test("a filtered page of orders gets a `next` cursor if it loses an order to an unflushed cancellation or erasure", () => {
   const filter = { limit: 3 };
   const builder = new OrdersPageBuilder(filter);
   for (const number of [8, 7, 6]) builder.add(sampleOrder(number), { cancellation: undefined });

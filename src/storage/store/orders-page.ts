@@ -78,7 +78,7 @@ export class OrdersPageBuilder {
   }
 }
 
-/** The changes of an order that are in the write buffer. */
+/** An order's changes that are still in the write buffer. */
 export interface BufferedChanges extends OrderChanges {
   /** Whether the order's customer was erased. */
   readonly isErased: boolean;

@@ -128,8 +128,8 @@ export interface OrderFilter {
 }
 
 /**
- * One page of the orders that match a filter. It may have fewer orders than the filter's `limit` although more match,
- * because the work per page is bounded.
+ * One page of the orders that match a filter. The work per page is bounded, so a page may have fewer than `limit`
+ * orders even if more orders match.
  */
 export interface OrdersPage {
   /** The numbers of the page's orders, newest first. */

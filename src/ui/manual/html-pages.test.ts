@@ -156,7 +156,7 @@ test("every CSS variable of the manual has the same value as in the console's st
   );
 });
 
-test("without an API key, a shop shows its manual but not its processes, and a private market answers 401", async (t) => {
+test("a visitor without an API key sees the manual but no processes with `--access shop`, and gets 401 with `--access private`", async (t) => {
   const closed = (access: "shop" | "private") => worldFor(t, { config: { access, run: 1 } });
   const [shop, hidden] = await Promise.all([closed("shop"), closed("private")]);
   const start = await (await fetchAsBrowser(shop.url)).text();

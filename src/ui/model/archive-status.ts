@@ -34,8 +34,8 @@ const withAcknowledgeAdvice = (advice: string): string =>
   `${advice} Then run \`bazaar archive acknowledge\`.`;
 
 /**
- * Describes which data is missing from the archive. `lagMs` says only how long unwritten entries have waited, so it is
- * shown as the loss only if everything older can be restored.
+ * Describes which data is missing from the archive. `lagMs` measures only how long new entries have waited to be
+ * archived. So it describes the missing data only if all older data can be restored.
  */
 function missingDataText({ isRestorable, fullCopyAtMs, lagMs, problem }: ArchiveStatus): string {
   if (isRestorable === false)

@@ -20,6 +20,6 @@ test("a missing measurement is drawn as a gap in the line, not as zero", () => {
   assert.equal(path, "M0.0,50.0h0.1L100.0,0.0M300.0,0.0h0.1M800.0,100.0h0.1L900.0,50.0");
 });
 
-test("niceMax rounds the top of a chart's y axis up to 1, 2 or 5 times a power of ten", () => {
+test("`niceMax` rounds the top of a chart's y axis up to 1, 2 or 5 times a power of ten", () => {
   assert.deepEqual([0.3, 1, 1.2, 7, 40, 101].map(niceMax), [0.5, 1, 2, 10, 50, 200]);
 });

@@ -42,7 +42,7 @@ test("with the log in etcd or PostgreSQL, one working replica is enough to take 
   );
 });
 
-test("with the course systems' protocol, the console's prediction for any fault says that nothing is safe", () => {
+test("with `--log course`, the console describes the effect of a fault as 'Nothing is safe'", () => {
   const fault = { verb: "kill", name: "catalog-1", stayDown: false } as const;
   assert.match(describeFaultEffect(makeClusterStatus({}, { engine: "course" }), fault), /^Nothing is safe/);
 });

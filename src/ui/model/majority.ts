@@ -8,8 +8,8 @@ export type ProcessRow = ClusterStatus["processes"][number];
 export interface QuorumStatus {
   readonly replicas: number;
   /**
-   * The number of voting replicas that are working. With the embedded Raft log, only those count that the
-   * best-connected replica can reach, including itself.
+   * The number of working voters. With the embedded Raft log, this counts only the best-connected voter and the voters
+   * that it can reach.
    */
   readonly connected: number;
   /** The number of connected replicas that are needed to accept orders. */
@@ -42,8 +42,8 @@ export function quorumStatusOf(cluster: ClusterStatus): QuorumStatus {
     return { replicas: voters.length, connected: working.length, needed: 1, spare: working.length - 1 };
   const isCut = (a: string, b: string): boolean =>
     links?.cuts.some(({ from, to }) => (from === a && to === b) || (from === b && to === a)) ?? false;
-  // Find the replica that reaches the most replicas. It is enough if one reaches a majority, because followers need no
-  // connections to each other.
+  // Find the best-connected replica. Only one replica needs to reach a majority, because followers do not talk to each
+  // other.
   const reached = working.map(({ name }) => working.filter((peer) => !isCut(name, peer.name)).length);
   const connected = Math.max(0, ...reached);
   const needed = Math.floor(voters.length / 2) + 1;

@@ -10,7 +10,7 @@ test("a healthy cluster has no problems", () => {
   assert.deepEqual(findProblems(makeClusterStatus()), []);
 });
 
-test("without a majority, the status calls acknowledged orders safe only if no replica may have lost its log", () => {
+test("without a majority, the status says that acknowledged orders are safe, unless a replica may have lost its log", () => {
   const majority = (row: object) =>
     findProblems(makeClusterStatus({ "order-1": row, "order-2": row }, { leader: null }))[0];
   assert.match(majority({ life: "paused" })?.meaning ?? "", /are safe/);

@@ -48,7 +48,7 @@ const areLogsIntact = ({ processes }: ClusterStatus): boolean =>
     .filter(isOrderReplica)
     .every(({ state, inDoubt }) => state !== undefined && state !== "recovering" && !inDoubt);
 
-/** Whether so many replicas have lost their logs that no majority has one. The lost logs then cannot be recovered. */
+/** Whether fewer than a majority of the replicas still have their logs. The lost logs then cannot be recovered. */
 export function hasLostLog(cluster: ClusterStatus): boolean {
   const { replicas, needed } = quorumStatusOf(cluster);
   return (

@@ -38,15 +38,15 @@ export interface OrderTrace {
    */
   readonly timing?: TimedOrder;
   /**
-   * The cluster's events during the time that the client waited for the order. If that time is unknown, the events
-   * shortly before and after the order.
+   * The cluster events that occurred while the client waited for its answer. If that period is unknown, these are the
+   * events shortly before and after the order.
    */
   readonly events: readonly FormattedEvent[];
 }
 
 /**
- * The leader logs the expiry of a cache lease only when it next appends an entry. The expiry's event can have a
- * timestamp up to this much later than that entry.
+ * The leader reports an expired cache lease only when it appends its next entry. The report's timestamp may trail the
+ * entry's by up to this long.
  */
 const leaseExpiryReportDelayMs = 5;
 

@@ -1,7 +1,7 @@
 /**
- * Computes the discount and taxes of the new items in an exchange from those of the returned items. Tax rates stay the
- * same. The discount shrinks if the new items cost less. It never grows, because it may have come from a fixed-amount
- * voucher. If old and new items cost the same, the buyer owes nothing.
+ * Computes the discount and taxes for the new items in an exchange, based on what applied to the returned items. Tax
+ * rates stay the same. The discount shrinks if the new items cost less. It never grows, because it may have come from a
+ * fixed-amount voucher. If old and new items cost the same, the buyer owes nothing.
  */
 import { present } from "../../lib/assert.ts";
 import {

@@ -99,7 +99,10 @@ type DialogAction =
    * changed.
    */
   | { run(values: FormValues, edited: FormValues): Promise<string> }
-  /** Two steps: the first submit shows the review, and a second submit with unchanged values runs it. */
+  /**
+   * Two steps: the first submit calls `review`, and shows a summary of the change. Submitting the same values again
+   * makes the change.
+   */
   | { review(values: FormValues): Promise<DialogReview> };
 
 type DialogProps = DialogAction & {
@@ -177,11 +180,12 @@ function Dialog(props: DialogProps & { closed(): void }): JSX.Element {
       else if (review) finish(await review.run());
       else {
         const made = await props.review(values);
-        // Discard the review if the user changed the form while the review was being computed.
+        // Show the summary only if the user has not edited the form while the summary was being computed.
         if (JSON.stringify(readFormValues(form)) === JSON.stringify(values)) setReview(made);
       }
     } catch (error) {
-      // Discard the review only after a 409 conflict. After an unknown outcome, a retry must send the same request.
+      // Discard the prepared change only after a 409 conflict. After an unknown outcome, a retry must send the same
+      // request.
       if (error instanceof RequestRefusedError && error.details.code === 409) setReview(undefined);
       setFailure((error as Error).message);
     }

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { movedUnitsText, readLatestItemChanges } from "./item-history.ts";
 import { type Request, RequestRefusedError } from "./office.ts";
 
-test("an item's 50 latest changes take fewer than 65 feed requests to find, even after a long pause or a restore", async () => {
+test("the back office finds an item's 50 latest changes in fewer than 65 requests, even if they are far back in the change feed", async () => {
   const resumed = 2e14;
   const run = (length: number, from: number) => Array.from({ length }, (_, i) => from + i + 1);
   const cases = [
@@ -35,7 +35,7 @@ test("an item's 50 latest changes take fewer than 65 feed requests to find, even
   }
 });
 
-test("the units that a change moved are summed over all of one item's lines and locations", () => {
+test("an item's history shows each stock change as one total over all order lines and locations", () => {
   const stock = [
     { id: 1, quantity: -2, held: 2 },
     { id: 2, quantity: -5 },

@@ -31,9 +31,11 @@ export const withOriginalChangeFields = (change: FeedChange): FeedChange => ({
 
 const shownChangesMax = 50;
 /**
- * Limits of the backward search through the change feed. The first range spans `positions` log positions, and grows or
- * shrinks by the factor `growth`. A range that needs more than `pages` pages is shrunk. The search ends after
- * `requests` requests.
+ * Limits for searching the change feed backwards, one range of log positions at a time:
+ * - `positions`: the size of the first range.
+ * - `growth`: the factor by which a range grows or shrinks.
+ * - `pages`: the maximum number of pages per range. A range that needs more is shrunk.
+ * - `requests`: the number of requests after which the search stops.
  */
 const feedSearchLimits = { positions: 2_000, growth: 4, pages: 4, requests: 60 } as const;
 

@@ -112,7 +112,10 @@ function StockActions({ item }: { readonly item: Item }): JSX.Element {
 
 const ordersWithoutShippingShownMax = 50;
 
-/** Lists the orders placed before the item was marked as requiring shipping, which the "To ship" screen omits. */
+/**
+ * Lists the orders that were placed before the item was marked as requiring shipping. They do not appear on the "To
+ * ship" screen.
+ */
 function OrdersWithoutShipping({ item }: { readonly item: Item }): JSX.Element | null {
   const filter = { uses: item.name, shippingMissed: "true" };
   const { data } = useApiList<Api["Order"]>(

@@ -50,7 +50,8 @@ export interface MarketApi {
 }
 
 /**
- * Links to and navigates between back office screens. A `place` is a path with a query, such as `/orders?customer=ann`.
+ * Builds links to back office screens, and navigates between them. A `place` is a path with a query, such as
+ * `/orders?customer=ann`.
  */
 export interface OfficeNavigation {
   href(place: string): string;

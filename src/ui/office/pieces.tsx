@@ -168,7 +168,7 @@ export const Badge = ({ status }: { readonly status: string }): JSX.Element => (
   <span class={`badge ${badgeClassByStatus[status] ?? ""}`}>{status}</span>
 );
 
-/** Links to an item in a list, and marks a hidden item so that it does not look as if buyers could see it. */
+/** Renders a link to an item, for use in lists. A badge marks items that are hidden from buyers. */
 export const itemLinkWithHiddenBadge = (item: Api["Item"]): JSX.Element => (
   <>
     {itemLink(item)} {item.hidden && <Badge status="hidden" />}

@@ -91,7 +91,8 @@ export const purchaseTotalMinor = ({ lines, adjustments }: Purchase): number =>
   ]);
 
 /**
- * Builds the order's request body. `maxPriceMinor` makes the market refuse it if a price has risen since the review.
+ * Builds the order's request body. `maxPriceMinor` makes the market refuse the order if a price has risen since the
+ * user saw the summary.
  */
 export const purchaseRequestBody = ({ lines, adjustments }: Purchase, { customer }: FormValues) => ({
   lines: lines.map(({ id, quantity, priceMinor }) => ({ id, quantity, maxPriceMinor: priceMinor })),

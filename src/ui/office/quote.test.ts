@@ -34,7 +34,7 @@ function exchangeAdjustments(
   return computeAdjustments(lines, values, 2, carryOverAdjustments(order, returned, lines));
 }
 
-test("a manual order can have two tax-inclusive rates, each computed on the discounted prices of the items it applies to", () => {
+test("a manual order's prices can include two tax rates, and each tax is computed after the discount", () => {
   const values = {
     ...{ shipping: "5,95", discount: "10%" },
     ...{ "tax-0": "19 %", "label-0": "VAT 19", "included-0": "on", "taxed-0": "shirt m\nShipping" },
@@ -82,7 +82,7 @@ test("an exchange keeps the VAT rate, and never increases the discount", () => {
   assert.deepEqual(swap(11_900, { "tax-0": "0" }), [discountCode(-1_190)]);
 });
 
-test("in an exchange, each product and the shipping charge keep their own tax rate, and an ambiguous tax must be entered by hand", () => {
+test("an exchange keeps the tax rate of each product and of shipping, and is refused if a new item's rate is unclear", () => {
   const paid = [includedVat(19, 1_900, 0), includedVat(7, 70, 1), shippingCharge(595), includedVat(19, 95)];
   const atlas = { ...book, id: 4, name: "Atlas" };
   assert.deepEqual(exchangeAdjustments([shirt, book], paid, [atlas, largeShirt], { shipping: "2.38" }), [

@@ -25,7 +25,7 @@ export interface TaxBase {
   readonly valueMinor: number;
 }
 
-/** The discounts and taxes that an exchange's new lines take over from the returned units. */
+/** The discounts and taxes that carry over from the returned units to the new lines of an exchange. */
 export interface CarriedAdjustments {
   readonly discounts: readonly Adjustment[];
   taxesOn(bases: readonly TaxBase[]): readonly Adjustment[];

@@ -23,7 +23,7 @@ type Sale = Api["Sale"];
 type Item = Api["Item"];
 
 const refreshMs = { sale: 1_000, items: 3_000, list: 5_000 } as const;
-/** Maximum number of a sale's items and products that are looked up, because each takes a request. */
+/** The maximum number of items and products to look up for one sale. Each lookup takes a request. */
 const nameLookupsMax = 20;
 
 interface SaleTarget {
@@ -187,7 +187,7 @@ function SalePage({ name }: { readonly name: string }): JSX.Element {
     return `The sale ${name} is ${data.status}.`;
   };
   const reschedule = async ({ opensAt = "" }: FormValues): Promise<string> => {
-    // With a time in the past, the market would open the sale at once, which cannot be undone.
+    // Reject a time in the past: the market would open the sale at once, which cannot be undone.
     if (new Date(opensAt).getTime() < Date.now())
       throw new Error("The opening time is in the past. Choose a later time.");
     const { data } = await request<Sale>("PATCH", path, { opensAt: new Date(opensAt).toISOString() });

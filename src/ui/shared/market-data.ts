@@ -10,8 +10,8 @@ export type Hold = Api["Hold"];
 export type Order = Api["Order"];
 
 /**
- * Whether the item is not a bundle and keeps all its stock at the default location, so that a simple `delta` can adjust
- * it.
+ * Whether a simple `delta` can adjust the item's stock. The item must not be a bundle, and all its stock must be at the
+ * default location.
  */
 export const hasSimpleStock = ({ uses, locations }: Item): boolean => (uses ?? locations) === undefined;
 

@@ -157,8 +157,8 @@ export function EmptyState({ children }: { readonly children?: ComponentChildren
 }
 
 /**
- * Explains how to start a console that has a permission which this console lacks. `text` is the sentence shown before
- * the shell command.
+ * If the console lacks the permission `right`, shows the shell command that starts a console with it. `text` introduces
+ * the command.
  */
 export function MissingPermission(props: {
   readonly state: ViewState;

@@ -44,8 +44,8 @@ async function describeQueues({ actions, item, items }: QueuesProps): Promise<st
 }
 
 /**
- * Shows whether the item is in a sale or has a waiting list. Errors in loading that are ignored, because the screen
- * already reports outages, and older markets lack these routes.
+ * Shows whether the item is in a sale or has a waiting list. Failed requests are ignored, because the screen already
+ * reports outages, and older markets lack these routes.
  */
 export function QueuesNote(props: QueuesProps): JSX.Element | null {
   const { data = [] } = useLoaded(props.item.name, () => describeQueues(props), refreshMs);

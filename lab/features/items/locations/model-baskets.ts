@@ -90,8 +90,8 @@ export function decideOnHold(
 }
 
 /**
- * Changes a hold's lines. Units that the hold keeps stay where they are. Extra units are allocated as if the dropped
- * units were free.
+ * Changes a hold's lines. Units that remain in the hold keep their locations. Added units are allocated as if the
+ * removed ones were already back in stock.
  */
 function changeLines(
   stock: StockState,

@@ -215,8 +215,9 @@ export class TableReads {
   }
 
   /**
-   * Returns a position from which to read everything since the time `since`. It is that of the last order before all
-   * orders placed at or after `since`, or 0 if there is none.
+   * Returns a log position from which a scan finds every change since the time `since`. It looks up the first order
+   * placed since then, allowing for clock differences, and returns the previous order's position. Returns 0 if there is
+   * no previous order.
    */
   async #findPositionBeforeTime(since: number): Promise<number> {
     const count = ((await this.#findNewestOrder({}))?.number ?? -1) + 1;

@@ -104,7 +104,7 @@ export class RowLookups {
   #readAtLeaderConfirmedPosition<Row>(lookup: RowLookup<Row>): void {
     const { replicas, barriers } = this.#services;
     const otherwise = (): void => this.#readLastKnown(lookup);
-    // If this front-end has known no leader for some time, do not wait for a leader to confirm the current position.
+    // If this front-end has been without a leader for some time, do not wait for one to confirm the current position.
     // Read the last known state instead.
     if (replicas.leaderlessMs >= requestTimeouts.leaderlessMs) return otherwise();
     const untilMs = lookup.http.startedMs + queryLimits.currentOrderMs;

@@ -7,11 +7,11 @@ import { openTestListener } from "../../../processes/frontend/testing/listener.t
 import { clientEndedEvent, onAbandoned } from "./abandoned-request.ts";
 
 for (const [what, close, isAnswered] of [
-  ["closes its connection before the reply has abandoned", "destroy", false],
-  ["resets its connection before the reply has abandoned", "resetAndDestroy", false],
-  ["closes its connection after the reply has not abandoned", "destroy", true],
+  ["calls its callback if the client closes its connection before the reply", "destroy", false],
+  ["calls its callback if the client resets its connection before the reply", "resetAndDestroy", false],
+  ["does not call its callback if the client closes its connection after the reply", "destroy", true],
 ] as const) {
-  test(`onAbandoned decides that a client that ${what} its request`, async (t) => {
+  test(`\`onAbandoned\` ${what}`, async (t) => {
     const asked = Promise.withResolvers<[IncomingMessage, ServerResponse]>();
     const { port } = await openTestListener(t, { answer: (...http) => asked.resolve(http) });
     const client = connect(port, "127.0.0.1");

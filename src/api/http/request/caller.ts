@@ -15,9 +15,9 @@ export interface AccessRule {
   /** Set if buyers may call the route. The handler must then restrict a buyer to their own data. */
   readonly buyers?: true;
   /**
-   * When callers without credentials may use this route: in markets with this access mode or a more open one. `private`
-   * is the strictest mode, so it lets every caller pass unchecked. `tokenless` admits them only in an open market
-   * without `BAZAAR_TOKEN`.
+   * The strictest access mode in which callers without credentials may use this route. No mode is stricter than
+   * `private`, so that value lets every caller pass unchecked. `tokenless` requires an open market without
+   * `BAZAAR_TOKEN`.
    */
   readonly strangers: "private" | "shop" | "open" | "tokenless" | "never";
 }

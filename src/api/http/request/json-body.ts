@@ -51,9 +51,9 @@ function contentTypeProblem({ request }: HttpContext, acceptsForms: boolean): Pr
 }
 
 /**
- * Whether this is a browser request from another origin that CORS does not allow. Such a page can send an empty or
- * non-JSON body without a preflight. So in these requests, and only in these, even an empty body must be declared as
- * JSON.
+ * Whether this is a cross-origin browser request that CORS does not allow. A page on another origin can send an empty
+ * or non-JSON body without a preflight. So these requests, unlike others, must have a JSON content type even if the
+ * body is empty.
  */
 export function isCrossOrigin({ request, response }: NodeHttpContext): boolean {
   if (response.hasHeader("access-control-allow-origin")) return false;

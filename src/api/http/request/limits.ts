@@ -224,12 +224,15 @@ export const httpLimits = {
    */
   newcomersShare: 1 / 8,
   /**
-   * If more than this fraction of the maximum `connections` is busy, the front-end lets no further long polls and TLS
-   * handshakes pile up. The value is above the fraction that live stock streams may use, and leaves more than
-   * `newcomersShare` of the connections free.
+   * If more than this fraction of the maximum `connections` is busy, the queues of waiting-room polls and TLS
+   * handshakes stop growing: each new entry makes the front-end handle the oldest at once. The value is above the
+   * fraction that live stock streams may use, and leaves more than `newcomersShare` of the connections free.
    */
   busyShare: 13 / 16,
-  /** Connections that wait in the kernel to be accepted. A client that finds this queue full retries only after a second. */
+  /**
+   * The maximum length of the kernel's accept queue. A client that finds this queue full waits a second before it
+   * retries.
+   */
   backlog: 4_096,
   /** File descriptors reserved for everything except client connections. */
   reservedFiles: 64,
@@ -293,8 +296,8 @@ export const frontendTimes = {
    */
   idleMs: 1_000,
   /**
-   * While requests wait for a silent leader, the front-end tells the replicas at this interval to resume the heartbeats
-   * and election timeouts that they suspend when idle.
+   * Idle replicas suspend their heartbeats and election timeouts. While requests are waiting for a silent leader, the
+   * front-end sends the replicas a wake-up message at this interval.
    */
   wakeMs: 50,
   /** How long a stopping process waits for orders in flight. */

@@ -41,7 +41,7 @@ export interface Metrics {
   readonly bodies: { partialBytes: number; readonly large: LargeBodyQueue };
   /** The total size of the large replies that clients have not read yet. unread-replies.ts limits it. */
   readonly replies: { unreadBytes: number };
-  /** Durations of replies that the cache found by their URL, before any routing. */
+  /** Durations of the requests that were answered from the cache by URL, before any routing. */
   readonly cachedReplies: DurationHistogram;
   /**
    * Durations of the replies that are not in `cachedReplies`, by route. Requests without a route share one histogram.

@@ -66,7 +66,7 @@ test("a large reply to a client that has already disconnected does not count as 
   assert.equal(replies.unreadBytes, 0);
 });
 
-test("a client that pipelines many requests and reads no replies cannot use up the reply memory that other clients need", async (t) => {
+test("a client that never reads its pipelined replies cannot exhaust the memory for other clients' replies", async (t) => {
   const asks = 40;
   const body = "x".repeat(httpLimits.unreadReplyBytes / asks);
   let answered = 0;

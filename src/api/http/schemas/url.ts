@@ -46,7 +46,7 @@ function decodeComponent(text: string): string | undefined {
   try {
     return decodeURIComponent(text);
   } catch {
-    return undefined; // a malformed %-escape, or one that is no UTF-8
+    return undefined; // The text has a malformed %-escape, or its escapes are not valid UTF-8.
   }
 }
 
@@ -137,7 +137,7 @@ export const limit = parameter(
   queryInteger(1, pageMax),
 );
 
-/** The parameters by which a reader says how fresh the answer must be. */
+/** The query parameters that say how up to date a read must be. */
 export const freshnessParameters = {
   consistency: parameter(
     "`stale`: the last known value, with its Age. Works even if no majority of replicas is available. Without it the read is linearizable.",

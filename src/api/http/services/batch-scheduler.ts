@@ -20,7 +20,7 @@ export interface BatchScheduler {
    * (market/values/work.ts).
    */
   readonly partWork: number;
-  /** Yields to other requests. To be awaited between the steps of reading a batch's body, and of sending its reply. */
+  /** Yields to other requests. Await it between steps while reading a batch's body or sending its reply. */
   readonly pause: () => Promise<void>;
   /** Returns the deadline of a batch whose request arrived at `startedMs` and was queued until `turnMs`. */
   deadline(startedMs: number, turnMs: number): number;
@@ -44,8 +44,8 @@ export interface BatchScheduler {
    */
   hurry(): void;
   /**
-   * Reports that the market did not answer an order in time. Batches that are queued then get no extra time for their
-   * wait in the queue.
+   * Reports that the market did not answer an order in time. After such a timeout, time spent in the queue does not
+   * extend the deadlines of the waiting batches.
    */
   markUnanswered(): void;
 }

@@ -24,9 +24,9 @@ export interface HeldLease {
    */
   whenCurrent(nowMs: number, current: (at: Position) => void, leaseLost: () => void): void;
   /**
-   * Guards a query's callback against the loss of the lease. The query must use the position that `whenCurrent` gave in
-   * this turn of the event loop. Call the returned function once, with the answer. If the lease ends before that,
-   * `leaseLost` is called instead of `answered`.
+   * Wraps a query's callback, `answered`, so that it runs only while the lease is held. If the lease ends before the
+   * answer arrives, `leaseLost` is called instead. Call the returned function once, with the answer. The query must use
+   * the position that `whenCurrent` gave in this turn of the event loop.
    */
   whileHeld<Answer extends unknown[]>(
     answered: (...answer: Answer) => void,

@@ -89,16 +89,18 @@ export interface ReplicaClient {
   /** Whether all connected replicas (`reached`) support this protocol version. */
   understand(protocol: number): boolean;
   /**
-   * Calls `then` once the market's rules version is known, or once there has been no leader for so long that orders are
-   * refused.
+   * Calls `then` once the market's rules version is known. It also stops waiting and calls `then` once orders are being
+   * refused for lack of a leader.
    */
   whenRulesKnown(then: () => void): void;
-  /** Whether this many further orders may be submitted now. */
+  /** Whether `orders` more orders may be submitted now. */
   admission(nowMs: number, orders: number): Admission;
   /**
    * Sends an encoded command to the leader. The caller must have checked `admission`. `settled` is called exactly once,
-   * by the deadline for orders. `toClaim` lists the items that the command changes, if all of them are known, so that
-   * the cache can acknowledge their invalidation in advance.
+   * at the latest when the order timeout expires.
+   *
+   * `toClaim` lists the items that the command changes, so that the cache can acknowledge their invalidation in
+   * advance. Pass it only if all of those items are known.
    */
   submit(
     nowMs: number,

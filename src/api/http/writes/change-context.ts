@@ -19,7 +19,7 @@ export interface RefusalView<R> {
   /** Says when the refusal occurs, in complete sentences. The API reference shows it. */
   readonly meaning: string;
   readonly message: string | { of(refusal: R, context: ViewContext): string }["of"];
-  /** The schemas of the error's further fields. Their values are the refusal's fields of the same names. */
+  /** The schemas of the HTTP error's extra fields. Each takes its value from the refusal's field of the same name. */
   readonly facts?: Entries;
   /**
    * Computes the values of the extra fields that `facts` declares for the HTTP error. By default they are copied from

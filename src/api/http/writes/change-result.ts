@@ -96,8 +96,8 @@ export function renderResult(
 }
 
 /**
- * Builds the error for a refused command. If the client chose its own idempotency key, the message adds that this key
- * will always return this refusal. With a key that the front-end issued, the message is unchanged.
+ * Builds the error for a refused command. If the client chose its own idempotency key, the message advises retrying
+ * with a new key, because the old key will always return this refusal. Permanent refusals get no such advice.
  */
 function refusalProblemWithKeyAdvice(
   context: ChangeContext,
@@ -125,8 +125,8 @@ export function determineResult(
   if (reply?.kind === "replayed") {
     const { position } = reply.answer;
     const earlier = findReferencedOrder(context, reply.answer.outcome) ?? reply.answer.outcome;
-    // Read a state at least as new as this retry, not just the original request, so that customer data erased in
-    // between stays hidden.
+    // Read at the retry's log position or later. The state at the original request's position could show customer data
+    // that has since been erased.
     const freshness = { kind: "at-least", position: reply.position } as const;
     const repeat = (whole: Decision | undefined): void =>
       // `whole` is undefined if the full reply could not be rebuilt. The write was executed anyway, so report an

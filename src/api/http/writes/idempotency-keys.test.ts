@@ -12,7 +12,7 @@ const otherClusterKeys = new IdempotencyKeys("cd".repeat(32));
 const session = sessionId(3);
 const batchContentHash: Hash128 = [1, 2, 3, 4];
 
-test("any front-end of the cluster can decode the session, first sequence number and order count from an issued idempotency key", () => {
+test("any front-end can decode an idempotency key that another front-end of the cluster issued", () => {
   const another = new IdempotencyKeys(clusterSecret);
   const numbers = fc.integer({ min: 1, max: 2 ** 50 });
   fc.assert(
@@ -36,7 +36,7 @@ test("an idempotency key issued for a batch is not valid for another batch, for 
   assert.equal(otherClusterKeys.read(key, batchContentHash).kind, "other-batch");
 });
 
-test("the signature in an issued idempotency key is 8 hex digits of an HMAC-SHA256, and one HMAC serves eight consecutive keys", () => {
+test("eight consecutive idempotency keys share one HMAC-SHA256, and each uses 8 of its hex digits as a signature", () => {
   const tags = createHmac("sha256", Buffer.from(clusterSecret, "hex")).update("one:3:2").digest("hex");
   for (let i = 0; i < 8; i++)
     assert.equal(idempotencyKeys.issue(session, 16 + i), `bz-3-${16 + i}-${tags.slice(i * 8, i * 8 + 8)}`);
@@ -59,7 +59,7 @@ test("an idempotency key that Bazaar issued is refused as malformed if it is fro
   for (const text of forged) assert.equal(idempotencyKeys.read(text, "single").kind, "malformed", text);
 });
 
-test("an idempotency key of visible ASCII characters without the prefix bz- is accepted as chosen by the client, quoted or not", () => {
+test("an idempotency key of visible ASCII characters without the prefix `bz-` is accepted as chosen by the client, quoted or not", () => {
   for (const text of ["a", "7", "BZ-1-2-3", "x".repeat(255), "~!@#", '"a', 'a"b"'])
     assert.deepEqual(idempotencyKeys.read(text, "single"), { kind: "chosen", key: { text, quoted: false } });
   const quoted = {
@@ -102,7 +102,7 @@ test("the quoted and unquoted forms of an idempotency key give the same request 
   assert.notDeepEqual(quotes(0), id);
 });
 
-test("a reply stored under rules version 1 is looked up by the idempotency key as sent, and then with its quotes added or removed", () => {
+test("a reply stored under rules version 1 is looked up by both the quoted and the unquoted form of its idempotency key", () => {
   const kept = (text: string): Hash128 => {
     const id = chosenKeyIds({ text, quoted: false }, "single", { version: 1, earlierKeys: false })(0);
     return id.kind === "key" ? id.key : assert.fail("another form");

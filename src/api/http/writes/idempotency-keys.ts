@@ -40,8 +40,8 @@ export type ClientKey =
   | { readonly kind: "malformed"; readonly problem: string };
 
 /**
- * Each idempotency key that the market issues ends in an authentication tag, which is cut from an HMAC. One HMAC
- * supplies the tags of this many consecutive keys.
+ * How many consecutive idempotency keys share one HMAC. Each issued key ends in an authentication tag, which is a slice
+ * of that HMAC.
  */
 const tagsPerHmac = 8;
 const issuedKeyPattern = /^bz-([0-9]{1,16})-([0-9]{1,16})(?:-([0-9]{1,5}))?-([0-9a-f]{8})$/;
@@ -51,8 +51,7 @@ export class IdempotencyKeys {
   readonly #restorations: readonly Restoration[];
   readonly #hmac: Hmac;
   /**
-   * These three fields cache the latest HMAC. Each issued idempotency key ends in a tag that is cut from an HMAC, and
-   * several consecutive keys share one HMAC.
+   * These three fields cache the latest HMAC, because it supplies the authentication tags of several consecutive keys.
    */
   #cachedSession = -1;
   #cachedBlock = -1;
@@ -181,12 +180,11 @@ function hashKey(text: string): Hash128 {
 export type KeyedContent = Hash128 | "single";
 
 /**
- * For a request with a client-chosen idempotency key, returns a function that maps an order's index in the request to
- * its request id.
+ * Returns a function that gives each order its request id, based on the client's idempotency key and the order's index.
  *
- * Rules version 1 derived ids differently: an order of a batch had the key `<key>/<i>`, and quotes counted as part of a
- * key. Replies stored at that time must still be found. So the old ids are tried too, with and without quotes,
- * beginning with the form that the client sent.
+ * Rules version 1 derived ids differently: an order in a batch had the key `<key>/<i>`, and quotes counted as part of a
+ * key. Replies stored under that version must still be found. So the old ids are tried too, with and without quotes,
+ * starting with the form that the client sent.
  */
 export function chosenKeyIds(
   key: ChosenKey,

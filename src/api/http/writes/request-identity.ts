@@ -159,8 +159,8 @@ function identityFromKey(
 }
 
 /**
- * Makes the market keep the stored replies of a request that a client retries with an idempotency key issued by the
- * front-end. That client missed the reply once, and may miss it again. This must happen before the retry is sent,
+ * Makes the market keep a request's stored replies. It is called when a client retries with an idempotency key that the
+ * front-end issued: the client missed the reply once, and may miss it again. Call it before submitting the retry,
  * because the front-end's next acknowledgement would let the market delete the replies.
  */
 function keepStoredReplies(session: OpenSession, first: number, count: number): void {

@@ -82,8 +82,8 @@ export class AccessCopy {
   }
 
   /**
-   * Whether the access mode in `kind` can be relied on. That is so once a leader has been heard. Without a leader, this
-   * host's saved level is trusted as soon as any replica is reached, or the wait for a leader has timed out.
+   * Whether the access mode in `kind` is reliable. It is reliable once the front-end has heard from a leader. Until
+   * then, `savedLevel` is trusted if any replica has been reached, or if the wait for a leader has timed out.
    */
   get isKnown(): boolean {
     const { replicas } = this.#host;
@@ -136,8 +136,8 @@ export class AccessCopy {
     // A market with an older rules version has no API keys, so there is nothing to refresh. This shortcut applies only
     // once the version is known.
     if (rules !== undefined && !hasRulesVersion(rules, accessSince)) return true;
-    // The key may have been created after the cached keys were read. So they are new enough only if they cover the
-    // key's id (a log position), or were read after the request arrived.
+    // Key `id` may have been created after the cache was filled. A key's id is the log position of its creation. So the
+    // cache must have reached that position, or have been refreshed since the request arrived.
     const isNewEnough = id <= this.#position || this.#readSentAtMs >= sinceMs;
     return isNewEnough && nowMs < this.#readSentAtMs + keysValidMs && gate.changed <= this.access.changed;
   }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createAddressResolver } from "./client-address.ts";
 
-test("the client's address is the rightmost X-Forwarded-For entry that is not a trusted proxy, and the header is ignored from other peers", () => {
+test("X-Forwarded-For is read only from trusted proxies, and its rightmost untrusted entry is taken as the client's address", () => {
   const { addressOf } = createAddressResolver(["10.0.0.0/8", "::1"]);
   const cases = [
     ["192.0.2.1", "203.0.113.9", "192.0.2.1"],

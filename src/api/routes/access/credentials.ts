@@ -158,8 +158,8 @@ export class Credentials {
     expiresMs = Number.POSITIVE_INFINITY,
   ): Identity {
     const identity = { actor, expiresMs };
-    // Do not cache a header with repeated spaces. Otherwise a caller could fill the cache by sending one credential
-    // with ever different spacing.
+    // Do not cache a header with repeated spaces. Otherwise a caller could fill the cache with a single credential, by
+    // varying the spacing.
     if (!authorization.includes("  "))
       this.#identitiesByHeader.set(Buffer.from(authorization, "latin1").toString("latin1"), identity);
     return identity;

@@ -135,7 +135,7 @@ describe("authentication and authorization of requests", { concurrency: true }, 
     );
   });
 
-  test("while there is no leader, requests with an API key get 503, but stale reads by the operator and by strangers succeed", async (t) => {
+  test("without a leader, reads with `consistency=stale` get 503 with an API key, but succeed anonymously or with the operator's token", async (t) => {
     const { world, web } = await startShopWithKey(t, { token: "sesame" });
     const stale = (headers: Record<string, string>) => world.get("/stocks/1?consistency=stale", { headers });
     assert.deepEqual(statusAndReason(await stale(web)), okOutcome);
@@ -171,7 +171,7 @@ describe("authentication and authorization of requests", { concurrency: true }, 
     assert.deepEqual([await sell(), await sell(web), await sell(both)], [401, 403, 200]);
   });
 
-  test("rate limits apply separately to each buyer, each address and wrong credentials, so that other callers are still served", async (t) => {
+  test("other callers are still served when one buyer, one IP address or a caller with wrong credentials is rate-limited", async (t) => {
     const { world, key, web } = await startShopWithKey(t, { config: { trustedProxies: ["127.0.0.0/8"] } });
     await setAccess(world, { requestsPerBuyer: 1, requestsPerAddress: 1 });
     const read = (headers: Record<string, string>) => world.get("/stocks/1", { headers });

@@ -12,7 +12,10 @@ import { Credentials, type Identity, type UnverifiedCredential, unknownKeyMessag
 import { keyPermissionProblem, strangerPermissionProblem, wrongTokenProblem } from "./permissions.ts";
 import { RateLimit, rateLimitProblem } from "./rate-limit.ts";
 
-/** Replies to wrong credentials are delayed by this long. An address that sends too many per second gets 429. */
+/**
+ * How long to delay the reply to a request with wrong credentials. An address that sends too many such requests per
+ * second gets 429.
+ */
 const wrongCredentialsDelayMs = 250;
 const wrongCredentialsPerSecond = 10;
 const wrongCredentialsReportEveryMs = 10_000;

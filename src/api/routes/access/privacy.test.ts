@@ -101,7 +101,7 @@ describe("hidden items and hidden sales figures", { concurrency: true }, () => {
     await admin(`POST /holds/${hold.id}/confirm`, { version: 2 });
   });
 
-  test("a buyer on the waiting list of a hidden item gets the offer only once the item is visible", async (t) => {
+  test("a buyer on a hidden item's waiting list is offered units only once the item is visible", async (t) => {
     const { buyer, admin, ok } = await startShopWithHiddenItem(t);
     const { id } = await ok("POST /waiting-list", { name: "Plain", quantity: 6 }, buyer);
     for (const [hidden, status] of [
@@ -141,7 +141,7 @@ describe("hidden items and hidden sales figures", { concurrency: true }, () => {
       }
   });
 
-  test("the live stock stream omits hidden items for strangers, and a stranger's stream ends when an open market begins to require API keys", async (t) => {
+  test("the live stock stream shows anonymous callers no hidden items once the market requires API keys", async (t) => {
     const { world, admin, refused } = await startShopWithHiddenItem(t);
     const open = (headers?: Headers) => openLiveStream(`${world.url}/live?product=Air`, headers);
     const [own, strangers] = [await open(localTokenHeaders), await open()];
@@ -158,7 +158,7 @@ describe("hidden items and hidden sales figures", { concurrency: true }, () => {
     own.close();
   });
 
-  test("with hideSalesFigures, strangers and buyers see no sales figures, even in replies from the cache", async (t) => {
+  test("with `hideSalesFigures`, strangers and buyers see no sales figures, even in replies from the cache", async (t) => {
     const { world, buyer, admin, read, warm, ok, refused } = await startShopWithHiddenItem(t, {
       dialect: "flask",
     });

@@ -3,7 +3,10 @@ import { type Problem, problem } from "../../http/request/problem.ts";
 import { RecentMap } from "./recent-map.ts";
 
 const windowMs = 1_000;
-/** The limiter tracks at most twice this many clients. If more call within one second, some get a fresh allowance. */
+/**
+ * The number of clients in each of the limiter's two generations (see `RecentMap`). If more clients call within one
+ * second than the limiter can track, some get a fresh allowance.
+ */
 const trackedClientsMax = 100_000;
 
 export class RateLimit {

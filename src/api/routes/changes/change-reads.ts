@@ -181,7 +181,10 @@ export class ChangeReads {
   }
 }
 
-/** Returns the highest position, at most `after`, that no restore has lost. `restorations` is sorted oldest first. */
+/**
+ * Returns `after`, unless that position was lost in a restore. In that case, returns the last earlier position that
+ * survived. `restorations` is sorted oldest first.
+ */
 function lastSurvivingPosition(restorations: readonly Restoration[], after: number): number {
   return restorations.reduceRight((at, one) => (isLostPosition([one], at) ? one.backupPosition : at), after);
 }

@@ -19,8 +19,8 @@ const movementColumns = [
 ] as const;
 
 /**
- * Yields one row for each change and each item that it affected, by moving the item's stock or by recording a return.
- * An item's current stock equals its stock at the market's creation plus the `quantity` of all its rows.
+ * Yields one row per change and affected item. A change affects an item if it moves the item's stock or records a
+ * return of it. An item's current stock equals its stock at the market's creation plus the `quantity` of all its rows.
  */
 export async function* exportMovements(
   ...[reads, , { format, ...period }]: Parameters<ExportTable<Period>>

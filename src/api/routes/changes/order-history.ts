@@ -60,8 +60,8 @@ export function readOrderHistory({ context, http, parameter: order }: Call<Order
 }
 
 /**
- * Renders as JSON the changes of one order that occur in a page of the change feed. Returns undefined if the rows
- * cannot be decoded, which the caller treats like a timeout.
+ * Renders one order's changes as JSON, from a page of the change feed. Returns undefined if the rows cannot be decoded,
+ * which the caller treats like a timeout.
  */
 function renderHistoryPage(
   renderer: Renderer,

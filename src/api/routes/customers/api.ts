@@ -39,7 +39,7 @@ interface ErasureRequest {
 
 interface CustomerRecords {
   readonly orders: ReadonlySet<OrderNumber>;
-  /** Those of `orders` that still have units to ship. */
+  /** The subset of `orders` that still have units to ship. */
   readonly unshipped: readonly OrderNumber[];
   /**
    * The positions of the change-feed records that name the customer, except those for placing or cancelling an order.
@@ -132,8 +132,8 @@ async function eraseCustomer(
 }
 
 /**
- * Returns those of the customer's orders that still have units to ship. It searches from the first to the last of
- * `numbers`, which must be ascending and must include all of the customer's shippable orders in that range.
+ * Returns the customer's orders that still have units to ship. Only the range spanned by `numbers` is searched.
+ * `numbers` must be ascending, and must include all of the customer's shippable orders in that range.
  */
 async function findUnshippedOrders(
   reads: TableReads,

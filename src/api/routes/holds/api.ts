@@ -67,8 +67,8 @@ function lookUpHold({ context, http, parameter: hold, consistency }: Call<Hash12
     query: { kind: "hold", hold },
     consistency,
     decode: (rows) => readRows(rows, holdRow)[0],
-    // An answer from a possibly outdated state is usable only if the hold has ended, which is final. A hold that was
-    // active then may have ended since.
+    // A possibly stale answer is usable only if it says that the hold has ended, because that is final. A hold that it
+    // shows as active may have ended since.
     inOldState: ({ end }) => (end === undefined ? "unusable" : "final"),
     answer({ row, position, aged }) {
       const show = (found: HoldRow | undefined): void => {

@@ -108,7 +108,7 @@ describe("the life cycle of a hold", () => {
       ]);
   });
 
-  test("a hold is refused for lack of stock, an unknown item, too high a price, the type `sell` or a zero duration", async () => {
+  test("a request for a hold is refused if it is invalid, the item is unknown or short of stock, or the price exceeds `maxPriceMinor`", async () => {
     const { length } = world.market.orders;
     const refused = [
       [{ ...oneFishOrder, type: "sell" }, 400, /reserves units for a buyer/],
@@ -171,7 +171,7 @@ describe("holds in a market that has an operator token and limits on holds", () 
     assert.deepEqual([...statusAndReason(longest), secondsLeft(longest)], [409, "hold-too-long", 1_700]);
   });
 
-  test("a hold with more units than the market allows is refused with hold-too-large", async () => {
+  test("a hold with more units than the market allows is refused with `hold-too-large`", async () => {
     const lines = [oneFishOrder, { name: "BoarCo", quantity: 5 }];
     const refused = await world.post("/holds", { lines }, bearer);
     assert.deepEqual(statusAndReason(refused), [409, "hold-too-large"]);
@@ -215,7 +215,7 @@ test("requests for holds get 503 until the market adopts a rules version that su
   assert.equal((await world.post("/holds", oneFishOrder)).status, 200);
 });
 
-test("without a leader, a released hold can be read normally, but reading an active hold requires consistency=stale", async (t) => {
+test("without a leader, a released hold can be read normally, but reading an active hold requires `consistency=stale`", async (t) => {
   const world = await worldFor(t, { replicas: 3 });
   const leader = present(world.replicas[2], "the leader");
   const [first, second] = [

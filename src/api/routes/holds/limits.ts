@@ -10,7 +10,8 @@ import type { AnyCall } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 
 /**
- * The longest hold in seconds, including extensions, for buyers. It also applies to strangers if BAZAAR_TOKEN is set.
+ * The longest that a buyer's hold may last, in seconds, including extensions. The limit also applies to strangers if
+ * BAZAAR_TOKEN is set.
  */
 export const buyerHoldSecondsMax = 900;
 
@@ -32,8 +33,8 @@ const holdLongerThanADayProblem = malformed(
 );
 
 /**
- * Returns the longest duration in seconds for which this caller may hold units. For an invalid token it returns an
- * error, instead of the shorter limit for callers without a token.
+ * Returns the longest that this caller may hold units, in seconds. A caller without a token gets the buyers' shorter
+ * limit, but a caller with an invalid token gets an error.
  */
 export function longestHoldSeconds(
   { context, http }: AnyCall,
@@ -48,10 +49,7 @@ export function longestHoldSeconds(
   return refused.reason === "invalid-token" ? refused : Math.min(ticksMax, buyerHoldSecondsMax);
 }
 
-/**
- * Returns the longest time for which this caller may hold units that it adds to an existing hold. The shop itself has
- * no such limit.
- */
+/** Returns the time limit for units that this caller adds to an existing hold. The shop itself has no such limit. */
 export function holdTimeLimitForAddedUnits({ context, http }: AnyCall): { readonly ticksMax?: number } {
   const isLimited =
     hasRulesVersion(context.replicas.rules, integritySince) &&

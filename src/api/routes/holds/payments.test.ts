@@ -41,7 +41,7 @@ describe("settling a payment for a hold", { concurrency: true }, () => {
     assert.deepEqual([(await ok(`GET /holds/${id}`)).order, (await ok(...pay())).number], [number, number]);
   });
 
-  test("a late payment that finds no stock gets refund-due, and gets the same answer even after stock returns", async (t) => {
+  test("a late payment that finds no stock gets `refund-due`, and gets the same answer even after stock returns", async (t) => {
     const { ok, refused, pay, id, kinds, forget } = await startShopWithHold(t);
     await ok(`DELETE /holds/${id}`);
     const { number } = await ok("POST /orders", { name: "Rare", quantity: 1 });
@@ -112,7 +112,7 @@ describe("settling a payment for a hold", { concurrency: true }, () => {
       });
   });
 
-  test("a repeated payment gets its first outcome and at most one refund, even after its hold left memory or its customer was erased", async (t) => {
+  test("repeating a payment returns its original outcome and causes no second refund, even after its customer was erased", async (t) => {
     const { ok, refused, pay, id, forget } = await startShopWithHold(t);
     await refused("hold-changed", ...pay({ totalMinor: 99 }));
     await refused("hold-changed", ...pay({ totalMinor: 100 }));
@@ -145,7 +145,7 @@ describe("settling a payment for a hold", { concurrency: true }, () => {
     assert.deepEqual(await ok(...pay({ totalMinor: 1 })), order);
   });
 
-  test("after 16 refused payments for one hold, another wrong payment gets too-many-payments, but a correct payment still succeeds", async (t) => {
+  test("after 16 refused payments for one hold, another wrong payment gets `too-many-payments`, but a correct payment still succeeds", async (t) => {
     const { ok, refused, pay } = await startShopWithHold(t);
     for (let i = 0; i <= 16; i++)
       await refused(

@@ -37,8 +37,8 @@ export function completeReplayedHold<Reply extends { readonly hold: HoldRow }>(
     if (found.kind !== "rows") return complete(undefined);
     const remembered = tryReadRows(found.rows, holdRow)?.[0];
     if (remembered !== undefined) return complete(remembered);
-    // The hold has ended and is no longer in memory, so read its creation from the change feed. That change has the
-    // hold or, for a waiting-list offer, the waiting-list entry.
+    // The hold has ended and is no longer in memory, so read the change that created it from the change feed. That
+    // change contains the hold. For a waiting-list offer, it contains the waiting-list entry instead.
     const query = { kind: "changes", after: answered.position - 1, limit: 1, withinMs } as const;
     return replicas.askList(query, freshness, deadlineMs, (page) => {
       const [made] =

@@ -155,7 +155,7 @@ test("an import matches a variant despite reformatted options, and warns if the 
     assert.match(await importWarnings(world, file, "?dryRun=true"), /added beside "Shoe - 42 \/ red"/, file);
 });
 
-test("an import is refused if a row with a shop system's id resembles an existing item that has no such id", async (t) => {
+test("with `similar=ask`, an import refuses a likely typo of an existing item's name, even if the row has a Square product id", async (t) => {
   const world = await worldFor(t, askSimilarOptions);
   await importSuccessfully(world, "name,size,price\nKettel,S,2\nKettel,L,3");
   const file = "Token,Item Name,Variation Name,Price\nA,Kettle,S,2\nB,Kettle,L,3";

@@ -39,8 +39,8 @@ export interface TitleCorrections {
   /** Maps the `nameKey` of a title in the file to the title that the market has. */
   readonly titles: Map<string, string>;
   /**
-   * Maps a row's line number to the existing variant that the row was recognised as, and to the row's corrected
-   * options. The key is not a name, because no single cell contains a variant's full name.
+   * The rows that were recognised as existing variants, each with that variant and its corrected options. They are
+   * keyed by line number, because no single cell contains a variant's full name.
    */
   readonly items: Map<number, { readonly item: ItemRow; readonly options: readonly Pair[] | undefined }>;
 }
@@ -56,8 +56,8 @@ interface SimilarPair {
 }
 
 /**
- * Whether the ids from the exporting shop system prove that a row and an existing item are different goods. Bazaar 0.4
- * did not store all of these ids, so the identifiers that the row would have had then are checked too.
+ * Whether the exporting shop system's ids prove that a row and an existing item are different goods. Bazaar 0.4 did not
+ * store all of these ids, so the row's identifiers in the 0.4 format are checked too.
  */
 function hasOtherSourceId({ source, usesPool }: ItemFileRow, stored: ItemSource | undefined): boolean {
   if (source === undefined || stored?.system !== source.stored.system) return false;
@@ -100,8 +100,8 @@ export class CorrectedTitles {
   /** The rows that add items, keyed by description. The value is `null` if several rows share the description. */
   readonly #newRowsByDescription = new Map<string, ItemFileRow | null>();
   /**
-   * Product names, normalised with `nameKey`. The first set has those in the file's rows that matched existing items.
-   * The second has those of the market's items.
+   * The product names in the rows that matched existing items. `#productsInMarket` has the product names of the
+   * market's items. Both are normalised with `nameKey`.
    */
   readonly #productsInFile = new Set<string>();
   readonly #productsInMarket = new Set<string>();
@@ -109,7 +109,7 @@ export class CorrectedTitles {
   readonly #hasNoIds: boolean;
   readonly #similarRowsMode: SimilarRowMode;
   /**
-   * Whether a row that is likely an existing item with a corrected title makes the import fail and ask the user. If
+   * Whether the import fails and asks the user when a row is probably an existing item with a corrected title. If
    * false, such a row only causes a warning.
    */
   readonly #refusesLikelyMatches: boolean;
@@ -271,8 +271,8 @@ export class CorrectedTitles {
         if (this.#findRowsSimilarTo(item).length > 0) candidates.push(item);
       }
     }
-    // Compare the candidate items with the new rows again, now that all items have been read. How similar they count as
-    // also depends on the titles and descriptions of the other items.
+    // Compare the candidates with the new rows again, now that all items have been read. The likelihood of a match also
+    // depends on the other items' titles and descriptions.
     const likenesses: SimilarPair[] = [];
     for (const [i, item] of candidates.entries()) {
       if (i % rowsPerComparison === 0) await setImmediate();
@@ -292,9 +292,8 @@ export class CorrectedTitles {
   }
 
   /**
-   * Decides whether the new row with the title `similar` is "likely" or only "possibly" `item` with a corrected
-   * spelling. `title` is the existing title that it resembles. Each title is an item name or a product name. Returns an
-   * empty list if the row cannot be this item.
+   * Rates how likely it is that a new row is `item` with a corrected spelling: "likely" or "possible". `title` is the
+   * item's name or product name, and `similar` is the row's. Returns an empty list if the row cannot be this item.
    */
   #matchBySpelling(item: ItemRow, title: string, similar: string): readonly SimilarPair[] {
     const row = this.#newRowsByTitle.get(similar);
@@ -311,8 +310,8 @@ export class CorrectedTitles {
   }
 
   /**
-   * Finds the new row that has the item's description and price, and so may be the item with a reworded title. In an
-   * ordinary spreadsheet new items often copy a description, so there the match is only "possible".
+   * Finds the new row with the same description and price as the item. It may be that item with a reworded title. For
+   * an ordinary spreadsheet the match is only "possible", because new rows often reuse a description.
    */
   #matchByDescription(item: ItemRow): readonly SimilarPair[] {
     const row = item.title && this.#newRowsByDescription.get(nameKey(item.title));

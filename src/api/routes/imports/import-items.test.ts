@@ -68,7 +68,7 @@ test("importing a file adds and updates items, and importing it again changes no
   assert.equal((await readStockPriceAndSku("FishCo"))[0], 999);
 });
 
-test("a sku that a spreadsheet has mangled (423 for 00423, 4.00638E+12) is accepted for an item with the same name, but refused for a new one", async () => {
+test("an import tolerates a sku that a spreadsheet mangled (such as 4.00638E+12) for an existing item, but refuses it for a new item", async () => {
   await postImport("name,sku,price\nA,00423,1\nB,4006381333948,1\n");
   assert.deepEqual(
     importCounts((await postImport("name,sku,price\nA,423,1\nB,4.00638E+12,1\n")).reply),
@@ -160,7 +160,7 @@ test("an import warns how many new items start with a stock of 0", async () => {
   );
 });
 
-test("an import refuses a row whose product id belongs to an item with another name, but only warns if its sku does", async () => {
+test("an import refuses a row that has another item's product id, but only warns about a row that has another item's sku", async () => {
   await postImport("Product ID,Name,Price\n901,Grüner Tee,18\n");
   const hose = "Product ID,Name,Price\n901,Garden Hose,99\n";
   assert.match(

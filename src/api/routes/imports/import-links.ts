@@ -25,14 +25,13 @@ export class ImportLinks {
   /** The items that the file adds or renames, keyed by their new names. */
   readonly #fileItemsByName = new Map<string, UsedItem>();
   /**
-   * The existing items that the file makes into bundles, and the existing items that it makes into components of
-   * bundles.
+   * The ids of existing items that the import turns into bundles. `#componentIds` lists those that become components.
    */
   readonly #bundleIds = new Set<ItemId>();
   readonly #componentIds = new Set<ItemId>();
   readonly #products = new Map<string, { variants: number; readonly first: ProductRequest }>();
 
-  /** Returns those of these item names that still have to be looked up in the market. */
+  /** Filters `names` down to the item names that still have to be looked up in the market. */
   namesToLookUp(names: readonly string[]): readonly string[] {
     const open = names.filter(
       (name) => !this.#marketItemsByName.has(nameKey(name)) && !this.#fileItemsByName.has(nameKey(name)),
@@ -83,9 +82,11 @@ export class ImportLinks {
   }
 
   /**
-   * Counts a variant towards its product, and returns its request with the product's terms of sale (limits and sale
-   * dates) added. The terms come from the product's first row in the file. Every variant needs them, because the market
-   * may receive it before that row. Returns an error message if the terms conflict, or if there are too many variants.
+   * Registers a variant with its product, and returns `request` with the product's terms of sale (limits and sale
+   * dates) added. Returns an error message if the terms conflict, or if there are too many variants.
+   *
+   * The terms come from the product's first row in the file. They are copied to every variant, because the market may
+   * receive the rows in a different order.
    */
   joinProduct(request: ProductRequest): ProductRequest | string {
     const key = foldName(request.name);

@@ -112,8 +112,8 @@ export class ImportPlan {
    */
   readonly #linesByItem = new Map<ItemId | string, number>();
   /**
-   * Errors about existing items that a new variant in the file may duplicate, keyed by the existing item's id. An error
-   * is dropped if the file also has a row for the existing item.
+   * Errors that report a new variant as a possible duplicate of an existing item, keyed by that item's id. An error is
+   * dropped if the file also has a row for the existing item.
    */
   readonly #possibleDuplicates = new Map<ItemId, FileProblem>();
 
@@ -204,8 +204,8 @@ export class ImportPlan {
 
   async #checkTitles(find: FindItems): Promise<boolean> {
     const isInFile = (id: number): boolean => this.#linesByItem.has(id as ItemId);
-    // Skip the look-up by the id that an item has in another shop system if the market's rules version is too old to
-    // support it. `#findRelatives` is undefined in that case.
+    // Pass `#findSources` only if the market's rules version supports this look-up of ids from other shop systems.
+    // Under older versions, `#findRelatives` is undefined.
     const doubts = await this.#correctedTitles.check(
       isInFile,
       find,
@@ -215,8 +215,8 @@ export class ImportPlan {
     for (const doubt of doubts) if ("problem" in doubt) this.#reportProblem(doubt);
     const warnings = doubts.filter((doubt) => "warning" in doubt);
     this.warningCount += warnings.length;
-    // A reply lists only a limited number of warnings. These warnings, about titles that resemble an existing item's,
-    // matter most, so they go first.
+    // Put the warnings about similar titles first. They matter most, and a reply lists only a limited number of
+    // warnings.
     this.warnings.unshift(...warnings.slice(0, importLimits.listed));
     return true;
   }

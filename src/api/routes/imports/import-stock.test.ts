@@ -110,7 +110,7 @@ test("importing an edited export applies only the edits, exactly once, even afte
   assert.match(await importErrorMessage(world, file, "?location=north"), /each location has its own column/);
 });
 
-test('the "covers bundles" column sets whether an item\'s purchase limits apply inside bundles, and importing an older export does not reset that setting', async (t) => {
+test('an import sets `coversBundles` from the "covers bundles" column, and an older, unedited export does not reset it', async (t) => {
   const world = await worldFor(t);
   const covered = async (): Promise<readonly string[]> =>
     Object.entries(await exportedCellsByItem(world)).flatMap(([name, cells]) =>

@@ -41,8 +41,8 @@ function importRefusalProblem(context: ChangeContext, refusal: Refusal): Problem
 }
 
 /**
- * Submits a command with a new request id, and resolves to the market's reply. A replayed reply is treated like a first
- * one.
+ * Submits a command with a new request id, and resolves to the market's reply. If the market replays a stored reply,
+ * that reply is unwrapped.
  */
 export async function submitWithRequestId(
   context: ChangeContext,

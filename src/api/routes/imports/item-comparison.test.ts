@@ -51,7 +51,7 @@ test("importing an exported row changes only the cells that the user edited, wha
   });
 });
 
-test("an item's terms of sale, such as maxPerOrder, can be edited in an export, and are removed by emptying their cells", () => {
+test("an item's terms of sale, such as `maxPerOrder`, can be edited in an export, and are removed by emptying their cells", () => {
   const terms = {
     retired: true,
     maxPerOrder: 5,
@@ -83,7 +83,7 @@ test("an item's terms of sale, such as maxPerOrder, can be edited in an export, 
   assert.match(String(edited({ availableFrom: "01.03.2027" })), /must be a time/);
 });
 
-test("an imported row whose availableFrom is after its availableUntil is refused, unless the file leaves those dates unchanged", () => {
+test("an imported row whose `availableFrom` is after its `availableUntil` is refused, unless the file leaves those dates unchanged", () => {
   const terms = { availableFrom: "2027-03-02T09:00:00.000Z", availableUntil: "2027-03-01T09:00:00.000Z" };
   const stored = {
     terms: {
@@ -125,7 +125,7 @@ test("importing an export with an edited quantity changes the stock only once, a
   );
 });
 
-test("with `setStock`, a row's quantity includes held units, and an unedited quantity from an export is ignored", () => {
+test("with `setStock`, an import subtracts held units from a row's quantity, and ignores an exported quantity that was not edited", () => {
   const counted = (quantity: number): unknown =>
     editOrProblem(
       compareWithMarket({ line: 2, name: "Käse", quantity }, { quantity: 9, held: 3 }, "here", true),

@@ -171,8 +171,9 @@ export function exponentWarning({ sku = "" }: ItemFileRow, found: FoundItems): s
 }
 
 /**
- * Returns a warning if a row matched an item by name alone and changes its price or stock, although the file has
- * ignored columns (`unread`) that may distinguish variants.
+ * Warns that a row may have matched the wrong variant. That can happen if it matched by name alone, and the import
+ * ignores columns (`unread`) that may distinguish variants. Only a row that changes the price or stock gets the
+ * warning.
  */
 export function ignoredOptionColumnsWarning(
   { sku }: ItemFileRow,
@@ -287,7 +288,7 @@ function compareItem(row: ItemFileRow, item: ItemRow, options: ComparisonOptions
   for (const field of ["name", "title", "topic", "sku"] as const) {
     const text = row[field];
     const current = item[field];
-    // Only an exported file can show that a name was edited. Other files may simply spell the name differently.
+    // Rename an item only if the row comes from Bazaar's own export. Other files may simply spell the name differently.
     if (field === "name" && row.exported === undefined) continue;
     if (text === undefined) {
       if (options.columns.has(field) && current !== undefined && row.exported?.had(field, current) === true)

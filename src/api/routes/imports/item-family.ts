@@ -32,7 +32,7 @@ function compareOptions(row: readonly Pair[], item: readonly Pair[]): OptionsMat
 export class ItemFamily {
   readonly items: ReadonlySet<ItemRow>;
   readonly #optionsOf: (item: ItemRow) => readonly Pair[];
-  /** The items by the name of an option, and then by its value. */
+  /** The items, indexed by option name and then by option value. */
   readonly #itemsByOptionValue = new Map<string, ReadonlyMap<string | undefined, readonly ItemRow[]>>();
 
   constructor(items: readonly ItemRow[], optionsOf: (item: ItemRow) => readonly Pair[]) {

@@ -83,9 +83,9 @@ export function changedTerms(
 }
 
 /**
- * Returns an error message if the row's availableFrom is after its availableUntil. Existing items may have such
- * reversed dates, so there is no error if the dates are unchanged: equal to the item's current dates, or to those in
- * the export that the row comes from.
+ * Returns an error message if the row's `availableFrom` is after its `availableUntil`. Some existing items already have
+ * reversed dates, so unedited dates are accepted. Dates are unedited if they equal the item's current dates or the
+ * exported ones.
  */
 export function saleDatesProblem(
   { exported, terms = {} }: ItemFileRow,

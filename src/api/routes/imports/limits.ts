@@ -1,7 +1,9 @@
 /** Limits on imports of items. A front-end runs one import at a time, and refuses others with 409. */
 export const importLimits = {
   fileBytes: 64 * 1024 * 1024,
-  /** A file that is too large is read to its end up to this size, so that the client receives the refusal. */
+  /**
+   * An oversized upload is still read and discarded, up to this many bytes, so that the client receives the refusal.
+   */
   drainBytes: 256 * 1024 * 1024,
   /** How many rows are compared with the market's items in one batch, unless a product has more variants than this. */
   rowsPerComparison: 250,
@@ -18,8 +20,9 @@ export const importLimits = {
    */
   titlesCompared: 20_000,
   /**
-   * How often an import may repeat its comparison of the file with the market. One repetition is needed if seemingly
-   * new rows turn out to be existing products with corrected titles, and another to match those products' options.
+   * How many times an import may repeat its comparison of the file with the market. One repetition is needed if
+   * seemingly new rows turn out to be existing products with corrected titles, and another to match those products'
+   * options.
    */
   repeatedComparisons: 2,
   /**

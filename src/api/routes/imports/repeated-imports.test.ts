@@ -86,7 +86,7 @@ test("re-imported WooCommerce variants are matched by their ids, in any order an
     assert.partialDeepStrictEqual(await importSuccessfully(world, woo(...order)), { added: 0, changed: 0 });
 });
 
-test("a Shopify product with a new handle but an existing item's title is added, unless that item has no handle, which is refused as ambiguous", async (t) => {
+test("a new Shopify product with an existing item's title is added if their handles differ, and refused as ambiguous if the item has no handle", async (t) => {
   const world = await worldFor(t);
   await importSuccessfully(world, shopifyProductsFile("clock,Clock,,,900,1"));
   await importSuccessfully(world, shopifyProductsFile("clock-1,Clock,,,20,2"));

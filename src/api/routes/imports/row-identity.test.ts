@@ -1,6 +1,5 @@
 /**
- * Property tests for imports: in every file format, the item that a row is matched to must not depend on the file's
- * other rows.
+ * Property tests for imports. In every file format, a row must match the same item regardless of the file's other rows.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -136,7 +135,7 @@ test("re-importing a shop's file with fewer rows, a corrected title or a new var
   );
   for (const format of fileFormats)
     await t.test(
-      `file format ${format.name}, with the headings ${format.headings.slice(0, 30)}`,
+      `re-importing a file in the format ${format.name} duplicates no items (headings: ${format.headings.slice(0, 30)})`,
       async (t) => {
         const world = await worldFor(t, askSimilarOptions);
         const sample = renderShopFile(format, [

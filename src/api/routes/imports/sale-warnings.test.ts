@@ -53,7 +53,7 @@ const filesWithShippingColumn = [
   "Item Type,Product Name,Product Type,Product Code/SKU,Price\nProduct,LP,P,L,5\nProduct,MP3,D,M,5",
 ] as const;
 
-test("an import sets requiresShipping from the physical or digital product type in each shop system's export", async (t) => {
+test("an import sets `requiresShipping` from the physical or digital product type in each shop system's export", async (t) => {
   const world = await worldFor(t);
   for (const file of filesWithShippingColumn) {
     await importSuccessfully(world, "name,price,requires shipping\nLP,5,no\nMP3,5,yes");
@@ -89,7 +89,7 @@ test('an imported WooCommerce variation marked "virtual" needs no shipping, even
   assert.match(await order("Paper"), /unfulfilled/);
 });
 
-test("an import that makes an item require shipping warns that the item's earlier orders, including bundles, are not in the list to ship", async (t) => {
+test("an import that turns on `requiresShipping` warns about the item's earlier orders, and gives a URL that lists them", async (t) => {
   const world = await worldFor(t);
   await importSuccessfully(world, "name,price,quantity,uses\nLP,5,9,\nCD,5,9,\nBox,9,,LP=1");
   await world.post("/orders", { lines: [{ name: "Box", quantity: 1 }] });

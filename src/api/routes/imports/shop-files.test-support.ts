@@ -28,8 +28,8 @@ export interface FileFormat {
   /** Set if the format has no ids, so that only a sku distinguishes a corrected title from a new item. */
   readonly hasNoIds?: true;
   /**
-   * Set if the format has only stock counts, and cannot add items. It is the format of the file that the test uses to
-   * add them first.
+   * The format that the test uses to add the items first. Set only for formats that have just stock counts, and so
+   * cannot add items.
    */
   readonly catalog?: FileFormat;
 }

@@ -37,7 +37,7 @@ type MatchOutcome = ItemRow | undefined | string;
 /** If more rows than this share an item's name, the import asks the user instead of comparing their prices. */
 const sameNameRowsMax = 100;
 
-/** Returns the item's stored identity in a shop system, if that is the system from which the row comes. */
+/** Returns the item's stored identity in a shop system, but only if the row comes from the same system. */
 function sourceInSameSystem(
   item: ItemRow,
   { stored }: RowSource,
@@ -90,14 +90,14 @@ export class SourceMatcher {
    */
   readonly #sharedNames = new Set<string>();
   /**
-   * The product name chosen for each handle (a product's identifier in the shop system). The set below has all the
-   * chosen names.
+   * The product name chosen for each handle (a product's identifier in the shop system). `#takenProducts` is the set of
+   * these names.
    */
   readonly #productsByHandle = new Map<string, string>();
   readonly #takenProducts = new Set<string>();
   /**
-   * Rows that are matched only after all other rows. This map has the rows named like an existing item, keyed by that
-   * item's id. The list below has variants whose product is not matched yet.
+   * Rows that have the same name as an existing item, keyed by that item's id. They are matched after all other rows.
+   * So are `#deferredVariants`, the variants whose product is not matched yet.
    */
   readonly #deferredRowsByItem = new Map<number, ItemFileRow[]>();
   readonly #deferredVariants: ItemFileRow[] = [];
@@ -160,8 +160,8 @@ export class SourceMatcher {
     }
     const system = item && found.sources.get(item.id)?.system;
     const isForeign = ![undefined, genericTableSystem, source.stored.system].includes(system);
-    // Keep the item's stored identity in the shop system if it is already known, or belongs to another system. Also
-    // keep it if the file lists a variant without its product's row, and so lacks the product's handle.
+    // Do not overwrite the item's stored source if it already matches this row, or belongs to another shop system. Also
+    // keep it if the file lists a variant without its product's row, because the product's handle is then missing.
     const keepsSource = known || isForeign || (identified && !row.product && productNameOf(item));
     return {
       row: {
@@ -186,8 +186,8 @@ export class SourceMatcher {
   }
 
   /**
-   * If the file renames a product, returns the edits for those of its variants that the file omits. They need one too,
-   * because a new title renames the whole product.
+   * Returns edits for the variants that are missing from the file, but whose product the file renames. A new title
+   * applies to all of a product's variants.
    */
   editsOfOmittedVariants(): readonly SourceMatch[] {
     return [...this.#renamedVariants].flatMap(([id, match]) => (this.#matchedIds.has(id) ? [] : match));

@@ -65,7 +65,10 @@ function isRespelling(a: Spelling, b: Spelling): boolean {
 export const isSimilarSpelling = (a: string, b: string): boolean =>
   isRespelling(analyzeSpelling(a), analyzeSpelling(b));
 
-/** Matches text in which one character distinguishes goods: `AB` and `BA`, `VII` and `VIII`, `A+` and `A`, and ideographs. */
+/**
+ * Matches text in which a one-character difference means different goods: `AB` versus `BA`, `VII` versus `VIII`, `A+`
+ * versus `A`, and ideographs.
+ */
 const distinguishingMarks =
   /(?<!\p{L})(?:\p{Lu}{2}|[IVX]{2,})(?!\p{L})|[+#\p{Script=Han}\p{Script=Hangul}]/gu;
 

@@ -24,11 +24,11 @@ export interface StockOptions {
    */
   readonly setStock: boolean;
   /**
-   * Returns how to read the file's quantities at a location: with or without the held and committed units. The default
-   * is `onHand`, which includes them.
+   * Returns whether the file's quantities at a location include the held and committed units. The default is `onHand`,
+   * which includes them.
    */
   readonly meaningAt?: (location: string) => QuantityMeaning;
-  /** The most units that the market allows of one item. */
+  /** The maximum stock of one item in this market. */
   readonly maxStock: number;
   /**
    * Whether the file's quantities per store add up to the shop's entire stock. If so, they also cover the units that an

@@ -1,7 +1,7 @@
 /**
- * Finds a title that one file spells in two ways, such as with and without a trailing period, or with full-width
- * letters. The stray spelling would create a second item, or a second product to which the first one's sale does not
- * apply.
+ * Finds titles that are spelt in two ways within one file, such as with and without a trailing period, or with
+ * full-width letters. The stray spelling would create a second item or product. A sale of the first product would not
+ * cover the second.
  */
 import { nameKey } from "../../spreadsheets/columns/exported-item.ts";
 import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";

@@ -27,10 +27,7 @@ export interface TableMatch {
    * A record of the row's name and options. It is stored with the item, so that later imports can recognise the item.
    */
   readonly source?: ItemSource | undefined;
-  /**
-   * Existing items of which this new row may be a duplicate. An item is ruled out if another row of the file matches
-   * it.
-   */
+  /** The existing items that this new row may duplicate. An item is ruled out if another row of the file matches it. */
   readonly rivals?: readonly ItemRow[];
   /** A warning to show only if the row changes something. */
   readonly note?: string | undefined;
@@ -41,8 +38,8 @@ interface VariantSearch {
   readonly variant: TableVariant;
   readonly found: CandidateItems;
   /**
-   * `names` has the item name and the product name that the row would get as a variant. `variants`, below, has that
-   * product's existing variants.
+   * The item name and the product name that the row would get as a variant. `variants` lists that product's existing
+   * variants.
    */
   readonly names: TableVariant["plain"];
   readonly variants: readonly ItemRow[];
@@ -78,8 +75,8 @@ export class TableMatcher {
     if (row.isPool && variants.length > 0 && !isRetired(item))
       return `The row is ambiguous: it may describe the item ${quoteCellText(item.name)}, or a stock that the variants of that name share. Give the variants quantities, or delete their rows.`;
     this.#matchedIds.add(item.id);
-    // Detect an item that an earlier import created while ignoring the options column, with the sku appended to its
-    // name. Such an item keeps its name, and does not join the product.
+    // An earlier import may have ignored the options column, and appended the sku to the item's name instead. Such an
+    // item keeps its name, and is not added to the product.
     if (
       bySku &&
       !productNameOf(item) &&

@@ -16,7 +16,7 @@ async function startShopWithBundles(t: TestContext, terms: object = {}) {
   return { ...shop, left };
 }
 
-test("with coversBundles, an item's purchase limit and sale date also apply when it is bought inside a bundle", async (t) => {
+test("with `coversBundles`, an item's purchase limit and sale date also apply when it is bought inside a bundle", async (t) => {
   const { ok, refused, world } = await startShopWithBundles(t, { availableFrom: futureTime });
   assert.partialDeepStrictEqual(await ok("GET /stocks/Pair"), {
     maxPerCustomer: 1,
@@ -34,7 +34,7 @@ test("with coversBundles, an item's purchase limit and sale date also apply when
   await ok("POST /orders", orderForAnn({ Bundle: 10 }));
 });
 
-test("giving back a bundle restores exactly the purchase allowance that it used, even after its items were edited", async (t) => {
+test("a returned or cancelled bundle stops counting towards the customer's purchase limit, even if its items were edited since", async (t) => {
   const { ok, left } = await startShopWithBundles(t, { maxPerCustomer: 5, coversBundles: false });
   const earlier = await ok("POST /holds", orderForAnn({ Bundle: 1 }));
   await ok("PATCH /stocks/LP", { coversBundles: true });
@@ -51,7 +51,7 @@ test("giving back a bundle restores exactly the purchase allowance that it used,
   assert.equal(await left(), 5);
 });
 
-test("a multipack counts once towards the purchase limit of its product, and variants cannot leave a product whose limit covers bundles", async (t) => {
+test("with `coversBundles`, a multipack's units count only once towards its product's purchase limit", async (t) => {
   const { ok, refused, left } = await startShopWithBundles(t, {
     maxPerCustomer: null,
     coversBundles: false,
@@ -66,7 +66,7 @@ test("a multipack counts once towards the purchase limit of its product, and var
   assert.equal(await left(), 1);
 });
 
-test("a hidden component's maxPerOrder still limits its bundles, and the refusal does not reveal the component", async (t) => {
+test("a hidden component's `maxPerOrder` still limits its bundles, and the refusal does not reveal the component", async (t) => {
   const { ok, refused } = await startShopWithBundles(t, { retired: true, hidden: true, maxPerOrder: 3 });
   const refusal = await refused("max-quantity-exceeded", "POST /orders", orderForAnn({ Pair: 2 }));
   assert.partialDeepStrictEqual(refusal, { name: "Pair", requested: 2, available: 1 });

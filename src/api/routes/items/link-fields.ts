@@ -31,8 +31,8 @@ const { itemsMax, optionsPerItem, usesPerItem, quantityMax, stockMax, locationsM
 export const itemIdentifierFields = { name: text, id: integerIn(1, itemsMax), sku };
 
 /**
- * Builds the schema of an object that has these fields and exactly one of `name`, `id` and `sku`, which is parsed into
- * `item`.
+ * Builds the schema of an object that refers to an item. Besides `entries`, the object must have exactly one of `name`,
+ * `id` and `sku`. That field is parsed into `item`.
  */
 export function objectWithItemReference<const E extends Entries>(
   what: string,

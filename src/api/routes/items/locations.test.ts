@@ -133,7 +133,7 @@ describe("stock at several locations", { concurrency: true }, () => {
     );
   });
 
-  test("an exported file is refused on import if a location's column was renamed, and gets a warning if it is from another market", async (t) => {
+  test("importing an export is refused if a location's column was renamed, and gives a warning if the export is from another market", async (t) => {
     const [{ world }, other] = [await startShopWithLocations(t), await shopFor(t)];
     const exported = await (await fetch(`${world.url}/stocks?format=csv`)).text();
     const load = (body: string) =>

@@ -14,7 +14,7 @@ async function startShopWithSneakers(t: Parameters<typeof shopFor>[0]) {
 }
 
 describe("products (groups of variants)", { concurrency: true }, () => {
-  test("a product's maxPerCustomer counts a customer's units across all its variants and orders, until an order is cancelled", async (t) => {
+  test("a product's `maxPerCustomer` counts a customer's units across all its variants and orders, until an order is cancelled", async (t) => {
     const { ok, refused, buy } = await startShopWithSneakers(t);
     const both = await refused("customer-limit", "POST /orders", {
       ...bodyWithLines({ Air42: 1, Air43: 1 }),

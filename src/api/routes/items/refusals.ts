@@ -30,7 +30,7 @@ function shortageMessage(refusal: Extract<Refusal, { reason: "insufficient-stock
     locations === undefined
       ? ""
       : ` at ${locations.slice(0, 5).map(quoteShort).join(", ")}${locations.length > 5 ? ", …" : ""}`;
-  // A refusal without an order line comes from an operator who lowers the stock or enters a stocktake.
+  // If the refusal has no order line, the request was an operator's stock reduction or stocktake.
   if (line === undefined)
     return `The stock of ${quoteShort(name)}${where} cannot fall by ${requested}: only ${available} units are free. If the others are in holds, release these with "restock": false, which writes their units off. To write off only some, pause offers to waiting lists, release the holds, and count again. If they are committed to orders, record the parcels that have left, or cancel orders with "restock": false.${where && " If they are elsewhere, name their location."}`;
   const item = usedBy === undefined ? quote(name) : `${quote(name)}, which ${quote(usedBy)} uses,`;

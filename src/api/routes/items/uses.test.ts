@@ -11,7 +11,7 @@ async function startConcertShop(t: Parameters<typeof shopFor>[0]) {
 }
 
 describe("bundles (items that use another item's stock)", { concurrency: true }, () => {
-  test("an order for bundles is limited by both the shared stock and their own, and a refusal names the item that ran out", async (t) => {
+  test("a bundle order is refused if the shared stock is insufficient, and the error names the component that ran out", async (t) => {
     const { ok, refused, left } = await startConcertShop(t);
     assert.deepEqual(await left(), [10, 10, 2]);
     const short = await refused("insufficient-stock", "POST /orders", bodyWithLines({ Adult: 3, Family: 2 }));

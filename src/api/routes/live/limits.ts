@@ -14,8 +14,8 @@ export const liveLimits = {
    */
   concurrentReads: 32,
   /**
-   * A stream is marked stale if the leader or a read does not answer within this time, which is longer than a change of
-   * leader.
+   * A stream is marked stale if a request to the leader or a stock read takes longer than this. A change of leader
+   * takes less time.
    */
   staleAfterMs: 2_000,
   /**
@@ -25,8 +25,8 @@ export const liveLimits = {
   sliceMs: 2,
   pauseMs: 2,
   /**
-   * After this much silence a browser is sent an SSE comment, long before a proxy or the front-end would close it as
-   * idle.
+   * A connection that has been silent for this long is sent an SSE comment as a heartbeat. This is well below the idle
+   * timeouts of proxies and of the front-end.
    */
   heartbeatMs: 15_000,
   /**

@@ -167,8 +167,8 @@ export class LiveStreams implements BackgroundHooks {
         barriers.getPosition(startedMs + liveLimits.staleAfterMs, begin(false)),
       );
     });
-    // Read the most outdated streams first, so that those for which this round has no time come first in the next
-    // round.
+    // Read the most outdated streams first. If this round runs out of time, the streams that it missed come first in
+    // the next round.
     const queue = outdated.sort((a, b) => (a.stock?.oldest ?? 0) - (b.stock?.oldest ?? 0)).values();
     const deadlineMs = now() + liveLimits.staleAfterMs;
     const readQueued = async (): Promise<void> => {
@@ -238,8 +238,8 @@ export class LiveStreams implements BackgroundHooks {
         targetNotFoundProblem(stream.subject),
         this.#replyHeaders(page, stream.atLeast, false),
       );
-    // Subscribers who connected after this update round began are not refused: the item may have been created just
-    // before they connected, so they wait for the next round.
+    // Keep the subscribers who connected after this update round began. The item may have been created just before they
+    // connected, so they wait for the next round.
     stream.stock = undefined;
     this.#broadcastEvent(stream, endOfStreamEvent);
   }

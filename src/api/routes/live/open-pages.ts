@@ -45,16 +45,13 @@ const heartbeatComment = Buffer.from(":\n\n");
 export class OpenPages {
   readonly counts = { events: 0, dropped: 0 };
   /**
-   * While set, each stream is ended once it has been sent an event. A browser then reconnects, which it would not after
-   * a 503.
+   * While this is set, each connection is closed after it has been sent an event. Browsers reconnect when a stream
+   * ends, but not after a 503.
    */
   endsStreams = false;
   readonly #now: () => number;
   readonly #pages = new Set<StreamConnection>();
-  /**
-   * The connections waiting to be written to: those that need their first event, which go first, and those that need an
-   * update.
-   */
+  /** The connections that are waiting for their first event. They are served before those in `#awaitingUpdate`. */
   readonly #awaitingFirstEvent = new Set<StreamConnection>();
   readonly #awaitingUpdate = new Set<StreamConnection>();
   #isWriting = false;
@@ -210,8 +207,9 @@ function mayWatch({ http: { caller }, allow }: StreamConnection): boolean {
 }
 
 /**
- * Writes the stream's response headers and reconnect delay. The body uses chunked encoding although closing the
- * connection would delimit it, because Python's `iter_lines` would otherwise wait for a full buffer.
+ * Writes the stream's response headers and reconnect delay. The body uses chunked encoding, because Python's
+ * `iter_lines` would otherwise wait for a full buffer. HTTP does not require it here, since closing the connection ends
+ * the body.
  */
 function writeHead({ response, metrics, route, startedMs, now }: NodeHttpContext, headers: string[]): void {
   recordReplyDuration(metrics, route, now() - startedMs);

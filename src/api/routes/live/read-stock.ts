@@ -26,7 +26,7 @@ export interface StockSnapshot {
   readonly items: string | undefined;
   /** The items whose changes invalidate this result. */
   readonly dependencies: readonly ItemId[];
-  /** The log positions at which the first and the last of the queries behind this result were answered. */
+  /** A snapshot may take several queries. These two fields are the log positions of the first and the last answer. */
   readonly oldest: Position;
   readonly newest: Position;
 }

@@ -65,7 +65,7 @@ describe("shipping of orders", { concurrency: true }, () => {
     assert.deepEqual(await shelf(), [3, 0, 3]);
   });
 
-  test("a sold bundle's components stay committed at their location until shipped, even if they no longer require shipping", async (t) => {
+  test("a sold bundle's components stay reserved at their location until shipped, even if `requiresShipping` is turned off meanwhile", async (t) => {
     const { ok, add, buy, shelf } = await startHoodieShop(t, 1);
     await ok("POST /locations", { name: "north" });
     await ok("PATCH /stocks/M", { location: "north", delta: 2 });
@@ -209,7 +209,7 @@ describe("exchanges", { concurrency: true }, () => {
     await ok(...swap({ L: 1 }));
   });
 
-  test("an exchange may buy the same units that it returns, but no additional units while a waiting list is waiting for them", async (t) => {
+  test("an exchange may buy back the units that it returns, but cannot take units reserved for a waiting list", async (t) => {
     const { ok, refused, buy, swap } = await startHoodieShop(t, 1);
     await buy({ M: 1 });
     await ok("POST /waiting-list", { name: "M", customer: "bob" });

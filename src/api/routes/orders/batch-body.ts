@@ -117,8 +117,7 @@ async function parseInParts(
     if (nesting.exceedsLimit(bytes.subarray(0, looked))) return undefined;
     isLast = looked >= bytes.length;
     const to = isLast ? bytes.length - end.length : nesting.lastBatchCommaOffset;
-    // The bytes scanned in this step contain no end of an order, because an order can be longer than `partBytes`. Scan
-    // further.
+    // No order ends in the bytes that were just scanned, so keep scanning. An order can be longer than `partBytes`.
     if (to < from) continue;
     const members = parseMembers(bytes, from, to);
     if (members === undefined) return undefined;

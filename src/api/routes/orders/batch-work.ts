@@ -66,8 +66,8 @@ function batchTooCostlyProblem(fitting: number): Problem {
 }
 
 /**
- * Whether an earlier request with this idempotency key was accepted. The batch may have become too costly since then,
- * for example because its bundles have grown. It must still not be refused, because its client would then place the
+ * Whether an earlier request with this idempotency key was accepted. If so, the retry must be accepted too, even if the
+ * batch has become too costly, for example because its bundles have grown. After a refusal, the client would place the
  * same orders again under new keys.
  */
 async function wasBatchAcceptedBefore(

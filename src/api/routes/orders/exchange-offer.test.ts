@@ -47,7 +47,7 @@ describe("an exchange that accepts the customer's own waiting-list offer", { con
     await ok("POST /orders", { ...bodyWithLines({ S: 1 }), customer: "ann" });
   });
 
-  test("a waiting-list offer stays open after a refused exchange, and paying for it after a successful exchange gets refund-due", async (t) => {
+  test("a waiting-list offer survives a refused exchange; once an exchange has used the offer, a payment for it gets `refund-due`", async (t) => {
     const { ok, refused, swap, offer } = await startShopWithOffer(t);
     const cheaper = { lines: [{ name: "L", quantity: 1, maxPriceMinor: 2499 }] };
     for (const wrong of [{ customer: "bob" }, bodyWithLines({ L: 2 }), bodyWithLines({ M: 1 }), cheaper])

@@ -12,8 +12,8 @@ import type { OrderConditions } from "./order-conditions.ts";
 import { readUnshippedOrders, StockPicker } from "./unshipped-orders.ts";
 
 /**
- * Buyers can invent any number of metadata keys. At most `counted` distinct keys are tallied, and the `columns` most
- * frequent ones get their own column. The others share the last column, as JSON.
+ * Limits on metadata keys, since buyers can invent any number of them. `counted` is how many distinct keys are tallied.
+ * `columns` is how many of the most frequent keys get their own column. The others share the last column, as JSON.
  */
 const metadataKeysMax = { columns: 100, counted: 100_000 };
 

@@ -49,8 +49,8 @@ interface PendingOrdersRead {
   readonly consistency: Consistency;
   readonly http: NodeHttpContext;
   /**
-   * Set if earlier queries for this page ran out of time without finding an order. It is the lowest log position at
-   * which they read.
+   * Set if earlier queries for this page ran out of time without finding an order. The value is the lowest log position
+   * that any of them saw.
    */
   readonly emptyAt?: Position;
 }
@@ -156,9 +156,8 @@ export class OrderLists {
   }
 
   /**
-   * Returns the order number in the request's `after` parameter if a restore may have lost that order, because it is
-   * newer than the backup. Returns undefined for stale reads, whose client may rightly know orders that the answering
-   * replica lacks.
+   * Returns the request's `after` order number if that order is newer than a restored backup, and so may have been
+   * lost. Returns undefined for stale reads, because the replica may simply not have the order yet.
    */
   #possiblyLostOrder({ filter: { after }, consistency }: PendingOrdersRead): OrderNumber | undefined {
     if (after === undefined || consistency.stale) return undefined;
@@ -166,8 +165,9 @@ export class OrderLists {
   }
 
   /**
-   * Sends the list, or an error if the order `after` was lost in a restore and its number is still unused. Without the
-   * error, a client that polls from that number would silently miss the orders that reuse the lost numbers.
+   * Sends the page, unless the cursor `after` refers to an order that was lost in a restore. Such a cursor gets an
+   * error until its number is reused. Without the error, a polling client would silently miss the new orders that reuse
+   * the lost numbers.
    */
   #sendPageUnlessCursorLost(
     list: PendingOrdersRead,

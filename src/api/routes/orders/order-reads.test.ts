@@ -48,7 +48,7 @@ describe("reading an order through a front-end that has a lease", () => {
   });
   afterEach(() => freezeReplicasAt(world.replicas, undefined));
 
-  test("with a lease, a cancelled order is never shown as active even if followers lag, and most reads need no check with the leader", async () => {
+  test("a front-end with a lease never shows a cancelled order as active, even though it does not ask the leader on every read", async () => {
     const leader = present(world.replicas[2], "the leader");
     await until("a lease is held", () => leader.leases.sessionsBegun > 0);
     const { path, before } = await placeAndCancelOrder(world);
@@ -60,7 +60,7 @@ describe("reading an order through a front-end that has a lease", () => {
     assert.ok(leader.barrierCount - barriers < 6, `${leader.barrierCount - barriers} barriers`);
   });
 
-  test("with consistency=stale, an order is read from a lagging replica, and the reply has an Age header", async () => {
+  test("with `consistency=stale`, an order is read from a lagging replica, and the reply has an Age header", async () => {
     const { path, before } = await placeAndCancelOrder(world);
     freezeReplicasAt(world.replicas, before);
     assert.deepEqual(statusAndAge(await world.get(`${path}?consistency=stale`)), ["filled", "0"]);
@@ -87,7 +87,7 @@ describe("reading an order through a front-end that has no lease", () => {
     assert.deepEqual(statusAndAge(await reading), freshlyCancelled);
   });
 
-  test("without a leader, an order that may since have been cancelled is shown with an Age header, and an unknown order gets 503, not 404", async () => {
+  test("without a leader, a possibly stale order is returned with an Age header, and an unknown order gets 503 instead of 404", async () => {
     const { path, before } = await placeAndCancelOrder(world);
     world.replicas[2]?.lead(1, undefined, false);
     await until("nobody leads", () =>

@@ -63,9 +63,9 @@ export function csvHeader({
 const needsQuotesPattern = /[",\r\n]|^ | $/;
 
 /**
- * Matches each place in a text where a spreadsheet would start a formula. Buyers choose these texts, and a malicious
- * formula could send them the sheet's contents. A formula can also start after a semicolon: in locales with a decimal
- * comma, spreadsheets split cells at semicolons, even inside quotes.
+ * Matches each place in a text where a spreadsheet would start a formula. Buyers write these texts, and could use a
+ * formula to steal the sheet's contents. A formula can also start after a semicolon: in locales with a decimal comma,
+ * spreadsheets split cells at semicolons, even inside quotes.
  */
 const formulaStartPattern = /(^|[;\t\r\n])(?=\s*[=+\-@＝＋－＠])/g;
 

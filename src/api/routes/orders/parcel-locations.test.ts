@@ -42,7 +42,7 @@ test("a parcel can ship from any location that has its units", async (t) => {
   };
 
   await t.test(
-    "a parcel uses the units that its own order has booked at the shipping location, without rebooking any others",
+    "shipping from a location where the order has reserved units moves no reservations between locations",
     async () => {
       await stock(1, 1);
       const order = await buy(2);
@@ -56,7 +56,7 @@ test("a parcel can ship from any location that has its units", async (t) => {
   );
 
   await t.test(
-    "if an order's booked unit was shipped for another order, the order ships from the location that still has a unit",
+    "if order A ships the unit reserved for order B, then B ships from the location that still has a unit",
     async () => {
       for (const body of [{ location: "north" }, {}]) {
         const { b } = await crossed();
@@ -69,7 +69,7 @@ test("a parcel can ship from any location that has its units", async (t) => {
   );
 
   await t.test(
-    "if an order's booked unit was shipped for another order, cancelling the order restocks or writes off the substitute unit at its own location",
+    "if order A ships the unit reserved for order B, cancelling B restocks or writes off the unit first reserved for A",
     async () => {
       await ok(`${(await crossed()).b}/cancel`);
       await expect([1, 0], [1, 0]);
@@ -91,7 +91,7 @@ test("a parcel can ship from any location that has its units", async (t) => {
   );
 
   await t.test(
-    "if an order's booked unit was shipped for another order, restocking that location frees the substitute unit at the other location",
+    "if order A ships the unit reserved for order B, restocking B's location puts the unit first reserved for A back on sale",
     async () => {
       await crossed();
       await ok(`PATCH /stocks/${name}`, { delta: 3, location: "south" });
@@ -100,7 +100,7 @@ test("a parcel can ship from any location that has its units", async (t) => {
   );
 
   await t.test(
-    "importing a correct stock count changes nothing, even after a unit booked for one order was shipped for another",
+    "importing a correct stock count changes nothing, even after one order shipped the unit reserved for another",
     async () => {
       await crossed();
       const body = `name,location,on hand\n${name},north,1\n${name},south,0\n`;
@@ -114,7 +114,7 @@ test("a parcel can ship from any location that has its units", async (t) => {
   );
 
   await t.test(
-    "if a held unit was shipped for an order, releasing the hold offers its substitute at the other location to the waiting list",
+    "if an order ships a hold's unit instead of its own, releasing the hold offers the remaining unit to the waiting list",
     async () => {
       await stock(1, 1);
       const order = await buy();
@@ -132,7 +132,7 @@ test("a parcel can ship from any location that has its units", async (t) => {
   );
 
   await t.test(
-    "shipping a bundle from a location that does not sell frees the units that were booked for it at other locations",
+    "shipping a bundle from a location with `sells: false` frees the units reserved for it at other locations",
     async () => {
       await stock(1, 1, 5);
       await add("Pair", { uses: [{ name, units: 2 }] });

@@ -152,7 +152,7 @@ test("warehouse staff can use the /to-ship routes with an API key that has only 
   );
 
   await t.test(
-    "the shipping export lists another location for an order if a different order's parcel took the unit booked for it",
+    "if order A ships the unit reserved for order B, the shipping export lists B at the location that still has a unit",
     async () => {
       await ok("POST /locations", { name: "south" });
       await add("Mug", { quantity: 1, requiresShipping: true });
@@ -166,7 +166,7 @@ test("warehouse staff can use the /to-ship routes with an API key that has only 
   );
 
   await t.test(
-    "a partly exchanged order counts as fully refunded once its remaining amount is refunded, unless it still has a free item to ship",
+    "a partly exchanged order is marked `fullyRefunded` when the rest is refunded, but not when the rest is a free item",
     async () => {
       await add("Sticker", { quantity: 5, priceMinor: 0, requiresShipping: true });
       const [refunded, gift] = [await buy({ LP: 2 }), await buy({ LP: 1, Sticker: 1 })];

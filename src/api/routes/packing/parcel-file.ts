@@ -13,7 +13,7 @@ import { isWorkbook, readWorkbook } from "../../spreadsheets/xlsx/workbook.ts";
 import { lineUnitsFields } from "../orders/return-fields.ts";
 
 export const parcelRowsMax = 10_000;
-/** The header is searched for in this many rows, which leaves room for a title and notes above the table. */
+/** How many rows to search for the header. A title and notes may come before the table. */
 const headerRowsMax = 20;
 
 export interface ParcelRow {
@@ -26,10 +26,7 @@ export interface ParcelRow {
   readonly units?: { readonly line: number; readonly quantity: number };
 }
 
-/**
- * The accepted headings for each column, in lower case and with letters only. If a file has several, the earliest
- * listed wins.
- */
+/** The accepted headings for each column, in order of preference. They are in lower case, with letters only. */
 const acceptedHeadings = {
   order: ["ordernumber", "orderno", "order", "orderid"],
   tracking: ["trackingnumber", "trackingno", "trackingcode", "trackingid", "tracking"],

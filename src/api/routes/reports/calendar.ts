@@ -47,8 +47,8 @@ export function dayAt(zone: TimeZone, unixMs: number): number {
 }
 
 /**
- * Returns a faster `offsetAt`, which must be called with ascending times from `first` on. It avoids most of the slow
- * Intl calls by assuming that no zone changes its offset twice in a day.
+ * Returns a faster version of `offsetAt`. Its arguments must be ascending, and no earlier than `first`. It avoids most
+ * of the slow Intl calls by assuming that no zone changes its offset twice in a day.
  */
 function cachedOffsetLookup(zone: TimeZone, first: number): TimeZone["offsetAt"] {
   let offset = zone.offsetAt(first);
@@ -65,8 +65,8 @@ function cachedOffsetLookup(zone: TimeZone, first: number): TimeZone["offsetAt"]
 }
 
 /**
- * Returns the boundaries of the hours or days from day `from` to day `to`, both included. An hour or a day that the
- * zone's clocks skip gets no period, and an hour that they repeat gets two.
+ * Returns the boundaries of the hours or days between the dates `from` and `to`, inclusive. If a clock change skips an
+ * hour or a day, it gets no period. A repeated hour gets two.
  */
 export function computePeriodBounds(
   zone: TimeZone,

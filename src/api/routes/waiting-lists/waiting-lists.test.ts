@@ -30,7 +30,7 @@ async function startShopWithSoldOutItem(t: TestContext, fields: object = {}) {
 }
 
 describe("waiting lists for sold-out items", { concurrency: true }, () => {
-  test("a unit freed by a cancellation is offered to the first waiting customer, and to the next if that offer is released or expires", async (t) => {
+  test("a cancelled order's unit is offered to the first waiting customer, and to the next if the offer is declined or expires", async (t) => {
     const { ok, refused, join, offered, world } = await startShopWithSoldOutItem(t, { quantity: 1 });
     await refused("item-available", "POST /waiting-list", { name: "Rare", customer: "ann" });
     const { number } = await ok("POST /orders", { name: "Rare", quantity: 1 });
@@ -57,7 +57,7 @@ describe("waiting lists for sold-out items", { concurrency: true }, () => {
     assert.deepEqual([customer, reference, await ok("GET /waiting-list")], ["cy", "w3", []]);
   });
 
-  test("a restock makes at most 100 offers per tick, and reserves units for the customers who are still waiting", async (t) => {
+  test("after a restock, at most 100 waiting customers get an offer per clock tick, and units stay reserved for the rest", async (t) => {
     const { ok, refused, join, restock, offered, world } = await startShopWithSoldOutItem(t);
     const names = Array.from({ length: 105 }, (_, i) => `c${i}`);
     for (const name of names) await join(name);
@@ -92,7 +92,7 @@ describe("waiting lists for sold-out items", { concurrency: true }, () => {
     );
   });
 
-  test("no offers are made before an item's availableFrom, and after it the waiting list has priority over other buyers", async (t) => {
+  test("no offers are made before an item's `availableFrom`, and after it the waiting list has priority over other buyers", async (t) => {
     const { ok, refused, join, restock, offered, world } = await startShopWithSoldOutItem(t);
     await join("ann");
     await ok("PATCH /stocks/Rare", { availableFrom: "2026-01-01T00:00:05Z" });
@@ -185,7 +185,7 @@ describe("a customer's place in a waiting list", { concurrency: true }, () => {
     assert.equal((await ok(`POST /holds/${id}/confirm`)).customer, "ann");
   });
 
-  test("if an offer is released while offers are paused, its customer keeps their place and nobody else can buy the units", async (t) => {
+  test("if the shop pauses waiting-list offers and withdraws one, the customer keeps their place and the units stay reserved", async (t) => {
     const { ok, send, refused, join, restock, offered, waiting, world } = await startShopWithSoldOutItem(t);
     const client = new BazaarClient({ url: world.url });
     t.after(() => client.close());
@@ -211,7 +211,7 @@ describe("a customer's place in a waiting list", { concurrency: true }, () => {
     assert.deepEqual(await waiting(), ["1 cy 1 Rare"]);
   });
 
-  test("a customer's place counts everybody ahead who waits for the same stock, unless they wait for a retired item", async (t) => {
+  test("a customer's waiting-list place counts earlier entries for the same stock, except entries for retired items", async (t) => {
     const { ok, add, join, waiting } = await startShopWithSoldOutItem(t);
     await add("Hall", { quantity: 9 });
     for (const name of ["Adult", "Child"]) await add(name, { uses: [{ name: "Rare" }] });

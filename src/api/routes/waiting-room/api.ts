@@ -59,8 +59,8 @@ import {
 } from "./ticket.ts";
 
 /**
- * The lottery's seed is published this long after a sale opens. By then no front-end still issues tickets for the
- * lottery.
+ * The lottery's seed is published this long after a sale opens. By then every front-end has stopped issuing lottery
+ * tickets.
  */
 const seedPublishDelayMs = 2_000;
 /**

@@ -17,25 +17,25 @@ import type { SaleView } from "../../../features/waiting-room/queries.ts";
  */
 const queuePlacesPerPauseSecond = { usual: 200, crowded: 50, perUnit: 0.1 } as const;
 /**
- * Buyers who arrived before a sale opens do not all poll at the moment of the opening. Their polls are spread out to
- * this many per second.
+ * The target rate of polls when a sale opens. The polls of buyers who arrived early are spread out, so that they do not
+ * all come at once.
  */
 const openingPollsPerSecond = 5_000;
 /**
- * A long polling pause lasts a random fraction, in this range, of the time until the buyer can first be admitted. The
- * maximum allows for clock rates that differ by up to 10 %.
+ * A long polling pause is a random fraction of the time until the buyer's earliest possible admission. These are the
+ * bounds of that fraction. The maximum allows for clock rates that differ by up to 10 %.
  */
 const longPauseShare = { min: 0.65, max: 0.9 } as const;
 /**
- * A long polling pause is shortened by this safety margin. The market's clock may be almost a second further than the
- * last known tick, and news of the buyer's next poll still has to reach the leader.
+ * A long polling pause is shortened by this safety margin. The market's clock may be almost a second ahead of the last
+ * known tick, and reporting the buyer's next poll to the leader also takes time.
  */
 const longPauseMarginSeconds = 2;
 
 /**
- * Returns how many seconds a buyer should wait before polling again. That is `short`, or longer if the sale has
- * promised not to admit this `rank` until later. `ageMs` is how long ago the sale's state was requested from the
- * leader, and `jitter` is a random number from 0 to 1.
+ * Returns how many seconds a buyer should wait before polling again. `short` is the normal pause. It is extended if an
+ * admission barrier guarantees that this `rank` will not be admitted soon. `ageMs` is how long ago the sale's state was
+ * requested from the leader, and `jitter` is a random number from 0 to 1.
  */
 function computePauseSeconds(
   { sale, ticks }: SaleView,

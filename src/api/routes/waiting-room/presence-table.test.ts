@@ -37,7 +37,7 @@ test("the table of present buyers agrees with a plain Map while a crowd arrives,
   assert.equal(table.size, model.size);
 });
 
-test("when all buyers at the front of a long queue leave, the next census finds the buyers behind them", () => {
+test("when all buyers at the front of a long queue leave, the next count of the queue starts at the first remaining buyer", () => {
   const table = new PresenceTable(salt);
   for (let rank = 0; rank < 20_000; rank++) table.set(rank, { rank, dueMs: 0, untilMs: rank });
   assert.deepEqual(

@@ -14,8 +14,8 @@ import {
 const rowsMax = 2 ** 20;
 const initialCapacity = 64;
 /**
- * The table grows by this large factor, so that its last growth copies only 8,192 rows. The unused space costs no
- * memory, because the operating system allocates pages only when they are first written.
+ * The growth factor is large, so that no resize copies more than 8,192 rows. The unused space costs no memory, because
+ * the operating system allocates pages only when they are first written.
  */
 const growthFactor = 128;
 /** Buyers who have left the queue are removed gradually: each call of `takeCensus` checks this many rows for them. */
@@ -25,7 +25,7 @@ export interface Presence {
   readonly rank: number;
   /** When the buyer is expected to poll again. Infinite for an admitted buyer. */
   readonly dueMs: number;
-  /** When the buyer counts as having left, unless they poll again before. */
+  /** The buyer counts as having left if they have not polled again by this time. */
   readonly untilMs: number;
 }
 

@@ -45,7 +45,9 @@ interface SaleScenario {
   readonly backlogMs?: number;
   /** The start and end of a period in which no front-end runs. */
   readonly outageMs?: readonly [number, number];
-  /** If set, all buyers arrive within one second from this time. By default they arrive before the opening. */
+  /**
+   * If set, all buyers arrive during the second that starts at this time. By default they arrive before the sale opens.
+   */
   readonly burstMs?: number;
   /** The number of admitted buyers who decline to buy when only one unit is left. */
   readonly declining?: number;
@@ -187,7 +189,7 @@ test("queued buyers are not treated as having left when overload delays all of t
   assert.ok(admitted < 180, `${admitted} admitted`);
 });
 
-test("a buyer who misses a poll keeps counting as queued for up to ten minutes if the front-end has a backlog of requests", () => {
+test("an overloaded front-end keeps a buyer in the queue for up to ten minutes after a missed poll", () => {
   const shop = openShop();
   const { market } = shop;
   const sale = { name: "drop", items: ["Äpfel"], products: [], admissionSeconds: 120, nonce, seedHash: "" };
@@ -219,7 +221,7 @@ test("after an outage of all front-ends, queued buyers keep their turn even if b
   assert.equal(simulateSale({ buyers: 600, units: 100, outageMs: [4_500, 50_000] }).admitted, 100);
 });
 
-test("buyers who arrive in the same second after a sale has opened are all counted before any of them is admitted", () => {
+test("when 600 buyers arrive at once in an open sale of 100 units, exactly 100 are admitted", () => {
   for (const burstMs of [6_000, 6_400, 6_800])
     assert.equal(simulateSale({ buyers: 600, units: 100, burstMs }).admitted, 100);
 });
@@ -230,9 +232,8 @@ test("admissions speed up when admitted buyers keep declining the last unit", ()
 });
 
 /**
- * Settings under which a few hundred buyers are told to poll as rarely as a large crowd would be. The leader's barriers
- * (promises not to admit certain buyers before a given time) are set regardless of the stock, as if the units had been
- * added later.
+ * Settings that make a few hundred buyers poll as rarely as a large crowd would. The leader sets barriers (promises not
+ * to admit certain buyers before a given time) regardless of the stock, as if the units had been added later.
  */
 const crowdedRules = { barrierTicksMax: 300, farPollsPerTick: 0.5, unbarredPerUnit: 0, unbarredPerTick: 0.5 };
 
@@ -258,7 +259,7 @@ test("a sale has the same winners when buyers are told to poll rarely, even if p
   }
 });
 
-test("a sale admits nobody until the buyers who were told to wait past its opening time have polled again", () => {
+test("a sale skips no queued buyer after a host fails, even if buyers were told to wait minutes between polls", () => {
   const rules = { barrierEveryTicks: 2, earlyPollsPerTick: 0.5 };
   const { pauses, admitted, skipped, seconds } = simulateSale({
     buyers: 300,
@@ -270,7 +271,7 @@ test("a sale admits nobody until the buyers who were told to wait past its openi
   assert.deepEqual([admitted, skipped.length], [100, 0]);
 });
 
-test("a sale keeps its promise not to admit buyers from a given rank on before a given time, despite later commands and a restore", () => {
+test("a sale admits no buyer before the earliest time promised for their rank, and a restore delays all admissions", () => {
   const shop = openShop();
   const { market } = shop;
   const sale = { name: "drop", items: ["Äpfel"], products: [], admissionSeconds: 120, nonce, seedHash: "" };
@@ -293,7 +294,7 @@ test("a sale keeps its promise not to admit buyers from a given rank on before a
   assert.deepEqual(restored?.barriers, [{ rank: 0, until: market.ticks + 600 }]);
 });
 
-test("the leader clears a sold-out sale's hasQueue flag without waiting for every front-end to report its queue", () => {
+test("the leader clears a sold-out sale's `hasQueue` flag without waiting for every front-end to report its queue", () => {
   const { market } = openShop();
   const run = (...commands: Parameters<typeof apply>[1]["commands"]) =>
     apply(market, { at: startTimeMs, commands }, new StoredRowCache(schema));

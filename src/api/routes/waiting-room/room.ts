@@ -22,11 +22,11 @@ import { type Presence, PresenceTable } from "./presence-table.ts";
 import { createLotDrawer, deriveSaleSeed, issueTicket, type Ticket } from "./ticket.ts";
 
 /**
- * How many seconds a buyer's poll may be late before the buyer counts as having left the queue. Half of the buyer's
- * polling interval is added to this. For that purpose, the interval is capped at `maxPollSecondsWithoutBarrier`.
+ * A buyer counts as having left the queue once their poll is late by this many seconds plus half their polling
+ * interval. In that sum, the interval is capped at `maxPollSecondsWithoutBarrier`.
  */
 const graceSeconds = 3;
-/** How many polls the waiting room samples for each estimate of how late all buyers' polls currently arrive. */
+/** The number of polls sampled for each estimate of the delay that affects all buyers (`#commonDelayMs`). */
 const delaySampleSize = 100;
 /**
  * Once the waiting room tracks the presence of this many buyers, it adds only buyers near the front of the queue (up to
@@ -51,8 +51,8 @@ export interface QueuePlace {
 
 export class WaitingRoom {
   /**
-   * A random id for this instance. It lets the leader tell this instance's reports of waiting buyers from those of
-   * other front-ends, or of this front-end before a restart.
+   * A random id for this instance, sent with its reports of waiting buyers. The leader uses it to distinguish reports
+   * from different front-ends, and from before and after a restart.
    */
   readonly id = randomInt(2 ** 32);
   view: SaleView;
@@ -69,8 +69,8 @@ export class WaitingRoom {
   #clockOffsetMs: number;
   readonly #present = new PresenceTable(this.id);
   /**
-   * An estimate of how late all buyers' polls currently arrive, for example under overload. This delay is allowed for
-   * before a buyer is considered to have left.
+   * An estimate of the delay that currently affects all buyers' polls, for example under overload. A buyer gets this
+   * much extra time before being considered gone.
    */
   #commonDelayMs = 0;
   #sampledDelaysMs: number[] = [];
@@ -118,8 +118,8 @@ export class WaitingRoom {
     const time = nowMs + this.#clockOffsetMs;
     const threshold = admissionThresholdOf(sale);
     const lot = this.#drawLot(customer);
-    // Buyers who arrive before the sale opens get their places by lottery. So does a buyer whose ticket says that they
-    // arrived after the opening: it came from a front-end that did not yet know that the opening was postponed.
+    // Until the sale opens, every buyer enters the lottery for places, even one whose ticket is dated after the
+    // opening. Such a ticket was issued by a front-end that did not yet know that the opening had been postponed.
     const isEarly = time < sale.opensAt && threshold === 0;
     const hasPlace = ticket !== undefined && !isEarly && !isPresaleAdmission(sale, ticket);
     const had = hasPlace && equalHash(ticket.sale, sale.nonce) ? ticket.arrival : undefined;
@@ -163,8 +163,8 @@ export class WaitingRoom {
       this.#markPresent(lot, place, this.#presenceDuringPause(rank, retryIn, nowMs), nowMs);
       return { ticket: issued, status, retryIn, sale: state, available, held, rank, place };
     }
-    // An admitted buyer may stop polling while choosing items. Count them as present for the time that this is expected
-    // to take.
+    // An admitted buyer may stop polling while choosing items. Count them as present for as long as choosing is
+    // expected to take.
     const choosing = sale.unitsPerBuyer === undefined ? sale.admissionSeconds / 2 : sale.admissionSeconds;
     const untilMs = nowMs + 1_000 * Math.max(2 + graceSeconds, isSoldOut ? 0 : choosing);
     this.#markPresent(lot, place, { rank, dueMs: Number.POSITIVE_INFINITY, untilMs }, nowMs);
@@ -189,7 +189,8 @@ export class WaitingRoom {
 
   /**
    * Records how late a buyer polled, and updates the estimate of the delay that affects all buyers. The estimate is the
-   * lower quartile of the samples, because a buyer who has meanwhile polled another front-end wrongly seems late here.
+   * lower quartile of the samples, because some are too high: a buyer looks late if their previous poll went to another
+   * front-end.
    */
   #recordPollDelay(delayMs: number): void {
     if (delayMs < 0 || this.#sampledDelaysMs.push(delayMs) < delaySampleSize) return;

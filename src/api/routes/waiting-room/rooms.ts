@@ -13,8 +13,8 @@ const reportEveryMs = 500;
 /** An empty room is closed after this time without a request. */
 const roomIdleTimeoutMs = 10_000;
 /**
- * While the front-end is behind with its requests, a buyer whose poll is overdue still counts as present, because the
- * poll may be in the backlog. This limits that grace period, because counting buyers who have really left slows the
+ * The longest grace period for overdue polls while the front-end has a backlog of requests. Such a poll may be stuck in
+ * the backlog, so its buyer still counts as present. The period is limited because counting departed buyers slows the
  * sale down.
  */
 const backlogMsMax = 600_000;

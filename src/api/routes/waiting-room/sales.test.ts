@@ -50,7 +50,7 @@ describe("sales with a waiting room", { concurrency: true }, () => {
     await ok("POST /orders", rare);
   });
 
-  test("a buyer who joins the queue before the opening gets a lottery rank that the published seed proves, and joining again does not change it", async (t) => {
+  test("a buyer who queues before a sale opens gets one lottery rank, which can be verified from the published seed", async (t) => {
     const { ok, visit, waitFor, created, why, world } = await startShopWithSale(t, {
       items: ["Rare"],
       opensAt: "2026-01-01T00:01:00Z",
@@ -81,7 +81,7 @@ describe("sales with a waiting room", { concurrency: true }, () => {
     assert.ok((await visit({ customer: "bob" })).rank >= 2 ** 28);
   });
 
-  test("after a sale's opening is moved earlier, `admitsIn` gives the seconds until all waiting buyers have polled and admissions can begin", async (t) => {
+  test("after a sale's opening is moved earlier, `admitsIn` shows the seconds until admissions begin", async (t) => {
     const { ok, visit, beCounted, world } = await startShopWithSale(t, {
       items: ["Rare"],
       opensAt: "2100-01-01T00:00:00Z",

@@ -112,7 +112,7 @@ function simulateQueue(units: number, buyers: number, unitsPerBuyer: number | un
   };
 }
 
-test("when four buyers each want two units and only four units exist, unitsPerBuyer lets the first two in the queue get them", () => {
+test("when four buyers each want two units and only four units exist, `unitsPerBuyer` lets the first two in the queue get them", () => {
   const outcomes = [undefined, 2].map((unitsPerBuyer) => {
     const { wait, buy } = simulateQueue(4, 4, unitsPerBuyer);
     return [wait(8), [3, 2, 1, 0].filter((buyer) => buy(buyer, 2) === "placed")];
@@ -123,18 +123,18 @@ test("when four buyers each want two units and only four units exist, unitsPerBu
   ]);
 });
 
-test("with unitsPerBuyer, the next buyer is not admitted while an admitted buyer could still add the remaining units to their hold", () => {
+test("with `unitsPerBuyer`, the next buyer is not admitted while an admitted buyer could still add the remaining units to their hold", () => {
   const { wait, hold, buy } = simulateQueue(3, 5, 2);
   assert.deepEqual([wait(8), hold(0, 1), wait(5)], [1, "hold", 1]);
   assert.deepEqual([wait(admissionSeconds), buy(1, 1), wait(5)], [2, "placed", 3]);
 });
 
-test("a sale admits only as many buyers as its stock can serve if each buys the largest multipack, even one that is not in the sale", () => {
+test("a sale admits no more buyers than its stock can serve if each of them buys the largest multipack", () => {
   assert.equal(simulateQueue(8, 9, 2, ["Single", "Pair"]).wait(8), 2);
   assert.equal(simulateQueue(8, 9, 2, ["LP", "Pair"]).wait(8), 4);
 });
 
-test("with unitsPerBuyer, no buyer gets a unit that an admitted buyer ahead of them wants, despite random timing and leader changes", () => {
+test("with `unitsPerBuyer`, no buyer gets a unit that an admitted buyer ahead of them wants, despite random timing and leader changes", () => {
   for (let seed = 1; seed <= byDepth(20, 40, 1_000); seed++) {
     const random = seededRandom(seed);
     const limit = integerBetween(random, 1, 4);
@@ -158,7 +158,7 @@ test("with unitsPerBuyer, no buyer gets a unit that an admitted buyer ahead of t
   }
 });
 
-test("when admissions are limited by the scarcest item, no buyer gets a unit that a buyer ahead of them in the queue wants", () => {
+test("with `pacing: scarcest`, no buyer gets a unit that a buyer ahead of them in the queue wants", () => {
   const offers = [
     ["LP", "LP", 1],
     ["Pair", "LP", 2],
@@ -192,7 +192,7 @@ test("when admissions are limited by the scarcest item, no buyer gets a unit tha
   }
 });
 
-test("when admissions are limited by the scarcest item and one unit of it is left, buyers are admitted one at a time", () => {
+test("with `pacing: scarcest`, buyers are admitted one at a time while an item has only one unit left", () => {
   for (const isSold of [true, false]) {
     const { wait, buy, pace } = simulateQueue(1, 30, 2, ["LP", "CD"]);
     assert.deepEqual([pace("scarcest"), wait(8), buy(0, 2, "CD"), wait(3)], ["sale", 1, "placed", 2]);
@@ -200,7 +200,7 @@ test("when admissions are limited by the scarcest item and one unit of it is lef
   }
 });
 
-test("when admissions are limited by the scarcest item, that item stays reserved for a buyer who could still swap their hold to it", () => {
+test("with `pacing: scarcest`, the scarcest item stays available to an admitted buyer who holds another item and may still switch", () => {
   const { wait, hold, swap, buy, pace } = simulateQueue(2, 30, 2, ["LP", "CD"]);
   pace("scarcest");
   assert.deepEqual([wait(8), hold(0, 2, "CD"), wait(5), wait(admissionSeconds)], [1, "hold", 1, 2]);
@@ -208,13 +208,13 @@ test("when admissions are limited by the scarcest item, that item stays reserved
   assert.deepEqual([wait(590), wait(15), buy(2, 2)], [2, 3, "placed"]);
 });
 
-test("when admissions are limited by the scarcest item, a buyer can still shrink their hold after their admission has expired", () => {
+test("with `pacing: scarcest`, a buyer can still shrink their hold after their admission has expired", () => {
   const { wait, hold, swap, pace } = simulateQueue(2, 30, 2, ["LP", "CD"]);
   pace("scarcest");
   assert.deepEqual([wait(8), hold(0, 2), wait(admissionSeconds + 5), swap(0, 1)], [1, "hold", 1, "hold"]);
 });
 
-test("a sale's admission mode (`pacing`) can be set at creation or later, and the mode `scarcest` requires unitsPerBuyer", async (t) => {
+test("a sale's admission mode (`pacing`) can be set at creation or later, and the mode `scarcest` requires `unitsPerBuyer`", async (t) => {
   const { ok, refused } = await shopFor(t);
   const [sale, strict] = [{ name: "drop", items: ["FishCo"] }, { pacing: "scarcest" }];
   await refused("no-units-per-buyer", "POST /sales", { ...sale, ...strict });
@@ -229,7 +229,7 @@ test("a sale's admission mode (`pacing`) can be set at creation or later, and th
   assert.equal((await ok("GET /sales/drop")).pacing, "total");
 });
 
-test("an admitted buyer cannot exceed unitsPerBuyer by ordering a multipack, enlarging a hold or making an exchange", async (t) => {
+test("an admitted buyer cannot exceed `unitsPerBuyer` by ordering a multipack, enlarging a hold or making an exchange", async (t) => {
   const { ok, add, refused } = await shopFor(t);
   await add("LP", { quantity: 30 });
   await add("Pair", { uses: [{ name: "LP", units: 2 }] });
@@ -253,7 +253,7 @@ test("an admitted buyer cannot exceed unitsPerBuyer by ordering a multipack, enl
   await ok("POST /orders", bodyWithLines({ LP: 5 }), localTokenHeaders);
 });
 
-test("a new sale's unitsPerBuyer defaults to its items' purchase limit, or else to saleUnitsPerBuyer, and is raised to fit its largest bundle", async (t) => {
+test("a new sale's `unitsPerBuyer` defaults to the purchase limit or `saleUnitsPerBuyer`, raised if needed to fit the largest bundle", async (t) => {
   const { ok, add } = await shopFor(t);
   await add("LP", { quantity: 9, maxPerOrder: 5, maxPerCustomer: 3 });
   await add("Family", { uses: [{ name: "BoarCo", units: 4 }] });

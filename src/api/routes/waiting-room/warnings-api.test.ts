@@ -5,7 +5,7 @@ import { shopFor } from "../../../processes/frontend/testing/shop.test-support.t
 
 const kindsOf = (warnings: readonly { readonly kind: string }[]) => warnings.map(({ kind }) => kind);
 
-test("GET /sale-warnings reports a bundle through which buyers can evade a component's purchase limit or sale date, until coversBundles is set", async (t) => {
+test("GET /sale-warnings reports a bundle through which buyers can evade a component's purchase limit or sale date, until `coversBundles` is set", async (t) => {
   const { ok, add } = await shopFor(t);
   const record = await add("LP", { quantity: 4, product: "Album", availableFrom: "2020-01-01T00:00:00Z" });
   const bundle = await add("Bundle", { uses: [{ name: "LP" }], product: "Album" });
@@ -21,7 +21,7 @@ test("GET /sale-warnings reports a bundle through which buyers can evade a compo
   assert.deepEqual(await ok("GET /sale-warnings"), []);
 });
 
-test("GET /sale-warnings reports a sale with hidden items, without unitsPerBuyer, or with a bundle larger than unitsPerBuyer", async (t) => {
+test("GET /sale-warnings reports a sale with hidden items, without `unitsPerBuyer`, or with a bundle larger than `unitsPerBuyer`", async (t) => {
   const { ok, add } = await shopFor(t);
   await add("LP", { quantity: 4, hidden: true, maxPerCustomer: 3, coversBundles: true });
   await ok("POST /sales", { name: "drop", items: ["LP"] });
@@ -35,7 +35,7 @@ test("GET /sale-warnings reports a sale with hidden items, without unitsPerBuyer
   assert.deepEqual(kindsOf(await ok("GET /sale-warnings")), ["bundle-too-large"]);
 });
 
-test("GET /sale-warnings warns if a sale's scarcest item may be sold out of queue order, or if its low stock slows admissions down", async (t) => {
+test("GET /sale-warnings warns if a sale's scarcest item could go to a buyer further back in the queue, or slows admissions down", async (t) => {
   const { ok, add, world } = await shopFor(t);
   const client = new BazaarClient({ url: world.url });
   t.after(() => client.close());

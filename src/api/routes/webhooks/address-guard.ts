@@ -21,8 +21,8 @@ const globalUnicastRange = ipaddr.IPv6.parseCIDR("2000::/3");
 const nat64Range = ipaddr.IPv6.parseCIDR("64:ff9b::/96");
 
 /**
- * Parses an IP address into the one that a connection would really reach, undoing NAT64. Returns undefined if it is
- * invalid, or has a zone (as in fe80::1%eth0) and so is local to one link.
+ * Parses an IP address. For a NAT64 address, returns the IPv4 address that a connection would really reach. Returns
+ * undefined for an invalid address, and for a link-local one with a zone (as in fe80::1%eth0).
  */
 function parseReachedAddress(address: string): ipaddr.IPv4 | ipaddr.IPv6 | undefined {
   // Check with `isIP` first: ipaddr.js would also accept forms such as 0x7f.1, which Node's sockets treat as host

@@ -1,8 +1,8 @@
 /**
- * Runs this front-end's share of the deliveries to webhooks. The market stores how far each webhook has got, and which
- * front-end has *claimed* it, that is, delivers to it. Every second, this class claims the webhooks that no front-end
- * has claimed, and reports its progress on all of its webhooks in one command. In an idle market it does so only when
- * its claims need renewal.
+ * Runs this front-end's share of the webhook deliveries. A front-end must *claim* a webhook before delivering to it.
+ * The market stores each webhook's claim and progress. Every second, this class claims any unclaimed webhooks, and
+ * reports its progress on all of its webhooks in one command. In an idle market it does so only when its claims need
+ * renewal.
  */
 
 import { encodeCommand } from "../../../app/schema.ts";

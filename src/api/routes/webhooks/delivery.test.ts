@@ -118,7 +118,7 @@ function createDelivery(
   });
 }
 
-test("a webhook's delivery failure is included in only one progress report to the market", async () => {
+test("a failed webhook delivery is reported to the market only once", async () => {
   let posts = 0;
   const post = async (): Promise<AttemptResult> => (++posts === 1 ? { kind: "delivered" } : failedAttempt);
   const delivery = createDelivery(marketWithOrders(), { post, wallClock: () => 0 });

@@ -94,7 +94,7 @@ export class Delivery {
       : Math.max(0, this.#host.wallClock() - this.#currentChangeAt);
   }
 
-  /** Whether any attempts were made since the last report, whose counts are given. */
+  /** Whether any attempts were made since the last report. The argument is that report's counts. */
   hasUnreportedAttempts({ delivered, failed }: AttemptCounts): boolean {
     return this.attemptCounts.delivered !== delivered || this.attemptCounts.failed !== failed;
   }

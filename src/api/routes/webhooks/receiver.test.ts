@@ -139,7 +139,7 @@ test("a webhook request is sent again on a new connection if the receiver has cl
   assert.equal(requests, 3);
 });
 
-test("a webhook request fails if no server listens, or if close() is called while it is in flight", async (t) => {
+test("a webhook request fails if no server listens, or if `close()` is called while it is in flight", async (t) => {
   const server = createServer();
   const port = await listen(t, server);
   const unanswered = receiverFor(t, `http://127.0.0.1:${port}`);

@@ -55,8 +55,8 @@ export class Receiver {
       connecting = openAllowedConnection(this.#url, this.#options, (error, connection) => {
         // Clear the field only if it still holds this socket: a later attempt may have begun to connect already.
         if (this.#connectingSocket === connecting) this.#connectingSocket = undefined;
-        // The cast is safe: on an error there is no connection, and Node's own code omits it then too, despite the
-        // callback's type.
+        // The cast is safe. `connection` is undefined only after an error. Node's own code also omits it in that case,
+        // despite the callback's type.
         opened?.(error, connection as Socket);
       });
       this.#connectingSocket = connecting;

@@ -3,7 +3,7 @@ import type { FeatureSample } from "../../http/feature-api.ts";
 import type { Deliveries, DeliveriesHost } from "./deliveries.ts";
 
 export type WebhookDeliveriesHost = Omit<DeliveriesHost, "connections"> & {
-  /** Whether webhooks may have addresses of this machine and of private networks. */
+  /** Whether webhooks may point to this machine or to private networks. */
   readonly allowsPrivate: boolean;
 };
 

@@ -87,7 +87,7 @@ test("after a webhook's secret is rotated, deliveries are signed with both secre
   const world = await worldFor(t, { allowsPrivateWebhooks: true });
   world.market.wallClock = Date.now();
   const secrets: (string | undefined)[] = [];
-  /** For each signature of the latest delivery, the index in `secrets` of the secret that made it, joined by commas. */
+  /** Which secrets signed the latest delivery, as comma-separated indexes into `secrets`. */
   let signers = "";
   const server = createServer((request, response) => {
     void text(request).then((body) => {

@@ -16,7 +16,7 @@ const dollarCurrencies =
   );
 const pesoCurrencies = "ARS CLP COP CUP DOP MXN UYU".split(" ");
 
-/** Maps the currency symbols and words that may appear beside an amount to the currency codes that they may mean. */
+/** Maps each currency symbol or word to the currency codes that it can stand for. */
 const currencySigns: Readonly<Record<string, readonly string[]>> = {
   $: [...dollarCurrencies, ...pesoCurrencies],
   euro: ["EUR"],

@@ -25,8 +25,8 @@ function asSpreadsheetNumber(code: string): string | undefined {
 }
 
 /**
- * Returns the codes that a spreadsheet would read as scientific notation for this integer. For example, `12000` may
- * have been `12E3`.
+ * Returns the codes that a spreadsheet would turn into this integer by reading them as scientific notation. For
+ * example, `12000` may have been `12E3`.
  */
 export function scientificNotationCodes(text: string): readonly string[] {
   const [, zeros = ""] = /^\d{0,20}[1-9](0{1,20})$/.exec(text) ?? [];

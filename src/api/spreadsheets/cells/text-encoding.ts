@@ -32,7 +32,7 @@ const binaryFileSignatures: readonly (readonly [start: string, what: string])[] 
   ["\u001f\u008b", "compressed; unpack it first"],
 ];
 
-/** This many bytes are searched for the zero bytes of UTF-16. */
+/** How many bytes to scan for the zero bytes that indicate UTF-16. */
 const sampleBytes = 4_096;
 
 /**

@@ -18,13 +18,12 @@ export interface ColumnChoice {
   /** Maps each item field that the table has to its column's index. */
   readonly columns: ReadonlyMap<ItemColumn, number>;
   /**
-   * The index of the column `Product ID`, if the table has one but another column, such as `Product Code/SKU`, was
-   * chosen as the sku.
+   * The index of the `Product ID` column. Set only if the sku is taken from a different column, such as `Product
+   * Code/SKU`.
    */
   readonly idPlace?: number;
   /**
-   * Set if the quantity column has only 0 and 1, under a heading such as `In stock`, so that its values may mean no and
-   * yes.
+   * Set if the quantity column may really be a yes/no column: it has only 0 and 1, under a heading such as `In stock`.
    */
   readonly mayBeYesNo: boolean;
   /** Warnings about ignored headings that the user may have meant to import. */
@@ -32,9 +31,8 @@ export interface ColumnChoice {
 }
 
 /**
- * Chooses a table column for each item field, or returns an error message. `named` holds the user's choices. If the
- * file is a shop platform's export, `known` has the candidate column indexes for the fields that the user has not
- * named.
+ * Chooses a table column for each item field, or returns an error message. `named` holds the user's choices. For a shop
+ * platform's export, `known` maps each remaining field to the indexes of its candidate columns.
  */
 export function chooseColumns(
   start: TableSample,
@@ -202,8 +200,8 @@ export const isStocktakeHeading = (heading = ""): boolean =>
   stocktakeHeadings.includes(normalizeHeading(heading));
 
 /**
- * Of the candidate columns, returns those whose headings match best. If a stocktake column such as `counted` matches as
- * well as another column, the other is preferred. An empty stocktake column is chosen only as a last resort.
+ * Returns the candidate columns whose headings match best. A stocktake column such as `counted` loses a tie with any
+ * other column. An empty stocktake column is chosen only as a last resort.
  */
 function bestMatchingColumns(
   places: readonly number[],

@@ -34,7 +34,7 @@ export interface ExportedItem {
    * export.
    */
   stockAt(location: string): { readonly quantity: number; readonly supplied: number };
-  /** Whether, at export time, the item had available units at any location other than `locations` and `default`. */
+  /** Whether the item had available units at export time, not counting those at `locations` and `default`. */
   hadUnitsBesides(locations: readonly string[]): boolean;
   /** Whether the field had this text at export time. */
   had(field: Field, text: string | undefined): boolean;

@@ -15,9 +15,9 @@ import { columnFlag } from "./named-columns.ts";
 import { type SaleTermColumn, saleTermColumns } from "./term-columns.ts";
 
 /**
- * An imported item's name and product name, made unique by appending the shop system's id, as in `Mug (mug-2)`. They
- * are used if an earlier row has the same plain name. A row always matches an existing item with such a name, even in a
- * file without that earlier row.
+ * An imported item's name and product name. If an earlier row has the same name, the shop system's id is appended to
+ * make them unique, as in `Mug (mug-2)`. An existing item with such a name always matches the row, even in a later file
+ * that has no name clash.
  */
 export interface CodedNames {
   readonly name: string;
@@ -61,13 +61,13 @@ export interface TableVariant extends Pick<RowSource, "stored" | "plain" | "code
   readonly beside?: { readonly variants: number; readonly isProduct: boolean };
 }
 
-/** The fields that match a row to its item, besides name and sku. */
+/** The fields, other than name and sku, that are used to find a row's item. */
 interface RowIdentity {
   /** In a generic table, the row's original name, if the sku was appended to make it unique. */
   readonly baseName?: string;
   /**
-   * An alternative name under which the market may already have this item. There can be two, because an import names an
-   * item differently if other rows of the file have the same name.
+   * An alternative name under which the market may already have this item. An earlier import may have chosen it,
+   * because an item's name depends on whether other rows of the file share it.
    */
   readonly otherName?: string;
   readonly coded?: CodedNames;
@@ -202,8 +202,8 @@ export const optionsLabel = (options: readonly Pair[]): string =>
   options.map(({ value }) => value).join(" / ");
 
 /**
- * Parses a row, or returns an error message. Returns `undefined` for a row without item data, such as units of measure
- * below the headings.
+ * Parses a row, or returns an error message. Returns `undefined` if the row has no item data. An example is a row that
+ * only gives each column's unit of measure.
  */
 export function readItemRow(
   line: number,

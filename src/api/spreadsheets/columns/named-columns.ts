@@ -11,7 +11,7 @@ import { type ItemColumn, itemColumns } from "./item-columns.ts";
  */
 export type NamedColumns = ReadonlyMap<ItemColumn, string>;
 
-/** The column's name as one word of a command line: `max-per-order`. */
+/** Returns the column's name as it is typed on the command line, such as `max-per-order`. */
 export const columnOptionName = (column: ItemColumn): string => itemColumns[column][0].replaceAll(" ", "-");
 
 /**
@@ -41,7 +41,10 @@ export function readNamedColumns(texts: readonly string[]): NamedColumns | strin
   return named;
 }
 
-/** The indexes of the headings that match exactly or, if none does, that differ only in case and punctuation. */
+/**
+ * Returns the indexes of the headings that equal `heading`. If there are none, it tries again, ignoring case and
+ * punctuation.
+ */
 export function findHeadingIndexes(heading: string, headings: readonly string[]): readonly number[] {
   const where = (form: (text: string) => string): readonly number[] => {
     const wanted = form(heading);

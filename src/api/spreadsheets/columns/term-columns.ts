@@ -2,8 +2,8 @@
 import type { ItemTerms } from "../../../market/items/item-terms.ts";
 
 /**
- * Every item export has these columns. The list must never change: each exported row has a fingerprint of these cells
- * (in its `as exported` column), which a later import compares with.
+ * Every item export has these columns. The list must never change, because later imports compare these cells with a
+ * fingerprint in the row's `as exported` column.
  */
 export const fixedSaleTermColumns = [
   "retired",

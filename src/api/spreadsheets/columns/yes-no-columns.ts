@@ -12,8 +12,8 @@ const foreignYesNoPattern =
   /^(?:f|on|off|nee|waar|onwaar|nej|nei|sant|falskt|kyllä|ei|sì|sim|não|nao|verdadeiro|tak|nie|prawda|fałsz|ano|áno|ne|igen|nem|da|nu|evet|hayır|ya|tidak|có|không|да|нет|не|так|ні|истина|ложь|ναι|όχι|כן|לא|نعم|لا|是|否|はい|いいえ|예|아니요|[✓✔✗✘×○])$/iu;
 
 /**
- * O, S and T abbreviate "yes" in some languages, but they may also be sizes. So they alone do not make a column a
- * yes/no column.
+ * O, S and T abbreviate "yes" in some languages, but they may also be sizes. So these letters are not enough to
+ * identify a yes/no column.
  */
 const ambiguousYesLetters = /^[ost]$/i;
 

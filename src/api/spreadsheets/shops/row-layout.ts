@@ -248,9 +248,9 @@ export class LayoutReader implements ShopReader {
   }
 
   /**
-   * Decides whether a row without options, in a generic table, is the product of the variants that share its name, or
-   * an unrelated item. Returns the number of those variants, and a guess (`isProduct`). Returns `undefined` if there is
-   * no doubt: the row is their product, or their shared stock.
+   * In a generic table, a row without options may have the same name as some variants. Guesses whether that row is
+   * their product (`isProduct`) or an unrelated item, and also returns the number of variants. Returns `undefined` if
+   * no guess is needed, because the row is clearly their product or their shared stock.
    */
   #classifyRowBesideVariants(
     { cells, isVariant }: Product,
@@ -286,9 +286,8 @@ export class LayoutReader implements ShopReader {
     const options = given.length > 0 ? given : [{ name: "Variant", value: own.sku || own.name || "" }];
     const cells = { ...own };
     if (optionList !== undefined || productKey(own.name ?? "") === productKey(name)) cells.name = "";
-    // A variant's empty cells inherit from the product's first row, with two exceptions if that row is itself a
-    // variant. The price is then not inherited. The terms of sale are not inherited either, if the current row has its
-    // own name.
+    // A variant's empty cells inherit from the product's first row. If that first row is itself a variant, its price is
+    // never inherited, and its terms of sale are inherited only by rows without a name of their own.
     const terms =
       product.isVariant && own.name
         ? []

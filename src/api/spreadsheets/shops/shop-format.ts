@@ -55,7 +55,9 @@ export interface ShopItem {
 
 /** Interprets the rows of one file in a shop platform's format. */
 export interface ShopReader {
-  /** Sees every row before any is read, because a row may depend on later ones. */
+  /**
+   * Called for every row in a first pass, before any call of `item`, because a row's meaning may depend on later rows.
+   */
   survey?(row: ShopRow, cells: ColumnCells): void;
   /** Returns the row's item, or a phrase that completes "The row is skipped, because …". */
   item(row: ShopRow, cells: ColumnCells, note: AddRowWarning): ShopItem | string;
@@ -82,8 +84,8 @@ export interface ShopFormat {
     Partial<Record<ItemColumn, (cell: string, row: ShopRow, note: AddRowWarning) => string>>
   >;
   /**
-   * An import warns about columns that restrict an item's sale in a way that it cannot apply. These headings need no
-   * warning, because the converters in `values` apply them.
+   * The headings of the sale restrictions that the converters in `values` handle. They are exempt from the import's
+   * warning about restrictions that it cannot apply.
    */
   readonly applies?: readonly string[];
   /**

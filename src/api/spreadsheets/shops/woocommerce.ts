@@ -36,8 +36,8 @@ const inheritsStock = ({ quantity = "" }: ColumnCells): boolean => /^(?:parent)?
 function createReader(): ShopReader {
   const parents = new Map<string, { readonly id: string; readonly cells: ColumnCells }>();
   /**
-   * The ids or skus of the products whose stock is shared by their variations, written as the variations' rows refer to
-   * them.
+   * The products whose variations share one stock. Each is identified by id or by sku, whichever the variations' rows
+   * use.
    */
   const shared = new Set<string>();
   /**

@@ -5,14 +5,17 @@
 export const workbookLimits = {
   /** Maximum size of the XML that is read. Pictures are not unpacked. */
   unpackedBytes: 128 * 1024 * 1024,
-  /** Maximum size of all sheets as CSV. A workbook stores a repeated text once, so its own size does not limit this. */
+  /**
+   * Maximum size of all sheets as CSV. The CSV can be much larger than the workbook, which stores each repeated text
+   * only once.
+   */
   textBytes: 128 * 1024 * 1024,
   /** Maximum size of one XML tag or text node. */
   tokenBytes: 4 * 1024 * 1024,
   parts: 5_000,
   /**
-   * Maximum number of cells in all sheets together. Each sheet counts as its rows times its columns, up to its last
-   * value.
+   * Maximum number of cells in all sheets together. A sheet's count is rows times columns, ignoring empty ones at the
+   * end.
    */
   cells: 20_000_000,
   /** Maximum number of columns in a sheet, as in Excel. */

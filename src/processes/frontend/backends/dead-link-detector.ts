@@ -14,7 +14,7 @@ export interface DeadLinkDetectorHost {
 }
 
 export const silenceTimes = { probeAfterMs: 1_000, disconnectAfterMs: 3_000 } as const;
-/** At most this much time counts per tick, so that a pause of this process is not mistaken for a peer's silence. */
+/** Caps the elapsed time counted per tick, so that a pause of this process is not mistaken for a peer's silence. */
 const elapsedMsPerTickMax = 100;
 
 interface Silence {

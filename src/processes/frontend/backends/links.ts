@@ -9,10 +9,7 @@ import { Dialer } from "../../../lib/net/dialer.ts";
 import type { OutgoingFrame } from "../../../lib/net/frame.ts";
 import { type Hello, helloFrame } from "../../../protocol/hello.ts";
 
-/**
- * A service, and in `link` the number that identifies the current connection to it. The number is 0 while the service
- * is disconnected.
- */
+/** A service and its current connection. `link` is the connection's number, or 0 while the service is disconnected. */
 export interface Peer {
   readonly address: ServiceAddress;
   readonly link: number;

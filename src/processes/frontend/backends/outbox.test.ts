@@ -126,7 +126,7 @@ describe("the outbox", () => {
       "outcome-unknown",
     ],
   ];
-  test("an order that times out fails as outcome-unknown if it may have been executed, and otherwise as unavailable", () => {
+  test("an order that times out fails as `outcome-unknown` if it may have been executed, and otherwise as `unavailable`", () => {
     for (const [what, happens, fate] of endings) {
       const world = new World();
       world.submit("a");

@@ -20,8 +20,8 @@ import type { SubmissionOutcome } from "../../../protocol/service.ts";
 import { CorrelationTable } from "./correlation-table.ts";
 
 /**
- * A submitted command that has no outcome yet. `request` is any value of the caller's, and is handed back with the
- * outcome.
+ * A submitted command that has no outcome yet. `request` is opaque to the outbox, and is returned to the caller with
+ * the outcome.
  */
 export interface PendingSubmission<T> {
   readonly correlationId: number;
@@ -57,7 +57,7 @@ export class Outbox<T> {
   #leader: { readonly link: number; readonly term: number } | undefined;
   #leaderlessSinceMs: number;
   #outgoing: PendingSubmission<T>[] = [];
-  /** The submissions that a replica refused and that wait to be resent, oldest refusal first. */
+  /** Refused submissions that are waiting to be resent, oldest refusal first. */
   #retries: PendingSubmission<T>[] = [];
   #resends = 0;
 

@@ -39,8 +39,8 @@ interface PendingRead extends ReadRequest, TimerEntry<PendingRead> {
   /** How many more times the read may switch links without waiting for `retryMs`. */
   switchesLeft: number;
   /**
-   * Set when an overloaded process refuses this list query: the group of that process, such as the followers. The query
-   * is then retried only within that group.
+   * If an overloaded process has refused this list query, this is that process's group, such as the followers. The
+   * query is then retried only within that group.
    */
   overloadedGroup: LinkGroup | undefined;
 }
@@ -79,8 +79,8 @@ export class ReadDispatcher {
   readonly #leader: LinkGroup = { links: noLinks, nextIndex: 0 };
   readonly #catalogs: LinkGroup = { links: noLinks, nextIndex: 0 };
   /**
-   * Maps each link that is currently used only as a last resort to the time when that ends. Any answer on the link ends
-   * it earlier.
+   * The links to avoid except as a last resort, each with the time until which to avoid it. Any answer on a link
+   * removes it from this map.
    */
   readonly #avoidedUntil = new Map<number, number>();
 
@@ -183,8 +183,8 @@ export class ReadDispatcher {
   }
 
   /**
-   * Sends the queued reads: one frame per link, or several if there are many reads. A read for which no suitable
-   * process is connected keeps waiting.
+   * Sends the queued reads in one frame per link, or in several if there are many reads. A read keeps waiting if no
+   * suitable process is connected.
    */
   flush(nowMs: number, send: SendReadRequests): void {
     const outgoing = this.#outgoing;
@@ -243,8 +243,8 @@ export class ReadDispatcher {
   }
 
   /**
-   * Chooses the connection to send the read to, among those that it has not tried yet. Takes the first one, in order of
-   * preference, that is not marked in `#avoidedUntil`. If all are marked, takes the one whose mark expires first.
+   * Chooses a link that this read has not tried yet. Takes the most preferred link that is not being avoided
+   * (`#avoidedUntil`). If all are being avoided, takes the one whose entry expires first.
    */
   #chooseLink(nowMs: number, read: PendingRead): number | undefined {
     const { recipient, tried, overloadedGroup } = read;

@@ -1,8 +1,7 @@
 /**
- * The front-end's connections to the order replicas, one to each, and to the catalogs. This class knows which replica
- * leads, and passes frames between the connections, the outbox (writes) and the read dispatcher (reads). Everything
- * that requests send in one turn of the event loop leaves as one frame per replica. Frames about the cache lease are
- * passed on to the `LeaseHolder`.
+ * The front-end's connections to the order replicas and catalogs, one per process. This class tracks the leader, and
+ * passes frames between the connections, the outbox (writes) and the read dispatcher (reads). Messages from the same
+ * turn of the event loop are combined into one frame per replica. Frames about the cache lease go to the `LeaseHolder`.
  */
 
 import { readItemRows } from "../../../api/http/reads/decoding.ts";
@@ -127,9 +126,9 @@ export class Replicas implements ReplicaClient {
   #lastLeaderMs: number;
   #flushScheduled = false;
   /**
-   * The highest log position that this front-end has told the leader its reads wait for, and when. Only higher
-   * positions are reported again. The record expires, because otherwise one read for a far-future position would
-   * suppress all later reports.
+   * The front-end tells the leader which log position its reads are waiting for. This records the highest position
+   * reported, and when. Only a higher position causes a new report. The record expires, so that one read for a
+   * far-future position cannot suppress all later reports.
    */
   #lastAwaitedReport = { position: 0, reportedMs: 0 };
   /**
@@ -138,13 +137,13 @@ export class Replicas implements ReplicaClient {
    */
   #lastUsedMs: number;
   /**
-   * When the replicas were last known not to be idle: the leader sent a frame, or this front-end sent them `wake`
-   * frames.
+   * The last time that the replicas were known to be awake, because the leader sent a frame or this front-end sent them
+   * `wake` frames.
    */
   #lastAwakeMs = 0;
   /**
-   * The items that the commands submitted since the last flush will change. The next flush acknowledges the cache
-   * invalidation of these items in advance, which is called claiming them.
+   * The items affected by commands submitted since the last flush. The next flush claims them: it acknowledges their
+   * cache invalidation in advance.
    */
   #itemsToClaim: ItemReference[] = [];
   #resendsReported = 0;
@@ -345,7 +344,7 @@ export class Replicas implements ReplicaClient {
   }
 
   /**
-   * Schedules a flush of the queued messages, which first calls the host's `beforeFlush`. Several calls share one
+   * Schedules a flush of the queued messages. The flush first calls the owner's `beforeFlush`. Several calls share one
    * flush.
    */
   requestFlush(): void {
@@ -489,8 +488,8 @@ export class Replicas implements ReplicaClient {
   }
 
   /**
-   * Tells idle replicas that requests are arriving again. Idle followers wait a second longer before they replace a
-   * hung leader.
+   * Tells idle replicas that requests are arriving again. This matters because idle followers take one extra second to
+   * replace a hung leader.
    */
   #wakeReplicas(nowMs: number): void {
     this.#lastAwakeMs = nowMs;

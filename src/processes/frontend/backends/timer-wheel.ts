@@ -6,8 +6,8 @@
 
 const slotMs = 10;
 /**
- * Must be a power of two. An entry that is due more than one revolution of the wheel from now is checked once per
- * revolution, and stays in its slot until it is due.
+ * Must be a power of two. An entry may be due more than one revolution ahead. It then stays in its slot, and is checked
+ * once per revolution.
  */
 const slotCount = 512;
 

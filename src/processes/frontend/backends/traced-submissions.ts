@@ -39,8 +39,8 @@ export class TracedSubmissions {
   }
 
   /**
-   * Adds a "command sent" step to the trace of each of these commands that is traced. Returns the messages that tell
-   * the leader which commands to trace.
+   * Adds a "command sent" step to each command's trace, if it has one. Returns the messages that tell the leader which
+   * commands to trace.
    */
   recordSending(
     submissions: readonly PendingSubmission<SubmissionCallback>[],

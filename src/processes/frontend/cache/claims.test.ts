@@ -100,7 +100,7 @@ test("a read waits for this front-end's writes that were pending when the read b
   assert.deepEqual([cached?.answered, uncached, world.reads.waiting], ["shown", [7], 0]);
 });
 
-test("a read that waits for a pending write is not released by messages from another lease session, and bypasses the cache once the lease expires", () => {
+test("a read that waits for a pending write ignores other lease sessions, and bypasses the cache once the lease expires", () => {
   const { world, claim, readPastCache } = worldWithWarmCache(itemById(1));
   claim(itemById(1));
   const [cached, uncached] = [world.read(itemById(1)), readPastCache()];
@@ -112,7 +112,7 @@ test("a read that waits for a pending write is not released by messages from ano
   assert.deepEqual([cached?.answered, uncached, world.reads.waiting], ["unleased", ["unleased"], 0]);
 });
 
-test("a front-end sends no advance acknowledgement (claim) if a write names a SKU or too many items, or if it cannot reach the leader", () => {
+test("a front-end does not acknowledge a write's invalidation in advance if the write names a SKU or too many items, or the leader is unreachable", () => {
   const { world, claim, readPastCache } = worldWithWarmCache();
   claim({ kind: "sku", sku: "A-1" });
   claim(...Array.from({ length: claimLimits.itemsPerClaim + 1 }, (_, i) => itemById(i + 1)));

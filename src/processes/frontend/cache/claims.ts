@@ -10,10 +10,7 @@
 import { type ClaimableItem, type ClaimKey, isClaimed } from "../../../market/items/claimed-items.ts";
 
 export interface ClaimWaiter {
-  /**
-   * Lets the waiting read continue. It is called when the claim that blocks the read, and all earlier claims, have
-   * ended.
-   */
+  /** Resumes the waiting read. Called once the blocking claim and all earlier claims have ended. */
   resume(nowMs: number): void;
   /** Called if the front-end loses its cache lease while this read is still waiting. */
   leaseLost(): void;
@@ -21,8 +18,8 @@ export interface ClaimWaiter {
 
 export class Claims {
   /**
-   * For each item that this front-end is about to write, keyed by id or name: the number of the newest open claim on
-   * it. The map's entries are in ascending order of claim number.
+   * Maps each claimed item's id or name to the number of its newest open claim. The entries are in ascending order of
+   * claim number.
    */
   readonly #newestClaimByKey = new Map<ClaimKey, number>();
   /** Pending reads, keyed by the claim that blocks them. */

@@ -110,7 +110,7 @@ describe("a lease", () => {
     }
   });
 
-  test("after the leader recalls a lease, no new lease is requested for one lease duration; after stop(), none is requested at all", () => {
+  test("a front-end requests no lease for one lease duration after the leader recalls its lease, and none after `stop()`", () => {
     const lease = createHeldLease();
     lease.request(50);
     assert.deepEqual(lease.recalled(60, link, 3), sessionEndedChanges(false));

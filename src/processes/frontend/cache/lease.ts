@@ -32,7 +32,7 @@ export type LeaseChange =
       readonly link: number;
       readonly notifyLeader: boolean;
     }
-  /** A session began. What is cached from now on must be at least as new as `start`. */
+  /** A session has begun. From now on, cached values must be at least as new as `start`. */
   | { readonly kind: "began"; readonly session: number; readonly start: Position };
 
 interface HeldLease {
@@ -137,8 +137,8 @@ export class Lease {
       return lapsed;
     }
     const ended = held === undefined ? lapsed : this.#endSession(false);
-    // Start no new lease session if the grant has already expired, or if it only renews an old session. That session
-    // was either given up by this front-end, or belongs to another Raft term.
+    // Do not start a session if the grant has expired, or if it only renews an old session. The old session was either
+    // given up by this front-end, or belongs to another Raft term.
     if (grant.session === sent.session || nowMs >= untilMs) return ended;
     this.#heldLease = { session: grant.session, term: grant.term, link };
     this.#expiresAtMs = untilMs;

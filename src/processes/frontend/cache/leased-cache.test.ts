@@ -217,7 +217,7 @@ describe("reads under a lease", () => {
       assert.equal((await world.get(`/orders?consistency=stale&atLeast=${position}`)).status, 200);
   });
 
-  test("a front-end retries a read without the lease if it waits for an uncommitted entry that a leader change discarded", async () => {
+  test("a read still gets its answer if a leader change discards the log entry that the read was waiting for", async () => {
     await warmed("/stocks/BoarCo");
     other.leases.remainingMs = leaseMs;
     await announced(() => leader.leases.append([undefined], () => assert.fail("it is lost")));
@@ -237,7 +237,7 @@ describe("reads under a lease", () => {
     await warmed("/stocks/FishCo");
   });
 
-  test("a front-end sends a read to the leader, not to a catalog, if its atLeast position has not been reached yet", async () => {
+  test("a front-end sends a read to the leader, not to a catalog, if its `atLeast` position has not been reached yet", async () => {
     // Choose a position five ahead, because the front-end's own housekeeping commands also advance the position, and
     // might reach a nearer one too early.
     const next = Number(positionHeader(await world.post("/orders", fishOrder))) + 5;

@@ -39,7 +39,7 @@ export class LeaseWorld {
   readonly answeredReads: Read[] = [];
   /**
    * The claims that the front-end has sent. A claim acknowledges an item's cache invalidation in advance. The simulated
-   * leader ignores them, so each test decides itself to which log entries they apply, and when they end.
+   * leader ignores claims. Each test decides which log entries they cover, and when they end.
    */
   readonly claims: Claim[] = [];
   acceptsClaims = true;
@@ -190,8 +190,8 @@ export class LeaseWorld {
   }
 
   /**
-   * Answers one of the front-end's pending requests for an uncached value, as a catalog would that lags by `behind`
-   * committed entries. Does nothing if that catalog has not reached the position that the request requires.
+   * Answers one pending cache fill from a simulated catalog, which lags by `behind` committed entries. Does nothing if
+   * the catalog has not reached the required position. With `fails`, the fill fails instead.
    */
   answerFill(pick: number, behind: number, fails: boolean): void {
     const asking = this.#pendingFills[pick % Math.max(1, this.#pendingFills.length)];

@@ -46,7 +46,7 @@ describe("a read under a lease", () => {
     assert.deepEqual(readOutcomes(...waiting, world.read(readById(1))), ["shown", "shown", "shown"]);
   });
 
-  test("if an item was invalidated but the log entry did not change it, one catalog request refetches it for all waiting reads", () => {
+  test("reads that wait for an invalidated item share one catalog request if the item turns out to be unchanged", () => {
     const world = worldWithWarmCache();
     world.append(itemsScope(1), []);
     world.deliver(true);

@@ -73,7 +73,7 @@ export interface LeasedReadsHost<Reader> {
    */
   sendClaim(link: number, claim: Claim): boolean;
   /**
-   * Sends the request for a cache miss to a catalog or replica. The host must then call `completeFill` exactly once.
+   * Sends the request for a cache miss to a catalog or replica. The owner must then call `completeFill` exactly once.
    */
   request(fill: CacheFill): void;
   /** Answers a read that had to wait. */
@@ -101,15 +101,15 @@ interface PendingRead<Reader> {
   readonly cacheable: CacheableRead;
   readonly deadlineMs: number;
   /**
-   * If the front-end had writes pending when this read began, the number of the newest write's claim (claims.ts). The
-   * read may have to wait until that claim ends. It is 0 if no write was pending, or the read has already waited.
+   * The number of the newest open claim (claims.ts) when this read began. The read may have to wait for that claim to
+   * end. It is 0 if no claim was open, or if the read has already waited.
    */
   readonly claim: number;
 }
 
 /**
- * Returns the map key for reads that wait for an item that the cache has never seen. The key starts with a NUL
- * character, so that it cannot collide with the cache key of a topic's list.
+ * Returns the key under which reads wait for an item unknown to the cache. It starts with a NUL character, so that it
+ * cannot collide with the cache key of a topic's list.
  */
 function unknownItemKey(cacheable: CacheableRead): CacheKey {
   return `\0${cacheable.kind === "id" ? cacheable.id : cacheable.kind === "name" ? cacheable.name : ""}`;
@@ -187,7 +187,7 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
   /**
    * Reads through the cache. The caller must have checked that the lease is valid (`holds`). On a hit, returns the
    * cache slot, unless this front-end is writing one of its items. Otherwise the read waits, and ends with exactly one
-   * call of the host's `show`, `fail` or `leaseLost`.
+   * call to the owner's `show`, `fail` or `leaseLost`.
    */
   read(
     cacheable: CacheableRead,
@@ -279,8 +279,8 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
       const key = cacheable.kind === "page" ? pageKey(cacheable) : content.rows[0]?.id;
       if (key !== undefined) this.cache.fill(session, key, content);
     }
-    // If the lease session has ended since the request was sent, nobody waits for this answer. The reads that did were
-    // already told, through `leaseLost`, to start again.
+    // If the lease session has ended since the request was sent, ignore the answer. `leaseLost` has already told the
+    // waiting reads to start again.
     if (session !== this.cache.session) return;
     if (content !== undefined) this.#answerWaitingReads(nowMs, fill.key, content, source);
     const { failed, request } = this.#waitingReads.settle(fill, nowMs, content !== undefined);

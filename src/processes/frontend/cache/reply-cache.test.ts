@@ -134,7 +134,7 @@ describe("the cache", () => {
     assert.equal(cache.fill(session, 1, readResult(20, itemRow(1, 3))), false);
   });
 
-  test("the cache stores a row pushed by the leader only if it had the item before, and no later invalidation has arrived", () => {
+  test("the cache accepts the leader's update of an item only if the item was cached before and the update is still current", () => {
     const cache = createCache();
     fill(cache, 1, readResult(10, itemRow(1, 3)));
     cache.invalidate(position(12), itemsScope(1, 2));
@@ -186,7 +186,7 @@ describe("the cache", () => {
     assert.equal(cache.bytes, 0);
   });
 
-  test("forget() evicts an item under all its URLs, and the next read caches the item again", () => {
+  test("`forget()` evicts an item under all its URLs, and the next read caches the item again", () => {
     const cache = createCache();
     assert.equal(cache.forget({ kind: "id", id: 1 }), false);
     fill(cache, 1, readResult(10, itemRow(1, 3)));

@@ -38,8 +38,8 @@ export type CacheKey = number | string;
 export const productPagePrefix = "\x01";
 
 /**
- * Prefix for the cache key and URLs of a page that omits hidden items. No URL and no topic (a category of items, which
- * is the key of other pages) begins with this character, so they cannot collide.
+ * Prefix for the cache key and URLs of a page that omits hidden items. Other pages are keyed by topic. No URL or topic
+ * begins with this character, so there are no collisions.
  */
 export const publicPagePrefix = "\x02";
 
@@ -64,9 +64,8 @@ export interface CacheSlot<Reply> extends LruNode<CacheSlot<Reply>> {
   /** The rendered HTTP reply for `content`. The code that sends the reply stores it here; the cache only clears it. */
   reply: Reply | undefined;
   /**
-   * A front-end does not serve cached items that it has claimed, that is, announced that it is about to write. This
-   * field saves repeating that check: it is the number of the newest claim when `content` last passed the check, or 0
-   * if `content` was never checked. leased-reads.ts sets it, and the cache resets it.
+   * Caches the check that `content` has no claimed items (claims.ts). This is the number of the newest claim at the
+   * last successful check, or 0 if there was none. leased-reads.ts sets it, and the cache resets it.
    */
   unclaimedAt: number;
   /** The URLs under which `byUrl` finds this slot. */
@@ -81,7 +80,7 @@ export interface CacheCapacity {
   readonly bytes: number;
 }
 
-/** Returns all request URLs that this cached item or page answers. */
+/** Returns all request URLs that can be served from this cached item or page. */
 export type CachedUrlsFunction = (key: CacheKey, content: ItemReadResult) => readonly string[];
 
 export interface CachedValue {

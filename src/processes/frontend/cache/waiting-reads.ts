@@ -13,7 +13,10 @@ import { cacheLimits } from "../../../api/http/request/limits.ts";
 import type { Position } from "../../../lib/units.ts";
 import type { CacheKey } from "./reply-cache.ts";
 
-/** One request that fetches an item or page for all its waiting readers. `number` matches the answer to the request. */
+/**
+ * A request that fetches an item or page for all its waiting readers. `number` identifies the request when its answer
+ * arrives.
+ */
 export interface SharedRequest {
   readonly number: number;
   readonly key: CacheKey;
@@ -25,7 +28,7 @@ export interface SharedRequest {
 interface Waiter<Reader> {
   readonly reader: Reader;
   minPosition: Position;
-  /** The log position of the latest cache invalidation, of any item, at the time when the reader arrived. */
+  /** The log position of the cache's latest invalidation when the reader arrived, whichever item it concerned. */
   readonly acknowledged: Position;
   readonly deadlineMs: number;
 }
@@ -121,14 +124,14 @@ export class WaitingReads<Reader> {
   }
 
   /**
-   * Returns requests for the values that readers expected the leader to push, but that it did not push. Call this when
-   * the leader has pushed all changes up to log position `at`, and `release` has been called for the pushed values.
+   * Returns fetch requests for the expected values that were missing from the leader's pushes. Call this once the
+   * leader has pushed all changes up to log position `at`, and after calling `release` for the pushed values.
    */
   requestsForMissedPushes(at: Position): readonly SharedRequest[] {
     return this.#createRequestsWhere(({ waiters }) => waiters.every(({ minPosition }) => minPosition <= at));
   }
 
-  /** Returns requests that fetch the values which the leader was expected to push, but has not pushed in time. */
+  /** Returns fetch requests for the values whose push from the leader is overdue. */
   requestsForOverduePushes(nowMs: number): readonly SharedRequest[] {
     return this.#createRequestsWhere(({ pushDeadlineMs }) => pushDeadlineMs <= nowMs);
   }

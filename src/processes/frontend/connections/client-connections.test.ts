@@ -56,7 +56,7 @@ async function startListener(t: TestContext, connections: number) {
   return { ...listener, clock, log, open, ask, used };
 }
 
-test("at the connection limit, a new connection evicts a silent client or an incomplete request, but never a protected or busy connection", async (t) => {
+test("at the connection limit, silent or stalled connections are evicted instead of high-priority or busy ones", async (t) => {
   const { connections, clock, log, open, ask, used } = await startListener(t, 8);
   const protectedSockets = [await used("/protect"), await used("/node/protect")];
   const busy = ["/never", "/node/never"].map((url) => open().end(rawGet(url)).resume());
@@ -75,7 +75,7 @@ test("at the connection limit, a new connection evicts a silent client or an inc
   );
 });
 
-test("at the connection limit, a protected connection that is idle for a second can be evicted, but only after all ordinary ones", async (t) => {
+test("at the connection limit, an idle high-priority connection is evicted only after all ordinary ones", async (t) => {
   const { clock, open, ask, used } = await startListener(t, 3);
   const [first, second, ordinary] = [await used("/protect"), await used("/protect"), await used("/")];
   await ask(first, "/");
@@ -85,7 +85,7 @@ test("at the connection limit, a protected connection that is idle for a second 
 });
 
 for (const path of ["/direct", "/node"]) {
-  test(`near the connection limit, the handler of ${path} can have an unprotected connection closed after the reply`, async (t) => {
+  test(`near the connection limit, the handler of ${path} can end keep-alive, except on a high-priority connection`, async (t) => {
     const { open, ask, used } = await startListener(t, 3);
     const buyer = open();
     assert.match(await ask(buyer, `${path}/release`), /Connection: keep-alive/);

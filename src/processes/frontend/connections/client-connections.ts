@@ -135,7 +135,7 @@ export class ClientConnections {
   }
 
   /**
-   * Whether this client's IP address has had a connection that was protected from eviction. Before the TLS handshake,
+   * Whether a connection from this IP address has been protected from eviction before. Until the TLS handshake is done,
    * the address is the only way to recognise a client.
    */
   isKnownAddress({ remoteAddress }: Socket): boolean {

@@ -8,8 +8,8 @@ const localOrigin = "http://localhost:5173";
 const fishOrder = { name: "FishCo", quantity: 1 };
 
 /**
- * Headers that need no entry in Access-Control-Expose-Headers: the Fetch standard lets every page read them, or no
- * page.
+ * Headers that need no entry in Access-Control-Expose-Headers, because the Fetch standard either always or never
+ * exposes them.
  */
 const headersNotToExpose =
   /^(cache-control|content-(type|length)|connection|keep-alive|date|vary|access-control-.*)$/;
@@ -100,7 +100,7 @@ describe("a front-end that allows CORS requests from two origins", () => {
     assert.equal(world.market.orders.length, length);
   });
 
-  test("a preflight from an origin that is not allowed gets a 403 that mentions --allow-origin", async () => {
+  test("a preflight from an origin that is not allowed gets a 403 that mentions `--allow-origin`", async () => {
     const reply = await preflight(`${world.url}/orders`, "https://other.example", "POST");
     assert.deepEqual([reply.status, reply.headers.get("access-control-allow-origin")], [403, null]);
     assert.match(await reply.text(), /https:\/\/other\.example.*--allow-origin/);

@@ -49,7 +49,7 @@ export interface ConnectionHost {
 /** The states of a connection, in order. A connection never returns to an earlier state. */
 type ConnectionState =
   | { readonly kind: "open" }
-  /** The last request is known. Requests behind it are not executed, because they would get no reply. */
+  /** The connection's final request has arrived. Later requests are not executed, because they would get no reply. */
   | { readonly kind: "closing" }
   /** A request could not be read. Input is discarded, and `reply` follows the replies to earlier requests. */
   | { readonly kind: "rejected"; readonly reply: string }
@@ -304,9 +304,9 @@ export class HttpConnection implements Peer {
   };
 
   /**
-   * Finishes a connection once all its complete requests are answered. If a request could not be parsed, sends the
-   * error reply. If the client has closed its sending side, tells Node's server so. Telling it earlier would make Node
-   * close the connection at once, and drop the remaining replies.
+   * Finishes a connection once all fully received requests are answered. If a request could not be parsed, sends the
+   * error reply. If the client has closed its sending side, notifies Node's server. Doing that earlier would make Node
+   * close the connection and drop the remaining replies.
    */
   #finishIfAnswered(): void {
     const state = this.#state;

@@ -48,7 +48,7 @@ export interface ListenerOptions {
    * The fast path for simple requests, which bypasses Node's HTTP server. If undefined, `answer` handles every request.
    */
   readonly answerDirectly: AnswerDirectly | undefined;
-  /** Sends the error `why` as the reply to a request, without executing the request. */
+  /** Rejects a request without executing it. `why` is the error to send. */
   refuse(request: IncomingMessage, response: ServerResponse, why: Problem): void;
   now(): number;
 }

@@ -15,10 +15,7 @@ import type { RequestHead } from "./request-head.ts";
  * slice lasts half as long as the time spent on other requests since the previous slice, so that polls cannot starve.
  */
 const sliceMs = { min: 1, minWhileAccepting: 0.25, max: 10 } as const;
-/**
- * While new connections keep arriving, queued polls wait so that those can be accepted first, but for at most this many
- * turns of the event loop.
- */
+/** Queued polls are postponed while new connections keep arriving, for at most this many turns of the event loop. */
 const postponedTurnsMax = 32;
 /**
  * Accepting new connections normally takes priority over queued polls. That ends once the number of queued requests

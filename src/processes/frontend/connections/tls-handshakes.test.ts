@@ -136,7 +136,7 @@ test("at the connection limit, unfinished handshakes and idle connections are ev
 const linuxOnly = { skip: skip || (process.platform !== "linux" && "needs Linux") };
 
 test(
-  "a TLS handshake goes ahead of queued ones if an earlier connection from its address was marked as high priority",
+  "a TLS handshake skips the queue if its address had a high-priority connection before",
   linuxOnly,
   async (t) => {
     const { port, secured } = await startTlsListener(t);

@@ -90,7 +90,7 @@ async function sendParts(
   const { request, response, metrics, route, startedMs } = http;
   for await (const part of parts) {
     if (!response.headersSent) response.writeHead(200, headers);
-    // An empty part means that a page had no matching rows. That can go on for a long time, so restart the connection's
+    // An empty part means that a page had no matching rows. Many such pages may follow, so restart the connection's
     // timeout.
     if (part.length === 0) request.socket.setTimeout(httpLimits.connectionTimeoutMs);
     else if (!response.write(part)) await whenDrained(response, request.socket);

@@ -1,6 +1,6 @@
 /**
- * Writes an export to a temporary file, so that its length is known before it is sent. The file is unlinked as soon
- * as it is open: the system frees its space when it is closed, also if the process is killed.
+ * Writes an export to a temporary file, so that its length is known before it is sent. The file is unlinked as soon as
+ * it is open. The operating system then frees its space when it is closed, even if the process is killed.
  */
 import { randomUUID } from "node:crypto";
 import { type FileHandle, open, unlink } from "node:fs/promises";

@@ -18,8 +18,8 @@ const threadModule = moduleUrl("./page-renderer-thread.ts", import.meta.url);
 const threadLimits = { maxYoungGenerationSizeMb: 16, maxOldGenerationSizeMb: 128 } as const;
 
 /**
- * How many bytes of rows, in total, are rendered on the main thread before the worker thread is needed. Starting the
- * worker takes seconds on a busy machine, while rendering this much takes about ten milliseconds.
+ * Pages are rendered on the main thread until their rows add up to this many bytes. That much takes about ten
+ * milliseconds, whereas starting the worker thread takes seconds on a busy machine.
  */
 const inlineBytesMax = 32 * 1024;
 

@@ -48,8 +48,8 @@ export interface PreparedReply {
 const timingValueIndex = 5;
 
 /**
- * Formats headers as text, after `before`. Uses `join`, which makes one flat string: with `+`, V8 would keep a tree of
- * the parts and walk it for every reply.
+ * Formats headers as text, with `before` as a prefix. Uses `join` to get one flat string. With `+`, V8 would keep a
+ * tree of the parts and walk it for every reply.
  */
 function headerLines(before: string, headers: readonly string[]): string {
   return [before, ...headers.map((text, i) => text + (i % 2 === 0 ? ": " : "\r\n"))].join("");
@@ -75,8 +75,8 @@ function queryStringForPage(key: string): string {
 }
 
 /**
- * Returns a function that lists the request URLs under which a cached item or list of items is served from the fast
- * path. It lists only the URL spellings that most clients use.
+ * Creates a function that returns the fast-path URLs of a cached item or list. It covers only the most common spellings
+ * of each URL.
  */
 export function cachedUrls(resource: string): CachedUrlsFunction {
   return (key: CacheKey, { rows }: ItemReadResult) => {

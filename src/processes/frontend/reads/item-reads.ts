@@ -189,8 +189,8 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
         : { ...earlierTimes, orderMs: (earlierTimes.orderMs ?? 0) + tookMs };
       if (!stale && atLeast !== undefined && content.position < atLeast) {
         // The answer is older than the client's `atLeast` position, so ask the leader, which has the newest state. Do
-        // not let a catalog wait for that position: if the client made it up, the catalog would never answer, and would
-        // be taken for stopped.
+        // not make a catalog wait for that position. If the client made it up, the catalog would never answer, and
+        // would appear to have stopped.
         return this.#queryAndAnswer(read, freshnessAt(atLeast), "leader", tierTimes);
       }
       read.http.metrics.cache.bypasses++;

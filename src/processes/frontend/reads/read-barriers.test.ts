@@ -8,7 +8,7 @@ import { ReadBarriers } from "./read-barriers.ts";
 /** Wraps `ReadBarriers` with a fake leader that answers only when the test tells it to. */
 class World {
   nowMs = 0;
-  /** The deadline of each request for the leader's position that was sent. */
+  /** The deadline of each barrier request sent to the leader. */
   readonly sentDeadlines: number[] = [];
   /** The name of each reader that was answered, with the position that it got, or `undefined` if it failed. */
   readonly answered: (readonly [name: string, at: number | undefined])[] = [];

@@ -22,7 +22,7 @@ export class ReadBarriers implements LeaderBarriers {
   readonly #replicas: Pick<Replicas, "ask" | "requestFlush">;
   readonly #now: () => number;
   #waitingReads: BarrierWaiter[] = [];
-  /** The reads that wait for the answer to the current request for the leader's position. */
+  /** The reads waiting for the barrier that is currently in flight. */
   #readsInFlight: readonly BarrierWaiter[] = [];
 
   constructor(replicas: Pick<Replicas, "ask" | "requestFlush">, now: () => number) {
@@ -57,8 +57,8 @@ export class ReadBarriers implements LeaderBarriers {
       this.#readsInFlight = [];
       const nowMs = this.#now();
       const at = found.kind === "rows" ? found.position : undefined;
-      // If the request for the leader's position timed out, reads that have time left wait for the next request. If it
-      // failed for another reason, all its reads fail.
+      // If the barrier timed out, any read with time remaining waits for the next barrier. After any other failure, all
+      // of the barrier's reads fail.
       const expired = at === undefined && nowMs >= deadlineMs;
       const retrying = readers.filter((reader) => expired && reader.deadlineMs > nowMs);
       if (retrying.length > 0) this.#waitingReads = [...retrying, ...this.#waitingReads];

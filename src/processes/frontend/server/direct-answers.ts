@@ -31,8 +31,8 @@ interface FastPathServices extends HttpServices {
 }
 
 /**
- * The largest request body that the fast path accepts. Larger requests may produce large replies, whose memory
- * unread-replies.ts must track.
+ * The largest request body that the fast path accepts. Larger requests may produce large replies, and unread-replies.ts
+ * must track the memory of those.
  */
 const fastPathBodyBytesMax = 1_024;
 

@@ -210,7 +210,7 @@ describe("a front-end", () => {
     assert.deepEqual((await world.post("/orders/batch", two, withIdempotencyKey(key))).body, fresh.body);
   });
 
-  test("refuses an order with price-changed if the price is outside its maxPriceMinor or minPriceMinor", async () => {
+  test("refuses an order with `price-changed` if the price is outside its `maxPriceMinor` or `minPriceMinor`", async () => {
     const { priceMinor } = (await world.get("/stocks/FishCo")).body.data;
     const limits = [
       [{ maxPriceMinor: priceMinor - 1 }, "price-changed"],
@@ -300,7 +300,7 @@ describe("a front-end", () => {
     assert.equal((await fetch(`${world.url}/stocks/FishCo`, { method: "HEAD" })).status, 200);
   });
 
-  test("a read with the parameter atLeast waits until the market has reached that log position", async () => {
+  test("a read with the parameter `atLeast` waits until the market has reached that log position", async () => {
     const { position } = world.market;
     assert.equal((await world.get(`/stocks/FishCo?atLeast=${position}`)).status, 200);
     const later = world.get(`/stocks/FishCo?atLeast=${position + 1}`);
@@ -352,7 +352,7 @@ describe("a front-end that is configured with an API token", () => {
     assert.match(batch.body.list[0]?.data?.secret ?? "", /^[0-9a-f]{32}$/);
   });
 
-  test("lets everybody buy and read items, but with --guard-sells requires the API token for sell orders", async () => {
+  test("lets everybody buy and read items, but with `--guard-sells` requires the API token for sell orders", async () => {
     const sell = { ...fishOrder, type: "sell" };
     const lines = { lines: [{ id: 1, quantity: 1 }], type: "sell" };
     assert.equal((await world.post("/orders", fishOrder)).status, 200);
@@ -372,7 +372,7 @@ describe("a front-end that is configured with an API token", () => {
   });
 });
 
-test("bazaar_errors_total counts every error by its reason, including the errors of orders inside a batch", async (t) => {
+test("`bazaar_errors_total` counts every error by its reason, including the errors of orders inside a batch", async (t) => {
   const world = await worldFor(t);
   const tooMany = { name: "FishCo", quantity: 1_000_000 };
   assert.equal((await world.post("/orders", tooMany)).status, 409);

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { featureMetrics } from "../../../api/routes/index.ts";
 import { metricFamilies } from "../../../protocol/metrics.ts";
 
-test("metric names follow Prometheus conventions: counters end in _total, and histograms in _seconds", () => {
+test("metric names follow Prometheus conventions: counters end in `_total`, and histograms in `_seconds`", () => {
   for (const [name, { type, help }] of Object.entries({ ...metricFamilies, ...featureMetrics })) {
     assert.equal(name.endsWith("_total"), type === "counter", name);
     if (type === "histogram") assert.match(name, /_seconds$/);

@@ -211,8 +211,8 @@ export const operationRoutes: readonly Route<Operations>[] = [
 ];
 
 /**
- * Answers a request for a path that no route has. A browser gets an HTML page if one exists at that path; everything
- * else gets 404.
+ * Answers a request that matches no route. A browser gets an HTML page if one exists at that path. All other requests
+ * get 404.
  */
 export function answerUnknownPath(
   { supervisor, resource, htmlPages }: Operations,

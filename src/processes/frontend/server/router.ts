@@ -55,8 +55,8 @@ function segmentFromEnd(path: string, place: number): string {
 }
 
 /**
- * A built-in route such as `/keys` may collide with a market's own path for items. If the route was added in this rules
- * version or later, the item routes win, and it is served only under `/api/-`.
+ * A built-in route such as `/keys` may collide with a market's path for items. Built-in routes from this rules version
+ * onwards lose such a collision, and are then served only under `/api/-`.
  */
 const minRulesForItemRoutePrecedence = 6;
 

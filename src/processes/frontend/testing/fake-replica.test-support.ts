@@ -315,7 +315,7 @@ export class FakeReplica {
   dropsReplies = false;
   /** If true, the replica answers only stale reads, as if it were partitioned or still copying the state. */
   lags = false;
-  /** If set, the replica acts as if it had applied the log only up to this position when it returns orders and holds. */
+  /** If set, the replica returns orders and holds as they were at this log position. */
   laggingPosition: Position | undefined;
   /** If true, the replica has no market yet, and refuses every query. */
   hasNoMarket = false;

@@ -226,7 +226,7 @@ export interface ReplyData {
   readonly id: string;
   readonly expiresAt: string;
   readonly order: number;
-  /** In the reply about an item: the number of units that holds have reserved. */
+  /** In a reply about an item: the number of units reserved by holds. */
   readonly held: number;
   readonly volume: number;
   /** The result of one order of a batch. */

@@ -53,7 +53,7 @@ async function submitParts(
   return submittedMs;
 }
 
-test("batch parts are admitted in arrival order, as far as the limit on processing cost in flight allows", async () => {
+test("parts of a batch start in arrival order, and wait while too much work is in flight", async () => {
   const { window } = createWindow();
   const batch = window.begin(3 * windowWork, 0);
   const entered: string[] = [];
@@ -140,7 +140,7 @@ test("a throttled batch meets its deadline, even if other large batches are queu
   }
 });
 
-test("queued batches shorten the running batch's throttling pauses only after a client has given up waiting", async () => {
+test("a throttled batch speeds up for the batches queued behind it only after a client has given up waiting", async () => {
   const waiting = { bytes: 4_000_000, startedMs: 0 };
   const endMs = async (others: Bodies, hurries: boolean) => {
     const world = createWindow(others);

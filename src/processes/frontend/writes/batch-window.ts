@@ -29,9 +29,7 @@ function batchDeadlineMs(startedMs: number, turnMs: number): number {
   return Math.min(turnMs, startedMs + batchLimits.queuedMsMax) + requestTimeouts.deadlineMs;
 }
 
-/**
- * Returns an upper bound on the work (the cost of applying the orders) of an unparsed batch with a body of this size.
- */
+/** Returns an upper bound on an unparsed batch's work, based on the size of its body. */
 export function estimateWork(bodyBytes: number): number {
   const lines = bodyBytes / '{"id":1,"quantity":1},'.length;
   return Math.min(lines, requestLimits.ordersPerBatch) * orderWork({ lines: [] }) + lines;
@@ -89,9 +87,9 @@ export class BatchWindow implements BatchScheduler {
   }
 
   /**
-   * Shortens the pauses of throttled batches for the next `hurryMs`, by not extending their deadlines for the time that
-   * they were queued. Call this when this process stops, and when a client abandons its batch, since the client may
-   * send it again.
+   * Speeds up throttled batches for the next `hurryMs`. Their time in the queue no longer extends their deadlines, so
+   * their pauses get shorter. Call this when the process is stopping, or when a client abandons a batch and may resend
+   * it.
    */
   hurry(): void {
     this.#shortPausesUntilMs = this.#host.now() + batchLimits.hurryMs;
@@ -122,8 +120,7 @@ export class BatchWindow implements BatchScheduler {
   }
 
   /**
-   * Lets waiting slices of batches be submitted, as far as the throttle (`#pacer`) allows now. Call this every few
-   * milliseconds.
+   * Admits as many waiting batch parts as the throttle (`#pacer`) currently allows. Call this every few milliseconds.
    */
   tick(nowMs: number): void {
     while (this.#pacer.mayStart(nowMs)) {

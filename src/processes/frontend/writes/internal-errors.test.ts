@@ -1,6 +1,6 @@
 /**
- * Tests that a front-end that hits a bug while handling a write replies 500 with an idempotency key, so that the client
- * can retry safely.
+ * Tests what happens when a front-end hits a bug during a write. It must reply 500 with an idempotency key, so that the
+ * client can retry safely.
  */
 import assert from "node:assert/strict";
 import { once } from "node:events";

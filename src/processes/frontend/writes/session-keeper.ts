@@ -40,8 +40,8 @@ export class SessionKeeper implements SessionSource {
   }
 
   /**
-   * Called periodically. Opens a session with the market if the front-end has no usable one. Otherwise, when it is due,
-   * tells the market which stored replies were delivered and can be forgotten.
+   * Called periodically. Opens a session if the front-end has no usable one. Otherwise sends an acknowledgement if one
+   * is due, so that the market can forget the delivered replies.
    */
   tick(nowMs: number): void {
     if (this.#session === undefined || this.#session.isExhausted) this.#openSession(nowMs);

@@ -52,7 +52,7 @@ describe("a front-end's session", () => {
     }
   });
 
-  test("a session is exhausted, and sends no more acknowledgements, once too many of its replies must be kept for retries", () => {
+  test("a session stops sending acknowledgements once too many of its replies must be kept for retries", () => {
     for (const wereAnswered of [false, true]) {
       const session = sessionWith(sessionLimits.open);
       const sequences = integerRange(1, sessionLimits.open);
@@ -191,7 +191,7 @@ describe("the session keeper", () => {
     assert.deepEqual(world.sent, ["acknowledge", "acknowledge"]);
   });
 
-  test("the session keeper ignores a corrupted reply to open-session, and tries again", () => {
+  test("the session keeper ignores a corrupted reply to `open-session`, and tries again", () => {
     const world = new World();
     world.keeper.tick(0);
     world.reply(0, new Uint8Array([255]));

@@ -24,8 +24,8 @@ export class Session implements OpenSession {
   readonly #finishedOutOfOrder = new Set<number>();
   readonly #openSequences = new Set<number>();
   /**
-   * The limit that the last `acknowledge` command sent. The market has forgotten the replies with lower sequence
-   * numbers, except those that the command listed to be kept.
+   * The `below` value of the last `acknowledge` command. The market has forgotten the replies with lower sequence
+   * numbers, except those listed as open.
    */
   #acknowledgedBelow = 1;
   #finishedSinceAcknowledgement = 0;
@@ -107,8 +107,8 @@ export class Session implements OpenSession {
   }
 
   /**
-   * Call this if the last acknowledgement may not have reached the market. It makes another one due soon, which covers
-   * the same requests.
+   * Call this if the last acknowledgement may not have reached the market. The same requests are then acknowledged
+   * again soon.
    */
   acknowledgementLost(): void {
     this.#finishedSinceAcknowledgement++;

@@ -11,8 +11,8 @@ export function monotonicMs(): number {
 }
 
 /**
- * A change of the wall clock's offset from the monotonic clock is ignored up to this size, because `Date.now()` returns
- * whole milliseconds.
+ * The offset between the wall clock and the monotonic clock jitters, because `Date.now()` returns whole milliseconds.
+ * Changes up to this size are ignored.
  */
 const driftToleranceMs = 5;
 

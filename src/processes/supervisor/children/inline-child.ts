@@ -65,8 +65,8 @@ export class InlineChild extends EventEmitter implements Child {
 
   #receive(message: FromProcess): void {
     if (message.kind === "crashed") recordCrash(this.#directory, message.crash);
-    // After giving up, forget the recorded crash. The next start then retries the log entry that caused the crash,
-    // because it may run a fixed version.
+    // When the replica reports that it cannot continue, delete the crash record. The next start may run a version with
+    // a fix, so it should retry the log entry that caused the crash.
     if (message.kind === "failed") forgetCrash(this.#directory);
     this.emit("message", cloneMessage(message));
   }

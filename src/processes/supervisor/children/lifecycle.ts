@@ -23,7 +23,7 @@ export interface Lifecycle {
   readonly restarts: number;
   /** When the process became ready. Undefined while it is still starting. */
   readonly readyAtMs: number | undefined;
-  /** The reason that the process gave for why it cannot start. */
+  /** Why the process cannot start, according to its own report. */
   readonly failure: string | undefined;
   /** The delay before the next restart. */
   readonly delayMs: number;

@@ -5,7 +5,7 @@ import { PendingRequests } from "./pending-requests.ts";
 
 const timeoutMs = 60_000;
 
-test("concurrent callers of `openShared` share one request, and a caller after its response sends a new request", async () => {
+test("concurrent calls of `openShared` share one request, and a call made after the response sends a new one", async () => {
   const tickets = new PendingRequests<string>();
   const asked: number[] = [];
   const ask = (ticket: number): unknown => asked.push(ticket);

@@ -1,6 +1,6 @@
 /**
- * Tests how a child process handles SIGTERM. It reports the signal to a current supervisor, but stops by itself under
- * an older supervisor that does not understand the report.
+ * Tests how a child process handles SIGTERM. Normally it reports the signal to its supervisor. If the supervisor is too
+ * old to understand that report, the child stops by itself.
  */
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";

@@ -34,15 +34,15 @@ import { ipcChannel, type SupervisorChannel } from "./supervisor-channel.ts";
 /** Starts the replica, catalog or front-end that `config` describes, and resolves once it is ready. */
 export type StartRole = (config: ProcessConfig, host: ProcessHost) => Promise<RunningProcess>;
 
-/** How long to wait for a response of the supervisor. */
+/** How long to wait for a response from the supervisor. */
 const responseTimeoutMs = 2_000;
 
 /** How long a stopping process waits for the last lines of its access log to reach the supervisor. */
 const accessLogFlushTimeoutMs = 250;
 
 /**
- * How long a replica trusts the supervisor's rating of its fitness to lead, which is resent every second. After that
- * the replica assumes that it is fit, so that a stalled supervisor cannot leave the market without a leader.
+ * Every second, the supervisor tells each replica whether it is fit to lead. A rating expires after this long, and the
+ * replica then assumes that it is fit. Otherwise a stalled supervisor could leave the market without a leader.
  */
 const fitnessValidMs = 10_000;
 
@@ -102,7 +102,7 @@ export class SupervisedHost implements ProcessHost {
     channel.listen({
       message: (message, handle) => this.#receive(message, handle),
       signalled: () => {
-        // On SIGTERM or SIGHUP, tell the supervisor, and wait for its order to stop. An older supervisor does not
+        // On SIGTERM or SIGHUP, notify the supervisor and wait to be told to stop. An older supervisor does not
         // understand `told-to-end`, so in that case stop at once.
         if (this.#supervisorHandlesSignals) this.#send({ kind: "told-to-end" });
         else void this.#stop();

@@ -86,7 +86,7 @@ function isAlive(pid: number): boolean {
   try {
     return process.kill(pid, 0);
   } catch {
-    return false; // no such process any more
+    return false; // The process has already exited.
   }
 }
 
@@ -104,7 +104,7 @@ test("`stop` waits for the current child process to exit, even if the process wa
   assert.equal(supervised.life, "down");
 });
 
-test("a process that was killed with --stay-down can be started immediately", async (t) => {
+test("a process that was killed with `--stay-down` can be started immediately", async (t) => {
   const { process: supervised, ready } = startSupervisedProcess(t);
   await ready();
   const first = supervised.pid;

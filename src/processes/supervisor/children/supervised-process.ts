@@ -127,7 +127,8 @@ export class SupervisedProcess {
    */
   readonly connections = new ConnectionTarget(() => this.#lifecycle.state === "ready");
   /**
-   * Why this process cannot use the TLS certificate files since they last changed. It is reported in `ClusterStatus`.
+   * Set if the TLS certificate files have changed and are now unusable. It holds the reason, which is reported in
+   * `ClusterStatus`.
    */
   certificateProblem: string | undefined;
   readonly #events: SupervisedEvents;

@@ -34,7 +34,9 @@ const stopTimeoutMs = { frontend: 4_500, catalog: 1_000, order: 2_500 } as const
  */
 const killTimeoutMs = 1_000;
 
-/** Who watches events: a client on this host, a client on another host, or the output of `up`. */
+/**
+ * The kinds of event watcher: a client on this host, a client on another host, or the standard output of `bazaar up`.
+ */
 type Watcher = "here" | "elsewhere" | "output";
 
 export type HostProblems = Pick<ClusterStatus, "engineProblem" | "clockOffsets">;

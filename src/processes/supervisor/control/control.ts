@@ -30,7 +30,7 @@ const requestFields = {
   status: {},
   digests: {},
   /**
-   * The request `watch` streams events. With `requests`, they include events about individual HTTP requests. Older
+   * `watch` streams events. If `requests` is true, the stream includes events about individual HTTP requests. Older
    * clients do not send that field, and older supervisors ignore it.
    */
   watch: { requests: isOptionalBoolean },
@@ -65,7 +65,10 @@ export type ControlKind = keyof typeof requestFields;
 type ValueOf<Check> = Check extends (value: unknown) => value is infer Value ? Value : never;
 type FieldsOf<Checks> = { readonly [Name in keyof Checks]: ValueOf<Checks[Name]> };
 
-/** `verb` is the kind of request. The field keeps this name, because supervisors and subcommands of other versions use it. */
+/**
+ * `verb` is the kind of request. The field cannot be renamed, because supervisors and subcommands of other versions use
+ * it.
+ */
 export type ControlRequest<Kind extends ControlKind = ControlKind> = {
   [K in Kind]: { readonly verb: K } & FieldsOf<(typeof requestFields)[K]>;
 }[Kind];

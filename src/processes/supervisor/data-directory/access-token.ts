@@ -3,8 +3,8 @@
  * environment variable BAZAAR_TOKEN. Its hash is stored, so that a later start without the variable does not leave the
  * market unprotected.
  *
- * If the variable is not set, the market generates a token when it had one before or when other machines can reach it.
- * That token is written to a file, from which the subcommands read it.
+ * Without the variable, a token is generated in two cases: the market had a token before, or other machines can reach
+ * it. The generated token is written to a file, where the subcommands read it.
  */
 import { hash, randomBytes } from "node:crypto";
 import { readFileSync, rmSync } from "node:fs";

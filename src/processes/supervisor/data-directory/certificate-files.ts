@@ -46,7 +46,7 @@ async function validateCertificateAndKey(
   try {
     const leaf = new X509Certificate(pair.cert);
     problem = `--tls-key ${paths.key} has no private key in PEM format, or the key has a passphrase.`;
-    // OpenSSL itself accepts a key of another type than the certificate's, and then fails every handshake.
+    // OpenSSL accepts a key whose type differs from the certificate's, and then fails every handshake.
     if (!leaf.checkPrivateKey(createPrivateKey(pair.key)))
       return { problem: `--tls-key ${paths.key} is not the key of the first certificate in ${paths.cert}.` };
     problem = `--tls-cert ${paths.cert} has an incomplete chain, or a certificate that is too weak.`;
@@ -120,9 +120,8 @@ export class CertificateFiles {
     let used = this.#first;
     let warned: string | undefined;
     /**
-     * Switches to the certificate that was last read from the files, or returns the reason why it cannot. A valid
-     * certificate is never replaced by one that has expired or is not valid yet. Such a certificate is checked again at
-     * each poll.
+     * Switches to the certificate that was last read from the files, or returns the reason why it cannot. If the new
+     * certificate has expired or is not valid yet, it does not replace a valid one, but is checked again at each poll.
      */
     const adopt = (): string | undefined => {
       if ("problem" in found) return found.problem;

@@ -89,7 +89,7 @@ test("for a market with many items, cluster.json stores a hash of the full defin
   }
 });
 
-test("--log course is required for a cluster that was created with it, and refused for any other", () => {
+test("`--log course` is required for a cluster that was created with it, and refused for any other", () => {
   const course: ClusterFile = { ...file, engine: "course" };
   assert.deepEqual(parseClusterFile(JSON.stringify(course)), { kind: "valid", file: course });
   assert.deepEqual(clusterDifferences(course, { engine: "course" }), []);

@@ -279,8 +279,8 @@ export function containsCluster(directory: string): boolean {
 }
 
 /**
- * Throws `CommandFailure` if the creation of a market other than the default one was interrupted in this directory. A
- * start without `--market` must not silently replace it with the default market.
+ * Throws `CommandFailure` if this directory holds a half-created market that is not the default market. A start without
+ * `--market` must not silently replace it with the default.
  */
 export function refuseInterruptedCreation(directory: string, defaultMarket: MarketDefinition): void {
   const path = join(directory, creatingMarker);

@@ -12,8 +12,8 @@ import { systemErrorCode } from "../../../lib/failure.ts";
 import { readTextFile } from "../../../lib/files/text-file.ts";
 
 /**
- * The highest log position that a newly joined host can assume the market has reached. It knows only that the market
- * was created.
+ * The initial value of the highest position on a host that has just joined. Such a host knows only that the market was
+ * created.
  */
 export const newHostPosition = 1;
 

@@ -17,7 +17,7 @@ export interface HostRecord {
    * The cluster id of the host's market. Hosts that run an older Bazaar release omit this field and all fields below.
    */
   readonly cluster?: string;
-  /** The highest position that this host knows the market to have reached. See highest-position.ts. */
+  /** The highest position that the market has reached, as far as this host knows. See highest-position.ts. */
   readonly highestPosition?: number;
   /** Whether one of the host's replicas has detected that committed entries are missing from the log. */
   readonly isLogLost?: boolean;

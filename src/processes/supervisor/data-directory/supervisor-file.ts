@@ -89,7 +89,7 @@ export function removeSocketDirectory(socket: string): void {
   try {
     if (readdirSync(directory).some((name) => name !== socketName)) return;
   } catch {
-    return; // It does not exist any more.
+    return; // The directory is already gone.
   }
   rmSync(directory, { recursive: true, force: true });
 }

@@ -34,8 +34,8 @@ export function hasBetterConnectedCandidate(replica: number, hosts: Hosts): bool
 }
 
 /**
- * Whether another host has a replica that could take over as leader from this host's replicas, `own`. It must be
- * reachable from at least as many hosts as each of them.
+ * Whether a replica on another host could take over as leader. It must be reachable from at least as many hosts as each
+ * of this host's replicas (`own`).
  */
 export function hasSuccessor(own: readonly number[], hosts: Hosts): boolean {
   const needed = Math.max(0, ...own.map((id) => countHostsReaching(id, hosts)));

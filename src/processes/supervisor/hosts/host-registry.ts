@@ -136,7 +136,7 @@ export class HostRegistry {
         isAsked: false,
       });
     } else if (observed.record.beat !== record.beat) {
-      // Estimate the other host's clock offset. Assume that it wrote its record halfway between the previous read and
+      // Estimate the other host's clock offset, assuming that it wrote its record halfway between the previous read and
       // now.
       const sinceMs = now - this.#readAt;
       const clockOffsetMs = sinceMs < recordStaleAfterMs ? record.beat + sinceMs / 2 - Date.now() : undefined;

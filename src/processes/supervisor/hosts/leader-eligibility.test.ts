@@ -16,8 +16,8 @@ const otherHost = (changes: Partial<HostRecord> = {}, isCurrent = true): KnownHo
 const draining = { isDraining: true, candidates: [] };
 
 /**
- * Returns whether a draining host's replica is fit to lead, after each of several rounds in which the hosts exchange
- * their status. Each argument is the other host's status in one round.
+ * Simulates several rounds in which the hosts exchange their status, and returns the fitness rating of a draining
+ * host's replica after each round. Each argument is the other host's status in one round.
  */
 function fitnessPerSync(...others: readonly KnownHost[]): readonly unknown[] {
   const advice = new LeaderEligibility();
@@ -25,7 +25,7 @@ function fitnessPerSync(...others: readonly KnownHost[]): readonly unknown[] {
   return others.map((host) => advice.evaluate(hostRecord(1, draining), [host]).get(1));
 }
 
-test("a draining host's replica gives up leadership in the second round of status exchange between hosts, and then leads only as a last resort", () => {
+test("a draining host's replica is first marked as unfit to lead, and then as a leader of last resort", () => {
   assert.deepEqual(fitnessPerSync(otherHost(), otherHost(), otherHost(), otherHost()), [
     "fit",
     "unfit",

@@ -9,26 +9,26 @@ import { hasBetterConnectedCandidate, hasSuccessor, isClockOutlier } from "./fit
 import { type KnownHost, recordStaleAfterMs } from "./host-registry.ts";
 
 /**
- * A replica counts as poorly connected only after this many consecutive status exchanges between the hosts have shown
- * that, because a new process needs a moment to connect.
+ * A replica counts as poorly connected only if it appears so in this many consecutive syncs, because a new process
+ * needs a moment to connect.
  */
 const poorlyConnectedRoundsMin = 3;
 
 /**
- * A draining host gives up leadership after this many consecutive status exchanges (syncs) have shown that another host
- * could take over. It is 2 so that hosts that begin to drain together first learn of each other.
+ * A draining host gives up leadership once this many consecutive syncs have shown that another host could take over.
+ * The value is 2 so that hosts which start draining at the same time learn about each other first.
  *
- * In that sync, the host's replicas are rated `unfit`, which forces their leader to resign. The milder rating
- * `last-resort` would not, if the leader has resigned recently. Afterwards they are rated `last-resort`, so that they
- * can lead again if no other host takes over.
+ * In the last of these syncs, the host's replicas are rated `unfit`, which forces a leader among them to resign. The
+ * milder rating `last-resort` is not enough if that leader has already resigned recently. In later syncs the replicas
+ * are rated `last-resort`, so that they can lead again if no other host takes over.
  */
 const handOverRound = 2;
 
 const leadershipObstacles = {
   wrongClock:
     "this host's clock differs from those of most hosts: its replicas do not lead until the clock is corrected",
-  // This applies even if this host's own check found no missing entries. This host may have appended new entries to the
-  // truncated log while the other host was away, which hides the loss from that check.
+  // The other host's finding counts even if the local check found no missing entries. This host may have appended to
+  // the truncated log while the other host was away, which would hide the loss from the local check.
   lostLog: "another host has found that the log lacks entries: no replica leads; see `bazaar status`",
   newHost:
     "a new host cannot tell whether the log is complete, so it leads only after it has heard from another host. " +
@@ -41,13 +41,13 @@ const isEstablishedHost = ({ record }: KnownHost): boolean => record.highestPosi
 export class LeaderEligibility {
   readonly #startedAt = performance.now();
   /**
-   * For each replica: in how many consecutive calls of `evaluate` some other replica was reachable from more hosts than
-   * it was.
+   * For each replica, the number of consecutive `evaluate` calls that found another replica to be reachable from more
+   * hosts.
    */
   readonly #poorlyConnectedRounds = new Map<number, number>();
   /**
-   * For how many consecutive calls of `evaluate` this host has been draining while a replica on another host could take
-   * over as leader.
+   * The number of consecutive `evaluate` calls in which this host was draining and a replica on another host could have
+   * taken over as leader.
    */
   #drainRounds = 0;
   #hasSuccessor = false;

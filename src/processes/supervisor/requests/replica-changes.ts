@@ -44,7 +44,7 @@ const retryInterruptedChangeMs = 5_000;
  * in the background.
  */
 const replyTimeoutMs = 60_000;
-/** A membership change is refused if, for this long, fewer than a majority of the resulting members respond. */
+/** A membership change is refused if no majority of the new configuration responds for this long. */
 const noMajorityTimeoutMs = 2_000;
 
 export interface ReplicaChangesHost {

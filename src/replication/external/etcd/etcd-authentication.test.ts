@@ -110,7 +110,7 @@ test("the etcd driver works with a server that requires a password", { skip }, a
   });
 
   await t.test(
-    "the driver logs in again when etcd was wiped and recreated, so that requests with the old token hang",
+    "the etcd driver logs in again after etcd is wiped and recreated",
     async (t) => {
       const [engine, writing] = [openTestEngine(t, url, 500), openTestEngine(t, url)];
       for (let i = 0; i < 30; i++) await writing.putRecord("filler", "");

@@ -13,8 +13,8 @@ export interface EtcdOptions extends GatewayOptions {
 /** A refused password is not sent again within this time: each check costs etcd about 0.1 s of processor time. */
 const loginRetryMs = 1_000;
 /**
- * How often a request is tried if its auth token is outdated. One retry is not enough: an operator's script may change
- * users and roles in quick succession, and each change invalidates the token.
+ * The maximum number of attempts for a request whose auth token is outdated. One retry is not enough: an operator's
+ * script may change users and roles in quick succession, and each change invalidates the token.
  */
 const attemptsMax = 3;
 

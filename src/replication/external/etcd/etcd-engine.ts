@@ -1,9 +1,9 @@
 /**
  * The driver that stores the replicated log in etcd. All of a market's etcd keys begin with the same prefix.
  *
- * The log record is stored under one key. etcd's version counter for that key equals the record's `sequence`, so a
- * transaction can compare-and-swap on it. The key of a chunk (a batch of entries) contains the chunk's last index, so
- * one range request finds the chunk of any entry.
+ * The log's control record is stored under one key. etcd's version counter for that key equals the record's `sequence`,
+ * so a transaction can compare-and-swap on it. The key of a chunk (a batch of entries) contains the chunk's last index,
+ * so one range request finds the chunk of any entry.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { LogIndex } from "../../../lib/units.ts";
@@ -15,14 +15,15 @@ import { EtcdError, isEtcdError } from "./etcd-error.ts";
 
 export interface EtcdEngineOptions extends EtcdOptions {
   /**
-   * Set if etcd compacts its history by itself, or an operator's job does. The driver then never requests a compaction.
+   * Set if etcd's history is compacted automatically or by an operator's job. The driver then never requests a
+   * compaction.
    */
   readonly compactedExternally?: boolean;
 }
 
 /**
- * How many log chunks one read requests. etcd's gateway may refuse a response above gRPC's default limit of 4 MiB;
- * `min` chunks always stay below it.
+ * Bounds on the number of log chunks per read. etcd's gateway may refuse a response above gRPC's default limit of 4
+ * MiB; `min` chunks always stay below it.
  */
 const chunksPerRead = { min: 2, max: 16 } as const;
 /** If the user lacks permission to compact, the driver waits this long before it tries again. */

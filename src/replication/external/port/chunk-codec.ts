@@ -1,6 +1,6 @@
 /**
- * The formats in which chunks of log entries and the log record are stored in etcd or PostgreSQL. Future versions must
- * stay able to read both.
+ * The storage formats of entry chunks and of the log's control record in etcd or PostgreSQL. Future versions must still
+ * be able to read both.
  */
 
 import { ByteReader, ByteWriter, DecodeError } from "../../../lib/bytes.ts";
@@ -38,7 +38,7 @@ export function decodeChunk(encoded: Uint8Array): Chunk {
   return chunk;
 }
 
-/** Encodes the log record as JSON, so that operators can read it with etcdctl or psql. */
+/** Encodes the log's control record as JSON, so that operators can read it with etcdctl or psql. */
 export function encodeRecord(record: LogRecord): string {
   return JSON.stringify({ format: recordFormatVersion, ...record });
 }

@@ -23,8 +23,8 @@ export const engineTimes = {
   /** A replica rereads the log's control record after this long without an update, because `watch` may miss updates. */
   pollMs: 250,
   /**
-   * If etcd or PostgreSQL has confirmed none of its writes for this long, the leader refuses further appends and steps
-   * down.
+   * The leader refuses further appends and steps down if none of its writes to etcd or PostgreSQL has been confirmed
+   * for this long.
    */
   unconfirmedMs: 2_000,
   /** etcd or PostgreSQL is reported as unreachable after this long without an answer. */

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { type TlsMode, tlsModeOf } from "./engine-options.ts";
 import { parseEngineUrl } from "./engine-url.ts";
 
-test("parseEngineUrl extracts the hosts, ports, user, market name and options from an etcd URL", () => {
+test("`parseEngineUrl` extracts the hosts, ports, user, market name and options from an etcd URL", () => {
   assert.deepEqual(parseEngineUrl("etcd://a"), {
     scheme: "etcd",
     endpoints: [{ host: "a", port: 2379 }],
@@ -25,7 +25,7 @@ test("parseEngineUrl extracts the hosts, ports, user, market name and options fr
   });
 });
 
-test("parseEngineUrl takes the database from a PostgreSQL URL's path, and the market's name from its name option", () => {
+test("`parseEngineUrl` takes the database from a PostgreSQL URL's path, and the market's name from its name option", () => {
   assert.deepEqual(parseEngineUrl("postgresql://me:a:b@a,b:1/shops?name=sale&replication=external"), {
     scheme: "postgres",
     user: { name: "me", password: "a:b" },
@@ -114,7 +114,7 @@ const errorsByInvalidUrl: Readonly<Record<string, RegExp>> = {
   "postgres://me:x@secret?secret@a": /write %40 for @/,
 };
 for (const [url, reason] of Object.entries(errorsByInvalidUrl)) {
-  test(`parseEngineUrl refuses ${url} and explains why, without revealing a password`, () => {
+  test(`\`parseEngineUrl\` refuses ${url} and explains why, without revealing a password`, () => {
     const parsed = parseEngineUrl(url);
     assert.ok(typeof parsed === "string");
     assert.match(parsed, reason);

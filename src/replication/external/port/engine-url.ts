@@ -74,7 +74,7 @@ export function parseEngineUrl(text: string): EngineAddress | string {
       `has the name "${name}"; a name has 1 to ${nameLength} letters, digits, dots, dashes or underscores`,
     );
   const user = login === undefined ? undefined : parseUserAndPassword(login);
-  // Only etcd requires a password with a user. PostgreSQL has ways to authenticate without one.
+  // For etcd, a user name must come with a password. PostgreSQL can authenticate a user without one.
   if (user !== undefined && !login?.includes(":") && !isPostgres)
     return "has a user without a password: write user:password@host";
   // As in PostgreSQL's own programs, the default is the database with the user's name.

@@ -1,11 +1,11 @@
 /**
  * The interface to an external *engine*, such as etcd or PostgreSQL, that stores the replicated log. The engine holds
- * the entries, one small *log record* that names the leader, and a few key-value pairs. It keeps all of them on a
- * majority of its own servers.
+ * the entries, one small *control record* (`LogRecord`) that names the leader, and a few key-value pairs. It keeps all
+ * of them on a majority of its own servers.
  *
- * All coordination rests on `write`, a compare-and-swap: it replaces the log record only if that is still the one the
- * writer last saw, and adds entries in the same transaction. So a replaced leader can write nothing, however late its
- * request arrives.
+ * All coordination rests on `write`, a compare-and-swap. It replaces the control record only if the record is unchanged
+ * since the writer last saw it, and adds entries in the same transaction. So a deposed leader can write nothing,
+ * however late its request arrives.
  */
 
 import type { LogIndex, ReplicaId, Term } from "../../../lib/units.ts";
@@ -21,15 +21,15 @@ export interface LogRecord {
   /** The current leader, or `undefined` if it has resigned. */
   readonly leader: ReplicaId | undefined;
   /**
-   * Identifies the current run of the leader's process. A restarted replica compares it, so that it does not conclude
-   * from an older record that it still leads.
+   * Identifies the current run of the leader's process. It keeps a restarted replica from mistaking a record of its
+   * previous run for proof that it still leads.
    */
   readonly incarnation: number;
   /** The index of the newest entry. */
   readonly last: LogIndex;
   /**
-   * The commit index. Replicas may apply entries up to here, because no cache lease can still serve data that these
-   * entries change.
+   * The commit index. Replicas may apply entries up to here, because no cache can still serve data that these entries
+   * make stale.
    */
   readonly released: LogIndex;
   /**
@@ -85,9 +85,9 @@ export interface Engine {
    */
   removeChunks(through: LogIndex): Promise<void>;
   /**
-   * Watches the log's control record, and calls `listener` with its new value soon after most writes. Values may be
-   * skipped or arrive out of order, so the caller must also poll. After a failure, the watch calls `onError` and
-   * resumes by itself. Returns a function that ends the watch.
+   * Watches the log's control record, and calls `listener` with each new value that it sees, normally soon after the
+   * write. Values may be skipped or arrive out of order, so the caller must also poll. After a failure, the watch calls
+   * `onError` and resumes by itself. Returns a function that ends the watch.
    */
   watch(listener: (record: LogRecord) => void, onError?: (error: unknown) => void): () => void;
   /** Stores a key-value pair in etcd or PostgreSQL, outside the log. The last write wins. */

@@ -35,7 +35,7 @@ if (hasPostgres) {
       try {
         leader?.append(bytes(`entry ${appended++}`), leader.leadership.term, appended);
       } catch {
-        // The leader changes, or waits for PostgreSQL.
+        // Appends are expected to fail during a change of leader, or while the leader is waiting for PostgreSQL.
       }
     }, 10);
     try {

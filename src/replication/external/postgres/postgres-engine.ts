@@ -1,12 +1,14 @@
 /**
  * The driver that stores the replicated log in PostgreSQL with synchronous replication.
  *
- * Data that a plain SELECT returns can be lost in a failover. A deposed primary still answers. And a primary shows data
- * that its standbys lack if it has restarted, or if somebody cancelled a commit's wait for them. Read-only transactions
- * wait for no standby.
+ * A plain SELECT does not wait for any standby, so it can return data that a failover loses:
+ * - A deposed primary still answers queries.
+ * - A primary can show data that its standbys lack, after a restart or after somebody cancelled a commit that was
+ *   waiting for them.
  *
  * So every read that the log relies on includes a small write. That write commits after everything that the statement
- * saw, so a standby that confirms it has all of that data. A deposed primary gets no such confirmation.
+ * saw. Once a standby confirms the write, it therefore has all of that data. A deposed primary gets no such
+ * confirmation.
  */
 import type { LogIndex } from "../../../lib/units.ts";
 import { decodeChunk, decodeRecord, encodeChunk, encodeRecord } from "../port/chunk-codec.ts";

@@ -13,7 +13,7 @@ import { userForPostgres } from "./postgres-programs.test-support.ts";
 const pgBouncerPath = ["pgbouncer", "/usr/sbin/pgbouncer"].find((one) => spawnSync(one, ["-V"]).status === 0);
 const skip = skipWithoutPostgres || (pgBouncerPath === undefined && "PgBouncer is not installed");
 
-test("behind PgBouncer, a write fails if the synchronous standby is dead, and the driver cancels the commit that waits for it", {
+test("behind PgBouncer, requests fail while the synchronous standby is dead, and leave no commit waiting in PostgreSQL", {
   skip,
 }, async (t) => {
   const cluster = await PostgresCluster.start("a", "b");

@@ -12,7 +12,7 @@ import { type PostgresEndpoint, PostgresError, toPostgresError } from "./postgre
 
 export interface PostgresOptions extends ConnectOptions {
   readonly endpoints: readonly PostgresEndpoint[];
-  /** Set if the storage below PostgreSQL replicates every commit, so that no synchronous standby is required. */
+  /** Set if PostgreSQL's underlying storage replicates every commit, so that no synchronous standby is required. */
   readonly replicatedExternally: boolean;
 }
 
@@ -173,8 +173,8 @@ export class PostgresSession {
 
   /**
    * Cancels the running statement after a timeout, and returns the error to report. Closing the connection would not be
-   * enough: the server does not notice that while it waits for a standby, so with all standbys down, retries would use
-   * up its connections.
+   * enough, because the server does not notice a disconnect while it waits for a standby. With all standbys down,
+   * retries would then use up the server's connections.
    */
   #cancelTimedOutStatement(): PostgresError {
     this.#cancelling = cancelStatement(this.endpoint, this.#client, this.#timeoutMs);

@@ -1,6 +1,6 @@
 /**
- * The content of a simulated file. It keeps the bytes as the operating system's page cache has them and, for each
- * sector that was written but not synced, the old bytes that the disk still holds.
+ * The content of a simulated file, as the operating system's page cache sees it. For each unsynced sector, it also
+ * keeps the old bytes that are still on disk.
  */
 import type { Random } from "../../../lib/random.ts";
 

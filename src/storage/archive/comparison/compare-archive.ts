@@ -171,9 +171,9 @@ async function examineOtherFolder(
 }
 
 /**
- * Returns the log index up to which the operator agreed to lose this folder's orders, if that happened under a version
- * before 0.5. Those versions did not record the index, so it is derived from the time at which the operator restored or
- * created the local market.
+ * Returns the log index up to which the operator accepted losing this folder's orders, for acceptances from before
+ * version 0.5. Those versions did not record the index, so it is derived from when the local market was restored or
+ * created.
  */
 async function legacyAcceptedLossIndex(
   { notes, data }: ComparisonContext,

@@ -25,9 +25,9 @@ import {
 export type FolderVerdict =
   | { readonly kind: "clear"; readonly isSuccessor?: boolean }
   | { readonly kind: "unchecked"; readonly reason: string }
-  /** The folder has sales that the local data lacks, and the two share some history, or may do so. */
+  /** The folder has sales that the local data lacks, and their histories are or may be related. */
   | { readonly kind: "missing"; readonly sales: MissingSales }
-  /** The folder's market has the same name, and the data has none of its sales. */
+  /** The archived market has the same name as the local one, but the local data has none of its sales. */
   | { readonly kind: "unrelated"; readonly summary: MarketSummary };
 
 /** The resources that a comparison may use only while the market is stopped on all hosts. */
@@ -80,8 +80,8 @@ export async function compareReplicaLogs(
   for (const { readLog, database } of replicas) {
     const found = await compareLogWithArchive(end, readLog);
     if (found === "contained") return found;
-    // A log that ends earlier than the archive does not prove that they have diverged. The log may be damaged, while
-    // the replica's database still has the entries that it lost.
+    // A shorter log has not necessarily diverged from the archive. It may have lost entries to damage after the
+    // replica's database applied them.
     if (found === "unknown" || (found === "ahead" && (database?.index ?? 0) >= lastArchivedIndex(end)))
       isForked = false;
   }
@@ -196,9 +196,8 @@ async function compareByReplay(
   const [archive, stopped] = [await openArchivedMarket(folder), await data.ifStopped()];
   const history = stopped?.history?.isComplete ? stopped.history : undefined;
   const known: KnownSales = {
-    // Without a complete local history, assume that the local data has every change up to position `shared`. Also
-    // assume that it has the originals of the changes that restores copied. Those changes are counted when their own
-    // market's folder is compared.
+    // Without a complete local history, assume that the local data has every change up to position `shared`. Also skip
+    // any change that a restore copied from another market: it is counted when that market's folder is compared.
     has: history?.has ?? ((position) => position <= shared),
     hasOriginal: history?.has ?? (() => true),
     carried: maxPerKey(restorations.map(({ carriedThrough = {} }) => carriedThrough)),

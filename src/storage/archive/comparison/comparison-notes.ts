@@ -27,11 +27,9 @@ export interface ComparedLocation {
 }
 
 export interface FolderNote {
-  /**
-   * Up to this log index, the local data directory is known to contain every order that this archive folder contains.
-   */
+  /** The local data is known to contain all of this archive folder's orders up to this log index. */
   readonly clearThrough: number;
-  /** Whether the comparison with this archive folder was impossible, and the operator has been warned of that. */
+  /** True if this archive folder could not be compared, and the operator has been warned. */
   readonly isUnchecked: boolean;
 }
 

@@ -106,11 +106,10 @@ export async function recordFinding(
 }
 
 /**
- * Checks again, while the market runs, whether the archive has sales that this host lacks. Call it only after a log
- * shipper has confirmed that the log continues the history in the market's own archive folder.
+ * Repeats the check for missing sales while the market runs. Call it only after a log shipper has confirmed that the
+ * log has not diverged from the market's own archive folder.
  *
- * It also copies the operator's acceptances of lost data into that folder, so that other hosts and restores can read
- * them.
+ * It also records in that folder which losses the operator has accepted, for use by other hosts and by restores.
  */
 export async function compareWhileRunning(
   storage: ObjectStorage,

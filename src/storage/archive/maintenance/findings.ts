@@ -22,7 +22,7 @@ export interface MaintenanceFindings {
   survey?: ArchiveSurvey;
   /** The keys of damaged segments and the folders of damaged copies, each with the index of its last entry. */
   readonly damaged: Record<string, number>;
-  /** The time since which every verification run has failed because the storage did not return some object. */
+  /** When verification runs began to fail because of an unreadable object. Set only while those failures continue. */
   unreadableSinceMs: number | undefined;
   /** Segments that end after this index have not been verified yet. */
   verifiedThrough: number;

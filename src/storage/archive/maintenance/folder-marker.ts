@@ -15,8 +15,8 @@ interface MarkerNote {
   readonly folder: string;
   readonly marker: string;
   /**
-   * The name of the marker object that was in the archive folder before that folder vanished. If the marker reappears,
-   * no second warning is raised.
+   * The name of the marker that vanished with the previous archive folder. If the marker reappears, no second warning
+   * is raised.
    */
   readonly vanished?: string;
 }

@@ -90,7 +90,7 @@ test("a gap in the archived log triggers a new full copy of the market, and the 
   });
 });
 
-test("archive maintenance deletes nothing when the clock jumps a year ahead, and carries on if the storage refuses a delete or a write", async (t) => {
+test("archive maintenance deletes nothing when the clock jumps a year ahead, and does its other work if a delete or a write fails", async (t) => {
   t.mock.timers.enable({ apis: ["Date"], now: 1e12 });
   const archive = new TestArchive();
   for (const days of [0, 1, 1]) {

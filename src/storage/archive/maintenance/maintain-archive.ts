@@ -41,10 +41,7 @@ export interface MaintenanceOptions extends MaintenanceRun {
   readonly objects: MarketObjects;
   /** The path or URL of `objects`. */
   readonly folder: string;
-  /**
-   * Small files on this host's local disk, in which it keeps what it knows about the archive (see
-   * storage/archive/shipping/local-notes.ts).
-   */
+  /** This host's local notes about the archive (see storage/archive/shipping/local-notes.ts). */
   readonly notes: MarketObjects;
   readonly keepDays: number;
   readonly origin: MarketOrigin;
@@ -183,8 +180,7 @@ async function pruneArchive(
     return true;
   }
   for (const copy of older) await deleteCopy(objects, copy);
-  // Never delete the newest log segment, because the processes that upload the log to the archive use it to find where
-  // to continue.
+  // Never delete the newest log segment. The log shippers use it to find where to continue.
   const end = keyBeforeSegment(Math.min(base.index + 1, segments.at(-1)?.last ?? 0));
   for await (const key of objects.list(segmentsFolder)) {
     if (key >= end) break;

@@ -200,7 +200,7 @@ test("after a full copy of an idle market, the archived log catches up with the 
   assert.match(await shown(), /^archive .*$/);
 });
 
-test("a vanished archive folder raises a warning until the operator acknowledges it, and no new one when it reappears", async (t) => {
+test("the warning about a vanished archive folder lasts until it is acknowledged, and is not repeated when the folder reappears", async (t) => {
   const { objects, market, assertWhole } = await startArchivingMarket(t);
   const warnings = () => market.archivers.map(({ status }) => status.warnings?.length);
   let hidden = new Map<string, Uint8Array>();

@@ -8,10 +8,7 @@ import type { MaintenanceFindings } from "./findings.ts";
 import { readWithRetries } from "./read-with-retries.ts";
 
 const mebibyte = 1024 * 1024;
-/**
- * How much of the archive verification may read in one period of `periodMs`. A busy market writes about 750 segments in
- * that time.
- */
+/** Limits how much data verification may read per `periodMs`. A busy market writes about 750 segments in that time. */
 const readBudget = {
   periodMs: 15 * 60_000,
   segments: 1_500,
@@ -19,7 +16,8 @@ const readBudget = {
   copyBytes: 8 * mebibyte,
 } as const;
 /**
- * The minimum interval between two complete verifications of an archive that is too large for one period's read budget.
+ * The minimum interval between complete verifications, if the archive is too large to verify within one `readBudget`
+ * period.
  */
 const largeArchiveSweepEveryMs = dayMs;
 const concurrentReads = 8;

@@ -11,7 +11,7 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 
 /**
  * Chooses the source of AWS credentials from the environment variables, without fetching the credentials yet. Returns
- * `undefined` if the variables name no source, or give only one of an access key's id and secret. Note that Amazon's
+ * `undefined` if the variables name no source, or if an access key lacks its id or its secret. Note that Amazon's
  * credential providers read `process.env`, and not the `environment` argument.
  */
 export function chooseCredentialSource(

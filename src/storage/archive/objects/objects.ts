@@ -70,7 +70,7 @@ export function getIfPresent(
   });
 }
 
-/** Whether the object exists, and has these bytes. */
+/** Whether the object exists and contains exactly these bytes. */
 export async function hasSameContent(
   objects: Pick<ObjectStorage, "get">,
   key: string,

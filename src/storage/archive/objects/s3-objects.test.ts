@@ -74,7 +74,7 @@ test("a write is retried until it succeeds when Cloudflare R2 throttles it for t
   assert.deepEqual(s3.stored.get("x/market.json"), sampleBytes);
 });
 
-test("a running market's read succeeds after two seconds of SlowDown responses", async (t) => {
+test("a running market retries an S3 read until it succeeds if S3 throttles it for two seconds", async (t) => {
   const { s3, objects } = await startMockArchive(t);
   s3.stored.set("x/a", sampleBytes);
   failSlowly(t, s3, 1_000, () => (performance.now() <= 2_000 ? errorFault(503) : undefined));

@@ -1,6 +1,7 @@
 /**
- * Finds the idempotency keys of the changes that a restore carries over, and of dropped orders that were shipped. With
- * these keys, a client's retry after the restore does not ship or refund a second time.
+ * Finds the idempotency keys that a restore must keep: those of the changes that it carries over, and those of the
+ * shipped orders that it drops. These keys keep a client's retry after the restore from causing a second shipment or
+ * refund.
  */
 
 import { equalHash, type Hash128 } from "../../../lib/hash128.ts";

@@ -1,6 +1,6 @@
 /**
- * Applies to the restored market, exactly once each, the shipments, refunds, returns and cancellations that happened
- * after the restore point. This is called carrying them over.
+ * Carries over the shipments, refunds, returns and cancellations that happened after the restore point. *Carrying over*
+ * a change means applying it to the restored market, exactly once.
  */
 
 import {
@@ -21,16 +21,16 @@ export type CarryOutcomes = Map<LaterChange, CarryOutcome>;
 
 export interface CarryOverSummary {
   /**
-   * For each kind of change made after the restore point, how many were repeated in full in the restored market.
-   * Changes that the operator chose to undo are not counted.
+   * The number of changes that were fully carried over, by group. Changes that the operator chose to undo are not
+   * counted.
    */
   readonly counts: ReadonlyMap<ChangeGroup, number>;
   readonly uncarried: readonly UncarriedChange[];
 }
 
 /**
- * Repeats, in the restored market, changes that were made after the restore point. `undo` lists what the operator wants
- * left out: groups of changes (such as `fulfillments`), and order numbers.
+ * Applies changes from after the restore point to the restored market. `undo` lists what the operator wants left out:
+ * groups of changes (such as `fulfillments`), and order numbers.
  */
 export async function carryOverChanges(
   restored: ReplayedMarket,
@@ -79,9 +79,9 @@ function sortForCarryOver(changes: readonly LaterChange[]): readonly LaterChange
 }
 
 /**
- * Whether this refund, return or parcel may duplicate one that the order already has. That can happen if two copies of
- * the market each recorded one without knowing of the other, because staff may have entered the same event in both.
- * Both changes are still applied, because each copy's change feed has already told the shop to act.
+ * Whether this refund, return or parcel may duplicate one that the order already has. If two copies of the market each
+ * recorded one independently, staff may have entered the same event in both. Both changes are still applied, because
+ * each copy's change feed has already told the shop to act.
  */
 function mayBeDuplicate({ change: { kind }, row, source }: LaterChange, state: OrderState): boolean {
   if (kind !== "order-refunded" && kind !== "units-returned" && kind !== "order-fulfilled") return false;
@@ -91,8 +91,8 @@ function mayBeDuplicate({ change: { kind }, row, source }: LaterChange, state: O
 }
 
 /**
- * Repeats, in the restored market, a change that was made after the restore point. The outcome is `conflict` unless the
- * change takes full effect.
+ * Applies one change from after the restore point to the restored market. The outcome is `conflict` unless the change
+ * takes full effect.
  */
 export async function applyCarriedChange(
   restored: ReplayedMarket,

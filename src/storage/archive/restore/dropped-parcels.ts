@@ -27,8 +27,8 @@ export interface ShippedUnits {
   readonly id: ItemId;
   readonly quantity: number;
   /**
-   * The locations that the units may have come from. The first is the one from which they were shipped. The others are
-   * locations whose stock was reduced after the restore point, perhaps by a transfer to the first.
+   * The locations that the units may have come from. The shipping location is listed first. The others lost stock after
+   * the restore point, so they may have transferred units to it.
    */
   readonly locations: readonly string[];
 }
@@ -164,9 +164,8 @@ function unreturnedUnits(
 }
 
 /**
- * A restore repeats later shipments on the orders that it keeps. That fails if the restored order's units are already
- * shipped or cancelled. Returns the units that left the warehouse with such a shipment, but are not recorded on the
- * order.
+ * Finds the units of a shipment that left the warehouse but could not be recorded on the restored order. That happens
+ * when a restore carries over a shipment, but the order's units are already shipped or cancelled.
  */
 export async function findUnrecordedParcel(
   restored: ReplayedMarket,

@@ -15,7 +15,7 @@ const marketSummary = (id: string, firstMs: number, lastMs: number, others: obje
   ...{ orders: 1, isExact: true, restorations: [], ...others },
 });
 
-test("a restore picks one of several archived markets by itself only if that market has clearly replaced all the others", () => {
+test("if an archive holds several markets, a restore chooses one automatically only if it has clearly replaced the others", () => {
   for (const [why, other, expected] of [
     ["a replacement", marketSummary("b", 21, 30, { restorations: oneRestoration }), "b"],
     [

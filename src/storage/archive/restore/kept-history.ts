@@ -33,8 +33,8 @@ export interface HistoryReadOptions extends ScratchOptions {
   readonly undo?: ReadonlySet<string>;
   readonly dropped?: DroppedHistorySink;
   /**
-   * Lets the caller of a point-in-time restore read the archive's newest state. It is called while that state's closed
-   * database is still in the directory `scratch`. `moment` is the market at the restore point.
+   * Lets the caller of a point-in-time restore read the archive's newest state. Called after that state's database is
+   * closed, and before it is deleted from the directory `scratch`. `moment` is the market at the restore point.
    */
   onNewest?(moment: ReplayedMarket): void;
 }
@@ -42,14 +42,13 @@ export interface HistoryReadOptions extends ScratchOptions {
 export interface KeptHistory extends DroppedShipping {
   readonly used: UsedNumbers;
   /**
-   * The commands to apply to the restored market because they protect it or its customers, such as erasures of customer
-   * data.
+   * Commands that protect the market or its customers, such as erasures of customer data. The restore must apply them.
    */
   readonly commands: readonly AnyCommand[];
   readonly changes: readonly LaterChange[];
   /**
-   * The changes that the operator has chosen not to carry over to the restored market, by the log position at which
-   * they were first made. If earlier restores copied them to other markets, those copies are dropped too.
+   * The original log positions of the changes that the operator chose not to carry over. If earlier restores copied
+   * these changes to other markets, those copies are dropped too.
    */
   readonly dismissed?: readonly number[];
   /** The ranges of log positions that the restore has examined in this market's history. */

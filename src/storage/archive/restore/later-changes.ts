@@ -1,6 +1,6 @@
 /**
- * Finds the changes that a restore must repeat in the restored market. These are changes, such as shipments, that an
- * archived market made after the restore point to orders that the restore keeps.
+ * Finds the changes that a restore must repeat in the restored market, such as shipments. They happened after the
+ * restore point, but affect orders that the restore keeps.
  *
  * A change is identified by its *origin*: the log position at which it first happened. Every restored market uses its
  * own range of positions. So origins are unique among markets restored from one another, and a cause has a lower origin
@@ -33,8 +33,8 @@ export interface LaterChange {
   /** The final state of the changed order, in the archived market where this change was found. */
   readonly source: OrderState;
   /**
-   * If this change refers to an earlier one, as undoing a shipment does, the log position at which that earlier change
-   * first happened.
+   * The original log position of the earlier change that this one refers to, if any. For example, undoing a shipment
+   * refers to that shipment.
    */
   readonly target: Position | undefined;
   readonly location: Location | undefined;
@@ -84,9 +84,9 @@ export async function orderSurvivesRestore(moment: ReplayedMarket, { order }: Or
 }
 
 /**
- * Finds the changes that a restore would undo: those that the `source` market made to orders that already existed at
- * the restore point. `moment` is the market at that point. The search starts after `shared`, the last position that
- * both markets have in common.
+ * Finds the `source` market's later changes to orders that already existed at the restore point. A restore would
+ * otherwise lose them. `moment` is the market at the restore point. The search starts after `shared`, the last position
+ * that both markets have in common.
  */
 export async function findLaterChanges(
   moment: ReplayedMarket,

@@ -148,8 +148,8 @@ async function applySegment(
 /**
  * Applies a batch of commands to the replayed market as its next log entry.
  *
- * `body` replaces the request-body hash that is stored with the reply. Only a restore may pass it: a replica that
- * applied the entry would compute another hash, but no replica applies a restore's entries.
+ * `body` overrides the request-body hash that is stored with the reply. A replica would compute a different hash from
+ * the same entry. So only a restore may pass `body`, because replicas never apply a restore's entries.
  */
 export async function appendEntry(
   replayed: ReplayedMarket,

@@ -90,16 +90,13 @@ export async function replayToRestorePoint(
 export interface ArchiveRestoreResult extends FilledStoreState {
   readonly atMs: number;
   /**
-   * The kinds of the extra commands that the restore applied so that certain later effects are kept, such as customer
-   * erasures and the use of order numbers.
+   * The kinds of commands that the restore added to preserve effects from after the restore point. Such commands erase
+   * customers or skip used order numbers, for example.
    */
   readonly kept: readonly string[];
   readonly carried: CarryOverSummary;
   readonly writtenOff: WriteOffResult;
-  /**
-   * Whether every archive that the restore consulted could be read to its end: that of the source market, and those of
-   * markets related to it by earlier restores.
-   */
+  /** Whether the archives of the source market and of all related markets (relatives.ts) could be read to the end. */
   readonly isComplete: boolean;
 }
 
@@ -143,9 +140,8 @@ export async function fillFromArchive(
 }
 
 /**
- * Repeats in the restored market the shipments, refunds and other order changes from the histories that the restore
- * drops. It skips changes at the positions in `known`, which an earlier restore has handled, and those that the
- * operator listed in `undo`.
+ * Carries over shipments, refunds and other order changes from the dropped histories to the restored market. Skips the
+ * positions in `known`, which an earlier restore has handled, and whatever the operator listed in `undo`.
  */
 async function applyCorrections(
   restored: ReplayedMarket,
@@ -165,9 +161,8 @@ async function applyCorrections(
     .filter(({ order, isCancelled }) => !isCancelled && !undo.has("fulfillments") && !undo.has(`${order}`));
   const abandonedHolds = histories.flatMap((history) => history.abandonedHolds);
   const beyondDamage = histories.flatMap((history) => history.beyondDamage ?? []);
-  // The restore must write off units that were shipped for dropped orders, and frees reserved units for that. Pause
-  // offers meanwhile, so that waiting lists do not take those units. The market makes any postponed offers when it
-  // starts.
+  // Writing off the shipped units of dropped orders may require freeing reserved units first. Pause offers meanwhile,
+  // so that waiting lists do not take those units. The market makes any postponed offers when it starts.
   const pausesOffers = later.length + parcels.length > 0 && mayMakeOffers(restored.market);
   if (pausesOffers) await runAsRestorer(restored, { kind: "set-offers", isPaused: true });
   const outcomes = await carryOverChanges(restored, later, undo);

@@ -41,8 +41,8 @@ const commandsToRepeat = (market: Market, command: AnyCommand): readonly AnyComm
   featureRestoreHooks.flatMap(({ repeat }) => repeat?.(market, command) ?? []);
 
 /**
- * Collects the commands from after the restore point that the restored market must repeat, because they protect it or
- * its customers, as erasures do. In the result, `isComplete` says whether all later entries could be read. Erasures
+ * Collects the commands from after the restore point that protect the market or its customers, such as erasures. The
+ * restored market must repeat them. In the result, `isComplete` says whether all later entries could be read. Erasures
  * found after a damaged part of the archive are also applied to `newest`, the replay of the newest state.
  */
 export async function collectProtectingCommands(
@@ -69,8 +69,8 @@ export async function collectProtectingCommands(
         dropped?.command(command, entry.at, isReplayed);
     }
   }
-  // Now add the commands that repeat irreversible changes, such as refused payments. They must come after the customer
-  // erasures collected above, which must not affect the rows that these commands create.
+  // Now add the commands that repeat irreversible changes, such as refused payments. They come last so that the
+  // customer erasures collected above do not affect the rows that they create.
   for await (const rows of readChangePages(newest.store, { after: market.position, through })) {
     dropped?.changes(rows);
     commands.push(...(await commandsForIrreversibleChanges(moment, decodeChanges(rows))));
@@ -86,9 +86,8 @@ export const itemsHiddenLater = (moment: Market, newest: Market): readonly strin
   });
 
 /**
- * Returns commands that repeat the irreversible changes, such as refused payments, that the market `relative` made
- * after the position `after`. The commands omit customers' data, because another market may have erased those
- * customers.
+ * Returns commands that repeat the related market's irreversible changes after the position `after`, such as refused
+ * payments. The commands omit customers' data, because another market may have erased those customers.
  */
 export async function collectIrreversibleCommands(
   moment: ReplayedMarket,

@@ -18,13 +18,13 @@ import type { ArchivedMarket, ReplayedMarket } from "./replay.ts";
  */
 const ordersPerEntryMax = workPerTurn / smallWork;
 /**
- * A restore skips the order numbers that unreadable log entries may have used. This is the most that it skips for all
- * such entries together, because the index of orders needs order numbers below 2^32.
+ * A restore skips the order numbers that unreadable log entries may have used, but no more than this many in total. The
+ * limit exists because the order index requires numbers below 2^32.
  */
 const unreadOrdersMax = 100_000_000;
 /**
  * The fraction of the market's item limit that a restore may fill with placeholder items; the rest stays free for new
- * items. The placeholders keep the ids of the items that the restore dropped from being reused.
+ * items. The placeholders prevent reuse of the dropped items' ids.
  */
 const itemLimitShareMax = 0.9;
 /**

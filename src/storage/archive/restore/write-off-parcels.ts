@@ -59,11 +59,11 @@ interface ReleasableUnits {
 }
 
 /**
- * A point-in-time restore drops the orders placed after its time, but some of their parcels have really been shipped.
- * This removes the units of those parcels from the restored stock. The caller must have paused offers to waiting lists.
+ * Removes shipped units from the restored stock. A restore drops the orders placed after the restore point, but some of
+ * their parcels have already left. The caller must have paused offers to waiting lists.
  *
- * To find enough units, it may have to apply a change that the operator wanted to undo. It then updates that change's
- * entry in `outcomes`.
+ * To find enough units, this function may have to apply a change that the operator wanted to undo. It then updates that
+ * change's entry in `outcomes`.
  */
 export async function writeOffParcels(
   restored: ReplayedMarket,

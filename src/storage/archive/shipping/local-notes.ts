@@ -65,10 +65,7 @@ export async function acknowledgeWarnings(notes: MarketObjects): Promise<readonl
   return [...warnings.values()];
 }
 
-/**
- * Reads the archive warnings that the operator has not acknowledged yet, keyed by the name of the file that stores
- * each.
- */
+/** Reads the archive warnings that the operator has not acknowledged yet, keyed by file name. */
 export async function readStandingWarnings(
   notes: MarketObjects,
 ): Promise<ReadonlyMap<string, ArchiveWarning>> {

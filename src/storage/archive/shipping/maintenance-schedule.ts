@@ -45,7 +45,7 @@ export class MaintenanceSchedule {
   #isCopyRequested = false;
   #comparisonRetryPauseMs: number = maintenanceTimings.retryMs[0];
   /**
-   * Whether the check for lost sales could not yet compare some folder of the archive with this host's data.
+   * True if the check for lost sales has so far failed to compare at least one archive folder with this host's data.
    * Maintenance is then retried with exponential backoff.
    */
   hasUncomparedFolder = false;

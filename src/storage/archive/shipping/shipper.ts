@@ -42,7 +42,7 @@ const shippingDelays = { leaderMs: 1_000, followerMs: 2_500, tickMs: 60_000 } as
  */
 const listingIntervals = { leaderMs: 10_000, followerMs: 60_000 } as const;
 /**
- * The number of newest segments that the leader reports to followers. Also the most segments that a shipper verifies
+ * How many of its newest segments the leader reports to followers. It also limits how many segments a shipper verifies
  * after one listing.
  */
 const recentSegmentsMax = 16;
@@ -65,7 +65,7 @@ const divergedHistoryProblem =
 export interface ShipperHost {
   readonly objects: Pick<MarketObjects, "put" | "get" | "list">;
   readonly log: Pick<OperatedLog, "read" | "leadership" | "lastIndex" | "stats">;
-  /** The log retains entries that are not archived yet, as long as it is smaller than this many bytes. */
+  /** The log retains unarchived entries only while its size is below this many bytes. */
   readonly keptBytes: number;
   /** The newest applied entry, and the state hash after it. */
   applied(): { readonly index: LogIndex; readonly stateHash: string };
@@ -94,7 +94,7 @@ export class Shipper {
   /** The archived segment that ends at `#cursor`, the last archived log index. */
   #lastSegment: Segment | undefined;
   /**
-   * A segment that the next listing of the archive must contain, or else the archive was emptied. It is the newest
+   * Used to detect that the archive was emptied: the next listing must still contain this segment. It is the newest
    * segment known at the previous listing or, if there was none, the first one written since.
    */
   #lastListedSegment: Segment | undefined;
@@ -139,8 +139,7 @@ export class Shipper {
   }
 
   /**
-   * How long the oldest command that is not known to be archived has been waiting. Ticks, which the leader adds every
-   * second, are ignored.
+   * The age of the oldest command that may still be unarchived. Ticks, which the leader adds every second, are ignored.
    */
   get lagMs(): number {
     return this.#commandBacklog.ageMs(this.#hasFoundArchiveEnd ? this.#cursor : -1, this.#host.now());
@@ -163,8 +162,8 @@ export class Shipper {
   }
 
   /**
-   * Records that the log entries up to index `through` had already waited `lagMs` to be archived before this replica
-   * started, so that a restart does not reset the reported lag.
+   * Restores the lag from before a restart, so that the reported lag is not reset. The entries up to index `through`
+   * had already waited `lagMs` when this replica started.
    */
   resumeLag(through: number, lagMs: number): void {
     this.#commandBacklog.prepend(through, this.#host.now() - lagMs);

@@ -85,8 +85,8 @@ function tryDurableChange(dir: string, change: () => void): void {
 }
 
 /**
- * If a damaged database was moved aside and its replacement is still being refilled with data, describes the damaged
- * file. Otherwise returns `undefined`. An earlier process may have moved the file.
+ * Describes the quarantined database file while its replacement is still being refilled. Otherwise returns `undefined`.
+ * An earlier process may have quarantined the file.
  */
 export function readRefillNote(dir: string): QuarantinedFile | undefined {
   const note = refillNoteFile(dir);
@@ -106,8 +106,8 @@ function parseRefillNote(dir: string): QuarantinedFile | undefined {
 }
 
 /**
- * Call this once a damaged database's replacement durably holds all data again. It removes the file which says that the
- * replacement is still being refilled. If the removal fails, the next start merely reports the refill again.
+ * Removes the refill note. Call this once a damaged database's replacement durably holds all data again. If the removal
+ * fails, the next start merely reports the refill again.
  */
 export function endRefilling(dir: string): void {
   tryDurableChange(dir, () => rmSync(refillNoteFile(dir), { force: true }));

@@ -79,7 +79,9 @@ export function openForWriting(options: DatabaseOptions): Database.Database {
   });
 }
 
-/** The rules version from which every program maintains the tables `customer_spellings` and `clock_steps`. */
+/**
+ * Every Bazaar release that supports this rules version maintains the tables `customer_spellings` and `clock_steps`.
+ */
 const minRulesForIndexes = 5;
 
 /** Open a second connection for reading. The writer must have opened the file before. */
@@ -148,8 +150,8 @@ function refuseNonSqliteFile(file: string): void {
 }
 
 /**
- * Throws unless the file is a replica's database in a format that this program knows, or is new. Returns true if it is
- * new and has no tables.
+ * Returns true if the database is new and has no tables. Otherwise it must be a replica's database in a known format,
+ * or this throws.
  */
 function checkHeader(database: Database.Database, file: string): boolean {
   const id = Number(database.pragma("application_id", { simple: true }));

@@ -53,8 +53,8 @@ interface NumberRange {
 }
 
 /**
- * Returns a function that yields ranges of order numbers, newest first, which together contain all orders of a filter's
- * period. There is one range for each run of orders between two backward steps of the clock.
+ * Returns a function that converts a filter's time period to ranges of order numbers, newest first. Together the ranges
+ * contain all orders of that period. There is one range for each run of orders between two backward steps of the clock.
  */
 export function periodRangeFinder(
   database: Database.Database,

@@ -9,7 +9,7 @@ import { hashOfText } from "./order-runs.ts";
 
 const insertSpellingSql = "INSERT OR IGNORE INTO customer_spellings";
 
-/** The hash of the customer's normalised form, or `null` if the customer is already spelled that way. */
+/** The hash of the customer's normalised name, or `null` if the name is already normalised. */
 function keyHashIfVariant(customer: string): number | null {
   const key = customerKey(customer);
   return key === customer ? null : hashOfText("customer", key);

@@ -19,7 +19,7 @@ function descendingList(numbers: readonly number[], looked = { count: 0 }): Desc
   };
 }
 
-test("intersectDescending yields exactly the numbers common to all lists, in descending order, and can be resumed after any of them", () => {
+test("`intersectDescending` yields exactly the numbers common to all lists, in descending order, and can be resumed after any of them", () => {
   const numbers = fc.array(fc.nat(300), { maxLength: 400 });
   fc.assert(
     fc.property(
@@ -51,7 +51,7 @@ test("intersectDescending yields exactly the numbers common to all lists, in des
   );
 });
 
-test("intersectDescending skips most of a long list when it is intersected with a short one", () => {
+test("`intersectDescending` skips most of a long list when it is intersected with a short one", () => {
   const looked = { count: 0 };
   const long = descendingList(
     Array.from({ length: 100_000 }, (_, n) => n),

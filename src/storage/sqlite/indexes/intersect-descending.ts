@@ -9,10 +9,7 @@
  */
 export type DescendingList = (before: number) => Iterable<number>;
 
-/**
- * How many numbers a cursor skips one by one before it seeks instead, by reopening its list at the number that it is
- * looking for.
- */
+/** How many numbers a cursor skips one by one. After that, it seeks by reopening its list at the target number. */
 const linearSkipsMax = 50;
 
 class ListCursor {

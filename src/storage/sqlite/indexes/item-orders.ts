@@ -15,7 +15,7 @@ import type { RowWriter } from "../tables/bulk-insert.ts";
  */
 const ordersPerRowMax = 400;
 
-/** Writes rows of `item_orders`. Orders must be added in ascending order of their numbers. */
+/** Writes rows of `item_orders`. Orders must be added by ascending order number. */
 export function itemOrdersWriter(database: Database.Database): RowWriter<OrderRow> {
   const insert = database.prepare("INSERT INTO item_orders VALUES (?, ?, ?)");
   const runs = new Map<ItemId, OrderNumber[]>();

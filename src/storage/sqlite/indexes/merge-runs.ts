@@ -84,7 +84,7 @@ class RunCursor {
       this.hash = entryHashAt(this.#block, this.#nextEntryIndex);
       this.place = entryOrderOffsetAt(this.#block, this.#nextEntryIndex) + this.#placeOffset;
       this.#nextEntryIndex++;
-      // Skip entries of orders that a copy removed.
+      // Skip the entries of orders that were removed while copying another replica's state (see `trimRuns`).
     } while (this.place - this.#placeOffset >= this.run.next - this.run.first);
   }
 

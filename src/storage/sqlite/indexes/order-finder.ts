@@ -89,9 +89,9 @@ function legacyOrderFinder(
 }
 
 /**
- * Finds the orders of a customer that spell the customer's name in other than its normalised form
- * (customer-spellings.ts). The join with `orders` skips index rows whose orders no longer exist, which an abandoned
- * copy of another replica's state can leave behind.
+ * Finds a customer's orders that use a non-normalised spelling of the name (customer-spellings.ts). The join with
+ * `orders` skips index rows whose orders no longer exist. An abandoned copy of another replica's state can leave such
+ * rows behind.
  */
 function unnormalisedCustomerFinder(database: Database.Database): FindOrders<string> {
   const select = database

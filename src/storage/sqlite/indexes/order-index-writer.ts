@@ -12,7 +12,7 @@ import { spellingWriter } from "./customer-spellings.ts";
 import { itemOrdersWriter } from "./item-orders.ts";
 import { runWriter } from "./run-writer.ts";
 
-/** Indexes orders, which must be added in ascending order of their numbers. */
+/** Adds orders to the index. Their numbers must ascend. */
 export interface OrderIndexWriter extends RowWriter<OrderRow> {
   /** Upgrades the database file to the newest format. Call it inside a transaction, and not between `add` and `end`. */
   upgradeFile(): void;

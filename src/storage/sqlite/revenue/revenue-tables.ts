@@ -34,9 +34,8 @@ export interface RevenueWatermark {
 }
 
 /**
- * Sales by item are summed over time spans of four levels. A span of level 0 is a quarter of an hour. Each higher level
- * combines this many spans: 4 hours, 64 hours, about 43 days. The fan-out and the number of levels are part of the file
- * format.
+ * Sales by item are summed over time spans at four levels: 15 minutes, 4 hours, 64 hours and about 43 days. Each span
+ * combines this many spans of the level below. The fan-out and the number of levels are part of the file format.
  */
 const spansPerLevel = 16;
 const topSpanLevel = 3;
@@ -70,9 +69,7 @@ const taxFromColumns = ([quarter, label, included, collected, refunded]: TaxColu
   { collectedMinor: sumFromColumn(collected), refundedMinor: sumFromColumn(refunded) },
 ];
 
-/**
- * Reads the stored revenue sums. `first` (inclusive) and `end` (exclusive) are times, counted in quarters of an hour.
- */
+/** Reads the stored revenue sums. `first` (inclusive) and `end` (exclusive) are times, in units of 15 minutes. */
 export interface StoredRevenue {
   /**
    * Returns the last order, return, cancellation and refund that the stored sums include, as a `RevenueWatermark`. Returns
@@ -131,8 +128,8 @@ export function storedRevenueReader(database: Database.Database): StoredRevenue 
 }
 
 /**
- * Returns a function that adds `sums` to the stored revenue totals, and stores `mark`, which says how far orders and
- * refunds have now been summed. Call that function inside a transaction.
+ * Returns a function that adds `sums` to the stored revenue totals, and saves `mark` as the new watermark. Call that
+ * function inside a transaction.
  */
 export function revenueAdder(
   database: Database.Database,

@@ -15,7 +15,7 @@ import { addNextOrder, createRevenueSummer, emptySumsFrom, revenueWorkLimits } f
 export interface RevenueWriter {
   /** Adds an order to the revenue sums. Call it in the transaction that stores the order. */
   add(order: OrderRow): void;
-  /** Adds a limited number of not yet counted rows to the stored revenue sums. Call it in a transaction. */
+  /** Adds a limited batch of missing rows to the stored revenue sums. Call it in a transaction. */
   step(): void;
   /** Whether the last call of `step` left rows that the revenue sums do not include yet. */
   readonly isBehind: boolean;

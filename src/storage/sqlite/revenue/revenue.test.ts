@@ -36,8 +36,8 @@ const itemPrices = [0, ...Array.from({ length: 13 }, (_, i) => 100 * (1 + (i % 5
 interface HistoryOptions {
   readonly entries: number;
   /**
-   * How many quarters of an hour the clock may jump forwards between two log entries. It may also jump back by half as
-   * many.
+   * The largest forward jump of the clock between two log entries, in units of 15 minutes. The clock may also jump back
+   * half as far.
    */
   readonly quartersPerJump: number;
   readonly linesMax: number;
@@ -177,7 +177,7 @@ function naiveReport(entries: readonly RowChanges[], bounds: PeriodBounds): Reve
 
 const noOpRevenueWriter: RevenueWriter = { add() {}, step() {}, isBehind: false };
 
-test("a revenue report matches a naive sum over all orders, despite clock jumps, restarts, runs of older versions and state copies", () => {
+test("a revenue report equals a plain sum over all orders, despite clock jumps, restarts, state copies and version downgrades", () => {
   const check = (seed: number, quartersPerJump: number, stored: number): void => {
     const random = seededRandom(seed + 1);
     const entries = randomEntries(seed, { entries: 70, quartersPerJump, linesMax: 3 });

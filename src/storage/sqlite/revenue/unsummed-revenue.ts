@@ -35,7 +35,7 @@ export const revenueWorkLimits = {
    * each report has to read those orders itself.
    */
   stored: 8_192,
-  /** When the stored revenue sums lag behind the orders, one transaction sums at most about this many order lines. */
+  /** Roughly how many order lines one transaction may sum while the stored revenue sums are catching up. */
   step: 16_384,
   /** A revenue report is refused if it would first have to sum more than about this many order lines. */
   report: 32_768,
@@ -139,7 +139,7 @@ export function createRevenueSummer(
       );
       const current = { order: found.order, ...changesAsOf(withChanges(found), toPosition(position)) };
       const refunds = new Map(refundsForRevenue(current).map((refund) => [refund.position, refund]));
-      // Count the order's refunds towards the work limit, but at most as half of it. Otherwise an order with very many
+      // Count the order's refunds as work, capped at half of `workMax`. Without the cap, an order with very many
       // refunds would use up the limit at once, and be read again for each refund.
       unsummed.work += Math.min(refunds.size - 1, workMax / 2);
       return { state: current, refunds };

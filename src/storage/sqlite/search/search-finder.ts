@@ -23,8 +23,8 @@ interface SearchBlock {
 }
 
 /**
- * Finds the numbers of the orders that may match, in consecutive index blocks that cover the orders from `first`
- * (inclusive) to `next` (exclusive).
+ * Scans consecutive index blocks, and returns the numbers of the orders that may match. The blocks cover the orders
+ * from `first` (inclusive) to `next` (exclusive).
  */
 type BlockScan = (blocks: readonly SearchBlock[], first: number, next: number) => readonly number[];
 
@@ -126,8 +126,8 @@ export function searchFinder(database: Database.Database): SearchFinder {
 }
 
 /**
- * Returns a function that yields, oldest first, the journal rows that may mention a customer, after the position
- * `after` and within `bounds`.
+ * Returns a function that yields the journal rows that may mention a customer, oldest first. It searches after the
+ * position `after`, and within `bounds`.
  */
 export function journalFinder(
   database: Database.Database,

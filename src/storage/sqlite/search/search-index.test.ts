@@ -183,7 +183,7 @@ test("order searches return the same results before, during and after the search
 });
 
 for (const source of ["the log", "a copy"]) {
-  test(`a customer erasure that arrives through ${source} removes the customer's texts from the search index and all other files`, async () => {
+  test(`when a store learns through ${source} that a customer was erased, it removes their data from all files, including the search index`, async () => {
     const store = await scratch.open();
     const bytes = () =>
       readdirSync(scratch.dir)
@@ -210,7 +210,7 @@ for (const source of ["the log", "a copy"]) {
   });
 }
 
-test("a search for a customer's changes crosses a huge gap in the positions, as a restore leaves, in a single page", async () => {
+test("a search for a customer's changes needs few pages, even if a restore left a huge gap between positions", async () => {
   const restored = new Shop();
   const lines = [named("Ticket", 1)];
   const hold = { kind: "hold", shape: "single", lines, ticks: 9, ticksMax: 9, unitsMax: 9 } as const;

@@ -1,16 +1,16 @@
 /**
- * The search index is a compact copy of what searches and erasures look for. It is scanned without decoding any order. An
- * inverted index of substrings would answer sooner, but would cost more to write than the order itself.
+ * The search index is a compact copy of the data that searches and erasures need. It is scanned without decoding any
+ * order. An inverted index of substrings would be faster to query, but would cost more to write than the order itself.
  *
  * - `order_texts` has a row for each block of consecutive orders. Its `items` and `texts` have one line for each order.
- * - `event_texts` has the tracking texts and changed metadata, including those that were replaced since.
- * - `journal_customers` has a hash of each customer that a row of the journal names.
- * - `search_mark` has the last row of the journal that these two tables cover.
+ * - `event_texts` has the tracking texts and changed metadata, including values that have since been replaced.
+ * - `journal_customers` has a hash of each customer mentioned in a journal row.
+ * - `search_mark` records the last journal row that `event_texts` and `journal_customers` cover.
  *
- * Rows with texts are only appended. An insertion between them would make SQLite move rows, and leave copies that no
- * erasure finds.
+ * Rows with texts are only appended. Inserting between them would make SQLite move rows, leaving stale copies that an
+ * erasure would miss.
  *
- * The index is no part of the state, and may lag behind it. Readers examine the rows beyond it one by one.
+ * The index is not part of the market's state, and may lag behind it. Readers examine the unindexed rows one by one.
  */
 import type Database from "better-sqlite3";
 import type { OrderEvent } from "../../../market/tables/order-events.ts";

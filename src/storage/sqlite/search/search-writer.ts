@@ -42,7 +42,7 @@ export interface SearchWriter {
    * the same transaction, and before carrying out any customer erasures that these rows record.
    */
   addJournal(rows: readonly JournalRow[]): void;
-  /** Adds a limited number of not yet indexed rows to the search index. */
+  /** Adds a limited batch of missing rows to the search index. */
   step(): void;
   /**
    * Whether the index still lacks rows, so that `step` must be called again. Meanwhile, new rows are not indexed when

@@ -70,10 +70,10 @@ CREATE UNIQUE INDEX IF NOT EXISTS order_blocks_by_place ON order_blocks (run, ha
 
 /**
  * The tables that were added in rules version 4:
- * - `clock` has the time against which sale dates are checked.
- * - `journal` has the changes that commands made, for the change feed.
- * - `returns` repeats the journal's returns of units, so that they can be found by order.
- * - `erasures` has the positions of the journal rows that erase customers.
+ * - `clock` holds the time against which sale dates are checked.
+ * - `journal` records the changes that commands made, for the change feed.
+ * - `returns` duplicates the returns in the journal, so that they can be looked up by order number.
+ * - `erasures` lists the positions of the journal rows that erase customers.
  */
 const clockAndJournalTablesSql = `
 CREATE TABLE IF NOT EXISTS clock (
@@ -100,7 +100,7 @@ CREATE TABLE IF NOT EXISTS erasures (
 
 /**
  * Tables for data that only some orders and returns have. `order_events` indexes the journal rows that contain an
- * order's events. `refunds` repeats the journal's refunds for which no goods were returned.
+ * order's events. `refunds` holds a copy of each refund in the journal that involved no return of goods.
  */
 const detailTablesSql = `
 CREATE TABLE IF NOT EXISTS order_details (

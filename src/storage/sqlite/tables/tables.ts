@@ -57,7 +57,7 @@ export interface StateColumns {
   readonly hash: string;
   readonly hashes: string;
   readonly rules: RulesColumns | undefined;
-  /** The market's wall-clock time, as a command in the log last set it, or 0 if none has. */
+  /** The market's wall-clock time, which is set by commands in the log. It is 0 until first set. */
   readonly time: number;
 }
 
