@@ -12,7 +12,7 @@ import { FullCopyWriter } from "../src/storage/archive/objects/full-copy.ts";
 import { MemoryObjects } from "../src/storage/archive/objects/objects.test-support.ts";
 import { ArchiveFailure, type MarketObjects } from "../src/storage/archive/objects/objects.ts";
 import { keyBeforeSegment, segmentsFolder } from "../src/storage/archive/objects/segment.ts";
-import { Shipper, type ShipperHost } from "../src/storage/archive/shipping/shipper.ts";
+import { Shipper, type ShipperOwner } from "../src/storage/archive/shipping/shipper.ts";
 import type { BackupOutput } from "../src/storage/backup/backup-writer.ts";
 import { ChunkEncoder } from "../src/storage/backup/chunks.ts";
 import type { MarketOrigin } from "../src/storage/backup/metadata.ts";
@@ -57,7 +57,7 @@ async function runLogShipping(runMs: number): Promise<void> {
       leadership: { leading: id === 0, term: 1 },
       lastIndex: 0,
       read,
-    } as unknown as ShipperHost["log"];
+    } as unknown as ShipperOwner["log"];
     return new Shipper({
       ...{ objects, log, now, keptBytes: 1, onGap: () => {} },
       applied: () => ({ index: logIndex(entries.length), stateHash: "" }),

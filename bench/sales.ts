@@ -42,7 +42,7 @@ const databaseFile = join(temporaryDirectory, "orders.sqlite");
 const identity = { cluster: "bench", replica: 1 };
 const database = openForWriting({ file: databaseFile, identity, create: true, checkpointPages: 4_096 });
 const revenueTotalsWriter = revenueWriter(database);
-const sumNextOrders = database.transaction(revenueTotalsWriter.step);
+const advanceRevenueTotals = database.transaction(revenueTotalsWriter.step);
 
 function measureProcessorMs(work: () => void): number {
   const before = process.threadCpuUsage();
@@ -121,10 +121,10 @@ function insertOrders(): void {
     PRAGMA journal_mode = WAL;`);
 }
 
-function sumEarlierOrders(): void {
+function timeRevenueBackfill(): void {
   const bytesBefore = statSync(databaseFile).size;
   const ms = measureProcessorMs(() => {
-    do sumNextOrders();
+    do advanceRevenueTotals();
     while (revenueTotalsWriter.isBehind);
   });
   database.pragma("wal_checkpoint(TRUNCATE)");
@@ -163,7 +163,7 @@ try {
   applyOrders();
   database.unsafeMode();
   insertOrders();
-  sumEarlierOrders();
+  timeRevenueBackfill();
   timeReports();
 } finally {
   database.close();

@@ -27,7 +27,7 @@ const { values } = parseArgs({
   },
 });
 const ordersPerBatch = 500;
-const buyersAtOnce = 50;
+const concurrentBuyerCount = 50;
 const keyedOrderLoad = { connections: 64, perStep: 1_000, warmUp: 30_000 };
 const agent = new Agent({ keepAlive: true });
 /** Each search or erasure is repeated `count` times, or until it has used `processorMs` in total. */
@@ -71,7 +71,7 @@ const orderWithAddress = (n: number): object => ({
   },
 });
 
-const batchStep = (orderOf: (n: number) => object) => (market: Market, step: number) =>
+const createBatchOrderStep = (orderOf: (n: number) => object) => (market: Market, step: number) =>
   requestJson(market, "/orders/batch", {
     orders: Array.from({ length: ordersPerBatch }, (_, i) => orderOf(step * ordersPerBatch + i)),
   });
@@ -177,14 +177,18 @@ try {
     "order with an address, in batches",
     Number(values.orders),
     ordersPerBatch,
-    batchStep(orderWithAddress),
+    createBatchOrderStep(orderWithAddress),
   );
   await measureAndPrint(
     "hold, confirmation and tracking",
     Number(values.checkouts),
-    buyersAtOnce,
+    concurrentBuyerCount,
     (market, step) =>
-      Promise.all(Array.from({ length: buyersAtOnce }, (_, i) => checkOut(market, step * buyersAtOnce + i))),
+      Promise.all(
+        Array.from({ length: concurrentBuyerCount }, (_, i) =>
+          checkOut(market, step * concurrentBuyerCount + i),
+        ),
+      ),
   );
   await measureAndPrint(
     "search",
@@ -198,7 +202,7 @@ try {
     "order without texts, in batches",
     Number(values.orders),
     ordersPerBatch,
-    batchStep(() => ticketOrderLine),
+    createBatchOrderStep(() => ticketOrderLine),
   );
   await Promise.all(
     markets.map((market) =>

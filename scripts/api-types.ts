@@ -6,7 +6,7 @@ import { writeFileSync } from "node:fs";
 import { registerHooks } from "node:module";
 import { describeApi } from "../src/api/openapi/openapi.ts";
 import { featureApis } from "../src/api/routes/index.ts";
-import { operationRoutes } from "../src/processes/frontend/server/operations.ts";
+import { operationalRoutes } from "../src/processes/frontend/server/operations.ts";
 import { generateParsers, type Schema } from "./api-parsers.ts";
 
 // openapi-typescript needs the compiler's programmatic API, which TypeScript 7 lacks. @ts-morph/common bundles
@@ -18,7 +18,7 @@ registerHooks({
 });
 const { default: generate, astToString } = await import("openapi-typescript");
 
-export const apiDescription = describeApi([...featureApis, { routes: operationRoutes }], {
+export const apiDescription = describeApi([...featureApis, { routes: operationalRoutes }], {
   resource: "stocks",
 });
 

@@ -40,15 +40,15 @@ const longUnitTests = [
   /^scripts\/(api-types|layers|test-file)\./,
 ];
 
-const groupByPattern = (name: string, files: RegExp, limitMs: number): TestGroup => ({
+const defineTestGroup = (name: string, files: RegExp, limitMs: number): TestGroup => ({
   name,
   matches: (file) => files.test(file),
   limitMs,
 });
 
 export const testGroups: readonly TestGroup[] = [
-  groupByPattern("readme", /^test\/processes\/readme\./, 600_000),
-  groupByPattern(
+  defineTestGroup("readme", /^test\/processes\/readme\./, 600_000),
+  defineTestGroup(
     "servers",
     /^(src\/replication\/external\/(etcd|postgres)\/|bench\/(peers\/|run\.)|test\/alerts\/|lab\/torture\/wall-clock\.)/,
     600_000,
@@ -59,21 +59,21 @@ export const testGroups: readonly TestGroup[] = [
     matches: (file) => conformanceImport.test(readFileSync(resolve(root, file), "utf8")),
     limitMs: 600_000,
   },
-  groupByPattern("cluster", /^(src\/replication\/raft|test\/cluster)\//, 600_000),
+  defineTestGroup("cluster", /^(src\/replication\/raft|test\/cluster)\//, 600_000),
   // Only `npm run prove` runs these three tests, because cheaper tests cover the same behaviour:
   // - forget-customer: readers.test.ts also erases a customer.
   // - orders-first: unit tests show that orders take priority over list queries.
   // - record-label: office.test.ts visits the same screens.
-  groupByPattern("variants", /^test\/processes\/(forget-customer|orders-first|record-label)\./, 600_000),
-  groupByPattern("unit", /^(src|lab|scripts|bench|test\/frozen)\//, 300_000),
-  groupByPattern("histories", /^test\/sim\/histories\./, 1_200_000),
-  groupByPattern("engine-histories", /^test\/sim\/engine-histories\./, 1_200_000),
-  groupByPattern("simulator", /^test\/sim\//, 600_000),
-  groupByPattern("archives", /^test\/archive\//, 900_000),
-  groupByPattern("containers", /^test\/containers\//, 900_000),
-  groupByPattern("toolchains", /^test\/toolchains\//, 900_000),
-  groupByPattern("faults", faultTests, 600_000),
-  groupByPattern("processes", /./, 600_000),
+  defineTestGroup("variants", /^test\/processes\/(forget-customer|orders-first|record-label)\./, 600_000),
+  defineTestGroup("unit", /^(src|lab|scripts|bench|test\/frozen)\//, 300_000),
+  defineTestGroup("histories", /^test\/sim\/histories\./, 1_200_000),
+  defineTestGroup("engine-histories", /^test\/sim\/engine-histories\./, 1_200_000),
+  defineTestGroup("simulator", /^test\/sim\//, 600_000),
+  defineTestGroup("archives", /^test\/archive\//, 900_000),
+  defineTestGroup("containers", /^test\/containers\//, 900_000),
+  defineTestGroup("toolchains", /^test\/toolchains\//, 900_000),
+  defineTestGroup("faults", faultTests, 600_000),
+  defineTestGroup("processes", /./, 600_000),
 ];
 
 /**

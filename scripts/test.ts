@@ -20,7 +20,7 @@ import { relative, resolve } from "node:path";
 import { performance } from "node:perf_hooks";
 import { parseArgs } from "node:util";
 import { present } from "../src/lib/assert.ts";
-import { isOperatorsVariable } from "../src/lib/command-line/setting.ts";
+import { isMarketConfigVariable } from "../src/lib/command-line/setting.ts";
 import { root, runChecks, toolEnvironment } from "./check.ts";
 import { provideTestTools } from "./debian-tools.ts";
 import { affectedByChanges } from "./test-changes.ts";
@@ -188,7 +188,7 @@ Object.assign(process.env, toolEnvironment, full && { BAZAAR_TEST_DEPTH: "full" 
 // The slow test groups cannot run at the "quick" depth, so selecting one raises the depth to "standard".
 const includesSlowGroups = all || slowGroupNames.some((name) => selectedGroups.has(name));
 process.env.BAZAAR_TEST_DEPTH ??= includesSlowGroups ? "standard" : "quick";
-for (const name of Object.keys(process.env).filter(isOperatorsVariable)) delete process.env[name];
+for (const name of Object.keys(process.env).filter(isMarketConfigVariable)) delete process.env[name];
 if (full) {
   process.env.BAZAAR_TEST_SEED ??= `${randomInt(2 ** 31)}`;
   console.log(`BAZAAR_TEST_SEED=${process.env.BAZAAR_TEST_SEED}`);

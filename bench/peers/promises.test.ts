@@ -164,7 +164,9 @@ describe("the PostgreSQL baseline with a synchronous standby", { skip: !hasPostg
     assert.equal((await answer).status, 200);
   });
 
-  test("the hold benchmark runs without errors, and reports no more operations than the units it took from stock", { skip: !hasWrk() }, async () => {
+  test("the hold benchmark runs without errors, and reports no more operations than the units it took from stock", {
+    skip: !hasWrk(),
+  }, async () => {
     const { operations, errors } = await hotItemHoldLoad(2)({ ...server(), secret }, 1);
     assert.equal(errors, 0);
     assert(operations > 0 && operations <= (await taken(1)));

@@ -138,9 +138,9 @@ export function buildSearchTasksByItem(
     for (const share of splitIntoItemShares(operation)) {
       const item = itemOf(share.item);
       if (outcome === "done")
-        item.add(operation, actionOfSuccess(item, operation, share, rules, isKnown), start, end);
+        item.add(operation, successfulWriteToAction(item, operation, share, rules, isKnown), start, end);
       else if (outcome === "refused")
-        item.add(operation, actionOfRefusal(item, operation, rules), start, end);
+        item.add(operation, refusalToAction(item, operation, rules), start, end);
       else if (outcome === "unknown" && op === "order")
         item.addUnknownOrder(operation, availableUnitsDelta(operation, share));
     }
@@ -183,7 +183,7 @@ const isPlacedOrder = (order: Operation | undefined): boolean => order !== undef
  * Converts a successful write into an action of the item model. If the write refers to an order, `isKnown` says whether
  * the history shows that order being placed.
  */
-function actionOfSuccess(
+function successfulWriteToAction(
   item: ItemTasksBuilder,
   operation: Operation,
   share: ItemShare,
@@ -212,7 +212,7 @@ function actionOfSuccess(
 }
 
 /** Converts a refusal into an observation of the item that caused it, or `undefined` if it reveals nothing. */
-function actionOfRefusal(
+function refusalToAction(
   item: ItemTasksBuilder,
   operation: Operation,
   rules: MarketLimits,

@@ -17,7 +17,7 @@ export function checkOrderNumbers(
   const others = requests.writes.filter(
     ({ operation, outcome }) => outcome === "done" && !placesOrder(operation),
   );
-  const inOrder = [...orders, ...others].sort((a, b) => writePosition(a) - writePosition(b));
+  const inOrder = [...orders, ...others].sort((a, b) => positionOfWrite(a) - positionOfWrite(b));
   checkNumbersRiseWithPositions(inOrder, findings);
   if (!history.header.complete) return;
   const unknown = requests.writes.filter(({ outcome }) => outcome === "unknown");
@@ -32,8 +32,8 @@ export function checkOrderNumbers(
   checkPhantomCancellations(history, [...others, ...unknown], findings);
 }
 
-const writePosition = ({ operation }: MergedWrite): number => operation.position ?? -1;
-const writeOrderNumber = ({ operation }: MergedWrite): number => operation.number ?? -1;
+const positionOfWrite = ({ operation }: MergedWrite): number => operation.position ?? -1;
+const orderNumberOfWrite = ({ operation }: MergedWrite): number => operation.number ?? -1;
 
 /**
  * Whether the write is an order. That includes an order that is known only because a client looked it up (a `query`
@@ -45,20 +45,20 @@ function checkNumbersRiseWithPositions(inOrder: readonly MergedWrite[], findings
   let previous: MergedWrite | undefined;
   let order: MergedWrite | undefined;
   for (const write of inOrder) {
-    const position = writePosition(write);
-    if (previous !== undefined && writePosition(previous) === position) {
+    const position = positionOfWrite(write);
+    if (previous !== undefined && positionOfWrite(previous) === position) {
       const message = `two orders or changes are at position ${position}`;
       findings.add("duplicate-position", message, [previous.operation, write.operation]);
     }
     previous = write;
     if (!isOrder(write)) continue;
-    const steps = order === undefined ? 0 : position - writePosition(order);
+    const steps = order === undefined ? 0 : position - positionOfWrite(order);
     if (order !== undefined && steps > 0) {
-      const numbers = writeOrderNumber(write) - writeOrderNumber(order);
-      const which = `orders ${writeOrderNumber(order)} and ${writeOrderNumber(write)}`;
+      const numbers = orderNumberOfWrite(write) - orderNumberOfWrite(order);
+      const which = `orders ${orderNumberOfWrite(order)} and ${orderNumberOfWrite(write)}`;
       const both = [order.operation, write.operation];
       if (numbers < 0)
-        findings.add("number-order", `${which} are at ${writePosition(order)} and ${position}`, both);
+        findings.add("number-order", `${which} are at ${positionOfWrite(order)} and ${position}`, both);
       else if (numbers > steps)
         findings.add("number-gap", `${which} are only ${steps} positions apart`, both);
     }
@@ -79,13 +79,13 @@ function checkOrderNumberGaps(
   let missing = 0;
   for (const [at, order] of orders.entries()) {
     const previous = orders[at - 1];
-    const numbers = previous === undefined ? 0 : writeOrderNumber(order) - writeOrderNumber(previous);
+    const numbers = previous === undefined ? 0 : orderNumberOfWrite(order) - orderNumberOfWrite(previous);
     if (previous === undefined || numbers <= 1) continue;
     missing += numbers - 1;
     const next = begun.findIndex((start) => start > order.end);
     const possible = next < 0 ? begun.length : next;
     if (missing <= possible) continue;
-    const message = `between orders ${writeOrderNumber(previous)} and ${writeOrderNumber(order)}: ${missing} numbers belong to no known order, and only ${possible} orders of unknown outcome had begun`;
+    const message = `between orders ${orderNumberOfWrite(previous)} and ${orderNumberOfWrite(order)}: ${missing} numbers belong to no known order, and only ${possible} orders of unknown outcome had begun`;
     findings.add("number-gap", message, [previous.operation, order.operation]);
     return;
   }

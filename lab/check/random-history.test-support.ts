@@ -17,9 +17,9 @@ import type {
   ClientInterval,
   DrawnLines,
   ModelItem,
-  RandomTrading,
+  ModelMarket,
   WriteDecision,
-} from "./random-trading.test-support.ts";
+} from "./model-market.test-support.ts";
 
 export interface RandomHistoryPlan {
   readonly operations: number;
@@ -130,7 +130,7 @@ const secondNs = 1_000_000_000;
 /** The fraction of generated operations that concern holds, if `RandomHistoryPlan.holds` is set. */
 const holdsShare = 0.35;
 
-class RandomMarket implements RandomTrading {
+class RandomMarket implements ModelMarket {
   readonly holds: RandomHolds;
   readonly items: readonly ModelItem[];
   readonly cancellationsNeedRoom: boolean;

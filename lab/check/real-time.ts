@@ -79,7 +79,7 @@ class RealTimeSweep {
    */
   readonly #remainingChanges: Cursor<Operation>;
   /** For each hold, the confirmation or release that took effect. */
-  readonly #holdEnds = new Map<string | undefined, Operation>();
+  readonly #endingOperationByHold = new Map<string | undefined, Operation>();
   /** For each hold, the highest log position at which it is known not to have expired yet. */
   readonly #lastUnexpiredPositionByHold = new Map<string | undefined, number>();
   /**
@@ -101,7 +101,7 @@ class RealTimeSweep {
     for (const { operation, outcome } of requests.writes) {
       const { op, hold } = operation;
       if (outcome === "done" && (op === "confirm-hold" || op === "release-hold"))
-        this.#holdEnds.set(hold, operation);
+        this.#endingOperationByHold.set(hold, operation);
     }
   }
 
@@ -221,7 +221,7 @@ class RealTimeSweep {
    * a log position at or after its confirmation or release.
    */
   #checkActiveHoldQuery(query: Operation): void {
-    const end = this.#holdEnds.get(query.hold);
+    const end = this.#endingOperationByHold.get(query.hold);
     if (query.state !== "active" || end === undefined || positionOf(end) > this.highestSeenPosition) return;
     const message = `hold ${query.hold} is shown as active after position ${this.highestSeenPosition} was seen, although it ended at position ${end.position}`;
     this.#findings.add("hold-after-end", message, [this.#highestPositionOperation, end, query]);

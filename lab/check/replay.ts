@@ -110,13 +110,13 @@ class ItemReplay {
   /** Whether any write with unknown outcome may have taken effect by now. */
   #hasUnknownWrites = false;
   /**
-   * The possible totals of units bought and sold by orders with unknown outcome. `#provenBoughtUnits` and
-   * `#provenSoldUnits` are lower bounds on those totals, inferred from later answers.
+   * The possible totals of units bought and sold by orders with unknown outcome. `#minUnacknowledgedUnitsBought` and
+   * `#minUnacknowledgedUnitsSold` are lower bounds on those totals, inferred from later answers.
    */
   readonly #possibleBoughtUnits = new PossibleSums();
   readonly #possibleSoldUnits = new PossibleSums();
-  #provenBoughtUnits = 0;
-  #provenSoldUnits = 0;
+  #minUnacknowledgedUnitsBought = 0;
+  #minUnacknowledgedUnitsSold = 0;
   /**
    * Whether a cancellation, an item change or a hold's confirmation may have taken effect without its client learning
    * the outcome. `#maxAddedUnits`, `#maxRemovedUnits` and `#possibleNewPrices` record the possible effects.
@@ -223,9 +223,16 @@ class ItemReplay {
   /** The highest and lowest possible number of available plus held units. */
   #totalUnitsBounds(): { most: number; least: number } {
     return {
-      most: this.#totalUnits + this.#possibleSoldUnits.total - this.#provenBoughtUnits + this.#maxAddedUnits,
+      most:
+        this.#totalUnits +
+        this.#possibleSoldUnits.total -
+        this.#minUnacknowledgedUnitsBought +
+        this.#maxAddedUnits,
       least:
-        this.#totalUnits - this.#possibleBoughtUnits.total + this.#provenSoldUnits - this.#maxRemovedUnits,
+        this.#totalUnits -
+        this.#possibleBoughtUnits.total +
+        this.#minUnacknowledgedUnitsSold -
+        this.#maxRemovedUnits,
     };
   }
 
@@ -261,7 +268,7 @@ class ItemReplay {
    * A refusal for exceeding the maximum stock reports how many more units fit. This checks that figure against the
    * possible total of available and held units.
    */
-  #findRemainingRoomError(operation: Operation): string | undefined {
+  #findRemainingCapacityError(operation: Operation): string | undefined {
     const room = operation.value?.quantity;
     const { maxQuantity } = this.#rules;
     // If the refusal says that no more units fit, skip the check: the stock may be anywhere at or above the maximum.
@@ -289,7 +296,7 @@ class ItemReplay {
 
   #findStockError(operation: Operation): string | undefined {
     const { quantity, volume } = operation.value ?? {};
-    if (operation.reason === quantityExceededReason) return this.#findRemainingRoomError(operation);
+    if (operation.reason === quantityExceededReason) return this.#findRemainingCapacityError(operation);
     const isBounded =
       this.#hasUnknownNonTrade || this.#possibleExpiredUnits.total > maxEnumeratedExpiredUnits;
     if (isBounded) return this.#findStockBoundsError(quantity, volume);
@@ -315,8 +322,8 @@ class ItemReplay {
         this.#possibleExpiredUnits.has(returned) &&
         this.#possibleBoughtUnits.has(bought) &&
         this.#possibleSoldUnits.has(sold) &&
-        bought >= this.#provenBoughtUnits &&
-        sold >= this.#provenSoldUnits;
+        bought >= this.#minUnacknowledgedUnitsBought &&
+        sold >= this.#minUnacknowledgedUnitsSold;
       if (isPossible) solutions.push({ returned, bought, sold });
     }
     const [first] = solutions;
@@ -329,8 +336,8 @@ class ItemReplay {
     // position of that change; after any other answer the position is unknown.
     if (!isSame) this.#lastChangePosition = operation.op === "read" ? positionOf(operation) : undefined;
     this.#inferredExpiredUnits = first.returned;
-    this.#provenBoughtUnits = Math.min(...solutions.map(({ bought }) => bought));
-    this.#provenSoldUnits = Math.min(...solutions.map(({ sold }) => sold));
+    this.#minUnacknowledgedUnitsBought = Math.min(...solutions.map(({ bought }) => bought));
+    this.#minUnacknowledgedUnitsSold = Math.min(...solutions.map(({ sold }) => sold));
     if (solutions.length === 1 && first.returned === this.#possibleExpiredUnits.total)
       this.#addExpiredUnitsToStock();
     return fault;
@@ -373,10 +380,10 @@ class ItemReplay {
     const isPossible =
       this.#possibleBoughtUnits.has(bought) &&
       this.#possibleSoldUnits.has(sold) &&
-      this.#possibleBoughtUnits.has(bought - this.#provenBoughtUnits) &&
-      this.#possibleSoldUnits.has(sold - this.#provenSoldUnits);
-    this.#provenBoughtUnits = bought;
-    this.#provenSoldUnits = sold;
+      this.#possibleBoughtUnits.has(bought - this.#minUnacknowledgedUnitsBought) &&
+      this.#possibleSoldUnits.has(sold - this.#minUnacknowledgedUnitsSold);
+    this.#minUnacknowledgedUnitsBought = bought;
+    this.#minUnacknowledgedUnitsSold = sold;
     return isPossible ? undefined : fault;
   }
 

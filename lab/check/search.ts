@@ -104,7 +104,7 @@ const maxListedSteps = 6;
  * Used to estimate the search's memory. Each search state (configuration) has one counter per `UnknownOrderGroup`. This
  * many counters take as much memory as the rest of the state.
  */
-const countersPerConfigurationSize = 16;
+const baseStateSizeInCounters = 16;
 
 export function searchLinearization(item: ItemTasks, configurationsMax: number): SearchResult {
   const { tasks, shapes, initial: state } = item;
@@ -120,7 +120,7 @@ export function searchLinearization(item: ItemTasks, configurationsMax: number):
     if (one.isTried) {
       const aided = [...successorsByExpiry(item, one), ...successorsByUnknownOrder(item, one)];
       for (const next of aided) queue.add(next);
-      configurations += aided.length * Math.ceil(shapes.length / countersPerConfigurationSize);
+      configurations += aided.length * Math.ceil(shapes.length / baseStateSizeInCounters);
       continue;
     }
     if (linearizedCount(one) > linearizedCount(furthest)) furthest = one;

@@ -2,7 +2,7 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { type ControlRequest, parseRequest } from "../../src/processes/supervisor/control/control.ts";
-import { ask, askStatus } from "../../src/processes/supervisor/control/control-client.ts";
+import { askStatus, askSupervisorOrThrow } from "../../src/processes/supervisor/control/control-client.ts";
 import type { FaultRequest } from "../../src/ui/model/faults.ts";
 import { quorumStatusOf, resolveProcessNames } from "../../src/ui/model/majority.ts";
 import { eventually } from "../harness/wait.ts";
@@ -22,7 +22,7 @@ const allowedRequests: ReadonlySet<ControlRequest["verb"]> = new Set([
 ]);
 
 async function sendControlRequest(directory: string, request: ControlRequest): Promise<string> {
-  const reply = await ask(directory, request);
+  const reply = await askSupervisorOrThrow(directory, request);
   return reply.kind === "done" ? reply.message : "";
 }
 
@@ -47,23 +47,23 @@ export async function loseDisk(
     throw new Error(
       "Heal everything first: a disk can be lost safely only if the market has at least three replicas, and all of them work.",
     );
-  await ask(directory, { verb: "kill", name: row.name, stayDown: true });
+  await askSupervisorOrThrow(directory, { verb: "kill", name: row.name, stayDown: true });
   await eventually(`${row.name} to be down`, async () => {
     const now = (await askStatus(directory)).processes.find((each) => each.name === row.name);
     return now?.life === "down" && now.pid === null;
   });
   await rm(join(directory, row.name), { recursive: true });
   await meanwhile();
-  await ask(directory, { verb: "start", name: row.name });
+  await askSupervisorOrThrow(directory, { verb: "start", name: row.name });
   return `${row.name} has lost its disk, and starts with an empty one.`;
 }
 
 async function healAllFaults(directory: string): Promise<string> {
-  await ask(directory, { verb: "heal" });
+  await askSupervisorOrThrow(directory, { verb: "heal" });
   const { processes } = await askStatus(directory);
   for (const { name, life } of processes) {
-    if (life === "paused") await ask(directory, { verb: "resume", name });
-    if (life === "down" || life === "failed") await ask(directory, { verb: "start", name });
+    if (life === "paused") await askSupervisorOrThrow(directory, { verb: "resume", name });
+    if (life === "down" || life === "failed") await askSupervisorOrThrow(directory, { verb: "start", name });
   }
   return "Everything is healed.";
 }

@@ -50,7 +50,7 @@ const maxSlowOrdersShown = 8;
 /** Requests need a timeout, because a paused front-end accepts them but does not answer. */
 const requestTimeoutMs = 15_000;
 const publishIntervalMs = 1_000;
-const maxStateHashSightings = 400;
+const maxObservedStateHashes = 400;
 
 const emptyFindings: Omit<ShopperFindings, "at" | "states" | "violations"> = {
   operations: 0,
@@ -95,12 +95,12 @@ export class Shoppers {
   /**
    * The shopping runs in progress: that of the current round, and earlier ones that are still verifying their orders.
    */
-  readonly #runningShops = new Set<RunningShop>();
+  readonly #activeShoppingRuns = new Set<RunningShop>();
   #findings = emptyFindings;
   /** The recorded history of each recent round, as JSON lines. */
   #histories: (readonly string[])[] = [];
   #violations: ShopperFindings["violations"] = [];
-  #stateHashSightings: ReplicaHash[] = [];
+  #observedStateHashes: ReplicaHash[] = [];
   #replicaNames: readonly string[] = [];
   /** The last time at which a fault was active that could explain the shoppers' errors. */
   #errorsLastExpectedAt = 0;
@@ -116,11 +116,11 @@ export class Shoppers {
   set rate(rate: number) {
     this.#rate = rate;
     // Clear any earlier error notice.
-    this.#notify("");
+    this.#publishNotice("");
     if (rate === 0) {
       this.#runController?.abort();
       this.#runController = undefined;
-      for (const shop of this.#runningShops) shop.stop();
+      for (const shop of this.#activeShoppingRuns) shop.stop();
     } else if (this.#runController === undefined) {
       this.#findings = emptyFindings;
       this.#histories = [];
@@ -146,8 +146,8 @@ export class Shoppers {
       ({ role, membership }) => role === "order" && membership !== "none",
     );
     this.#replicaNames = replicas.map(({ name }) => name);
-    this.#stateHashSightings = [...this.#stateHashSightings, ...replicas.flatMap(replicaHashesOf)].slice(
-      -maxStateHashSightings,
+    this.#observedStateHashes = [...this.#observedStateHashes, ...replicas.flatMap(replicaHashesOf)].slice(
+      -maxObservedStateHashes,
     );
   }
 
@@ -157,7 +157,7 @@ export class Shoppers {
       return;
     }
     const { orders, errors } = this.#findings;
-    const current = Array.from(this.#runningShops, (shop) => shop.snapshot().placed);
+    const current = Array.from(this.#activeShoppingRuns, (shop) => shop.snapshot().placed);
     const placed = current.reduce((sum, each) => sum + each, this.#ordersInFinishedRounds);
     const shoppers: ShopperState = {
       running: this.#rate > 0,
@@ -194,12 +194,12 @@ export class Shoppers {
     if (this.#rate === 0) return;
     if (this.#errorsLastExpectedAt < begunAt)
       this.#findings = { ...this.#findings, errors: this.#findings.errors + 1 };
-    this.#notify(
+    this.#publishNotice(
       `A round of simulated shopping failed, and will be retried: ${error instanceof Error ? error.message : error}`,
     );
   }
 
-  #notify(message: string): void {
+  #publishNotice(message: string): void {
     this.#options.publish({ kind: "notice", at: Date.now(), message });
   }
 
@@ -219,14 +219,14 @@ export class Shoppers {
       ...{ url, token, clients: clientCount, record, seconds: roundSeconds, rate: this.#rate, seed },
       ...{ quantity: { low: 1, high: 3 }, verify: "all" },
     });
-    this.#runningShops.add(shop);
+    this.#activeShoppingRuns.add(shop);
     try {
       const [report, repeated] = await Promise.all([shop.done, this.#sendDuplicateOrders(items)]);
-      this.#runningShops.delete(shop);
+      this.#activeShoppingRuns.delete(shop);
       this.#ordersInFinishedRounds += report.ordersPlaced;
       await this.#checkRoundAndPublish(record, report, repeated, begunAt);
     } finally {
-      this.#runningShops.delete(shop);
+      this.#activeShoppingRuns.delete(shop);
     }
     await rm(record);
   }
@@ -307,9 +307,9 @@ export class Shoppers {
       gapMs: Math.max(seen.gapMs, isWhole ? writeGapMs : 0),
       mismatches: [...seen.mismatches, ...contradictions].slice(0, 10),
     };
-    const states = compareStates(this.#replicaNames, this.#stateHashSightings);
+    const states = compareStates(this.#replicaNames, this.#observedStateHashes);
     const promises = judgePromises({ ...this.#findings, at, states, violations: this.#violations });
     this.#options.publish({ kind: "promises", at, promises });
-    this.#notify("");
+    this.#publishNotice("");
   }
 }

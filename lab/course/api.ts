@@ -25,7 +25,7 @@ export interface ApiDependencies {
 const notFoundAnswer = errorAnswer(404, "not-found", "There is nothing here.");
 
 export class CourseApi {
-  readonly #parts: ApiDependencies;
+  readonly #dependencies: ApiDependencies;
   /**
    * Maps an item's case-folded name, and its id, to its exact name. The catalog and the cache look items up only by the
    * exact name.
@@ -33,7 +33,7 @@ export class CourseApi {
   readonly #exactItemNames = new Map<string, string>();
 
   constructor(parts: ApiDependencies) {
-    this.#parts = parts;
+    this.#dependencies = parts;
     for (const [i, { name }] of parts.market.items.entries())
       this.#exactItemNames.set(foldName(name), name).set(String(i + 1), name);
   }
@@ -53,11 +53,11 @@ export class CourseApi {
 
   /** Drops the item with this name or id from the cache, and returns whether it was cached. */
   evictFromCache(item: string): boolean {
-    return this.#parts.frontEnd.evictFromCache(this.#resolveItemName(item));
+    return this.#dependencies.frontEnd.evictFromCache(this.#resolveItemName(item));
   }
 
   async #write(method: string, [first, second]: readonly string[], body: unknown): Promise<Answer> {
-    const { frontEnd, market } = this.#parts;
+    const { frontEnd, market } = this.#dependencies;
     if (method === "POST" && first === "orders" && second === undefined) {
       const wish = readOrderRequest(body);
       return "status" in wish
@@ -76,14 +76,14 @@ export class CourseApi {
   }
 
   async #read([first, second]: readonly string[], query: URLSearchParams): Promise<Answer> {
-    const { frontEnd, market, orders } = this.#parts;
+    const { frontEnd, market, orders } = this.#dependencies;
     if (first === market.resource) {
       if (second === undefined) return await frontEnd.list(query.get("topic") ?? undefined);
       return await frontEnd.item(this.#resolveItemName(second));
     }
     if (first === "orders" && /^\d{1,15}$/.test(second ?? ""))
       return await frontEnd.orderByNumber(Number(second));
-    if (first === "cluster") return { status: 200, body: { data: await this.#parts.cluster() } };
+    if (first === "cluster") return { status: 200, body: { data: await this.#dependencies.cluster() } };
     if (first === "livez" || first === "readyz") return { status: 200, body: { data: { ok: true } } };
     if (first !== "leader") return notFoundAnswer;
     const leader = orders.find(({ id }) => id === frontEnd.leader);

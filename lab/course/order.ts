@@ -41,7 +41,7 @@ export interface ReplicaDependencies {
 }
 
 export class OrderReplica {
-  readonly #parts: ReplicaDependencies;
+  readonly #dependencies: ReplicaDependencies;
   /** The orders, keyed by number, in the order of the file. Numbers may be missing. */
   readonly #orders = new Map<number, CourseOrder>();
   readonly #hash = new HashSum();
@@ -57,7 +57,7 @@ export class OrderReplica {
   readonly executing = new Map<OrderRequest, number | undefined>();
 
   constructor(parts: ReplicaDependencies) {
-    this.#parts = parts;
+    this.#dependencies = parts;
   }
 
   /**
@@ -65,12 +65,12 @@ export class OrderReplica {
    * that this replica misses no order meanwhile. (Asterix achieves that by locking the leader's file.)
    */
   async load(): Promise<void> {
-    const { lines, torn } = parseJsonLines<CourseOrder>(await this.#parts.files.read(orderFile));
+    const { lines, torn } = parseJsonLines<CourseOrder>(await this.#dependencies.files.read(orderFile));
     for (const order of lines) this.#addOrderIfNew(order);
     if (torn > 0) {
-      this.#parts.emit({ kind: "warning", message: `${torn} lines of ${orderFile} are torn` });
+      this.#dependencies.emit({ kind: "warning", message: `${torn} lines of ${orderFile} are torn` });
       // End the incomplete line, so that the next order is written on a line of its own.
-      await this.#parts.files.append(orderFile, "");
+      await this.#dependencies.files.append(orderFile, "");
     }
     await this.#catchUp();
     this.#caughtUp.resolve();
@@ -89,7 +89,7 @@ export class OrderReplica {
       case "trade":
         // The front-end sends trades only to the leader. So a replica that has restarted and knows no leader takes
         // itself to be the leader.
-        this.#setLeader(this.#leader ?? this.#parts.id);
+        this.#setLeader(this.#leader ?? this.#dependencies.id);
         return await this.#trade(request.wish).finally(() => this.executing.delete(request.wish));
       case "record":
         await this.#append(request.order);
@@ -111,7 +111,7 @@ export class OrderReplica {
 
   get state() {
     return {
-      state: this.#leader === this.#parts.id ? "leader" : "follower",
+      state: this.#leader === this.#dependencies.id ? "leader" : "follower",
       ...(this.#leader !== undefined && { leader: this.#leader }),
       orders: this.#orders.size,
       // `bazaar check` compares replicas that report the same position. This protocol uses the number of stored orders
@@ -123,7 +123,7 @@ export class OrderReplica {
 
   async #trade(wish: OrderRequest): Promise<Reply> {
     this.executing.set(wish, undefined);
-    const traded = await tryToAsk(this.#parts.catalog, { kind: "trade", wish }, tradeTimeoutMs);
+    const traded = await tryToAsk(this.#dependencies.catalog, { kind: "trade", wish }, tradeTimeoutMs);
     if (traded?.kind !== "item") return traded ?? { kind: "none" };
     // The catalog has now deducted the stock, but the order does not exist until it is appended to this replica's file
     // below.
@@ -131,7 +131,7 @@ export class OrderReplica {
     const order = { number: this.#lastOrderNumber + 1, id, ...wish, priceMinor };
     this.executing.set(wish, order.number);
     await this.#append(order);
-    if (this.#leader === this.#parts.id) await this.#replicate(order);
+    if (this.#leader === this.#dependencies.id) await this.#replicate(order);
     return { kind: "order", order };
   }
 
@@ -141,14 +141,14 @@ export class OrderReplica {
    * cut off from the others.
    */
   async #replicate(order: CourseOrder): Promise<void> {
-    const { peers } = this.#parts;
+    const { peers } = this.#dependencies;
     for (const peer of peers.values())
       await tryToAsk(peer, { kind: "record", order }, replicationTimeoutMs / peers.size);
   }
 
   /** Copies from the peers the orders after this replica's last number. It does not check whether earlier orders match. */
   async #catchUp(): Promise<void> {
-    for (const peer of this.#parts.peers.values()) {
+    for (const peer of this.#dependencies.peers.values()) {
       let orders: readonly CourseOrder[];
       do {
         const reply = await tryToAsk(peer, { kind: "missed", after: this.#lastOrderNumber });
@@ -159,7 +159,7 @@ export class OrderReplica {
   }
 
   async #append(order: CourseOrder): Promise<void> {
-    if (this.#addOrderIfNew(order)) await this.#parts.files.append(orderFile, JSON.stringify(order));
+    if (this.#addOrderIfNew(order)) await this.#dependencies.files.append(orderFile, JSON.stringify(order));
   }
 
   /**
@@ -177,7 +177,7 @@ export class OrderReplica {
   #setLeader(id: number): void {
     if (this.#leader === id) return;
     this.#leader = id;
-    const state = id === this.#parts.id ? "leader" : "follower";
-    this.#parts.emit({ kind: "state-changed", state, term: 0, leader: id });
+    const state = id === this.#dependencies.id ? "leader" : "follower";
+    this.#dependencies.emit({ kind: "state-changed", state, term: 0, leader: id });
   }
 }

@@ -27,7 +27,7 @@ export interface DemoOrder {
  * Extracts from a request's trace where the front-end got the items (its cache or a catalog), and which cached replies
  * it evicted.
  */
-function readSourceFromTrace({ steps }: TracedAnswer) {
+function cacheActivityFromTrace({ steps }: TracedAnswer) {
   const evicted = eventsOfKind(steps, "cache-evicted").flatMap(({ event }) => event.replies.first);
   return { ...eventsOfKind(steps, "items-read")[0]?.event, evicted };
 }
@@ -80,7 +80,7 @@ export class DemoClient {
   async lookUp(item: string) {
     const answer = await this.sendCall(this.dialect.item, item);
     this.#checkStock(item, answer.value);
-    return readSourceFromTrace(answer);
+    return cacheActivityFromTrace(answer);
   }
 
   /** Searches for books with the same topic as `item`, and checks the stock that the result shows for `item`. */
@@ -91,7 +91,7 @@ export class DemoClient {
       item,
       answer.value?.find((book) => book.name === item),
     );
-    return readSourceFromTrace(answer);
+    return cacheActivityFromTrace(answer);
   }
 
   #checkStock(item: string, shown: Pick<ReportedItem, "quantity"> | undefined): void {

@@ -46,7 +46,7 @@ const scenes = [
  * Plays the demo's scenes for one published system, and stops at the first expectation that fails. Returns whether all
  * were met. Rejects if `signal` is aborted.
  */
-export async function playSystem(
+export async function runSystemDemo(
   name: DialectName,
   transcript: Transcript,
   signal: AbortSignal,

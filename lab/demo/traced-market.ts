@@ -3,7 +3,7 @@
  * and with the cluster events that happened meanwhile.
  */
 import { eventLine } from "../../src/cli/output/event-text.ts";
-import { type RequestTrace, RequestTraces } from "../../src/cli/output/request-traces.ts";
+import { type RequestTrace, RequestTraceCollector } from "../../src/cli/output/request-traces.ts";
 import { stepLines } from "../../src/cli/output/trace-text.ts";
 import { poll } from "../../src/lib/waiting.ts";
 import { watchSupervisor } from "../../src/processes/supervisor/control/control-client.ts";
@@ -74,7 +74,7 @@ export class TracedMarket {
   readonly #system: PublishedSystem;
   readonly #transcript: Transcript;
   readonly #signal: AbortSignal;
-  readonly #traces = new RequestTraces();
+  readonly #traces = new RequestTraceCollector();
   #printedEventCount = 0;
 
   private constructor(market: Market, system: PublishedSystem, transcript: Transcript, signal: AbortSignal) {

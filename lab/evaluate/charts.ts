@@ -70,7 +70,7 @@ export function formatNumber(value: number): string {
 }
 
 /** Returns about five round tick values for an axis from 0 to at least `max`. */
-function roundTicksUpTo(max: number): readonly number[] {
+function axisTicksUpTo(max: number): readonly number[] {
   const rough = (max > 0 ? max : 1) / 4;
   const power = 10 ** Math.floor(Math.log10(rough));
   const step = power * ([1, 2, 2.5, 5].find((factor) => factor * power >= rough) ?? 10);
@@ -134,7 +134,7 @@ function drawLines({
 }: LineChart): string {
   const box = { left: 44, right: chartWidth - 14, top: 26, bottom: 178 };
   const known = series.flatMap(({ values }) => values.filter(isFiniteValue));
-  const yTicks = roundTicksUpTo(Math.max(least, ...known));
+  const yTicks = axisTicksUpTo(Math.max(least, ...known));
   const yMax = yTicks.at(-1) ?? 1;
   const low = xTicks === "scale" ? 0 : (x[0] ?? 0);
   const high = x.at(-1) ?? low;
@@ -150,7 +150,7 @@ function drawLines({
     parts.push(`<line x1="${box.left}" x2="${box.right}" y1="${y}" y2="${y}" class="grid"/>`);
     parts.push(svgText(box.left - 6, up(tick) + 4, tickText(tick), "end"));
   }
-  const named = xTicks === "values" ? x : roundTicksUpTo(high).filter((tick) => tick <= high);
+  const named = xTicks === "values" ? x : axisTicksUpTo(high).filter((tick) => tick <= high);
   for (const tick of named) parts.push(svgText(across(tick), box.bottom + 17, tickText(tick)));
   parts.push(svgText((box.left + box.right) / 2, box.bottom + 35, xLabel));
   for (const mark of marks) {

@@ -10,7 +10,7 @@ import type { ShopSnapshot } from "../shopper/progress.ts";
 import type { BarChart, LineChart } from "./charts.ts";
 import { formatNumber } from "./charts.ts";
 import { type EvaluationOptions, experimentMarketOptions, withMarkets } from "./experiment-market.ts";
-import { toyStoreLeaderKilled } from "./published.ts";
+import { publishedToyStoreFailover } from "./published.ts";
 import { type ReportSection, sumField } from "./report.ts";
 import { killByRole, type Victim } from "./victims.ts";
 
@@ -238,7 +238,7 @@ export function describeFaults(result: FaultResult): ReportSection {
     reading:
       "The lines show how many orders were confirmed in each second. Vertical lines mark when a process was killed and when it was started again. A dip to 0 is a time in which clients waited. The bars show the longest such wait; with nothing killed, it is the normal distance between two orders.",
     method: `${clientCount} clients look up and buy items, ${rate} times a second together, and query all their orders in the end. One process at a time is killed (SIGKILL), stays down, and is started again: an order replica that does not lead, a catalog, the leader. The table has each victim's role at that moment, from the market's logs. The cache holds ${cacheSize} of the ${itemCount} items, and the two catalogs answer its misses in turn. If the leader dies, the front-end sends the unanswered orders to the next one. The client library repeats a request that failed, under the same key; the table says how often it had to. In the end, each replica computes a hash of its database, and the hashes are compared.`,
-    published: `The toy store's output document shows a client that ordered while the leader was killed: ${toyStoreLeaderKilled.failedOrders} order failed with status 500, and a new leader was chosen within about ${toyStoreLeaderKilled.seconds} s of that. The time of the kill is not logged. The order files of its three replicas were equal afterwards. Asterix also stopped its leader under load, and gives no times. It says that clients notice nothing, assuming that the leader never crashes between executing an order and notifying the replicas. Pygmy looks for failed servers every 5 s.`,
+    published: `The toy store's output document shows a client that ordered while the leader was killed: ${publishedToyStoreFailover.failedOrders} order failed with status 500, and a new leader was chosen within about ${publishedToyStoreFailover.seconds} s of that. The time of the kill is not logged. The order files of its three replicas were equal afterwards. Asterix also stopped its leader under load, and gives no times. It says that clients notice nothing, assuming that the leader never crashes between executing an order and notifying the replicas. Pygmy looks for failed servers every 5 s.`,
     figures: [
       {
         title: "Orders per second",

@@ -36,7 +36,7 @@ export const publishedAsterixTimes = {
 } as const;
 
 /** What the toy store's authors observed when they killed the leader while a client was ordering. */
-export const toyStoreLeaderKilled = {
+export const publishedToyStoreFailover = {
   failedOrders: 1,
   /**
    * The seconds from the failed order to the first look-up after the election. This is an upper bound for the

@@ -3,7 +3,7 @@
  * arbitraries use few items, few ids and small stocks, so that the generated commands affect each other.
  */
 import fc from "fast-check";
-import { idempotencyKeyId, inSession } from "../../src/app/fixture.test-support.ts";
+import { idempotencyKeyId, requestIdInSession } from "../../src/app/fixture.test-support.ts";
 import type { ValueOf } from "../../src/lib/codec.ts";
 import { orderNumber } from "../../src/lib/units.ts";
 import type { MetadataChange } from "../../src/market/values/metadata.ts";
@@ -25,7 +25,7 @@ export type CommandGenerator<F extends { readonly commands: readonly unknown[] }
 export const requestId: fc.Arbitrary<RequestId> = fc.oneof(
   fc
     .tuple(fc.integer({ min: 0, max: 30 }), fc.integer({ min: 2, max: 4 }))
-    .map(([sequence, session]) => inSession(sequence, session)),
+    .map(([sequence, session]) => requestIdInSession(sequence, session)),
   fc.integer({ min: 0, max: 8 }).map(idempotencyKeyId),
   fc
     .tuple(fc.integer({ min: 7, max: 9 }), fc.integer({ min: 0, max: 2 }), fc.integer({ min: 1, max: 2 }))

@@ -16,7 +16,7 @@ export interface Answer {
 
 const defaultAnswerTimeoutMs = 30_000;
 
-export interface Request {
+export interface HttpRequestOptions {
   /** Default: `POST` if there is a body, otherwise `GET`. */
   readonly method?: string;
   /** The request body, which is sent as JSON. */
@@ -34,7 +34,7 @@ export interface Request {
  * Sends one HTTP request over a new connection. It uses `node:http`, because `fetch` takes several times as much CPU
  * time.
  */
-export async function call(url: string, request: Request = {}): Promise<Answer> {
+export async function call(url: string, request: HttpRequestOptions = {}): Promise<Answer> {
   const { body, text = body === undefined ? undefined : JSON.stringify(body) } = request;
   const { method = text === undefined ? "GET" : "POST", type = "application/json", key, token } = request;
   const headers: Record<string, string> = { connection: "close" };

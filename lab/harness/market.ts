@@ -17,7 +17,7 @@ import {
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { systemErrorCode } from "../../src/lib/failure.ts";
-import { internalHost, PortBlocks } from "../../src/lib/net/port-blocks.ts";
+import { internalHost, PortAllocator } from "../../src/lib/net/port-blocks.ts";
 import { readLoggedEvents } from "../../src/processes/supervisor/children/logged-events.ts";
 import type { ControlReply, ControlRequest } from "../../src/processes/supervisor/control/control.ts";
 import { askSupervisor } from "../../src/processes/supervisor/control/control-client.ts";
@@ -90,7 +90,7 @@ const logLinesShown = 25;
  * Reserves ports for test markets. The reservations belong to this process and not to `bazaar up`, so that no other
  * market can take a port while its market is stopped for a restart.
  */
-const publicPorts = new PortBlocks(Math.random);
+const publicPorts = new PortAllocator(Math.random);
 
 /**
  * A watchdog shell script that cleans up if the process that started a market ends without closing it. When its

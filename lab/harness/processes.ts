@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { isOperatorsVariable } from "../../src/lib/command-line/setting.ts";
+import { isMarketConfigVariable } from "../../src/lib/command-line/setting.ts";
 import { programFolder } from "../../src/lib/module-url.ts";
 
 /**
@@ -11,7 +11,7 @@ import { programFolder } from "../../src/lib/module-url.ts";
  * developer's real log store or backup archive.
  */
 export function environmentWithoutBazaarSettings(): NodeJS.ProcessEnv {
-  return Object.fromEntries(Object.entries(process.env).filter(([name]) => !isOperatorsVariable(name)));
+  return Object.fromEntries(Object.entries(process.env).filter(([name]) => !isMarketConfigVariable(name)));
 }
 
 /** The path of the `bazaar` command's script, to be run with `process.execPath`. */

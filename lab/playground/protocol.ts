@@ -46,7 +46,7 @@ export type Action =
   /** Begins the guided story's next step. While a story is in progress, all other actions are refused. */
   | { readonly kind: "next-step" };
 
-export type Request =
+export type WorkerRequest =
   /** Starts a new run, in which both systems are ready for orders. */
   | { readonly kind: "start"; readonly seed: number; readonly story?: StoryName }
   /**
@@ -63,7 +63,7 @@ export type Request =
   /** Lets time pass until the next message arrives, for at most a second. */
   | { readonly kind: "next-message"; readonly skipsRoutine: boolean };
 
-export type Response =
+export type WorkerResponse =
   | { readonly kind: "view"; readonly view: PlaygroundView }
   /** The request was not carried out, or a replay cannot go on. The message says why. */
   | { readonly kind: "refused"; readonly message: string };

@@ -42,7 +42,7 @@ export interface AuditEvidence {
 }
 
 /** The balance of an item with stock of its own: `before` + `restocked` = `sold` + `left`. */
-export interface UnitAccount {
+export interface StockBalance {
   readonly item: string;
   readonly before: number;
   readonly restocked: number;
@@ -51,7 +51,7 @@ export interface UnitAccount {
 }
 
 export interface Audit {
-  readonly units: readonly UnitAccount[];
+  readonly units: readonly StockBalance[];
   readonly payments: {
     readonly received: number;
     readonly ordered: number;
@@ -69,7 +69,7 @@ const ownStock = ({ uses, ownQuantity, quantity }: ItemStock): number | undefine
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, each) => total + each, 0);
 
-function auditUnits({ before, after, orders, changes }: AuditEvidence, problems: string[]): UnitAccount[] {
+function auditUnits({ before, after, orders, changes }: AuditEvidence, problems: string[]): StockBalance[] {
   const lines = orders.filter(({ status }) => status === "filled").flatMap((order) => order.lines);
   const usesOf = new Map(before.map(({ id, uses = [] }) => [id, [{ id, units: 1 }, ...uses]]));
   const taken = lines.flatMap(({ id, quantity }) =>

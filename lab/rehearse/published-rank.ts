@@ -5,7 +5,7 @@
 import { createHmac, hash } from "node:crypto";
 
 const lotteryNumberHexDigits = 7;
-const ranksPerArrival = 16 ** lotteryNumberHexDigits;
+const ranksPerArrivalSecond = 16 ** lotteryNumberHexDigits;
 
 /** A buyer's rank, as reported by the queue. */
 export interface ReportedRank {
@@ -25,5 +25,5 @@ export const matchesSeedHash = (seed: string, seedHash: string): boolean => hash
 export function isRankConsistentWithSeed(seed: string, { customer, rank, isEarly }: ReportedRank): boolean {
   const digits = createHmac("sha256", seed).update(customer).digest("hex").slice(0, lotteryNumberHexDigits);
   const lot = Number.parseInt(digits, 16);
-  return isEarly ? rank === lot : rank >= ranksPerArrival && rank % ranksPerArrival === lot;
+  return isEarly ? rank === lot : rank >= ranksPerArrivalSecond && rank % ranksPerArrivalSecond === lot;
 }

@@ -10,7 +10,7 @@ import { withoutIdempotencyKeyAdvice } from "../../src/processes/supervisor/cont
 import { fetchItem } from "./operator.ts";
 import { defaultAdmissionSeconds, type RehearsalOptions, secondsBeforeOpening } from "./options.ts";
 
-export interface SaleGoods {
+export interface SalePlan {
   /** The settings with which the sale is created, as fields of `POST /sales`. */
   readonly terms: Pick<Sale, "items" | "products" | "admissionSeconds" | "unitsPerBuyer" | "pacing">;
   /** The names of all items that buyers can choose. */
@@ -31,7 +31,7 @@ async function chooseSaleSettings(
   client: BazaarClient,
   sales: readonly Sale[],
   options: RehearsalOptions,
-): Promise<SaleGoods["terms"]> {
+): Promise<SalePlan["terms"]> {
   const { items, products } = options;
   const admissionSeconds = options.admissionSeconds ?? defaultAdmissionSeconds(options.buyers);
   if (items.length + products.length > 0) return { items, products, admissionSeconds };
@@ -108,7 +108,7 @@ async function setStock(client: BazaarClient, item: Item, units: number): Promis
  * Chooses the items for the rehearsed sale, makes them available to buy, and sets their stock. Throws `CommandFailure`
  * if the options do not fit the market.
  */
-export async function prepareGoods(client: BazaarClient, options: RehearsalOptions): Promise<SaleGoods> {
+export async function prepareGoods(client: BazaarClient, options: RehearsalOptions): Promise<SalePlan> {
   const sales = await client.sales();
   const terms = await chooseSaleSettings(client, sales, options);
   await removeRealCustomerActivity(client, sales);
@@ -150,7 +150,7 @@ export async function prepareGoods(client: BazaarClient, options: RehearsalOptio
 
 export async function createSale(
   client: BazaarClient,
-  { terms }: SaleGoods,
+  { terms }: SalePlan,
   { buyers, unitsPerBuyer = terms.unitsPerBuyer }: RehearsalOptions,
 ): Promise<Sale> {
   const { items, products, admissionSeconds, pacing } = terms;

@@ -37,17 +37,17 @@ export interface ShopRunContext {
 type OperationFields = Omit<RecordedOperation, "client" | "start" | "end" | "status" | "position">;
 
 export class CheckedClient {
-  readonly #shop: ShopRunContext;
+  readonly #context: ShopRunContext;
   readonly #clientNumber: number;
 
   constructor(shop: ShopRunContext, client: number) {
-    this.#shop = shop;
+    this.#context = shop;
     this.#clientNumber = client;
   }
 
   /** Read an item. Returns `undefined` if there was no usable answer. */
   async lookUp(name: string): Promise<ReportedItem | undefined> {
-    const { service, tally, clock, seen } = this.#shop;
+    const { service, tally, clock, seen } = this.#context;
     const floor = seen.get(name) ?? 0;
     const start = clock();
     const answer = await this.#tryRequest(() => service.item(name));
@@ -71,7 +71,7 @@ export class CheckedClient {
    * state than an earlier answer did.
    */
   async search(item: ReportedItem): Promise<void> {
-    const { service, tally, clock, seen } = this.#shop;
+    const { service, tally, clock, seen } = this.#context;
     const { search } = service;
     if (search === undefined) return;
     const floors = new Map(seen);
@@ -98,7 +98,7 @@ export class CheckedClient {
    * be queried later.
    */
   async order(request: OrderRequest): Promise<AcknowledgedOrder | undefined> {
-    const { service, items, tally, clock, newKey } = this.#shop;
+    const { service, items, tally, clock, newKey } = this.#context;
     const { name, quantity, type: side } = request;
     const key = newKey();
     const asked = { op: "order", item: name, side, quantity, ...(service.keyed && { key }) } as const;
@@ -144,7 +144,7 @@ export class CheckedClient {
 
   /** Query one of this client's orders and compare it with its confirmation. Returns false if there was no answer. */
   async verifyOrder(own: AcknowledgedOrder): Promise<boolean> {
-    const { service, tally, clock } = this.#shop;
+    const { service, tally, clock } = this.#context;
     const { query } = service;
     if (query === undefined) return true;
     const { number } = own;
@@ -175,8 +175,8 @@ export class CheckedClient {
   }
 
   #recordRefusal(reason: string, side: Side): void {
-    this.#shop.tally.recordRefusal(reason);
-    if (reason === "side-not-allowed") this.#shop.oneSide = side === "buy" ? "sell" : "buy";
+    this.#context.tally.recordRefusal(reason);
+    if (reason === "side-not-allowed") this.#context.oneSide = side === "buy" ? "sell" : "buy";
   }
 
   /**
@@ -192,7 +192,7 @@ export class CheckedClient {
     } catch (error) {
       if (!(error instanceof ClientFailure)) throw error;
       if (await failed(error))
-        this.#shop.tally.recordError(`client ${this.#clientNumber}: ${failureText(error)}`);
+        this.#context.tally.recordError(`client ${this.#clientNumber}: ${failureText(error)}`);
       return undefined;
     }
   }
@@ -202,7 +202,7 @@ export class CheckedClient {
    * counts as an error.
    */
   async #handleFailedOrder(asked: OperationFields, failure: ClientFailure, start: number): Promise<boolean> {
-    const { recorder, clock, tally, service } = this.#shop;
+    const { recorder, clock, tally, service } = this.#context;
     if (failure.definite) return true;
     tally.unknownOutcomeCount++;
     tally.firstUnknown ??= failureText(failure);
@@ -214,7 +214,7 @@ export class CheckedClient {
 
   #checkNotStale(name: string, floor: number, position: number | undefined): void {
     if (position === undefined || floor === 0) return;
-    this.#shop.tally.positionsCompared++;
+    this.#context.tally.positionsCompared++;
     if (position >= floor) return;
     this.#reportMismatch(
       "backward-read",
@@ -225,7 +225,7 @@ export class CheckedClient {
   }
 
   #recordSeenPosition(name: string, { position }: ReplyFacts): void {
-    const { seen } = this.#shop;
+    const { seen } = this.#context;
     if (position !== undefined && position > (seen.get(name) ?? 0)) seen.set(name, position);
   }
 
@@ -237,7 +237,14 @@ export class CheckedClient {
     orderNumber?: number,
   ): void {
     const order = orderNumber === undefined ? {} : { orderNumber };
-    this.#shop.tally.recordMismatch({ client: this.#clientNumber, what, message, expected, got, ...order });
+    this.#context.tally.recordMismatch({
+      client: this.#clientNumber,
+      what,
+      message,
+      expected,
+      got,
+      ...order,
+    });
   }
 
   /**
@@ -249,7 +256,7 @@ export class CheckedClient {
     { endNs: end, status, position }: ReplyFacts,
     start: number,
   ): Promise<void> {
-    await this.#shop.recorder?.add({ client: this.#clientNumber, ...what, start, end, status, position });
+    await this.#context.recorder?.add({ client: this.#clientNumber, ...what, start, end, status, position });
   }
 }
 

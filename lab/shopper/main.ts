@@ -106,7 +106,7 @@ async function runClients(
   const pacer = options.rate === undefined ? undefined : new Pacer(options.rate, clock);
   let seconds: number;
   try {
-    await settleAllOrThrow(shoppers.map((shopper) => runRounds(shopper, options, pacer, stopping)));
+    await settleAllOrThrow(shoppers.map((shopper) => runIterations(shopper, options, pacer, stopping)));
     seconds = (clock() - start) / 1e9;
   } finally {
     clearTimeout(timer);
@@ -123,7 +123,7 @@ async function settleAllOrThrow(promises: readonly Promise<void>[]): Promise<voi
   if (failed !== undefined) throw failed.reason;
 }
 
-async function runRounds(
+async function runIterations(
   shopper: Shopper,
   options: ShopOptions,
   pacer: Pacer | undefined,

@@ -13,16 +13,16 @@ const maxBufferedCharacters = 16 * 1024 * 1024;
 
 type RequiredField = "client" | "op" | "start" | "end" | "status";
 type AllowUndefined<T> = { readonly [Field in keyof T]?: T[Field] | undefined };
-type Value = AllowUndefined<NonNullable<Operation["value"]>>;
+type RecordedValue = AllowUndefined<NonNullable<Operation["value"]>>;
 
 /** One line of a recorded history. Fields that do not apply may be undefined, and are left out of the file. */
 export type RecordedOperation = Pick<Operation, RequiredField> &
   AllowUndefined<Omit<Operation, RequiredField | "value" | "rows">> & {
-    readonly value?: Value | undefined;
-    readonly rows?: readonly (Value & { readonly item: string })[] | undefined;
+    readonly value?: RecordedValue | undefined;
+    readonly rows?: readonly (RecordedValue & { readonly item: string })[] | undefined;
   };
 
-function writeFailure(path: string, cause: unknown): OperatingFailure {
+function historyWriteFailure(path: string, cause: unknown): OperatingFailure {
   const reason = cause instanceof Error ? cause.message : String(cause);
   return new OperatingFailure("storage", `The history cannot be written to ${path}: ${reason}.`, { cause });
 }
@@ -42,7 +42,7 @@ export class HistoryRecorder {
   /** Creates the file. This and all other methods reject with an `OperatingFailure` if the file cannot be written. */
   static async create(path: string, header: HistoryHeader): Promise<HistoryRecorder> {
     const file = await open(path, "w").catch((error: unknown) => {
-      throw writeFailure(path, error);
+      throw historyWriteFailure(path, error);
     });
     const recorder = new HistoryRecorder(path, file);
     recorder.#buffer = `${JSON.stringify(header)}\n`;
@@ -72,7 +72,7 @@ export class HistoryRecorder {
     } catch (error) {
       // Store the error instead of throwing, since nobody may be awaiting this write. The next `add` or `close` reports
       // it.
-      this.#failure = writeFailure(this.#path, error);
+      this.#failure = historyWriteFailure(this.#path, error);
     } finally {
       this.#writeInProgress = undefined;
     }
@@ -83,7 +83,7 @@ export class HistoryRecorder {
       await this.#writeInProgress;
       if (this.#failure !== undefined) throw this.#failure;
       await this.#file.appendFile(this.#buffer).catch((error: unknown) => {
-        throw writeFailure(this.#path, error);
+        throw historyWriteFailure(this.#path, error);
       });
       this.#buffer = "";
     } finally {

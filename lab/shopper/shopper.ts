@@ -18,7 +18,7 @@ const immediateVerificationOneIn = 16;
 const ordersBeforeQueries = 10;
 
 export class Shopper {
-  readonly #shop: ShopRunContext;
+  readonly #context: ShopRunContext;
   readonly #choices: RandomChoices;
   readonly #client: CheckedClient;
   readonly #unverifiedOrders: OwnOrders;
@@ -29,7 +29,7 @@ export class Shopper {
     choices: RandomChoices,
     remembered = maxUnverifiedOrders,
   ) {
-    this.#shop = shop;
+    this.#context = shop;
     this.#choices = choices;
     this.#client = new CheckedClient(shop, number);
     this.#unverifiedOrders = new OwnOrders(Math.ceil(remembered / shop.options.clients));
@@ -37,12 +37,12 @@ export class Shopper {
 
   /** In query mode, places the initial orders. Called once, before the first iteration. */
   async prepare(): Promise<void> {
-    if (this.#shop.options.mode !== "query") return;
+    if (this.#context.options.mode !== "query") return;
     for (let i = 0; i < ordersBeforeQueries; i++) await this.#order(this.#choices.item());
   }
 
   async runIteration(): Promise<void> {
-    const { options, tally } = this.#shop;
+    const { options, tally } = this.#context;
     const name = this.#choices.item();
     switch (options.mode) {
       case "session": {
@@ -84,18 +84,18 @@ export class Shopper {
 
   /** Reads an item: by a look-up or, half of the time if the item has a topic, by a search. */
   async #browse(name: string): Promise<void> {
-    const hasTopic = this.#shop.items.get(name)?.topic !== undefined;
+    const hasTopic = this.#context.items.get(name)?.topic !== undefined;
     if (hasTopic && this.#choices.chance(0.5)) await this.#search(name);
     else await this.#client.lookUp(name);
   }
 
   async #search(name: string): Promise<void> {
-    const item = this.#shop.items.get(name);
+    const item = this.#context.items.get(name);
     if (item !== undefined) await this.#client.search(item);
   }
 
   async #order(name: string): Promise<void> {
-    const { mode, verify } = this.#shop.options;
+    const { mode, verify } = this.#context.options;
     const request = { name, quantity: this.#choices.quantity(), type: this.#choices.side() };
     const sampled = this.#choices.chance(1 / immediateVerificationOneIn);
     const own = await this.#client.order(request);

@@ -14,7 +14,7 @@ export interface Mutant extends SourceEdit {
   /** The rule that the mutant breaks. */
   readonly rule: string;
   /**
-   * An extra edit that disables an assertion in the production code (see `assertions`). Otherwise that assertion would
+   * An extra edit that disables an assertion in the production code (see `assertionDisablingEdits`). Otherwise that assertion would
    * catch the bug first, and the simulator's own checks would go untested.
    */
   readonly without?: SourceEdit;
@@ -40,7 +40,7 @@ export const requiringScarceGoods = (table: MutantTable): MutantTable =>
   );
 
 /** Edits that disable assertions in the production code. */
-export const assertions = {
+export const assertionDisablingEdits = {
   /** Disables the ledger's assertion that no stock goes below zero. */
   stock: { file: "market/stock/ledger.ts", from: "left.quantity >= 0 && left.held >= 0", to: "true" },
   /**

@@ -62,8 +62,8 @@ export const logMutants: MutantTable = {
   "compacted-beyond-the-store": {
     rule: "the log keeps all entries that are not durable in the store",
     file: "processes/replica/applier.ts",
-    from: "log.compact(this.#host.compactable(store.flushed));",
-    to: "log.compact(this.#host.applied.index);",
+    from: "log.compact(this.#owner.compactable(store.flushed));",
+    to: "log.compact(this.#owner.applied.index);",
   },
   "index-behind-the-rows": {
     rule: "the store's rows and its index are one transaction",

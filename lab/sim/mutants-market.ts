@@ -2,7 +2,7 @@
  * Deliberate bugs in the market's core, such as overselling, wrong state hashes and broken idempotency. The simulator
  * must detect each of them.
  */
-import { assertions, type MutantTable } from "./mutant.ts";
+import { assertionDisablingEdits, type MutantTable } from "./mutant.ts";
 
 export const marketMutants: MutantTable = {
   "oversold-by-one": {
@@ -10,7 +10,7 @@ export const marketMutants: MutantTable = {
     file: "market/stock/ledger.ts",
     from: "if (requested <= available) return undefined;",
     to: "if (requested <= available + 1) return undefined;",
-    without: assertions.stock,
+    without: assertionDisablingEdits.stock,
   },
   "orders-not-hashed": {
     rule: "the state's hash is that of all rows",

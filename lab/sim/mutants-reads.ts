@@ -133,7 +133,7 @@ export const readMutants: MutantTable = {
   "barrier-not-applied": {
     rule: "a read is served only after the entries up to its barrier are applied",
     file: "processes/replica/replica.ts",
-    from: "await this.#applied.whenIndex(await this.#log.barrier());",
+    from: "await this.#appliedProgress.whenIndex(await this.#log.barrier());",
     to: "await this.#log.barrier();",
   },
   "answered-below-the-position": {

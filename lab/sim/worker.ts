@@ -3,26 +3,26 @@
  * separate process, because hooks.ts rewrites the production modules that it loads, which makes them unusable outside
  * the simulation.
  */
-import { CourseHistory, ViolationFound } from "./course/history.ts";
-import { MarketHistory } from "./market/history.ts";
+import { SimulatedCourseRun, ViolationFound } from "./course/history.ts";
+import { SimulatedMarketRun } from "./market/history.ts";
 import { Coverage } from "./world/coverage.ts";
 import type { Task, TaskResult } from "./world/task.ts";
-import { type HistoryOptions, PromiseBroken, runHistory } from "./world/world.ts";
+import { PromiseBroken, runSimulation, type SimulatedRunOptions } from "./world/world.ts";
 
 async function runTask({ seed, ms, faults, traced, log, model }: Task): Promise<TaskResult> {
   const coverage = new Coverage("market");
   const began = process.cpuUsage();
   const trace = traced ? { trace: (line: string) => process.stdout.write(`${line}\n`) } : {};
-  const options: HistoryOptions = { seed, ms, faults, hasEngine: log === "engine", ...trace };
+  const options: SimulatedRunOptions = { seed, ms, faults, hasEngine: log === "engine", ...trace };
   const result = (): Pick<TaskResult, "seed" | "counts" | "cpuMs"> => {
     const { user, system } = process.cpuUsage(began);
     return { seed, counts: [...coverage.counts], cpuMs: (user + system) / 1_000 };
   };
   try {
-    const verdict = await runHistory(options, (world) =>
+    const verdict = await runSimulation(options, (world) =>
       log === "course"
-        ? new CourseHistory(world, options, model)
-        : new MarketHistory(world, coverage, options),
+        ? new SimulatedCourseRun(world, options, model)
+        : new SimulatedMarketRun(world, coverage, options),
     );
     return { ...result(), kind: "ok", verdict };
   } catch (error) {

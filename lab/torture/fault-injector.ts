@@ -44,12 +44,12 @@ export interface SkippedFault {
 }
 
 const recoveryTimeoutMs = 10_000;
-const restartWithinMs = 30_000;
-const handOverWithinMs = 20_000;
+const restartTimeoutMs = 30_000;
+const leadershipTransferTimeoutMs = 20_000;
 const newLeaderTimeoutMs = 10_000;
-const downMsMax = 1_500;
-const pauseMsMax = 1_500;
-const repeatedPauseMsMax = 350;
+const maxDowntimeMs = 1_500;
+const maxTransferPauseMs = 1_500;
+const maxShortPauseMs = 350;
 /** How long a front-end is paused before the leader is killed, in the fault `kill-unseen`. */
 const pauseBeforeKillMs = 20;
 const maxFreeBytesLeft = 256 * 1024;
@@ -187,8 +187,8 @@ export class FaultInjector {
     const until = performance.now() + lastsMs;
     while (performance.now() < until) {
       const row = present(rows[integerBetween(random, 0, rows.length - 1)], "a process");
-      await this.#pause([row], random() * repeatedPauseMsMax);
-      await sleep(random() * repeatedPauseMsMax);
+      await this.#pause([row], random() * maxShortPauseMs);
+      await sleep(random() * maxShortPauseMs);
     }
     return `${lastsMs} ms`;
   }
@@ -265,7 +265,7 @@ export class FaultInjector {
     try {
       await this.#market.killAndKeepDown(name);
       const what = present(diskDamageByFaultKind[kind], kind)(this.#market.replicaDirectory(name), random);
-      await sleep(random() * downMsMax);
+      await sleep(random() * maxDowntimeMs);
       return what;
     } finally {
       await this.#market.start(name);
@@ -284,7 +284,7 @@ export class FaultInjector {
           const now = await this.#market.process(name);
           const follows = now.role !== "order" || now.state === "follower" || now.state === "leader";
           return now.up && now.pid !== pid && follows;
-        }, restartWithinMs);
+        }, restartTimeoutMs);
       } finally {
         this.#busyProcesses.delete(name);
       }
@@ -301,7 +301,7 @@ export class FaultInjector {
     const timeline = await this.#market.watch();
     const transferred = timeline.find(
       ({ event }) => event.kind === "leadership-transferred" && event.to === heir.id,
-      handOverWithinMs,
+      leadershipTransferTimeoutMs,
     );
     if (cluster.leader === heir.name) {
       this.#market.signal("SIGSTOP", [heir]);
@@ -316,7 +316,7 @@ export class FaultInjector {
     const one = await this.#market.process(random() < 0.5 ? heir.name : giver);
     const how = (["killed", "paused", "not struck"] as const)[integerBetween(random, 0, 2)];
     if (how === "killed") this.#kill([one]);
-    if (how === "paused") await this.#pause([one], random() * pauseMsMax);
+    if (how === "paused") await this.#pause([one], random() * maxTransferPauseMs);
     return `from ${giver} to ${heir.name}, and ${one.name} ${how} then`;
   }
 }

@@ -40,13 +40,13 @@ const pipelinedListShare = 0.05;
  * How long a cross reader polls the first front-end for a change before it gives up. `crossReadPollMs` is the polling
  * interval.
  */
-const crossReadWithinNs = 2e9;
+const crossReadTimeoutNs = 2e9;
 const crossReadPollMs = 2;
 const hotItemProbability = 0.7;
 /** After each line of a random order, the probability that another line follows. */
 const extraLineProbability = 0.15;
 const cancelProbability = 0.2;
-const verifierCount = 32;
+const finalQueryClientCount = 32;
 
 /** A client that repeats one step until the load stops. */
 interface LoadClient {
@@ -97,7 +97,9 @@ export class LoadGenerator {
         await this.#recorder.query(client, endpoint, present(placed[next++], "a number"));
       }
     };
-    await Promise.all(Array.from({ length: verifierCount }, (_, i) => verify(4 * clientIdsPerKind + i)));
+    await Promise.all(
+      Array.from({ length: finalQueryClientCount }, (_, i) => verify(4 * clientIdsPerKind + i)),
+    );
     for (const endpoint of endpoints) await this.#recorder.list(0, endpoint, undefined);
   }
 
@@ -226,11 +228,11 @@ export class LoadGenerator {
   }
 
   /**
-   * Polls `condition` for up to `crossReadWithinNs`, and returns whether it became true. It gives up at once if
+   * Polls `condition` for up to `crossReadTimeoutNs`, and returns whether it became true. It gives up at once if
    * `condition` returns `undefined`.
    */
   async #pollFor(condition: () => Promise<boolean | undefined>): Promise<boolean> {
-    const until = monotonicNs() + crossReadWithinNs;
+    const until = monotonicNs() + crossReadTimeoutNs;
     while (monotonicNs() < until && !this.#stopping.signal.aborted) {
       const isTrue = await condition();
       if (isTrue !== false) return isTrue === true;

@@ -54,7 +54,7 @@ export interface FaultRound {
 }
 
 const faultsPerRoundMax = 3;
-const restMsMax = 600;
+const maxGapBetweenRoundsMs = 600;
 /**
  * Upper bounds for the delay of a round's second and third fault. They are chosen so that these faults coincide with
  * the first one's start, with the election that it causes, or with the recovery.
@@ -159,7 +159,7 @@ export function* generateFaultRounds(
     yield {
       faults: faults.sort((a, b) => a.afterMs - b.afterMs),
       waitsForRecovery: damaging || random() >= skipRecoveryProbability,
-      restMs: Math.round(random() * restMsMax),
+      restMs: Math.round(random() * maxGapBetweenRoundsMs),
     };
   }
 }

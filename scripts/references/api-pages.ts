@@ -9,7 +9,7 @@ import { commonErrors } from "../../src/api/http/request/problem.ts";
 import { describeApi } from "../../src/api/openapi/openapi.ts";
 import { featureApis } from "../../src/api/routes/index.ts";
 import { present } from "../../src/lib/assert.ts";
-import { operationRoutes } from "../../src/processes/frontend/server/operations.ts";
+import { operationalRoutes } from "../../src/processes/frontend/server/operations.ts";
 import { inlineCode, type MarkdownBlocks, markdownTable, toMarkdown } from "./blocks.ts";
 import { exampleBlock } from "./examples.ts";
 import { describeAlternatives, describeType, fieldRows, type Schema, schemaNameOf } from "./schema-text.ts";
@@ -40,7 +40,7 @@ interface Api {
   };
 }
 
-const apis = [...featureApis, { routes: operationRoutes }];
+const apis = [...featureApis, { routes: operationalRoutes }];
 const { paths, components } = describeApi(apis, { resource: "stocks" }) as unknown as Api;
 const errorsByReason = collectErrorKinds(apis);
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { worldFor } from "../../src/processes/frontend/testing/fake-world.test-support.ts";
+import { startWorldForTest } from "../../src/processes/frontend/testing/fake-world.test-support.ts";
 import { apiPages } from "./api-pages.ts";
 import { anyText, examples } from "./examples.ts";
 
@@ -23,7 +23,7 @@ function pickExampleFields(reply: unknown, example: unknown): unknown {
 }
 
 test("each example request in the API reference, sent to a new market, gets the documented reply", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   let holdId = "";
   for (const { request, body, reply } of examples) {
     const [method = "", path = ""] = request.replace("$HOLD", holdId).split(" ");

@@ -31,7 +31,7 @@ import { metadataLimits } from "../../src/market/values/metadata.ts";
 import { requestLimits } from "../../src/market/values/request-limits.ts";
 import { workPerExtraStockSource } from "../../src/market/values/work.ts";
 import { orderReplicasMax } from "../../src/processes/supervisor/control/control.ts";
-import { queuedListsMax } from "../../src/protocol/reads/list-queue.ts";
+import { queuedQueriesMax } from "../../src/protocol/reads/list-queue.ts";
 import { requestTimeouts } from "../../src/protocol/request-deadlines.ts";
 import { formatNumber, type MarkdownBlocks, markdownTable } from "./blocks.ts";
 
@@ -165,7 +165,7 @@ const limitsByTopic: Readonly<Record<string, readonly Limit[]>> = {
       `${formatDays(marketAtLatestRules.rules.answerLifetimeTicks)} in which the market runs`,
       "the request is executed again; 422 if Bazaar issued the key",
     ],
-    ["lists of items that wait at a catalog or replica", queuedListsMax, 503],
+    ["lists of items that wait at a catalog or replica", queuedQueriesMax, 503],
   ],
   "Each front-end": [
     [

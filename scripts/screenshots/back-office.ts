@@ -6,7 +6,7 @@ import type { BazaarClient } from "../../src/client/client.ts";
 import { assert } from "../../src/lib/assert.ts";
 import { integerBetween, seededRandom } from "../../src/lib/random.ts";
 import { startMarket } from "../../src/test-market/index.ts";
-import { captureThrough, follow, newPage, press, type Scene } from "./scene.ts";
+import { clickButton, clickLink, newPage, type Scene, screenshotDownTo } from "./scene.ts";
 
 const dayMs = 86_400_000;
 /**
@@ -74,9 +74,9 @@ export const backOffice: Scene = async (browser, cleanup) => {
   await page.clock.setFixedTime(now);
   await page.goto(`${market.url}/office`);
   await page.getByLabel("Your key").fill(key.secret);
-  await press(page, "Sign in");
-  await follow(page, "30 days");
+  await clickButton(page, "Sign in");
+  await clickLink(page, "30 days");
   await page.locator(".bars > :nth-child(30):last-child").first().waitFor();
   for (const text of ["sold out", "Help"]) await page.getByText(text).waitFor();
-  return await captureThrough(page.locator("section", { hasText: "Best sellers" }));
+  return await screenshotDownTo(page.locator("section", { hasText: "Best sellers" }));
 };

@@ -1,13 +1,13 @@
 /** The console's first screen while a follower is paused and falls behind. */
-import { openBusyConsole, untilOrders } from "./console.ts";
-import { captureThrough, follow, type Scene, untilHeading } from "./scene.ts";
+import { openBusyConsole, waitForMoreOrders } from "./console.ts";
+import { clickLink, type Scene, screenshotDownTo, waitForHeading } from "./scene.ts";
 
 export const consoleCluster: Scene = async (browser, cleanup) => {
   const { market, page } = await openBusyConsole(browser, cleanup, 200);
-  await follow(page, "Processes");
+  await clickLink(page, "Processes");
   await market.ask({ verb: "pause", name: "order-1" });
-  await untilOrders(market, 80);
-  await untilHeading(page, "order-1 is paused");
+  await waitForMoreOrders(market, 80);
+  await waitForHeading(page, "order-1 is paused");
   await page.getByText("1 thing to look at").waitFor();
-  return await captureThrough(page.locator("section", { hasText: "Processes and links" }));
+  return await screenshotDownTo(page.locator("section", { hasText: "Processes and links" }));
 };

@@ -1,19 +1,19 @@
 /** The trace of an order that had to wait for a new leader. */
 import { present } from "../../src/lib/assert.ts";
-import { openBusyConsole, untilOrders } from "./console.ts";
-import { captureThrough, follow, press, type Scene } from "./scene.ts";
+import { openBusyConsole, waitForMoreOrders } from "./console.ts";
+import { clickButton, clickLink, type Scene, screenshotDownTo } from "./scene.ts";
 
 const ordersBeforePause = 100;
 
 export const consoleOrder: Scene = async (browser, cleanup) => {
   const { market, page } = await openBusyConsole(browser, cleanup, ordersBeforePause);
-  await follow(page, "Trace an order");
+  await clickLink(page, "Trace an order");
   await market.killOrPauseLeader("pause");
   // The shoppers report their slowest orders only after each round.
-  await untilOrders(market, 200);
+  await waitForMoreOrders(market, 200);
   const slowest = await page.getByRole("rowheader").allTextContents();
   const delayed = slowest.find((number) => Number(number) >= ordersBeforePause);
-  await press(page, present(delayed, "an order that the pause has delayed"));
+  await clickButton(page, present(delayed, "an order that the pause has delayed"));
   await page.getByText(/^It waited because/).waitFor();
-  return await captureThrough(page.getByRole("listitem").filter({ hasText: "was elected" }).first(), 0);
+  return await screenshotDownTo(page.getByRole("listitem").filter({ hasText: "was elected" }).first(), 0);
 };

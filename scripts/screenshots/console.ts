@@ -4,7 +4,7 @@ import type { Browser, Page } from "playwright-core";
 import { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { root } from "../check.ts";
-import { follow, newPage, press, waitMs } from "./scene.ts";
+import { clickButton, clickLink, newPage, sceneWaitTimeoutMs } from "./scene.ts";
 
 /** Starts the default market, opens its console, and lets shoppers run until they have placed `orders` orders. */
 export async function openBusyConsole(
@@ -25,17 +25,17 @@ export async function openBusyConsole(
     await eventually("the console", () => /^console +(\S+)$/m.exec(market.supervisorOutput)?.[1]),
   );
   await market.awaitPreferredLeader();
-  await follow(page, "Break it");
+  await clickLink(page, "Break it");
   page.once("dialog", (dialog) => void dialog.accept());
-  await press(page, "Let them shop");
-  await untilOrders(market, orders);
+  await clickButton(page, "Let them shop");
+  await waitForMoreOrders(market, orders);
   return { market, page };
 }
 
 /** Waits until the market has taken `count` more orders. */
-export async function untilOrders(market: Market, count: number): Promise<void> {
+export async function waitForMoreOrders(market: Market, count: number): Promise<void> {
   const total = async (): Promise<number> =>
     Math.max(...(await market.processes("order")).map(({ orders = 0 }) => orders));
   const target = (await total()) + count;
-  await eventually(`${count} more orders`, async () => (await total()) >= target, waitMs);
+  await eventually(`${count} more orders`, async () => (await total()) >= target, sceneWaitTimeoutMs);
 }

@@ -9,7 +9,7 @@ import { call, dataOf } from "../../lab/harness/http.ts";
 import { bazaar } from "../../lab/harness/processes.ts";
 import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
 import { startDropProgram } from "../../test/processes/drop.test-support.ts";
-import { newPage, press, type Scene, untilHeading } from "./scene.ts";
+import { clickButton, newPage, type Scene, waitForHeading } from "./scene.ts";
 
 const sideBySide = (pictures: readonly Buffer[]): string => `<!doctype html>
   <style>
@@ -35,13 +35,13 @@ export const drop: Scene = async (browser, cleanup) => {
   const [early, late] = [await openPhone("light"), await openPhone("dark")];
   const key = await bazaar("key", "add", "crowd", "--scope", "checkout", "--data", data, "--json");
   const token: string = JSON.parse(key.stdout).secret;
-  await untilHeading(early, "Opens in");
+  await waitForHeading(early, "Opens in");
   const countdown = await early.screenshot();
-  await press(early, "Join the queue");
-  await untilHeading(early, "It is your turn");
+  await clickButton(early, "Join the queue");
+  await waitForHeading(early, "It is your turn");
   await early.getByRole("radio", { name: /^42 / }).check();
-  await press(early, "Put in the basket");
-  await untilHeading(early, "In your basket");
+  await clickButton(early, "Put in the basket");
+  await waitForHeading(early, "In your basket");
   await early.mouse.move(0, 0);
 
   // The market updates queue positions only periodically, so keep adding buyers until it reports a long queue.
@@ -49,7 +49,7 @@ export const drop: Scene = async (browser, cleanup) => {
     const reply = await call(`${marketUrl}/sales/drop/queue`, { token, body: { customer: `buyer-${i}` } });
     place = Number(dataOf(reply).place ?? 0);
   }
-  await press(late, "Join the queue");
+  await clickButton(late, "Join the queue");
   await late.getByText(/^#\d+$/).waitFor();
   const queue = await late.screenshot();
   await early.locator(".taken").nth(1).waitFor();

@@ -30,7 +30,7 @@ const tools: readonly DebianTool[] = [
   { debianPackage: "fonts-inter", isThere: () => existsSync("/usr/share/fonts/opentype/inter") },
 ];
 
-function refuse(message: string): never {
+function exitWithError(message: string): never {
   console.error(message);
   process.exit(2);
 }
@@ -38,11 +38,11 @@ function refuse(message: string): never {
 const names = process.argv.slice(2);
 const unknown = names.find((name) => !Object.hasOwn(scenes, name));
 if (unknown !== undefined)
-  refuse(`No scene is named ${unknown}. Choose from ${Object.keys(scenes).join(", ")}.`);
-if (skipWithoutChromium) refuse("Chromium is missing. Run: apt-get install chromium-headless-shell");
+  exitWithError(`No scene is named ${unknown}. Choose from ${Object.keys(scenes).join(", ")}.`);
+if (skipWithoutChromium) exitWithError("Chromium is missing. Run: apt-get install chromium-headless-shell");
 installMissingTools(tools);
 const missing = tools.filter(({ isThere }) => !isThere()).map(({ debianPackage }) => debianPackage);
-if (missing.length > 0) refuse(`Packages are missing. Run: apt-get install ${missing.join(" ")}`);
+if (missing.length > 0) exitWithError(`Packages are missing. Run: apt-get install ${missing.join(" ")}`);
 process.env.FONTCONFIG_FILE = join(import.meta.dirname, "fonts.conf");
 
 for (const [name, scene] of Object.entries(scenes)) {

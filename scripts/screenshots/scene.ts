@@ -11,7 +11,7 @@ import { present } from "../../src/lib/assert.ts";
  */
 export type Scene = (browser: Browser, cleanup: AsyncDisposableStack) => Promise<Buffer>;
 
-export const waitMs = 120_000;
+export const sceneWaitTimeoutMs = 120_000;
 
 export async function newPage(browser: Browser, options: BrowserContextOptions = {}): Promise<Page> {
   const page = await browser.newPage({
@@ -22,24 +22,24 @@ export async function newPage(browser: Browser, options: BrowserContextOptions =
     reducedMotion: "reduce",
     ...options,
   });
-  page.setDefaultTimeout(waitMs);
+  page.setDefaultTimeout(sceneWaitTimeoutMs);
   return page;
 }
 
-export const press = (page: Page, name: string): Promise<void> =>
+export const clickButton = (page: Page, name: string): Promise<void> =>
   page.getByRole("button", { name, exact: true }).click();
 
-export const follow = (page: Page, name: string): Promise<void> =>
+export const clickLink = (page: Page, name: string): Promise<void> =>
   page.getByRole("link", { name, exact: true }).click();
 
-export const untilHeading = (page: Page, name: string): Promise<void> =>
+export const waitForHeading = (page: Page, name: string): Promise<void> =>
   page.getByRole("heading", { name, exact: true }).waitFor();
 
 /**
  * Captures the page from its top to `margin` pixels below the element `last`. The default margin is smaller than the
  * gap between two cards.
  */
-export async function captureThrough(last: Locator, margin = 13): Promise<Buffer> {
+export async function screenshotDownTo(last: Locator, margin = 13): Promise<Buffer> {
   const page = last.page();
   await page.mouse.move(0, 0);
   const { width } = present(page.viewportSize(), "the viewport");

@@ -42,7 +42,7 @@ type OrderCommand = WithoutId<
   OneOf<(typeof orders | typeof returns | typeof amendments | typeof fulfillments)["commands"]>
 >;
 
-interface CarryContext {
+interface CarryOverContext {
   /** The restored market. `state` is the order's current state in that market. */
   readonly market: Market;
   readonly state: OrderState;
@@ -62,7 +62,7 @@ interface CopiedCommand {
   readonly isExact: boolean;
 }
 
-interface ChangeCarrier<Change> {
+interface CarryOverHandler<Change> {
   readonly group: ChangeGroup;
   /**
    * Returns the position of the earlier change that `change` refers to, such as the refund that it reverses. `source`
@@ -71,7 +71,7 @@ interface ChangeCarrier<Change> {
   target?(change: Change, source: OrderState): Position | undefined;
   /** Returns the name of the stock location that the copied command refers to, if any. */
   location?(change: Change): string | undefined;
-  copy(change: Change, context: CarryContext): CopiedCommand;
+  copy(change: Change, context: CarryOverContext): CopiedCommand;
 }
 
 /**
@@ -87,7 +87,7 @@ const hasUnits = ({ quantity }: { readonly quantity: number }): boolean => quant
 
 function copyFulfillment(
   change: RecordedEvent<"order-fulfilled">,
-  { market, state }: CarryContext,
+  { market, state }: CarryOverContext,
 ): CopiedCommand {
   const units = unitsByLine(state);
   const fitting = change.lines.map(({ line, quantity }) => ({
@@ -118,7 +118,7 @@ function copyFulfillment(
 
 function copyFulfillmentUndo(
   { order }: RecordedEvent<"fulfillment-cancelled">,
-  { state, target }: CarryContext,
+  { state, target }: CarryOverContext,
 ): CopiedCommand {
   const shipped = eventsOfKind(state, "order-fulfilled").find(({ position }) => position === target);
   return {
@@ -129,7 +129,7 @@ function copyFulfillmentUndo(
 
 function copyTracking(
   { order, texts }: RecordedEvent<"tracking-changed">,
-  { state, target }: CarryContext,
+  { state, target }: CarryOverContext,
 ): CopiedCommand {
   const shipped = eventsOfKind(state, "order-fulfilled").find(({ position }) => position === target);
   const tracking = textsUnlessErased(texts, state)?.tracking;
@@ -147,7 +147,7 @@ function copyTracking(
 const positionOfFulfillment = ({ id }: { readonly id: number }, source: OrderState) =>
   eventsOfKind(source, "order-fulfilled")[id - 1]?.position;
 
-function copyRefund(change: RecordedEvent<"order-refunded">, { state }: CarryContext): CopiedCommand {
+function copyRefund(change: RecordedEvent<"order-refunded">, { state }: CarryOverContext): CopiedCommand {
   const refundMinor = Math.min(change.refundMinor, refundableAmount(state));
   const isExact = refundMinor === change.refundMinor;
   if (refundMinor === 0 && !isExact) return { isExact };
@@ -168,7 +168,7 @@ function copyRefund(change: RecordedEvent<"order-refunded">, { state }: CarryCon
 
 function copyRefundReversal(
   { order, refundMinor }: RecordedEvent<"refund-reversed">,
-  { state, target }: CarryContext,
+  { state, target }: CarryOverContext,
 ): CopiedCommand {
   const refund = refundSteps(state).find(({ position }) => position === target);
   return {
@@ -198,7 +198,10 @@ function buildReturnOrRefundCommand(
   return { kind: "return-units", ...fields, lines, states: returned.map(({ state }) => state) };
 }
 
-function copyReturn(change: ValueOf<typeof unitsReturned>, { market, state }: CarryContext): CopiedCommand {
+function copyReturn(
+  change: ValueOf<typeof unitsReturned>,
+  { market, state }: CarryOverContext,
+): CopiedCommand {
   const all = unitsByLine(state);
   const units = change.lines.map(({ line, quantity, fulfilled }): ReturnedUnits => {
     // Units that were shipped in the original market count as unshipped here if their fulfillment has been undone.
@@ -227,7 +230,7 @@ function copyReturn(change: ValueOf<typeof unitsReturned>, { market, state }: Ca
 
 function copyCancellation(
   change: ValueOf<typeof orderCancelled>,
-  { state, changes }: CarryContext,
+  { state, changes }: CarryOverContext,
 ): CopiedCommand {
   const order = change.order.number;
   const writeOff = changes.some(({ kind }) => kind === unitsWrittenOff.name);
@@ -253,30 +256,32 @@ function copyCancellation(
   };
 }
 
-const carriersByKind: { readonly [Change in CarriedChange as Change["kind"]]: ChangeCarrier<Change> } = {
-  "order-fulfilled": { group: "fulfillments", copy: copyFulfillment },
-  "fulfillment-cancelled": {
-    group: "fulfillments",
-    target: positionOfFulfillment,
-    copy: copyFulfillmentUndo,
-  },
-  "tracking-changed": { group: "fulfillments", target: positionOfFulfillment, copy: copyTracking },
-  "order-refunded": { group: "refunds", copy: copyRefund },
-  "refund-reversed": {
-    group: "refunds",
-    target: ({ refundId }, source) =>
-      refundSteps(source).find((step) => step.refundId === refundId)?.position,
-    copy: copyRefundReversal,
-  },
-  "units-returned": { group: "returns", location: ({ lines }) => lines[0]?.location, copy: copyReturn },
-  "order-cancelled": { group: "cancellations", copy: copyCancellation },
-};
+const carryOverHandlers: { readonly [Change in CarriedChange as Change["kind"]]: CarryOverHandler<Change> } =
+  {
+    "order-fulfilled": { group: "fulfillments", copy: copyFulfillment },
+    "fulfillment-cancelled": {
+      group: "fulfillments",
+      target: positionOfFulfillment,
+      copy: copyFulfillmentUndo,
+    },
+    "tracking-changed": { group: "fulfillments", target: positionOfFulfillment, copy: copyTracking },
+    "order-refunded": { group: "refunds", copy: copyRefund },
+    "refund-reversed": {
+      group: "refunds",
+      target: ({ refundId }, source) =>
+        refundSteps(source).find((step) => step.refundId === refundId)?.position,
+      copy: copyRefundReversal,
+    },
+    "units-returned": { group: "returns", location: ({ lines }) => lines[0]?.location, copy: copyReturn },
+    "order-cancelled": { group: "cancellations", copy: copyCancellation },
+  };
 
-export const carriedKinds: readonly string[] = Object.keys(carriersByKind);
+export const carriedKinds: readonly string[] = Object.keys(carryOverHandlers);
 
-export const isCarried = (change: AnyChange): change is CarriedChange => change.kind in carriersByKind;
+export const isCarried = (change: AnyChange): change is CarriedChange => change.kind in carryOverHandlers;
 
-export const carrierOf = ({ kind }: CarriedChange): ChangeCarrier<CarriedChange> => carriersByKind[kind];
+export const carryOverHandlerFor = ({ kind }: CarriedChange): CarryOverHandler<CarriedChange> =>
+  carryOverHandlers[kind];
 
 export const orderNumberOf = ({ order }: CarriedChange): OrderNumber =>
   typeof order === "number" ? order : order.number;

@@ -30,10 +30,10 @@
  */
 
 import {
+  buyerHoldChangePolicy,
+  buyerHoldExtensionPolicy,
   buyerLimits,
-  ownerAndLimitsOnChange,
-  ownerAndLimitsOnExtension,
-  ownerOnly,
+  holdOwnerOnlyPolicy,
 } from "../features/access/buyer-rules.ts";
 import { refuseHiddenItemPolicy, refuseHiddenLinesPolicy } from "../features/access/hidden-items.ts";
 import { checkBeforeLatePayment } from "../features/holds/payments.ts";
@@ -58,13 +58,13 @@ import {
 } from "../features/waiting-room/gate.ts";
 import { checkLatePaymentAgainstQueues } from "../features/waiting-room/late-payments.ts";
 import {
+  importLockOnHold,
+  importLockOnHoldChange,
   importLockOnSale,
   linkCheckOnImport,
   linkCheckOnItemAddition,
   linkCheckOnItemEdit,
   linkCheckOnProductRename,
-  pendingQuotas,
-  pendingQuotasOnChange,
 } from "../features/waiting-room/link-policies.ts";
 import type { KernelCommand } from "../market/core/kernel-commands.ts";
 import type { PolicyTable } from "../market/core/policy.ts";
@@ -94,20 +94,20 @@ export const policies = {
     "skip-orders": [],
 
     // Commands about holds, each with its list of policies.
-    hold: [refuseHiddenLinesPolicy, waitingListPriority, saleAdmission, buyerLimits, pendingQuotas],
+    hold: [refuseHiddenLinesPolicy, waitingListPriority, saleAdmission, buyerLimits, importLockOnHold],
     "change-hold": [
       refuseHiddenLinesPolicy,
       waitingListPriorityOnChange,
       saleAdmissionOnChange,
-      ownerAndLimitsOnChange,
-      pendingQuotasOnChange,
+      buyerHoldChangePolicy,
+      importLockOnHoldChange,
     ],
-    "extend-hold": [noOfferExtensionPolicy, ownerAndLimitsOnExtension],
-    "annotate-hold": [ownerOnly],
-    "confirm-hold": [ownerOnly, reduceEntriesOnPurchase],
-    "release-hold": [ownerOnly, requeueWithdrawnOffer],
+    "extend-hold": [noOfferExtensionPolicy, buyerHoldExtensionPolicy],
+    "annotate-hold": [holdOwnerOnlyPolicy],
+    "confirm-hold": [holdOwnerOnlyPolicy, reduceEntriesOnPurchase],
+    "release-hold": [holdOwnerOnlyPolicy, requeueWithdrawnOffer],
     "settle-hold": [
-      ownerOnly,
+      holdOwnerOnlyPolicy,
       checkBeforeLatePayment(checkLatePaymentAgainstWaitingLists),
       checkBeforeLatePayment(checkLatePaymentAgainstQueues),
       reduceEntriesOnPurchase,

@@ -12,7 +12,7 @@
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { buyerLimits, ownerAndLimitsOnChange, ownerOnly } from "../features/access/buyer-rules.ts";
+import { buyerHoldChangePolicy, buyerLimits, holdOwnerOnlyPolicy } from "../features/access/buyer-rules.ts";
 import { refuseHiddenLinesPolicy } from "../features/access/hidden-items.ts";
 import { holdMade } from "../features/holds/replies.ts";
 import {
@@ -27,7 +27,7 @@ import {
   saleAdmissionOnChange,
   saleAdmissionOnExchange,
 } from "../features/waiting-room/gate.ts";
-import { pendingQuotas, pendingQuotasOnChange } from "../features/waiting-room/link-policies.ts";
+import { importLockOnHold, importLockOnHoldChange } from "../features/waiting-room/link-policies.ts";
 import { orderPlaced } from "../market/changes/order-changes.ts";
 import { policies } from "./policies.ts";
 import { schema } from "./schema.ts";
@@ -69,13 +69,13 @@ const holdCoverage: EntryForEachPolicy<Commands["hold"], "offer" | "change-hold"
     policy: buyerLimits,
     offer:
       "`linesToOffer` checks the buyer's units. The offer's time is not charged, but `noOfferExtensionPolicy` prevents extensions.",
-    "change-hold": ownerAndLimitsOnChange,
+    "change-hold": buyerHoldChangePolicy,
     "settle-hold": "Not needed: a late payment buys its units without holding them.",
   },
   {
-    policy: pendingQuotas,
+    policy: importLockOnHold,
     offer: "`makeOffers` makes no offers while an import is being applied.",
-    "change-hold": pendingQuotasOnChange,
+    "change-hold": importLockOnHoldChange,
     "settle-hold": "Not needed: a late payment buys its units without holding them.",
   },
 ];
@@ -107,8 +107,8 @@ const orderCoverage: EntryForEachPolicy<Commands["place"], "confirm-hold" | "set
 
 const confirmationCoverage: EntryForEachPolicy<Commands["confirm-hold"], "settle-hold" | "exchange"> = [
   {
-    policy: ownerOnly,
-    "settle-hold": ownerOnly,
+    policy: holdOwnerOnlyPolicy,
+    "settle-hold": holdOwnerOnlyPolicy,
     exchange: "`exchangeForOffer` requires that the offer and the order have the same customer.",
   },
   {
@@ -119,7 +119,10 @@ const confirmationCoverage: EntryForEachPolicy<Commands["confirm-hold"], "settle
 ];
 
 // @ts-expect-error: a new policy of `hold` does not say how it covers offers.
-holdCoverage satisfies EntryForEachPolicy<readonly [...Commands["hold"], typeof ownerOnly], "offer">;
+holdCoverage satisfies EntryForEachPolicy<
+  readonly [...Commands["hold"], typeof holdOwnerOnlyPolicy],
+  "offer"
+>;
 
 // A coverage list says how each policy of a command is enforced on the other commands that create holds or orders. The
 // compiler cannot tell two policies of the same type apart, so this test compares them at run time.

@@ -13,7 +13,7 @@ import { findEntry } from "../features/waiting-lists/queries.ts";
 import { waitingListTable } from "../features/waiting-lists/tables.ts";
 import { formatHash, type Hash128 } from "../lib/hash128.ts";
 import type { AnyCommand } from "../market/core/command.ts";
-import { indexOf, type Market, rowsOf } from "../market/state/market.ts";
+import { type Market, rowsOf, tableIndexOf } from "../market/state/market.ts";
 
 export type { HoldRow };
 
@@ -21,7 +21,7 @@ type CommandSequence = Iterable<AnyCommand & Readonly<Record<string, unknown>>>;
 
 /** Returns the active holds, keyed by their formatted ids, oldest first. The map is live: later commands update it. */
 export const activeHolds = (market: Market): ReadonlyMap<string, HoldRow> =>
-  indexOf(market, holdsTable).active.byId;
+  tableIndexOf(market, holdsTable).active.byId;
 
 /**
  * Yields the command that releases a hold. If the id belongs to a waiting-list entry that has no offer yet, the command
@@ -62,7 +62,7 @@ export const mayMakeOffers = (market: Market): boolean =>
  * accepted is completed. One that was only uploaded (staged) is discarded.
  */
 export function* endImport(market: Market): CommandSequence {
-  const importing = indexOf(market, stagedPartsTable);
+  const importing = tableIndexOf(market, stagedPartsTable);
   while (importing.isAccepted) yield { kind: "apply-import" };
   const [first] = importing.parts;
   if (first !== undefined)
@@ -71,7 +71,7 @@ export function* endImport(market: Market): CommandSequence {
 
 /** The names of the items that `endImport` adds, in the order of their ids. */
 export function itemsToImport(market: Market): readonly string[] {
-  const { parts, isAccepted } = indexOf(market, stagedPartsTable);
+  const { parts, isAccepted } = tableIndexOf(market, stagedPartsTable);
   return (isAccepted ? parts : []).flatMap(({ rows }) =>
     [...decodeImportRows(rows)].flatMap((row) => (row.kind === "add-item" ? row.item.name : [])),
   );

@@ -11,7 +11,7 @@ import { type ApplyResult, applyBatch, type Batch } from "../market/core/apply.t
 import type { AnyCommand } from "../market/core/command.ts";
 import type { KernelCommand } from "../market/core/kernel-commands.ts";
 import { assembleSchema, type Schema } from "../market/core/schema.ts";
-import { createMarket, type Market, replaceMarket } from "../market/state/market.ts";
+import { createMarket, type Market, replaceMarketState } from "../market/state/market.ts";
 import type {
   AnyReply,
   OneOf,
@@ -61,7 +61,7 @@ export type FeatureQuery = OneOf<ListedFeature["queries"]>;
 /** Creates the state that a market has before its first command. */
 export const emptyMarket = (): Market => createMarket(schema);
 
-export const restoreMarket = (state: MarketState): Market => replaceMarket(emptyMarket(), state);
+export const restoreMarket = (state: MarketState): Market => replaceMarketState(emptyMarket(), state);
 
 /** Applies one log entry to the market (see market/core/apply.ts). */
 export const apply = (market: Market, batch: Batch<Command>, stored: StoredRows): ApplyResult<Reply> =>
@@ -92,7 +92,7 @@ export function commandsProposedWithTick(market: Market): readonly Command[] {
  * Estimates the processing cost of a command (market/values/work.ts). If `market` is given, the estimate includes costs
  * that depend on the market's state.
  */
-export function commandWork(command: AnyCommand, market?: Market): number {
+export function estimateCommandWork(command: AnyCommand, market?: Market): number {
   const { work, workIn } = schema.kindOf(command);
   return (typeof work === "number" ? work : work(command)) + ((market && workIn?.(market, command)) ?? 0);
 }

@@ -1,14 +1,14 @@
 /** The entry point of the command line: runs the subcommand, and turns every failure into a message and an exit code. */
 import { unreachable } from "../lib/assert.ts";
 import { CommandFailure, type ExitCode, exitCodes } from "../lib/command-line/command-failure.ts";
-import { ask } from "../processes/supervisor/control/control-client.ts";
+import { askSupervisorOrThrow } from "../processes/supervisor/control/control-client.ts";
 import { isDiskFull } from "../replication/wal/disk-full.ts";
 import { npmBannerWarning, rewriteCommandHints } from "./arguments/invocation.ts";
 import {
   helpText,
   type ParsedSubcommand,
   parseCommandLine,
-  requireFlagsPassedOn,
+  rejectFlagsSwallowedByNpm,
   subcommandSpec,
 } from "./arguments/parse.ts";
 import {
@@ -27,7 +27,7 @@ async function runSubcommand(
   const { request } = subcommandSpec(subcommand);
   if (request === undefined)
     return await (await loadProgram(subcommand)).run(flags as never, operands, settings);
-  const reply = await ask(String(flags.data), request(operands, flags));
+  const reply = await askSupervisorOrThrow(String(flags.data), request(operands, flags));
   if (reply.kind === "done") process.stderr.write(`${reply.message}\n`);
   return exitCodes.ok;
 }
@@ -41,7 +41,7 @@ function warnAboutNpmBanner({ subcommand, given, operands }: ParsedSubcommand): 
 }
 
 async function run(words: readonly string[]): Promise<ExitCode> {
-  requireFlagsPassedOn(words, process.env);
+  rejectFlagsSwallowedByNpm(words, process.env);
   const parsed = parseCommandLine(words);
   switch (parsed.kind) {
     case "help":

@@ -9,7 +9,7 @@ export interface components {
             readonly currency: string;
             /** @description Units that can be bought now. */
             readonly quantity: number;
-            /** @description Units that holds reserve. */
+            /** @description Units reserved by holds. */
             readonly held: number;
             /** @description Units that all orders have traded. Absent only if sales figures are hidden from the caller. */
             readonly volume?: number;
@@ -67,7 +67,7 @@ export interface components {
             }[];
             /** @description The free units of the item's own stock, if it also has `uses`. */
             readonly ownQuantity?: number;
-            /** @description Absent if the item was never anywhere but at `default`. */
+            /** @description Absent if the item's only location has always been `default`. */
             readonly locations?: readonly components["schemas"]["LocationStock"][];
         };
         /**
@@ -88,9 +88,9 @@ export interface components {
             readonly sku?: string;
             /** @description In the currency's smallest unit, such as cents. */
             readonly priceMinor: number;
-            /** @description The units at first. It may be absent with `uses`: then the item has no stock of its own. */
+            /** @description The initial stock. If omitted with `uses`, the item has no stock of its own. */
             readonly quantity?: number;
-            /** @description Where `quantity` is. By default at `default`. */
+            /** @description The location of `quantity`. Default: `default`. */
             readonly location?: string;
             /** @description The units at each location, instead of `quantity`. */
             readonly locations?: readonly {
@@ -123,12 +123,12 @@ export interface components {
             readonly maxPerCustomer?: number | null;
             /**
              * Format: date-time
-             * @description From when it can be bought. `null` removes it.
+             * @description When the item goes on sale. `null` removes it.
              */
             readonly availableFrom?: string | null;
             /**
              * Format: date-time
-             * @description Until when it can be bought; not before `availableFrom`. `null` removes it.
+             * @description When its sales end; not before `availableFrom`. `null` removes it.
              */
             readonly availableUntil?: string | null;
             /** @description `true`: it does not exist for buyers, nor for strangers unless the market is open. `null` removes it. */
@@ -193,12 +193,12 @@ export interface components {
             readonly maxPerCustomer?: number | null;
             /**
              * Format: date-time
-             * @description From when it can be bought. `null` removes it.
+             * @description When the item goes on sale. `null` removes it.
              */
             readonly availableFrom?: string | null;
             /**
              * Format: date-time
-             * @description Until when it can be bought; not before `availableFrom`. `null` removes it.
+             * @description When its sales end; not before `availableFrom`. `null` removes it.
              */
             readonly availableUntil?: string | null;
             /** @description `true`: it does not exist for buyers, nor for strangers unless the market is open. `null` removes it. */
@@ -285,15 +285,15 @@ export interface components {
             readonly type?: "buy";
             /** @description The ticket from a sale's queue. */
             readonly ticket?: string;
-            /** @description The units come from the first of these locations that has everything, otherwise from one after another. By default all that sell. */
+            /** @description The first listed location with enough stock supplies everything; otherwise they are used in order. Default: all selling locations. */
             readonly from?: readonly string[];
             /** @description `false`: all units must come from one location. */
             readonly split?: boolean;
             /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
-            /** @description Who orders, for lists, limits and erasure (docs/api.md#customers). */
+            /** @description Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
-            /** @description The shop's own texts, of at most 2048 bytes with their keys. */
+            /** @description The shop's key-value strings, at most 2048 bytes with their keys. */
             readonly metadata?: {
                 readonly [key: string]: string | null;
             };
@@ -322,15 +322,15 @@ export interface components {
             readonly type?: "buy";
             /** @description The ticket from a sale's queue. */
             readonly ticket?: string;
-            /** @description The units come from the first of these locations that has everything, otherwise from one after another. By default all that sell. */
+            /** @description The first listed location with enough stock supplies everything; otherwise they are used in order. Default: all selling locations. */
             readonly from?: readonly string[];
             /** @description `false`: all units must come from one location. */
             readonly split?: boolean;
             /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
-            /** @description Who orders, for lists, limits and erasure (docs/api.md#customers). */
+            /** @description Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
-            /** @description The shop's own texts, of at most 2048 bytes with their keys. */
+            /** @description The shop's key-value strings, at most 2048 bytes with their keys. */
             readonly metadata?: {
                 readonly [key: string]: string | null;
             };
@@ -351,21 +351,21 @@ export interface components {
                 readonly of?: "shipping";
             }[];
         } | {
-            /** @description Several items, each with its own limit of the price. */
+            /** @description Several items, each with its own price limit. */
             readonly lines: readonly components["schemas"]["LineToBuy"][];
             /** @enum {string} */
             readonly type?: "buy";
             /** @description The ticket from a sale's queue. */
             readonly ticket?: string;
-            /** @description The units come from the first of these locations that has everything, otherwise from one after another. By default all that sell. */
+            /** @description The first listed location with enough stock supplies everything; otherwise they are used in order. Default: all selling locations. */
             readonly from?: readonly string[];
             /** @description `false`: all units must come from one location. */
             readonly split?: boolean;
             /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
-            /** @description Who orders, for lists, limits and erasure (docs/api.md#customers). */
+            /** @description Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
-            /** @description The shop's own texts, of at most 2048 bytes with their keys. */
+            /** @description The shop's key-value strings, at most 2048 bytes with their keys. */
             readonly metadata?: {
                 readonly [key: string]: string | null;
             };
@@ -397,9 +397,9 @@ export interface components {
             readonly type: "sell";
             /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
-            /** @description Who orders, for lists, limits and erasure (docs/api.md#customers). */
+            /** @description Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
-            /** @description The shop's own texts, of at most 2048 bytes with their keys. */
+            /** @description The shop's key-value strings, at most 2048 bytes with their keys. */
             readonly metadata?: {
                 readonly [key: string]: string | null;
             };
@@ -415,14 +415,14 @@ export interface components {
             readonly type: "sell";
             /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
-            /** @description Who orders, for lists, limits and erasure (docs/api.md#customers). */
+            /** @description Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
-            /** @description The shop's own texts, of at most 2048 bytes with their keys. */
+            /** @description The shop's key-value strings, at most 2048 bytes with their keys. */
             readonly metadata?: {
                 readonly [key: string]: string | null;
             };
         } | {
-            /** @description Several items, each with its own limit of the price. */
+            /** @description Several items, each with its own price limit. */
             readonly lines: readonly components["schemas"]["LineToSell"][];
             /**
              * @description By default `buy`. `sell` brings units into the stock, where the market allows it.
@@ -431,9 +431,9 @@ export interface components {
             readonly type: "sell";
             /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
-            /** @description Who orders, for lists, limits and erasure (docs/api.md#customers). */
+            /** @description Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
-            /** @description The shop's own texts, of at most 2048 bytes with their keys. */
+            /** @description The shop's key-value strings, at most 2048 bytes with their keys. */
             readonly metadata?: {
                 readonly [key: string]: string | null;
             };
@@ -458,7 +458,7 @@ export interface components {
             }[];
             /** @description `false`: the units are written off, instead of being sold again. */
             readonly restock?: boolean;
-            /** @description Where the returned units go. By default to where they came from. */
+            /** @description The location for returned units. Default: their original location. */
             readonly location?: string;
             /** @description By default the returned units' price, with their share of discounts and tax. */
             readonly refundMinor?: number;
@@ -470,7 +470,7 @@ export interface components {
             readonly id: string;
             /** @enum {string} */
             readonly status: "active" | "confirmed" | "released" | "expired";
-            /** @description 1 at first. It rises with each change of the lines. */
+            /** @description Starts at 1, and increases whenever the lines change. */
             readonly version: number;
             readonly lines: readonly components["schemas"]["OrderLine"][];
             /** @description In the currency's main unit. */
@@ -482,7 +482,7 @@ export interface components {
             readonly at: string;
             /**
              * Format: date-time
-             * @description Until when it can be confirmed.
+             * @description The deadline for confirming the hold.
              */
             readonly expiresAt: string;
             /** @description `name`, `quantity` and `price` are absent if there are several lines. */
@@ -496,11 +496,11 @@ export interface components {
             };
             /** Format: date-time */
             readonly endedAt?: string;
-            /** @description The market has made it for an entry of the waiting list. */
+            /** @description The hold is an offer to a customer on a waiting list. */
             readonly offer?: boolean;
             /** @description It was confirmed with `ifExpired` and a `reference`, which its order has. */
             readonly settled?: boolean;
-            /** @description It was paid for after its end, and could not be taken again. */
+            /** @description The payment arrived after the hold ended, and its units could not be retaken. */
             readonly refundDue?: boolean;
             /** @description The number of the order that a confirmed hold became. */
             readonly order?: number;
@@ -514,19 +514,19 @@ export interface components {
             readonly type?: "buy";
             /** @description The ticket from a sale's queue. */
             readonly ticket?: string;
-            /** @description The units come from the first of these locations that has everything, otherwise from one after another. By default all that sell. */
+            /** @description The first listed location with enough stock supplies everything; otherwise they are used in order. Default: all selling locations. */
             readonly from?: readonly string[];
             /** @description `false`: all units must come from one location. */
             readonly split?: boolean;
             /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
-            /** @description Who orders, for lists, limits and erasure (docs/api.md#customers). */
+            /** @description Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
-            /** @description The shop's own texts, of at most 2048 bytes with their keys. */
+            /** @description The shop's key-value strings, at most 2048 bytes with their keys. */
             readonly metadata?: {
                 readonly [key: string]: string | null;
             };
-            /** @description For how many seconds the units are held. */
+            /** @description The hold's duration in seconds. */
             readonly expiresIn?: number;
         } | {
             readonly sku: string;
@@ -537,47 +537,47 @@ export interface components {
             readonly type?: "buy";
             /** @description The ticket from a sale's queue. */
             readonly ticket?: string;
-            /** @description The units come from the first of these locations that has everything, otherwise from one after another. By default all that sell. */
+            /** @description The first listed location with enough stock supplies everything; otherwise they are used in order. Default: all selling locations. */
             readonly from?: readonly string[];
             /** @description `false`: all units must come from one location. */
             readonly split?: boolean;
             /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
-            /** @description Who orders, for lists, limits and erasure (docs/api.md#customers). */
+            /** @description Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
-            /** @description The shop's own texts, of at most 2048 bytes with their keys. */
+            /** @description The shop's key-value strings, at most 2048 bytes with their keys. */
             readonly metadata?: {
                 readonly [key: string]: string | null;
             };
-            /** @description For how many seconds the units are held. */
+            /** @description The hold's duration in seconds. */
             readonly expiresIn?: number;
         } | {
-            /** @description Several items, each with its own limit of the price. */
+            /** @description Several items, each with its own price limit. */
             readonly lines: readonly components["schemas"]["LineToBuy"][];
             /** @enum {string} */
             readonly type?: "buy";
             /** @description The ticket from a sale's queue. */
             readonly ticket?: string;
-            /** @description The units come from the first of these locations that has everything, otherwise from one after another. By default all that sell. */
+            /** @description The first listed location with enough stock supplies everything; otherwise they are used in order. Default: all selling locations. */
             readonly from?: readonly string[];
             /** @description `false`: all units must come from one location. */
             readonly split?: boolean;
             /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
-            /** @description Who orders, for lists, limits and erasure (docs/api.md#customers). */
+            /** @description Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
-            /** @description The shop's own texts, of at most 2048 bytes with their keys. */
+            /** @description The shop's key-value strings, at most 2048 bytes with their keys. */
             readonly metadata?: {
                 readonly [key: string]: string | null;
             };
-            /** @description For how many seconds the units are held. */
+            /** @description The hold's duration in seconds. */
             readonly expiresIn?: number;
         };
         readonly Confirmation: {
             readonly reference?: string;
-            /** @description The hold's `version` as you know it. If it has another, nothing happens. */
+            /** @description The hold's expected `version`. If it differs, the request is refused. */
             readonly version?: number;
-            /** @description The total of the goods. If the hold has another, nothing happens. */
+            /** @description The goods' expected total. If it differs, the request is refused. */
             readonly totalMinor?: number;
             readonly adjustments?: readonly {
                 /** @enum {string} */
@@ -597,7 +597,7 @@ export interface components {
             }[];
             /** @description What was paid. If goods and adjustments have another sum, nothing happens. */
             readonly grandTotalMinor?: number;
-            /** @description The shop's own texts, of at most 2048 bytes with their keys. */
+            /** @description The shop's key-value strings, at most 2048 bytes with their keys. */
             readonly metadata?: {
                 readonly [key: string]: string | null;
             };
@@ -656,7 +656,7 @@ export interface components {
             readonly warningCount: number;
             /** @description What is skipped, shortened, or perhaps not imported as you meant it, such as new items without stock. At most 100. */
             readonly warnings: readonly components["schemas"]["FileWarning"][];
-            /** @description Whose file it is: `shopify-inventory`, `shopify-products`, `woocommerce`, `magento-catalog`, `magento-stock-sources`, `square`, `prestashop`, `vendure`, `etsy`, `wix`, `squarespace`, `bigcommerce`, `lightspeed`, `loyverse`, `medusa`, `bazaar` for an export, or `table` for any other. */
+            /** @description The file's format: `shopify-inventory`, `shopify-products`, `woocommerce`, `magento-catalog`, `magento-stock-sources`, `square`, `prestashop`, `vendure`, `etsy`, `wix`, `squarespace`, `bigcommerce`, `lightspeed`, `loyverse`, `medusa`, `bazaar` for an export, or `table` for any other. */
             readonly format: string;
             readonly encoding: string;
             /** @description Which heading was read as which column. */
@@ -672,11 +672,11 @@ export interface components {
         readonly StockMovement: {
             /** @description The item's id. */
             readonly id: number;
-            /** @description The change of the units that can be bought. */
+            /** @description The change in available units. */
             readonly quantity: number;
-            /** @description The change of the units that holds reserve. */
+            /** @description The change in held units. */
             readonly held?: number;
-            /** @description The change of the sold units that are not shipped yet. */
+            /** @description The change in sold, unshipped units. */
             readonly committed?: number;
             /** @description A further change of the location's `onHand`: held or committed units that are booked at another location than their shelf. */
             readonly displaced?: number;
@@ -705,13 +705,13 @@ export interface components {
         readonly Access: {
             /** @enum {string} */
             readonly kind: "open" | "shop" | "private";
-            /** @description Requests a second that a front-end takes from one buyer. 0: no limit. */
+            /** @description Requests per second that a front-end accepts from one buyer. 0: no limit. */
             readonly requestsPerBuyer: number;
-            /** @description Requests a second that a front-end takes from all strangers at one address. 0: no limit. */
+            /** @description Requests per second that a front-end accepts from all strangers at one address. 0: no limit. */
             readonly requestsPerAddress: number;
             /** @description Units that a buyer can hold at once. 0: no limit. */
             readonly unitsPerBuyer: number;
-            /** @description For how long a buyer can keep an item by holding it anew. 0: no limit. */
+            /** @description How long a buyer can keep an item through repeated holds. 0: no limit. */
             readonly secondsPerItem: number;
             /** @description `true`: strangers and buyers are not told how much was sold (docs/access.md). */
             readonly hideSalesFigures?: boolean;
@@ -719,13 +719,13 @@ export interface components {
         readonly AccessChange: {
             /** @enum {string} */
             readonly kind?: "open" | "shop" | "private";
-            /** @description Requests a second that a front-end takes from one buyer. 0: no limit. */
+            /** @description Requests per second that a front-end accepts from one buyer. 0: no limit. */
             readonly requestsPerBuyer?: number;
-            /** @description Requests a second that a front-end takes from all strangers at one address. 0: no limit. */
+            /** @description Requests per second that a front-end accepts from all strangers at one address. 0: no limit. */
             readonly requestsPerAddress?: number;
             /** @description Units that a buyer can hold at once. 0: no limit. */
             readonly unitsPerBuyer?: number;
-            /** @description For how long a buyer can keep an item by holding it anew. 0: no limit. */
+            /** @description How long a buyer can keep an item through repeated holds. 0: no limit. */
             readonly secondsPerItem?: number;
             /** @description `true`: strangers and buyers are not told how much was sold (docs/access.md). */
             readonly hideSalesFigures?: boolean;
@@ -781,12 +781,12 @@ export interface components {
             readonly maxPerCustomer?: number | null;
             /**
              * Format: date-time
-             * @description From when it can be bought. `null` removes it.
+             * @description When the item goes on sale. `null` removes it.
              */
             readonly availableFrom?: string | null;
             /**
              * Format: date-time
-             * @description Until when it can be bought; not before `availableFrom`. `null` removes it.
+             * @description When its sales end; not before `availableFrom`. `null` removes it.
              */
             readonly availableUntil?: string | null;
             /** @description `true`: it does not exist for buyers, nor for strangers unless the market is open. `null` removes it. */
@@ -876,7 +876,7 @@ export interface components {
             readonly admitted?: number;
             /** @description How many of them have ordered or made a hold. Absent like `admitted`. */
             readonly buyers?: number;
-            /** @description What the lots are drawn from. It is shown from two seconds after the opening on. */
+            /** @description The seed of the queue's lottery, revealed two seconds after the opening. */
             readonly seed?: string;
             /** @description Units that can be bought now. */
             readonly available?: number;
@@ -909,7 +909,7 @@ export interface components {
         readonly NewSale: {
             readonly name: string;
             readonly items?: readonly string[];
-            /** @description All their variants, also later ones. */
+            /** @description Products whose variants are all included, even future ones. */
             readonly products?: readonly string[];
             /**
              * Format: date-time
@@ -932,11 +932,11 @@ export interface components {
             /** @description Send it with the next call, and with the order or hold. */
             readonly ticket: string;
             /**
-             * @description `missed`: the ticket is a new one, at the end.
+             * @description `missed`: the buyer missed their turn, and is now last.
              * @enum {string}
              */
             readonly status: "waiting" | "admitted" | "missed" | "sold-out";
-            /** @description Seconds after which to ask again, in a long queue several minutes. A buyer who does not counts as gone. */
+            /** @description Seconds until the next poll; several minutes in a long queue. A buyer who stops polling counts as gone. */
             readonly retryIn: number;
             /** @enum {string} */
             readonly sale: "scheduled" | "open" | "paused" | "ended";
@@ -946,7 +946,7 @@ export interface components {
             readonly held: number;
             /** @description Seconds until the opening. */
             readonly opensIn?: number;
-            /** @description Lower ones are admitted first. It follows from the arrival and the seed. */
+            /** @description Lower values are admitted first. Derived from the arrival time and the seed. */
             readonly rank?: number;
             /** @description An estimate. 1 is next. */
             readonly place?: number;
@@ -978,11 +978,11 @@ export interface components {
             readonly sku?: string;
             /** @description By default 1. An offer has all of them. */
             readonly quantity?: number;
-            /** @description Needed unless a buyer calls. */
+            /** @description Required without a buyer's token. */
             readonly customer?: string;
             /** @description The offer gets this reference. */
             readonly reference?: string;
-            /** @description For how many seconds the offer lasts. Only for keys. */
+            /** @description The offer's duration in seconds. Requires an API key. */
             readonly expiresIn?: number;
         } & (unknown | unknown);
         readonly SalesReport: {
@@ -1007,20 +1007,20 @@ export interface components {
                 readonly taxMinor?: number;
                 /** @description Tax that the prices contain, before refunds. */
                 readonly includedTaxMinor?: number;
-                /** @description What was paid for the orders of this time. An exchange counts with its difference. */
+                /** @description Payments for this period's orders. An exchange counts with its difference. */
                 readonly paidMinor?: number;
-                /** @description What was refunded in this time, for orders of any time, less reversals. */
+                /** @description Refunds in this period, for orders of any date, minus reversals. */
                 readonly refundedMinor?: number;
-                /** @description Paid less refunded. */
+                /** @description Payments minus refunds. */
                 readonly netMinor?: number;
-                /** @description Each tax that was collected or refunded in this time. */
+                /** @description Each tax that was collected or refunded in this period. */
                 readonly taxes?: readonly {
                     readonly included: boolean;
                     readonly collectedMinor: number;
                     readonly refundedMinor: number;
                     readonly netMinor: number;
                     readonly label?: string;
-                    /** @description It sums the taxes beyond the 100 largest. */
+                    /** @description This row sums all taxes except the 100 largest. */
                     readonly other?: boolean;
                 }[];
             };
@@ -1040,20 +1040,20 @@ export interface components {
                 readonly taxMinor?: number;
                 /** @description Tax that the prices contain, before refunds. */
                 readonly includedTaxMinor?: number;
-                /** @description What was paid for the orders of this time. An exchange counts with its difference. */
+                /** @description Payments for this period's orders. An exchange counts with its difference. */
                 readonly paidMinor?: number;
-                /** @description What was refunded in this time, for orders of any time, less reversals. */
+                /** @description Refunds in this period, for orders of any date, minus reversals. */
                 readonly refundedMinor?: number;
-                /** @description Paid less refunded. */
+                /** @description Payments minus refunds. */
                 readonly netMinor?: number;
-                /** @description Each tax that was collected or refunded in this time. */
+                /** @description Each tax that was collected or refunded in this period. */
                 readonly taxes?: readonly {
                     readonly included: boolean;
                     readonly collectedMinor: number;
                     readonly refundedMinor: number;
                     readonly netMinor: number;
                     readonly label?: string;
-                    /** @description It sums the taxes beyond the 100 largest. */
+                    /** @description This row sums all taxes except the 100 largest. */
                     readonly other?: boolean;
                 }[];
             }[];
@@ -1246,22 +1246,22 @@ export interface components {
             }[];
             /** @description `false`: the units are written off, instead of being sold again. */
             readonly restock?: boolean;
-            /** @description Where the returned units go. By default to where they came from. */
+            /** @description The location for returned units. Default: their original location. */
             readonly location?: string;
             /** @description By default the returned units' price, with their share of discounts and tax. */
             readonly refundMinor?: number;
             readonly lines: readonly components["schemas"]["LineToBuy"][];
             /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
-            /** @description Who orders, for lists, limits and erasure (docs/api.md#customers). */
+            /** @description Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
-            /** @description The shop's own texts, of at most 2048 bytes with their keys. */
+            /** @description The shop's key-value strings, at most 2048 bytes with their keys. */
             readonly metadata?: {
                 readonly [key: string]: string | null;
             };
             /** @description The ticket from a sale's queue. */
             readonly ticket?: string;
-            /** @description The units come from the first of these locations that has everything, otherwise from one after another. By default all that sell. */
+            /** @description The first listed location with enough stock supplies everything; otherwise they are used in order. Default: all selling locations. */
             readonly from?: readonly string[];
             /** @description `false`: all units must come from one location. */
             readonly split?: boolean;
@@ -1296,7 +1296,7 @@ export interface components {
          *     }
          */
         readonly OrderChange: {
-            /** @description The shop's own texts, of at most 2048 bytes with their keys. */
+            /** @description The shop's key-value strings, at most 2048 bytes with their keys. */
             readonly metadata: {
                 readonly [key: string]: string | null;
             };
@@ -1324,7 +1324,7 @@ export interface components {
             readonly name: string;
             readonly quantity: number;
             readonly held: number;
-            /** @description Only if it is false. */
+            /** @description Present only when false. */
             readonly sells?: boolean;
             /** @description Sold units that are not shipped yet. Only for items that ship, and absent like `volume`. */
             readonly committed?: number;
@@ -1383,7 +1383,7 @@ export interface components {
             /** @enum {string} */
             readonly of?: "goods" | "shipping" | "fee";
             readonly line?: number;
-            /** @description An order numbers its returns, refunds and cancellation together, from 1. */
+            /** @description An order's returns, refunds and cancellation share one sequence, from 1. */
             readonly refundId?: number;
             readonly breakdown?: components["schemas"]["RefundBreakdown"];
             /**
@@ -1418,13 +1418,13 @@ export interface components {
             }[];
             /** @description Whether the units returned to the stock. Otherwise they were written off. */
             readonly restocked: boolean;
-            /** @description Absent: the units went to where they came from. */
+            /** @description Absent if the units returned to their original location. */
             readonly location?: string;
             /** @description What the return refunds. The feed lacks it for returns from before 0.4, which refunded the price of their units. */
             readonly refundMinor?: number;
             /** @description The order towards which the refund was credited. Do not pay it out. */
             readonly exchangedFor?: number;
-            /** @description An order numbers its returns, refunds and cancellation together, from 1. */
+            /** @description An order's returns, refunds and cancellation share one sequence, from 1. */
             readonly refundId?: number;
             readonly breakdown?: components["schemas"]["RefundBreakdown"];
             /**

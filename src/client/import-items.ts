@@ -12,7 +12,7 @@ import type { Requester } from "./requester.ts";
 import type { ImportOptions, ImportResult } from "./types.ts";
 
 /** The extra time that an upload may take. An import of 100,000 items takes half a minute. */
-const importTimeoutMs = 120_000;
+const uploadExtraTimeMs = 120_000;
 
 export async function importItems(
   api: Requester,
@@ -49,7 +49,7 @@ async function upload<Summary>(
     body,
   };
   const key = api.newKey();
-  const reply = await api.sender.send(what, { kind: "change", key }, { delayMs: importTimeoutMs });
+  const reply = await api.sender.send(what, { kind: "change", key }, { delayMs: uploadExtraTimeMs });
   const parse = ({ data }: Fields) => ({ kind: "imported", ...parseSummary(data) }) as const;
   return { ...changeResult(reply, key, parse), key, facts: reply.facts };
 }

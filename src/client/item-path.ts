@@ -52,7 +52,7 @@ export class ItemPath {
   }
 
   async #findResource(): Promise<string> {
-    const reported = await this.#reportedResource(discoveryTimeoutMs).catch((error: unknown) => {
+    const reported = await this.#fetchReportedResource(discoveryTimeoutMs).catch((error: unknown) => {
       if (error instanceof ClientFailure && error.code === "unreachable") return undefined;
       throw error;
     });
@@ -63,7 +63,7 @@ export class ItemPath {
     }
     // None of the usual paths exists. Ask the market for its path again, without the short timeout, in case it was only
     // slow.
-    const late = await this.#reportedResource();
+    const late = await this.#fetchReportedResource();
     if (late !== undefined) return late;
     throw new ClientFailure(
       "bad-reply",
@@ -74,7 +74,7 @@ export class ItemPath {
     );
   }
 
-  async #reportedResource(withinMs?: number): Promise<string | undefined> {
+  async #fetchReportedResource(withinMs?: number): Promise<string | undefined> {
     const { answer } = await this.#requester.get("/cluster", {}, { withinMs });
     if (answer.status === 401 || answer.status === 403) {
       const page = await this.#requester.get(`/${genericItemPath}`, { limit: 1 });

@@ -1250,7 +1250,7 @@ export function parseFileRefusedError_problems(value: unknown) {
   };
 }
 
-/** By kind: parses what a change has besides the fields of all changes. */
+/** Parsers for the fields that are specific to each kind of change. */
 export const changeParsers = {
   "item-added": parseItemAdded,
   "item-changed": parseItemChanged,
@@ -1289,7 +1289,7 @@ export const changeParsers = {
   "payment-refused": parsePaymentRefused,
 };
 
-/** By reason: the fields that explain a refusal. */
+/** The fields that explain a refusal, keyed by its reason. */
 export const refusalDetails = {
   "malformed": { parsers: {}, required: [] },
   "unauthorized": { parsers: {}, required: [] },

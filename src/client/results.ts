@@ -14,7 +14,7 @@ type Parse<T> = (data: unknown) => T;
 
 type Field<Name extends string, T> = Readonly<Record<Name, T>>;
 
-type Found<Name extends string, T> =
+type LookupResult<Name extends string, T> =
   | ({ readonly kind: "found" } & Field<Name, T>)
   | { readonly kind: "missing" };
 
@@ -48,7 +48,7 @@ export function lookup<Name extends string, T>(
   reason: string,
   name: Name,
   parse: Parse<T>,
-): (reply: FinalReply) => Found<Name, T> & { readonly facts: ReplyFacts } {
+): (reply: FinalReply) => LookupResult<Name, T> & { readonly facts: ReplyFacts } {
   return ({ answer, facts }) => {
     const found = readOptionalData(answer, reason, ({ data }) => field(name, parse(data)));
     return found === undefined ? { kind: "missing", facts } : { kind: "found", ...found, facts };

@@ -179,7 +179,7 @@ export class Sender {
     const tokens = this.#tokens;
     let mayRenew = true;
     for (;;) {
-      const token = tokens && (tokens.current ?? (await this.#newToken(tokens, call)));
+      const token = tokens && (tokens.current ?? (await this.#waitForNewToken(tokens, call)));
       const outcome = await this.#attempt(call, token);
       if (token !== undefined && outcome.kind === "answered" && outcome.status === 401) {
         tokens?.discard(token);
@@ -218,7 +218,7 @@ export class Sender {
   }
 
   /** Waits until the client's `token` function returns a token, or the call's deadline passes. */
-  async #newToken(tokens: TokenCache, call: PendingCall): Promise<string> {
+  async #waitForNewToken(tokens: TokenCache, call: PendingCall): Promise<string> {
     const renewal = tokens.renew();
     await this.#wait(this.#timeLeftMs(call), call, renewal);
     const { definite, key } = call;

@@ -45,7 +45,7 @@ export interface ReplyFacts {
  * The fields of an item that a reply may lack. `unitsSold` is missing only if the service is too old to support
  * locations, or hides sales figures.
  */
-type StockFields =
+type OptionalItemField =
   | "unitsSold"
   | "hidden"
   | "requiresShipping"
@@ -59,7 +59,8 @@ type StockFields =
   | "ownQuantity"
   | "locations";
 
-export interface Item extends Omit<ParsedReply<Api["Item"], StockFields>, "price" | "retired" | "volume"> {
+export interface Item
+  extends Omit<ParsedReply<Api["Item"], OptionalItemField>, "price" | "retired" | "volume"> {
   /** The total number of units in all orders of this item. 0 if sales figures are hidden from the caller. */
   readonly volume: number;
   /** A retired item cannot be ordered, and is missing from lists. */

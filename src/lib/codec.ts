@@ -27,7 +27,7 @@ export interface Codec<T> {
 }
 
 /** The type of the values that the codec `C` encodes and decodes. */
-export type Described<C> = C extends Codec<infer T> ? T : never;
+export type CodecValue<C> = C extends Codec<infer T> ? T : never;
 
 /** The codec of a field that may be absent. */
 export interface OptionalCodec<T> extends Codec<T | undefined> {
@@ -265,9 +265,9 @@ export type Flat<T> = { [Name in keyof T]: T[Name] };
 type IsOptional = { readonly isOptional: true };
 
 export type RecordOf<F> = Flat<
-  { readonly [Name in keyof F as F[Name] extends IsOptional ? never : Name]: Described<F[Name]> } & {
+  { readonly [Name in keyof F as F[Name] extends IsOptional ? never : Name]: CodecValue<F[Name]> } & {
     readonly [Name in keyof F as F[Name] extends IsOptional ? Name : never]?: Exclude<
-      Described<F[Name]>,
+      CodecValue<F[Name]>,
       undefined
     >;
   }

@@ -14,7 +14,7 @@ const textBytesMax = 1_024;
 export type Hmac = (text: string, encoding?: "hex" | "base64url") => string;
 
 /** Returns a function that computes HMACs with this key. Strings, including the key, are encoded as UTF-8. */
-export function hmacWith(key: string | Buffer): Hmac {
+export function createHmacFunction(key: string | Buffer): Hmac {
   const bytes = Buffer.byteLength(key) > blockBytes ? hash("sha256", key, "buffer") : Buffer.from(key);
   const inner = Buffer.alloc(blockBytes + textBytesMax, 0x36);
   const outer = Buffer.alloc(blockBytes + digestBytes, 0x5c);

@@ -154,7 +154,7 @@ export function pauseAfterStepMs(
  * Describes a kind of background work for a `Pacer`. The caller chooses the unit in which work is counted, and must use
  * it throughout.
  */
-export interface PacedWork {
+export interface PacerOptions {
   /**
    * Limits concurrency while there is no throttling: a new step may start only if fewer than this many units of work
    * are running.
@@ -172,7 +172,7 @@ export interface PacedWork {
  */
 export class Pacer {
   readonly #writeLatencyMonitor: WriteLatencyMonitor;
-  readonly #workKind: PacedWork;
+  readonly #options: PacerOptions;
   #runningWork = 0;
   /**
    * The total size of the steps that are running, and the time at which the first of them started. Overlapping steps
@@ -181,16 +181,16 @@ export class Pacer {
   #currentStep = { work: 0, startedMs: 0 };
   #pausedUntilMs = Number.NEGATIVE_INFINITY;
 
-  constructor(changes: WriteLatencyMonitor, kind: PacedWork) {
+  constructor(changes: WriteLatencyMonitor, kind: PacerOptions) {
     this.#writeLatencyMonitor = changes;
-    this.#workKind = kind;
+    this.#options = kind;
   }
 
   mayStart(nowMs: number): boolean {
-    if (this.#runningWork >= this.#workKind.concurrent) return false;
+    if (this.#runningWork >= this.#options.concurrent) return false;
     if (!this.#writeLatencyMonitor.isContended(nowMs)) return true;
     return (
-      nowMs >= this.#pausedUntilMs && (this.#runningWork === 0 || this.#workKind.assumedStepMs !== undefined)
+      nowMs >= this.#pausedUntilMs && (this.#runningWork === 0 || this.#options.assumedStepMs !== undefined)
     );
   }
 
@@ -199,7 +199,7 @@ export class Pacer {
    * to `recordStepEnd`, in one call or several.
    */
   recordStepStart(nowMs: number, work = 1): void {
-    const { assumedStepMs } = this.#workKind;
+    const { assumedStepMs } = this.#options;
     if (this.#runningWork === 0) this.#currentStep = { work: 0, startedMs: nowMs };
     this.#currentStep.work += work;
     this.#runningWork += work;
@@ -207,7 +207,7 @@ export class Pacer {
   }
 
   recordStepEnd(nowMs: number, work = 1): void {
-    const { assumedStepMs, unfinished } = this.#workKind;
+    const { assumedStepMs, unfinished } = this.#options;
     this.#runningWork -= work;
     if (this.#runningWork > 0 || assumedStepMs !== undefined || !this.#writeLatencyMonitor.isContended(nowMs))
       return;

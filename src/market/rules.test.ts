@@ -5,18 +5,21 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { goods, inSession, named, openShop, order, tick } from "../app/fixture.test-support.ts";
+import { goods, named, openShop, order, requestIdInSession, tick } from "../app/fixture.test-support.ts";
 import { type Command, encodeCommand, latestRules, rulesOf, schema } from "../app/schema.ts";
 import { orderNumber } from "../lib/units.ts";
 import { marketState } from "./state/market.ts";
 import { encodeState } from "./state/state-codec.ts";
 
 const cancelFirstOrder = (sequence: number) =>
-  ({ kind: "cancel", id: inSession(sequence), order: orderNumber(0) }) as const;
+  ({ kind: "cancel", id: requestIdInSession(sequence), order: orderNumber(0) }) as const;
 
 test("a cancellation that lifts the stock above its maximum is refused under rules version 1, and accepted under version 2", () => {
   const shop = openShop({ ...goods, maxQuantity: 50 }, 1);
-  shop.run([order(inSession(0), "buy", named("Rope", 5)), order(inSession(1), "sell", named("Rope", 5))]);
+  shop.run([
+    order(requestIdInSession(0), "buy", named("Rope", 5)),
+    order(requestIdInSession(1), "sell", named("Rope", 5)),
+  ]);
   const refused = shop.runOne(cancelFirstOrder(2));
   assert.deepEqual(refused.kind === "refused" && refused.refusal, {
     reason: "max-quantity-exceeded",
@@ -34,8 +37,8 @@ test("a cancellation that lifts the stock above its maximum is refused under rul
 
 test("an order stores the item's name as the caller spelt it under rules version 1, and its canonical spelling from version 2 on", () => {
   const shop = openShop(goods, 1);
-  const buy = order(inSession(0), "buy", named("LAMP", 1));
-  shop.run([buy, { kind: "adopt-rules", version: 2 }, { ...buy, id: inSession(1) }]);
+  const buy = order(requestIdInSession(0), "buy", named("LAMP", 1));
+  shop.run([buy, { kind: "adopt-rules", version: 2 }, { ...buy, id: requestIdInSession(1) }]);
   assert.deepEqual(
     shop.orders.map(({ lines }) => lines[0]?.name),
     ["LAMP", "Lamp"],
@@ -103,7 +106,15 @@ test("under rules version 1, the command that creates a market and the market's 
 test("each kind of request still hashes to the value that release 0.3 stored with its idempotency key", () => {
   const line = named("Lamp", 1);
   const fields = {
-    ...{ ...line, id: inSession(0), side: "buy", shape: "single", lines: [line], customer: "ann", order: 0 },
+    ...{
+      ...line,
+      id: requestIdInSession(0),
+      side: "buy",
+      shape: "single",
+      lines: [line],
+      customer: "ann",
+      order: 0,
+    },
     ...{
       hold: [1, 2, 3, 4],
       ticks: 9,

@@ -28,14 +28,14 @@ export interface RuleSet<T extends object = object> {
   of(market: { readonly rules: { readonly version: number } }): Readonly<T>;
 }
 
-export function ruleSet<T extends object>(
+export function defineRuleSet<T extends object>(
   first: T,
   changes: NoInfer<RuleSet<T>["changes"]> = {},
 ): RuleSet<T> {
   return { first, changes, of: ({ rules }) => rules as object as T };
 }
 
-export const kernelRules = ruleSet(
+export const kernelRules = defineRuleSet(
   {
     /** How long a reply is stored for retries. */
     answerLifetimeTicks: keyLifetimeTicks,
@@ -107,7 +107,7 @@ export const kernelRules = ruleSet(
 export type Rules = Readonly<typeof kernelRules.first & { version: number }>;
 
 /** Merges the rule sets into one object for each version, from 1 to `latest`. */
-export function ruleVersions(sets: readonly RuleSet[], latest: number): readonly Rules[] {
+export function buildRulesPerVersion(sets: readonly RuleSet[], latest: number): readonly Rules[] {
   const versions: Rules[] = [];
   for (let version = 1; version <= latest; version++) {
     const parts = sets.map(({ first, changes }) => (version === 1 ? first : changes[version]));

@@ -5,14 +5,14 @@
 import type { Address, ServiceAddress } from "../lib/net/address.ts";
 import type { DialectName } from "./dialects.ts";
 
-interface CourseProcess {
+interface CourseProcessConfig {
   readonly log: "course";
   readonly name: string;
   readonly id: number;
   readonly cluster: string;
 }
 
-export interface CourseOrderConfig extends CourseProcess {
+export interface CourseOrderConfig extends CourseProcessConfig {
   readonly role: "order";
   /** Every order replica, this one included. */
   readonly orders: readonly ServiceAddress[];
@@ -21,7 +21,7 @@ export interface CourseOrderConfig extends CourseProcess {
   readonly directory: string;
 }
 
-export interface CourseCatalogConfig extends CourseProcess {
+export interface CourseCatalogConfig extends CourseProcessConfig {
   readonly role: "catalog";
   readonly listen: Address;
   /** The directory of the catalog's stock file. */
@@ -30,7 +30,7 @@ export interface CourseCatalogConfig extends CourseProcess {
   readonly market: unknown;
 }
 
-export interface CourseFrontendConfig extends CourseProcess {
+export interface CourseFrontendConfig extends CourseProcessConfig {
   readonly role: "frontend";
   readonly orders: readonly ServiceAddress[];
   readonly catalog: ServiceAddress;

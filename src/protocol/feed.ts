@@ -10,7 +10,7 @@
  * catalog reports the log position that its reads wait for. Older versions lack these reports, so they are negotiated:
  * the catalog offers them in `followRequest`, and the replica asks for them.
  */
-import type { Described } from "../lib/codec.ts";
+import type { CodecValue } from "../lib/codec.ts";
 import { boolean, bytes, optionalAtEnd, record, varint } from "../lib/codec.ts";
 import { frame } from "../lib/net/frame.ts";
 import type { LogIndex, Position } from "../lib/units.ts";
@@ -49,7 +49,7 @@ export const feedItems = frame(
     rows: bytes,
   }),
 );
-export type FeedItems = Described<typeof feedItems>;
+export type FeedItems = CodecValue<typeof feedItems>;
 
 /**
  * Replica → catalogs, and leader → front-ends with a lease: reports an applied log entry, with the items that it
@@ -65,4 +65,4 @@ export const appliedChange = frame(
     rows: bytes,
   }),
 );
-export type AppliedChange = Described<typeof appliedChange>;
+export type AppliedChange = CodecValue<typeof appliedChange>;

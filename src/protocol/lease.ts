@@ -11,7 +11,7 @@
  * A front-end can give its acknowledgement in advance, by sending a `claim` that lists the items that it is about to
  * order.
  */
-import type { Codec, Described } from "../lib/codec.ts";
+import type { Codec, CodecValue } from "../lib/codec.ts";
 import { choice, listUntilEnd, record, string, varint } from "../lib/codec.ts";
 import { frame } from "../lib/net/frame.ts";
 import type { ItemId, LogIndex, Position, Term } from "../lib/units.ts";
@@ -34,7 +34,7 @@ export const leaseRequest = frame(
     session: varint(),
   }),
 );
-export type LeaseRequest = Described<typeof leaseRequest>;
+export type LeaseRequest = CodecValue<typeof leaseRequest>;
 
 /** Leader → front-end: a lease was granted. A request that cannot be granted gets no reply. */
 export const leaseGrant = frame(
@@ -59,14 +59,14 @@ export const leaseGrant = frame(
     start: varint<Position>(),
   }),
 );
-export type LeaseGrant = Described<typeof leaseGrant>;
+export type LeaseGrant = CodecValue<typeof leaseGrant>;
 
 /** Leader → front-end: give up the lease, because leadership is about to be transferred. The reply is `leaseEnd`. */
 export const leaseRecall = frame(23, record("a message", { session: varint() }));
 
 /** Front-end → leader: the front-end has ended the session and no longer answers from its cache. */
 export const leaseEnd = frame(24, record("a message", { session: varint() }));
-export type LeaseEnd = Described<typeof leaseEnd>;
+export type LeaseEnd = CodecValue<typeof leaseEnd>;
 
 /**
  * Which cached replies a log entry may affect:
@@ -92,7 +92,7 @@ const scopeCodec: Codec<InvalidationScope> = {
   },
 };
 
-const appendedEntry = record("a message", {
+const invalidationCodec = record("a message", {
   index: varint<LogIndex>(),
   /** The position of the entry's last command. */
   position: varint<Position>(),
@@ -103,15 +103,15 @@ const appendedEntry = record("a message", {
  * Leader → front-end: the leader has appended a log entry, so the front-end must invalidate the cached replies in the
  * message's `scope`.
  */
-export const invalidation = frame(25, appendedEntry);
-export type Invalidation = Described<typeof invalidation>;
+export const invalidation = frame(25, invalidationCodec);
+export type Invalidation = CodecValue<typeof invalidation>;
 
 /** Front-end → leader: the front-end has applied all invalidations of this session up to `index`. */
 export const acknowledgement = frame(
   26,
   record("a message", { session: varint(), index: varint<LogIndex>() }),
 );
-export type Acknowledgement = Described<typeof acknowledgement>;
+export type Acknowledgement = CodecValue<typeof acknowledgement>;
 
 export const claimLimits = {
   /**
@@ -159,17 +159,17 @@ export const claim = frame(
     keys: listUntilEnd(claimKeyCodec),
   }),
 );
-export type Claim = Described<typeof claim>;
+export type Claim = CodecValue<typeof claim>;
 
 /**
  * Leader → front-end: an invalidation that needs no acknowledgement. The front-end has already acknowledged it in
  * advance, by sending a `claim` for all items that the entry changes.
  */
-export const preAcknowledgedInvalidation = frame(81, appendedEntry);
+export const preAcknowledgedInvalidation = frame(81, invalidationCodec);
 
 /**
  * Leader → front-end: the front-end's claims (invalidations acknowledged in advance) with numbers up to `through` have
  * ended. The leader sends this after all invalidations that relied on those claims, and before the next lease grant.
  */
 export const claimsEnd = frame(82, record("a message", { session: varint(), through: varint() }));
-export type ClaimsEnd = Described<typeof claimsEnd>;
+export type ClaimsEnd = CodecValue<typeof claimsEnd>;

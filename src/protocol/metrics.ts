@@ -14,7 +14,7 @@ import type { MetricFamilies, MetricFamily } from "../lib/metric.ts";
  * The metrics that every process has. The supervisor measures the first two, and each process measures the others
  * itself.
  */
-const processFamilies = {
+const commonMetricFamilies = {
   bazaar_process_up: {
     type: "gauge",
     help: "1 if the process is ready; 0 if it is starting, paused, down or has failed.",
@@ -48,14 +48,14 @@ const itemQueryFamilies = {
   },
 } as const;
 
-const termFamily = {
+const termMetricFamily = {
   bazaar_term: {
     type: "gauge",
     help: "The highest term that the replica knows. A front-end reports its leader's term, or 0.",
   },
 } as const;
 
-const engineFamily = {
+const engineMetricFamily = {
   bazaar_engine_failing: {
     type: "gauge",
     help: "1 if the external engine keeps refusing requests of the process, or does not answer them.",
@@ -240,10 +240,16 @@ const frontendFamilies = {
 
 /** The metrics of each kind of process. docs/reference/metrics.md is generated from this table. */
 export const metricsByRole = {
-  order: { ...processFamilies, ...replicaFamilies, ...itemQueryFamilies, ...termFamily, ...engineFamily },
-  catalog: { ...processFamilies, ...itemQueryFamilies },
-  frontend: { ...processFamilies, ...frontendFamilies, ...termFamily },
-  supervisor: { ...supervisorFamilies, ...engineFamily },
+  order: {
+    ...commonMetricFamilies,
+    ...replicaFamilies,
+    ...itemQueryFamilies,
+    ...termMetricFamily,
+    ...engineMetricFamily,
+  },
+  catalog: { ...commonMetricFamilies, ...itemQueryFamilies },
+  frontend: { ...commonMetricFamilies, ...frontendFamilies, ...termMetricFamily },
+  supervisor: { ...supervisorFamilies, ...engineMetricFamily },
 } as const satisfies Record<string, MetricFamilies>;
 
 export const metricFamilies = {

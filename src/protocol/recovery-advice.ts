@@ -102,10 +102,10 @@ export function lostDatabaseRecoverySteps(market: RebuildOptions): readonly stri
  * The messages of backup failures that are caused by the replicas. If a full copy into the archive fails with one of
  * these, the archive is not at fault.
  */
-export const sourceFailures = {
+export const backupSourceFailureMessages = {
   damaged: "A replica's database is damaged: its rows do not match the state's hash",
   unavailable: "No order replica could be copied",
 } as const;
 
-export const isSourceFailure = (message: string): boolean =>
-  Object.values(sourceFailures).some((words) => message.includes(words));
+export const isBackupSourceFailure = (message: string): boolean =>
+  Object.values(backupSourceFailureMessages).some((words) => message.includes(words));

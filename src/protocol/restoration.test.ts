@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isLostPosition, restorationOfOrder } from "./restoration.ts";
+import { isLostPosition, latestRestoreAffectingOrder } from "./restoration.ts";
 
 const firstRestore = { backupPosition: 500, backupOrders: 100, resumedAfter: 1_000_000 };
 const secondRestore = { backupPosition: 1_000_300, backupOrders: 250, resumedAfter: 2_000_000 };
@@ -19,7 +19,9 @@ test("after a restore, only the log positions that the restore skipped count as 
   );
 });
 
-test("`restorationOfOrder` finds the latest restore from backup that caused an order number to be reused", () => {
-  const since = [0, 99, 100, 249, 250, 9_999].map((order) => restorationOfOrder(restorations, order));
+test("`latestRestoreAffectingOrder` finds the latest restore from backup that caused an order number to be reused", () => {
+  const since = [0, 99, 100, 249, 250, 9_999].map((order) =>
+    latestRestoreAffectingOrder(restorations, order),
+  );
   assert.deepEqual(since, [undefined, undefined, firstRestore, firstRestore, secondRestore, secondRestore]);
 });

@@ -51,12 +51,12 @@ export function isLostPosition(restorations: readonly Restoration[], position: n
  * Whether this order number may have been used twice: by an order that was lost in a restore, and again by a new order.
  */
 export function orderNumberMayBeReused(restorations: readonly Restoration[], order: number): boolean {
-  const restoration = restorationOfOrder(restorations, order);
+  const restoration = latestRestoreAffectingOrder(restorations, order);
   return restoration !== undefined && order >= (restoration.nextOrder ?? 0);
 }
 
 /** Returns the latest restore whose backup predates this order number, if there is one. */
-export function restorationOfOrder(
+export function latestRestoreAffectingOrder(
   restorations: readonly Restoration[],
   order: number,
 ): Restoration | undefined {

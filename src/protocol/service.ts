@@ -4,7 +4,7 @@
  * requests or replies, because one turn of the event loop serves many clients.
  */
 
-import type { Codec, Described } from "../lib/codec.ts";
+import type { Codec, CodecValue } from "../lib/codec.ts";
 import { boolean, bytes, choice, listUntilEnd, optionalAtEnd, record, varint } from "../lib/codec.ts";
 import { type FailureCode, failures } from "../lib/failure.ts";
 import { frame } from "../lib/net/frame.ts";
@@ -28,7 +28,7 @@ const failureCode = choice(Object.keys(failures) as FailureCode[]);
 /** Front-end → leader: append this command to the log. The front-end chooses `correlationId`, and the outcome repeats it. */
 const submission = record("a submission", { correlationId: varint(), command: bytes });
 
-export type Submission = Described<typeof submission>;
+export type Submission = CodecValue<typeof submission>;
 
 /** Leader → front-end: the outcome of a submission. */
 export type SubmissionOutcome =
@@ -110,10 +110,10 @@ const rulesNotice = record("a message", {
    */
   earlierKeys: boolean,
 });
-export type RulesNotice = Described<typeof rulesNotice>;
+export type RulesNotice = CodecValue<typeof rulesNotice>;
 
 const accessSettingsNotice = record("a message", { changed: varint(), level: varint(), rules: varint() });
-export type AccessSettingsNotice = Described<typeof accessSettingsNotice>;
+export type AccessSettingsNotice = CodecValue<typeof accessSettingsNotice>;
 
 /** The access settings of a market whose settings were never changed. Such a market requires no API keys. */
 export const openAccessNotice: AccessSettingsNotice = { changed: 0, level: 0, rules: 1 };
@@ -136,7 +136,7 @@ const leaderIdCodec: Codec<ReplicaId | undefined> = {
 };
 
 /** The protocol version that introduced each capability. Programs that send no version use version 1. */
-export const protocolSince = {
+export const minProtocolFor = {
   readDeadlines: 2,
   claims: 3,
   reports: 4,
@@ -146,7 +146,7 @@ export const protocolSince = {
   traced: 6,
 } as const;
 
-export const latestProtocol = protocolSince.awaited;
+export const latestProtocol = minProtocolFor.awaited;
 
 /** Replica → front-end: says who the leader is. It is sent after connecting, and whenever one of its fields changes. */
 const leadership = record("a message", {
@@ -187,7 +187,7 @@ const leadership = record("a message", {
    */
   isIdle: optionalAtEnd(boolean),
 });
-export type LeadershipNotice = Described<typeof leadership>;
+export type LeadershipNotice = CodecValue<typeof leadership>;
 
 /** Encodes the newest rules version that the sender supports. Older programs send nothing, which means version 1. */
 const knownRules: Codec<number> = {

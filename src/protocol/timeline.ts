@@ -57,11 +57,11 @@ const eventKinds = new Map<string, EventKind<object>>([
 /**
  * Looks up how an event is displayed. Returns `undefined` for an unknown kind of event, which a newer version may send.
  */
-export const describeEvent = ({ kind }: { readonly kind: string }): EventKind<object> | undefined =>
+export const lookUpEventKind = ({ kind }: { readonly kind: string }): EventKind<object> | undefined =>
   eventKinds.get(kind);
 
 export const eventLogLevel = (event: { readonly kind: string }): LogLevel =>
-  describeEvent(event)?.level?.(event) ?? "info";
+  lookUpEventKind(event)?.level?.(event) ?? "info";
 
 /** The topics that `watch --only` accepts. */
 export const watchTopics: readonly string[] = [

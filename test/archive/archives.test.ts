@@ -21,12 +21,12 @@ import {
   waitUntilArchiveCaughtUp,
 } from "../processes/archive.test-support.ts";
 import { joinMarket, readMarketSecret, startFirstHost } from "../processes/hosts.test-support.ts";
-import { cleanUp, startMarket, temporaryDirectory } from "../processes/market.test-support.ts";
+import { registerCleanup, startMarket, temporaryDirectory } from "../processes/market.test-support.ts";
 import { skipWithoutS3, startS3 } from "./seaweed.ts";
 
 async function startThreeHostMarket(t: TestContext, optionsOf: (name: string) => MarketOptions) {
   const etcd = await EtcdCluster.start(1);
-  cleanUp(t, () => etcd.close());
+  registerCleanup(t, () => etcd.close());
   const url = `etcd://${etcd.options.endpoints.map(({ host, port }) => `${host}:${port}`)}/shop`;
   const a = await startFirstHost(t, url, optionsOf("a"));
   const join = (name: string) => joinMarket(t, name, url, readMarketSecret(a), optionsOf(name));

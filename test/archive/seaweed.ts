@@ -8,7 +8,7 @@ import { AwsClient } from "aws4fetch";
 import { eventually } from "../../lab/harness/wait.ts";
 import { describeMissingProgram, provideCondaProgram } from "../../scripts/conda-tools.ts";
 import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
-import { cleanUp, temporaryDirectory } from "../processes/market.test-support.ts";
+import { registerCleanup, temporaryDirectory } from "../processes/market.test-support.ts";
 
 const seaweedProgram = provideCondaProgram("weed");
 export const skipWithoutS3 = seaweedProgram === undefined && describeMissingProgram("weed");
@@ -35,7 +35,7 @@ export async function startS3(t: TestContext) {
     flags.push(`-${name}.port.grpc=${await choosePort()}`);
   const server = spawn(seaweedProgram ?? "weed", ["server", ...flags], { cwd: directory, stdio: "ignore" });
   const exited = once(server, "exit");
-  cleanUp(t, () => server.kill("SIGKILL") && exited);
+  registerCleanup(t, () => server.kill("SIGKILL") && exited);
   const environment = {
     AWS_ACCESS_KEY_ID: accessKey,
     AWS_SECRET_ACCESS_KEY: secretKey,

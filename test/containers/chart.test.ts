@@ -17,7 +17,7 @@ import {
   skipWithoutPostgres,
 } from "../../src/replication/external/postgres/postgres-cluster.test-support.ts";
 import { skipWithoutS3, startS3 } from "../archive/seaweed.ts";
-import { cleanUp, temporaryDirectory } from "../processes/market.test-support.ts";
+import { registerCleanup, temporaryDirectory } from "../processes/market.test-support.ts";
 import { Buyer } from "./buyer.ts";
 import {
   type Container,
@@ -158,7 +158,7 @@ describe("the chart's pods", { skip: skipWithoutPodman }, () => {
     skip: skipWithoutEtcd || skipWithoutS3,
   }, async (t) => {
     const etcd = await EtcdCluster.start(1);
-    cleanUp(t, () => etcd.close());
+    registerCleanup(t, () => etcd.close());
     const namespace = makeNamespace(t);
     const ca = writeCertificate(t, join(namespace, "tls/tls.crt"), join(namespace, "tls/tls.key"));
     const { environment } = await startS3(t);
@@ -270,7 +270,7 @@ describe("the chart's pods", { skip: skipWithoutPodman }, () => {
     skip: skipWithoutPostgres,
   }, async (t) => {
     const postgres = await PostgresCluster.start("a", "b");
-    cleanUp(t, () => postgres.close());
+    registerCleanup(t, () => postgres.close());
     const namespace = makeNamespace(t);
     const [, user, password = "", rest] = present(
       /^(.*?\/\/.*?):(.*?)(@.*)$/.exec(postgres.url("shop")) ?? undefined,

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { root } from "../../scripts/check.ts";
 import { present } from "../../src/lib/assert.ts";
-import { cleanUp, temporaryDirectory } from "../processes/market.test-support.ts";
+import { registerCleanup, temporaryDirectory } from "../processes/market.test-support.ts";
 import { type ContainerSpec, uniqueName } from "./container.ts";
 import { podman, runForOutput } from "./podman.ts";
 
@@ -62,7 +62,7 @@ export class ComposeProject {
       await runForOutput(compose, ["--file", name, "config", "--format=json"], { cwd, env }),
     );
     const project = new ComposeProject(cwd, model);
-    cleanUp(t, () => project.removeVolumes(Object.keys(model.volumes)));
+    registerCleanup(t, () => project.removeVolumes(Object.keys(model.volumes)));
     return project;
   }
 

@@ -11,7 +11,7 @@ import {
   EtcdCluster,
   skipWithoutEtcd,
 } from "../../src/replication/external/etcd/etcd-cluster.test-support.ts";
-import { cleanUp } from "../processes/market.test-support.ts";
+import { registerCleanup } from "../processes/market.test-support.ts";
 import { Buyer } from "./buyer.ts";
 import { ComposeProject } from "./compose-project.ts";
 import {
@@ -53,7 +53,7 @@ describe("the compose files", { skip }, () => {
 
   test("three hosts keep every order through stops, a kill, a lost volume, an upgrade and a restore", async (t) => {
     const etcd = await EtcdCluster.start(3);
-    cleanUp(t, () => etcd.close());
+    registerCleanup(t, () => etcd.close());
     const project = await ComposeProject.read(t, compose, "compose.yaml");
     const secrets = join(project.directory, "secrets");
     const token = randomBytes(16).toString("hex");

@@ -11,7 +11,7 @@ import { makeCertificate } from "../../src/lib/certificate.test-support.ts";
 import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
 import type { ClusterStatus } from "../../src/protocol/process.ts";
 import { shopHostname } from "../processes/https.test-support.ts";
-import { cleanUp } from "../processes/market.test-support.ts";
+import { registerCleanup } from "../processes/market.test-support.ts";
 import { podman, podmanFlags, runForOutput, succeeds, ulimitFlags } from "./podman.ts";
 
 export const testImageTag = "localhost/bazaar-test";
@@ -70,7 +70,7 @@ export class Container {
   static async start(t: TestContext, spec: ContainerSpec): Promise<Container> {
     const container = new Container(await choosePort());
     const environment = { ...spec.environment, BAZAAR_PORT: `${container.port}` };
-    cleanUp(t, async () => {
+    registerCleanup(t, async () => {
       if (!(await succeeds(podman("container", "exists", container.name)))) return;
       // The test runner prints this output only if the test file fails.
       console.error(`${container.name}:\n${(await container.logs()).split("\n").slice(-25).join("\n")}`);

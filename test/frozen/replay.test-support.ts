@@ -24,7 +24,7 @@ export interface ReplaySummary {
 /**
  * Tables whose rows are not compared, because they depend on how log entries were grouped into database transactions.
  */
-const groupedTables = /^(order_runs|order_blocks|item_orders)$/;
+const uncomparedTablesPattern = /^(order_runs|order_blocks|item_orders)$/;
 
 const digest = (parts: Iterable<Uint8Array | string>): string => {
   const hash = createHash("sha256");
@@ -55,7 +55,7 @@ function tableDigests(file: string): Record<string, string> {
     .all() as string[];
   const digests = names.map((name) => {
     const columns = [database.pragma(`table_info(${name})`), database.pragma(`table_list(${name})`)];
-    const rows = groupedTables.test(name) ? [] : database.prepare(`SELECT * FROM ${name}`).all();
+    const rows = uncomparedTablesPattern.test(name) ? [] : database.prepare(`SELECT * FROM ${name}`).all();
     return [`table ${name}`, digest([JSON.stringify([columns, rows], canonicalJsonReplacer)])];
   });
   database.close();

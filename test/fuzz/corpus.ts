@@ -8,10 +8,10 @@ import {
   at,
   goods,
   idempotencyKeyId,
-  inSession,
   named,
   openShop,
   order,
+  requestIdInSession,
   type Shop,
   tick,
 } from "../../src/app/fixture.test-support.ts";
@@ -44,20 +44,23 @@ function encodeFrame<T>({ kind, write }: OutgoingFrame<T>, content: T): Uint8Arr
 }
 
 const sampleCommands: readonly Command[] = [
-  order(inSession(0), "buy", named("Lamp", 2)),
+  order(requestIdInSession(0), "buy", named("Lamp", 2)),
   { ...order(idempotencyKeyId(1), "sell", named("Rope", 40, 100)), reference: "r-1", customer: "größer" },
-  order(inSession(1), "buy", named("Lamp", 1, 500), { item: { kind: "id", id: itemId(2) }, quantity: 3 }),
-  order(inSession(2), "buy", named("Unknown", 1)),
+  order(requestIdInSession(1), "buy", named("Lamp", 1, 500), {
+    item: { kind: "id", id: itemId(2) },
+    quantity: 3,
+  }),
+  order(requestIdInSession(2), "buy", named("Unknown", 1)),
   order(idempotencyKeyId(2), "buy", named("Lamp", 40)),
   {
     kind: "add-item",
-    id: inSession(3),
+    id: requestIdInSession(3),
     item: { name: "New", title: "Brand", topic: "t", priceMinor: 7, quantity: 9 },
   },
   { kind: "add-item", id: idempotencyKeyId(3), item: { name: "lamp", priceMinor: 1, quantity: 1 } },
   {
     kind: "change-item",
-    id: inSession(4),
+    id: requestIdInSession(4),
     item: { kind: "id", id: itemId(1) },
     priceMinor: 9,
     delta: -1,
@@ -65,7 +68,7 @@ const sampleCommands: readonly Command[] = [
     topic: "t",
   },
   { kind: "change-item", id: idempotencyKeyId(4), item: { kind: "name", name: "Rope" }, delta: 7 },
-  { kind: "cancel", id: inSession(5), order: orderNumber(0) },
+  { kind: "cancel", id: requestIdInSession(5), order: orderNumber(0) },
   { kind: "cancel", id: idempotencyKeyId(5), order: orderNumber(1) },
   { kind: "cancel", id: idempotencyKeyId(6), order: orderNumber(1) },
   acknowledgement(4, [1, 3]),

@@ -12,7 +12,7 @@ import { readValue } from "../../src/api/http/schemas/reader.ts";
 import { createQueryParser, decodePathSegment, freshnessParameters } from "../../src/api/http/schemas/url.ts";
 import { IdempotencyKeys } from "../../src/api/http/writes/idempotency-keys.ts";
 import { convertToJsonSchema } from "../../src/api/openapi/json-schema.ts";
-import { itemBody, itemChangeBody } from "../../src/api/routes/items/item-body.ts";
+import { itemChangeBody, newItemBody } from "../../src/api/routes/items/item-body.ts";
 import { itemFilters, readIdCursor } from "../../src/api/routes/items/item-lists.ts";
 import { batchBody, orderBody } from "../../src/api/routes/orders/order-body.ts";
 import { readWholeBatch } from "../../src/api/routes/orders/whole-batch.test-support.ts";
@@ -176,7 +176,7 @@ export function textTargets(): Target[] {
   const controls = fc.tuple(fc.array(controlRequestLines, { minLength: 1, maxLength: 5 }), splitPositions);
   const orders = valuesForSchema(convertToJsonSchema(orderBody), sampleWords);
   const batches = valuesForSchema(convertToJsonSchema(batchBody), sampleWords);
-  const items = valuesForSchema(convertToJsonSchema(itemBody), sampleWords);
+  const items = valuesForSchema(convertToJsonSchema(newItemBody), sampleWords);
   return [
     target("market/files", 30_000, markets, readMarketFile),
     target("check/lines", 40_000, jsonBytes(historyLines), (bytes) => {
@@ -185,7 +185,7 @@ export function textTargets(): Target[] {
     target("supervisor/control", 20_000, controls, ([given, at]) => readControlLines(given, at)),
     target("frontend/orders", 30_000, orders, (body) => isAcceptedBody(readValue(orderBody, body))),
     target("frontend/batches", 10_000, batches, (body) => isAcceptedBody(readWholeBatch(body))),
-    target("frontend/items", 20_000, items, (body) => isAcceptedBody(readValue(itemBody, body))),
+    target("frontend/items", 20_000, items, (body) => isAcceptedBody(readValue(newItemBody, body))),
     target(
       "frontend/item-changes",
       20_000,

@@ -20,7 +20,7 @@ import { waitingListTable } from "../../src/features/waiting-lists/tables.ts";
 import { present } from "../../src/lib/assert.ts";
 import { type Random, seededRandom } from "../../src/lib/random.ts";
 import type { MarketDefinition } from "../../src/market/definition/definition.ts";
-import { marketState, replaceMarket, rowsOf } from "../../src/market/state/market.ts";
+import { marketState, replaceMarketState, rowsOf } from "../../src/market/state/market.ts";
 import { StoredRowCache } from "../../src/market/state/stored-rows.ts";
 import { commandGenerators } from "./commands.ts";
 import { type CommandOutcome, findEndOfRunFaults, judge } from "./judge.ts";
@@ -119,7 +119,7 @@ export function playHistory(seed: number, rules: number): History {
     const fields = typeof entry === "string" ? undefined : entry[1](draws);
     if (fields !== undefined) send(kind, fields);
     // Occasionally simulate a restart, which rebuilds all in-memory indexes from the stored rows.
-    if (draws.chance(0.01)) replaceMarket(market, marketState(market));
+    if (draws.chance(0.01)) replaceMarketState(market, marketState(market));
   }
   return { outcomes, faults: faults.length > 0 ? faults : [...findEndOfRunFaults(model)] };
 }

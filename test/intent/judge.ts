@@ -16,7 +16,7 @@ import {
   recordIntent,
   type WaitingEntry,
 } from "./model.ts";
-import { faultsInBothCatalogs, findAcquisitionFaults, findWrongLimitRefusal } from "./takings.ts";
+import { findAcquisitionFaults, findWrongLimitRefusal, violationsInBothCatalogs } from "./takings.ts";
 
 /** A command with its reply, and the market's observable state afterwards. */
 export interface CommandOutcome {
@@ -59,7 +59,7 @@ function* judgeOrder(
   if (hold && linesFingerprint(hold.row.lines) !== linesFingerprint(lines))
     yield "a payment bought other goods than were held";
   for (const { id, uses = [] } of lines)
-    yield* faultsInBothCatalogs(model, (catalog) =>
+    yield* violationsInBothCatalogs(model, (catalog) =>
       itemById(catalog, id).uses.every((quota) =>
         uses.some((use) => use.id === quota.id && use.units >= quota.units),
       )

@@ -31,7 +31,7 @@ export interface UnitAcquisition {
  * Returns the violations that `check` finds. While an import is being applied, a purchase may follow the old or the new
  * item definitions, so only violations of both are returned.
  */
-export function faultsInBothCatalogs(
+export function violationsInBothCatalogs(
   { catalog, former }: Model,
   check: (catalog: Catalog) => Iterable<string>,
 ): string[] {
@@ -171,7 +171,7 @@ export function* findAcquisitionFaults(model: Model, taking: UnitAcquisition): I
   if (how === "an offer") return yield* findTermsOfSaleFaults(model, catalog, taking);
   for (const { id } of added) {
     const ofItem = { ...taking, added: added.filter((line) => line.id === id) };
-    yield* faultsInBothCatalogs(model, (each) => findTermsOfSaleFaults(model, each, ofItem));
+    yield* violationsInBothCatalogs(model, (each) => findTermsOfSaleFaults(model, each, ofItem));
   }
 }
 

@@ -34,7 +34,7 @@ import { currentMetadataKey } from "../../src/storage/archive/maintenance/mainta
 import { FullCopyWriter } from "../../src/storage/archive/objects/full-copy.ts";
 import type { MarketObjects } from "../../src/storage/archive/objects/objects.ts";
 import { appendEntry, type ReplayedMarket } from "../../src/storage/archive/restore/replay.ts";
-import { Archiver, type ArchiverHost } from "../../src/storage/archive/shipping/archiver.ts";
+import { Archiver, type ArchiverOwner } from "../../src/storage/archive/shipping/archiver.ts";
 import { openArchiveNotes } from "../../src/storage/archive/shipping/local-notes.ts";
 import { backUpFiles } from "../../src/storage/backup/back-up-files.ts";
 import type { BackupOutput } from "../../src/storage/backup/backup-writer.ts";
@@ -153,9 +153,9 @@ export class BoxOffice {
       lastIndex: state.last.index,
       read: this.#wal.read.bind(this.#wal),
     };
-    const host: ArchiverHost = {
+    const host: ArchiverOwner = {
       name: "order-1",
-      log: log as unknown as ArchiverHost["log"],
+      log: log as unknown as ArchiverOwner["log"],
       keptBytes: 0,
       applied: () => ({ index: state.last.index, stateHash: formatHash(state.market.stateHash.value()) }),
       writtenByLeader: async () => [],

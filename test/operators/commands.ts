@@ -4,7 +4,7 @@
  */
 import { readMarketOrigin } from "../../src/cli/restore/backup-origin.ts";
 import { restoreInto } from "../../src/cli/restore/restore-market.ts";
-import { RestoreProgress } from "../../src/cli/restore/restore-progress.ts";
+import { RestoreProgressReporter } from "../../src/cli/restore/restore-progress.ts";
 import { openSource } from "../../src/cli/restore/restore-source.ts";
 import { guardStart } from "../../src/cli/startup/start-guard.ts";
 import { CommandFailure } from "../../src/lib/command-line/command-failure.ts";
@@ -49,7 +49,11 @@ export const runArchiveComparison = (data: string, location: string): Promise<vo
   compareWhileRunning(openArchive(location, {}), location, openArchiveNotes(data), readMarketOrigin(data));
 
 export async function runRestore(path: string, data: string, untilMs?: number): Promise<void> {
-  const output = { say: ignoreOutput, print: ignoreOutput, progress: new RestoreProgress(ignoreOutput) };
+  const output = {
+    say: ignoreOutput,
+    print: ignoreOutput,
+    progress: new RestoreProgressReporter(ignoreOutput),
+  };
   const until = untilMs === undefined ? undefined : new Date(untilMs).toISOString();
   try {
     prepareForRestore(data);

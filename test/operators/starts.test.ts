@@ -15,7 +15,7 @@ import {
   acknowledgeWarnings,
   deleteArchiveNotes,
   openArchiveNotes,
-  readStandingWarnings,
+  readUnacknowledgedWarnings,
   writeNote,
 } from "../../src/storage/archive/shipping/local-notes.ts";
 import { backdateArchive } from "../processes/archive.test-support.ts";
@@ -41,7 +41,9 @@ async function setUpArchivedMarket(t: TestContext) {
 }
 
 const readWarningTitles = async ({ path }: DataDirectory): Promise<string> =>
-  Array.from((await readStandingWarnings(openArchiveNotes(path))).values(), ({ title }) => title).join("\n");
+  Array.from((await readUnacknowledgedWarnings(openArchiveNotes(path))).values(), ({ title }) => title).join(
+    "\n",
+  );
 
 function truncateNewestFile(pattern: string): void {
   truncateSync(present(globSync(pattern).sort().at(-1), pattern), 5);

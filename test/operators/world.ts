@@ -12,7 +12,10 @@ import { listArchiveInventory } from "../../src/storage/archive/maintenance/inve
 import { deleteCopy } from "../../src/storage/archive/objects/full-copy.ts";
 import { openArchive } from "../../src/storage/archive/objects/location.ts";
 import { type MarketObjects, objectsInFolder } from "../../src/storage/archive/objects/objects.ts";
-import { openArchiveNotes, readStandingWarnings } from "../../src/storage/archive/shipping/local-notes.ts";
+import {
+  openArchiveNotes,
+  readUnacknowledgedWarnings,
+} from "../../src/storage/archive/shipping/local-notes.ts";
 import { openFileOutput } from "../../src/storage/backup/output.ts";
 import { BoxOffice, nextDistinctTimeMs } from "./box-office.ts";
 import {
@@ -242,7 +245,7 @@ export class OperatorWorld {
     { path, excused }: DataDirectory,
     repeatable: ReadonlySet<RealWorldEvent>,
   ): Promise<void> {
-    const warnings = JSON.stringify([...(await readStandingWarnings(openArchiveNotes(path)))]);
+    const warnings = JSON.stringify([...(await readUnacknowledgedWarnings(openArchiveNotes(path)))]);
     for (const folder of this.folders) {
       if (folder.isHidden && warnings.includes(folder.path)) continue;
       const fact = folder.facts.find((each) => repeatable.has(each) && !excused.has(each));

@@ -14,7 +14,7 @@ import {
   tryHoldWithToken,
 } from "./access.test-support.ts";
 import { joinMarket, readMarketSecret, startFirstHost } from "./hosts.test-support.ts";
-import { cleanUp } from "./market.test-support.ts";
+import { registerCleanup } from "./market.test-support.ts";
 
 const skip = hasEtcd ? false : "etcd is not installed";
 const openMarketWarning = /The market is open, and other machines can reach it/g;
@@ -23,7 +23,7 @@ test("three hosts refuse anonymous callers and invalid tokens, even when the lea
   skip,
 }, async (t) => {
   const etcd = await EtcdCluster.start(1);
-  cleanUp(t, () => etcd.close());
+  registerCleanup(t, () => etcd.close());
   const [endpoint] = etcd.options.endpoints;
   const log = `etcd://${endpoint?.host}:${endpoint?.port}`;
   // `127.1` is loopback, but `bazaar up` does not recognise that spelling, and so behaves as on a public address.

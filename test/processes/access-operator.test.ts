@@ -4,12 +4,12 @@ import { spawn } from "node:child_process";
 import { renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { call, dataOf, type Request } from "../../lab/harness/http.ts";
+import { call, dataOf, type HttpRequestOptions } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { bazaar, bazaarScriptPath, collectOutput } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { addKey, statusAndReason, stdoutOf, tryHoldWithToken } from "./access.test-support.ts";
-import { cleanUp, startMarket } from "./market.test-support.ts";
+import { registerCleanup, startMarket } from "./market.test-support.ts";
 
 const smallMarketOptions = { orders: 1, catalogs: 0 };
 
@@ -19,13 +19,13 @@ const smallMarketOptions = { orders: 1, catalogs: 0 };
 async function openConsole(t: TestContext, { data }: Market) {
   const words = ["console", "--control", "--lab", "--port", "0", "--data", data];
   const child = spawn(process.execPath, [bazaarScriptPath, ...words]);
-  cleanUp(t, () => child.kill());
+  registerCleanup(t, () => child.kill());
   const output = collectOutput(child);
   const [, url, token = ""] = await eventually(
     "the console's address",
     () => /^console +(\S+)#(\S+)$/m.exec(output.stdout) ?? undefined,
   );
-  return (path: string, request: Request = {}) => call(`${url}api/${path}`, { ...request, token });
+  return (path: string, request: HttpRequestOptions = {}) => call(`${url}api/${path}`, { ...request, token });
 }
 
 test("a market that is switched to private access stays private after a restart and after a restore", async (t) => {
@@ -123,7 +123,7 @@ test("`--access` also protects the routes of `--dialect pygmy`, including `GET /
     standalone: true,
     words: ["--dialect", "pygmy", "--access", "shop"],
   });
-  const statuses = (request: Request = {}): Promise<number[]> =>
+  const statuses = (request: HttpRequestOptions = {}): Promise<number[]> =>
     Promise.all(
       ["lookup", "buy"].map(async (path) => (await call(`${market.url}/${path}?item=1`, request)).status),
     );

@@ -14,7 +14,7 @@ import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
 import type { FrontendConfig, ToProcess } from "../../src/protocol/process.ts";
 import { stdoutOf } from "./access.test-support.ts";
 import { readMarketSecret } from "./hosts.test-support.ts";
-import { cleanUp, startMarket, temporaryDirectory } from "./market.test-support.ts";
+import { registerCleanup, startMarket, temporaryDirectory } from "./market.test-support.ts";
 
 const oldReleaseCommit = "976b125";
 const repositoryRoot = join(import.meta.dirname, "../..");
@@ -60,7 +60,7 @@ async function startFrontend(t: TestContext, script: string, market: Market, id:
     stdio: ["ignore", "ignore", "inherit", "ipc"],
     env: { ...process.env, XDG_CACHE_HOME: market.file("cache") },
   });
-  cleanUp(t, () => child.kill("SIGKILL"));
+  registerCleanup(t, () => child.kill("SIGKILL"));
   child.send({ kind: "start", config } satisfies ToProcess);
   const url = `http://${host}:${port}`;
   await eventually("the front-end to listen", () => call(`${url}/livez`).catch(() => undefined), 60_000);

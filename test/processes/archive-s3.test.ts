@@ -12,11 +12,11 @@ import { call, dataOf } from "../../lab/harness/http.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { MockS3 } from "../../src/storage/archive/objects/mock-s3.test-support.ts";
 import { waitUntilArchiveCaughtUp } from "./archive.test-support.ts";
-import { cleanUp, startMarket, temporaryDirectory } from "./market.test-support.ts";
+import { registerCleanup, startMarket, temporaryDirectory } from "./market.test-support.ts";
 
 test("an S3 archive loses no order despite 403 replies for missing objects, rotated credentials, hanging requests and an outage", async (t) => {
   const s3 = await MockS3.start();
-  cleanUp(t, () => s3.close());
+  registerCleanup(t, () => s3.close());
   s3.hidesMissingKeys = true;
   const keyFile = join(temporaryDirectory(t), "key");
   writeFileSync(keyFile, "old");

@@ -17,7 +17,7 @@ import { BazaarClient, type ClientOptions, type Scope, signBuyerToken } from "..
 import { makeCertificate } from "../../src/lib/certificate.test-support.ts";
 import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
 import { launchChromium, skipWithoutChromium } from "./browser.test-support.ts";
-import { cleanUp, shareMarket } from "./market.test-support.ts";
+import { registerCleanup, shareMarket } from "./market.test-support.ts";
 
 const operatorToken = "the-operator's-token";
 const pagePort = await choosePort();
@@ -35,7 +35,7 @@ const market = shareMarket({
 
 function createClient(t: TestContext, options: Partial<ClientOptions> = {}): BazaarClient {
   const client = new BazaarClient({ url: market().url, ...options });
-  cleanUp(t, () => client.close());
+  registerCleanup(t, () => client.close());
   return client;
 }
 
@@ -50,7 +50,7 @@ async function addKey(
 
 async function listen(t: TestContext, server: Server, port = 0): Promise<number> {
   await once(server.listen(port, "127.0.0.1"), "listening");
-  cleanUp(t, () => server.close().closeAllConnections());
+  registerCleanup(t, () => server.close().closeAllConnections());
   return (server.address() as AddressInfo).port;
 }
 
@@ -198,7 +198,7 @@ test("in a browser, a buyer can create, read and release holds, but cannot order
   });
   await listen(t, shop, pagePort);
   const browser = await launchChromium();
-  cleanUp(t, () => browser.close());
+  registerCleanup(t, () => browser.close());
   const page = await browser.newPage();
   await page.goto(`http://127.0.0.1:${pagePort}/`);
 

@@ -3,12 +3,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { BazaarClient } from "../../src/client/client.ts";
 import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
-import { cleanUp, startMarket } from "./market.test-support.ts";
+import { registerCleanup, startMarket } from "./market.test-support.ts";
 
 test("the typed client manages webhooks, ships orders and imports items", async (t) => {
   const market = await startMarket(t, { standalone: true, words: ["--allow-private-webhooks"] });
   const client = new BazaarClient({ url: market.url });
-  cleanUp(t, () => client.close());
+  registerCleanup(t, () => client.close());
   // Nothing listens on this port.
   const url = `http://127.0.0.1:${await choosePort()}/`;
   const added = await client.addWebhook(url);

@@ -14,7 +14,7 @@ import {
   type QueueReply,
   signBuyerToken,
 } from "../../src/client/index.ts";
-import { cleanUp, shareMarket } from "./market.test-support.ts";
+import { registerCleanup, shareMarket } from "./market.test-support.ts";
 
 const operatorToken = "the-operator's-token";
 const market = shareMarket({
@@ -33,7 +33,7 @@ const market = shareMarket({
 
 function createClient(t: TestContext, options: Partial<ClientOptions>): BazaarClient {
   const client = new BazaarClient({ url: market().url, ...options });
-  cleanUp(t, () => client.close());
+  registerCleanup(t, () => client.close());
   return client;
 }
 

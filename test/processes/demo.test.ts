@@ -12,7 +12,7 @@ import {
   waitForExit,
 } from "../../lab/harness/processes.ts";
 import { byDepth } from "../../src/lib/depth.test-support.ts";
-import { cleanUp, temporaryDirectory } from "./market.test-support.ts";
+import { registerCleanup, temporaryDirectory } from "./market.test-support.ts";
 
 const bugInjectorUrl = new URL("demo-bugs.test-support.ts", import.meta.url);
 
@@ -27,7 +27,7 @@ async function runDemo(t: TestContext, words: readonly string[], bug?: string): 
   const child = spawn(process.execPath, [bazaarScriptPath, "demo", ...words], {
     env: { ...environmentWithoutBazaarSettings(), ...planted, TMPDIR: directory },
   });
-  cleanUp(t, () => child.kill("SIGKILL"));
+  registerCleanup(t, () => child.kill("SIGKILL"));
   const { code, stdout, stderr } = await waitForExit(child);
   assert.equal(code, bug === undefined ? 0 : 3, stdout + stderr);
   assert.deepEqual(

@@ -16,7 +16,7 @@ import { eventually } from "../../lab/harness/wait.ts";
 import { ResizableDisk, whyCannotMount } from "../../lab/torture/resizable-disk.ts";
 import { present } from "../../src/lib/assert.ts";
 import type { Ledger } from "./ledger.test-support.ts";
-import { cleanUp, isFullDepth } from "./market.test-support.ts";
+import { isFullDepth, registerCleanup } from "./market.test-support.ts";
 import {
   assertReplicasAgree,
   makePreferredReplicaLeader,
@@ -33,7 +33,7 @@ const roundsPerDiskCheck = 10;
 /** Mounts a small file system, which is unmounted after the test's market has stopped. */
 function mountSmallDisk(t: TestContext): ResizableDisk {
   const disk = new ResizableDisk(smallDiskMebibytes);
-  cleanUp(t, () => disk.unmount());
+  registerCleanup(t, () => disk.unmount());
   return disk;
 }
 
@@ -164,7 +164,7 @@ function mountFreezableDisk(t: TestContext, mebibytes: number): string {
   execFileSync("mkfs.ext4", ["-q", image]);
   execFileSync("mount", ["-o", "loop", image, path]);
   const unmount = unmountAtEnd(path, 'fsfreeze -u "$0" 2> /dev/null');
-  cleanUp(t, async () => {
+  registerCleanup(t, async () => {
     await unmount();
     rmSync(directory, { recursive: true, force: true });
   });

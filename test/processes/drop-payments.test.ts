@@ -14,7 +14,7 @@ import { BazaarClient } from "../../src/client/client.ts";
 import { present } from "../../src/lib/assert.ts";
 import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
 import { startDropProgram } from "./drop.test-support.ts";
-import { cleanUp, runSuccessfully, startMarket } from "./market.test-support.ts";
+import { registerCleanup, runSuccessfully, startMarket } from "./market.test-support.ts";
 
 const waitTimeoutMs = 60_000;
 const dayMs = 86_400_000;
@@ -36,13 +36,13 @@ test("the example shop turns every payment into one order or one refund", async 
     environment: { BAZAAR_TOKEN: token },
   });
   const operator = new BazaarClient({ url: market.url, token });
-  cleanUp(t, () => operator.close());
+  registerCleanup(t, () => operator.close());
   const key = await operator.addKey({ name: "shop", scopes: ["checkout", "read"] });
   assert.ok(key.kind === "added");
   const port = await choosePort();
   const url = `http://127.0.0.1:${port}`;
   const standIn = await StripeStandIn.start(`${url}/stripe`);
-  cleanUp(t, () => standIn.close());
+  registerCleanup(t, () => standIn.close());
 
   const startShop = async () => {
     const program = startDropProgram("shop/server.ts", [], {
@@ -56,7 +56,7 @@ test("the example shop turns every payment into one order or one refund", async 
       STRIPE_SECRET_KEY: standIn.secretKey,
       STRIPE_WEBHOOK_SECRET: standIn.webhookSecret,
     });
-    cleanUp(t, () => program.stop("SIGKILL"));
+    registerCleanup(t, () => program.stop("SIGKILL"));
     await program.says(/^ready/m);
     return program;
   };

@@ -18,7 +18,7 @@ import {
   skipWithoutChromium,
 } from "./browser.test-support.ts";
 import { startDropProgram } from "./drop.test-support.ts";
-import { cleanUp, isFullDepth, temporaryDirectory } from "./market.test-support.ts";
+import { isFullDepth, registerCleanup, temporaryDirectory } from "./market.test-support.ts";
 
 const waitTimeoutMs = 60_000;
 const readRepositoryFile = (path: string): string =>
@@ -99,16 +99,16 @@ async function startDrop(t: TestContext, opensIn: number) {
     "--opens-in",
     `${opensIn}`,
   ]);
-  cleanUp(t, () => drop.stop("SIGTERM"));
+  registerCleanup(t, () => drop.stop("SIGTERM"));
   const browser = await launchChromium();
-  cleanUp(t, () => browser.close());
+  registerCleanup(t, () => browser.close());
   const [, marketUrl = "", standInUrl = "", url = ""] = await drop.says(
     /^market +(\S+).*\npayments +(\S+)\nshop +(\S+) /m,
   );
   const added = await bazaar("key", "add", "test", "--scope", "admin", "--data", data);
   const token = present(/bzk_\S+/.exec(added.stdout)?.[0], "the key");
   const operator = new BazaarClient({ url: marketUrl, token });
-  cleanUp(t, () => operator.close());
+  registerCleanup(t, () => operator.close());
 
   const wrong: string[] = [];
   const openTab = async (context: BrowserContext, address = url): Promise<Page> => {

@@ -24,8 +24,8 @@ import { openArchive } from "../../src/storage/archive/objects/location.ts";
 import { acknowledgeWarnings, openArchiveNotes } from "../../src/storage/archive/shipping/local-notes.ts";
 import { backdateArchive, waitUntilArchiveCaughtUp } from "./archive.test-support.ts";
 import {
-  cleanUp,
   isFullDepth,
+  registerCleanup,
   runSuccessfully,
   startMarket,
   temporaryDirectory,
@@ -178,7 +178,7 @@ test("when a market's data directory is lost but its archive exists, `up` does n
     { skip: !hasEtcd && "etcd is not installed" },
     async (t) => {
       const etcd = await EtcdCluster.start(1);
-      cleanUp(t, () => etcd.close());
+      registerCleanup(t, () => etcd.close());
       const url = `etcd://${etcd.options.endpoints.map(({ host, port }) => `${host}:${port}`)}/shop`;
       const words = ["--archive", copyOfArchive(), "--join", url, "--create-on", "a", "--host-name", "a"];
       const options = { ...small, environment: { BAZAAR_SECRET: "ab".repeat(32) } };

@@ -15,7 +15,7 @@ import {
 } from "../../lab/evaluate/remote.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { BazaarClient } from "../../src/client/client.ts";
-import { cleanUp, isFullDepth, startMarket } from "./market.test-support.ts";
+import { isFullDepth, registerCleanup, startMarket } from "./market.test-support.ts";
 import { root, Terminal } from "./terminal.test-support.ts";
 
 const skipWithoutNamespaces =
@@ -41,7 +41,7 @@ test("the commands in docs/cloud-experiment.md measure a cached and an uncached 
   const terminal = new Terminal("project", "data-on");
   const second = new Terminal("project", "data-off");
   for (const one of [terminal, second]) {
-    cleanUp(t, () => one.close());
+    registerCleanup(t, () => one.close());
     symlinkSync(join(root, "examples"), join(one.directory, "examples"));
   }
   const server = await createNetworkNamespace(terminal);
@@ -78,7 +78,7 @@ test("`evaluate --url` places exactly as many orders as it announces, even if th
   const { stdout } = await market.run("key", "add", "clients", "--scope", "checkout");
   const token = /bzk_[\w-]+/.exec(stdout)?.[0] ?? "";
   const client = new BazaarClient({ url: market.url, token });
-  cleanUp(t, () => client.close());
+  registerCleanup(t, () => client.close());
   const sold = async (): Promise<number> =>
     (await client.allItems()).reduce((sum, { volume }) => sum + volume, 0);
   let announced = 0;

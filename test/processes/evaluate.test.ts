@@ -15,7 +15,7 @@ import { bazaar, bazaarScriptPath, commandLineIncludes, waitForExit } from "../.
 import { eventually } from "../../lab/harness/wait.ts";
 import { fullTest } from "../../src/lib/depth.test-support.ts";
 import { collectPageErrors, launchChromium, skipWithoutChromium } from "./browser.test-support.ts";
-import { cleanUp, temporaryDirectory } from "./market.test-support.ts";
+import { registerCleanup, temporaryDirectory } from "./market.test-support.ts";
 
 /** Starts `evaluate` with its markets in `directory`, so that any leftovers can be found there. */
 function startEvaluate(directory: string, ...words: readonly string[]) {
@@ -91,7 +91,7 @@ fullTest(
     mkdirSync(report);
     for (const name of ["index.html", "notes.txt"]) writeFileSync(join(report, name), "mine");
     const { child, markets, ended } = startEvaluate(directory, "--quick", "--json");
-    cleanUp(t, async () => {
+    registerCleanup(t, async () => {
       child.kill("SIGTERM");
       await ended;
     });
@@ -124,7 +124,7 @@ fullTest(
 test("an interrupted `evaluate` stops its markets, and leaves no process or directory behind", async (t) => {
   const directory = temporaryDirectory(t);
   const { child, markets, ended } = startEvaluate(directory, "--quick", "--out", "new/report");
-  cleanUp(t, () => child.kill("SIGKILL"));
+  registerCleanup(t, () => child.kill("SIGKILL"));
   await eventually("a market to be started", () => findLeftovers(markets).length > 5, 60_000);
   child.kill("SIGINT");
   const { code, stderr } = await ended;

@@ -7,7 +7,11 @@ import { type TestContext, test } from "node:test";
 import { call } from "../../lab/harness/http.ts";
 import { exportLimits } from "../../src/api/http/request/limits.ts";
 import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
-import { until, type World, worldFor } from "../../src/processes/frontend/testing/fake-world.test-support.ts";
+import {
+  startWorldForTest,
+  until,
+  type World,
+} from "../../src/processes/frontend/testing/fake-world.test-support.ts";
 import { skipWithoutProxy, startProxy } from "./proxy.test-support.ts";
 
 const skip = skipWithoutProxy("nginx");
@@ -42,7 +46,7 @@ async function startStalledExport(
 test("behind nginx, a CSV export either arrives complete or fails with an error status, and is never silently truncated", {
   skip,
 }, async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   await world.post("/orders/batch", {
     orders: Array(exportedOrderCount).fill({ name: "FishCo", quantity: 1, type: "sell" }),
   });

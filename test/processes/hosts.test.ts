@@ -14,7 +14,7 @@ import { present } from "../../src/lib/assert.ts";
 import { watchSupervisor } from "../../src/processes/supervisor/control/control-client.ts";
 import { EtcdCluster, hasEtcd } from "../../src/replication/external/etcd/etcd-cluster.test-support.ts";
 import { joinMarket, readMarketSecret } from "./hosts.test-support.ts";
-import { cleanUp, isFullDepth, runSuccessfully, startMarket } from "./market.test-support.ts";
+import { isFullDepth, registerCleanup, runSuccessfully, startMarket } from "./market.test-support.ts";
 
 const skip = hasEtcd ? false : "etcd is not installed";
 
@@ -37,7 +37,7 @@ test("a market survives being moved by backup to three hosts on etcd, losing a h
   skip,
 }, async (t) => {
   const etcd = await EtcdCluster.start(3);
-  cleanUp(t, () => etcd.close());
+  registerCleanup(t, () => etcd.close());
   const hosts = etcd.options.endpoints.map(({ host, port }) => `${host}:${port}`);
   const url = `etcd://${hosts.join(",")}/shop`;
   const single = await startMarket(t, { standalone: true });
@@ -127,7 +127,7 @@ test("a host cannot join a market without the right BAZAAR_SECRET, and the error
   skip,
 }, async (t) => {
   const etcd = await EtcdCluster.start(1);
-  cleanUp(t, () => etcd.close());
+  registerCleanup(t, () => etcd.close());
   const [endpoint] = etcd.options.endpoints;
   const url = `etcd://${endpoint?.host}:${endpoint?.port}`;
   await assert.rejects(joinMarket(t, "b", url, "ab".repeat(32)), /There is no market at this .* address yet/);
@@ -147,7 +147,7 @@ test("with --create-on, hosts that start at the same time form one market instea
   skip,
 }, async (t) => {
   const etcd = await EtcdCluster.start(1);
-  cleanUp(t, () => etcd.close());
+  registerCleanup(t, () => etcd.close());
   const start = (name: string): Promise<Market> =>
     joinMarket(t, name, etcd.url(), "ab".repeat(32), { orders: 1, words: ["--create-on", "a"] });
   const idOf = ({ data }: Market): string =>

@@ -9,8 +9,8 @@ import { eventually } from "../../lab/harness/wait.ts";
 import { addKey, buyerTokenHeaders } from "../../src/api/routes/access/access.test-support.ts";
 import { liveLimits } from "../../src/api/routes/live/limits.ts";
 import { openLiveStream, stockEvent, type TestPage } from "../../src/api/routes/live/page.test-support.ts";
-import { worldFor } from "../../src/processes/frontend/testing/fake-world.test-support.ts";
-import { cleanUp, startMarket } from "./market.test-support.ts";
+import { startWorldForTest } from "../../src/processes/frontend/testing/fake-world.test-support.ts";
+import { registerCleanup, startMarket } from "./market.test-support.ts";
 
 const buyOne = async (url: string, name: string) =>
   dataOf(await call(`${url}/orders`, { body: { name, quantity: 1 } }));
@@ -51,7 +51,7 @@ describe("the live stock stream", { concurrency: true, timeout: 200_000 }, () =>
     const definition = { name: "hall", resource: "seats", items };
     const { url } = await startMarket(t, { orders: 1, catalogs: 1, definition, openFilesMax: 2_928 });
     const pages: TestPage[] = [];
-    cleanUp(t, () => pages.map((page) => page.close()));
+    registerCleanup(t, () => pages.map((page) => page.close()));
     const open = async (count: number): Promise<void> => {
       for (let first = 0; first < count; first += 100) {
         const names = items.slice(first, first + 100).map(({ name }) => name);
@@ -79,7 +79,7 @@ describe("the live stock stream", { concurrency: true, timeout: 200_000 }, () =>
   });
 
   test("a live stock stream ends when the buyer's token expires", async (t) => {
-    const world = await worldFor(t);
+    const world = await startWorldForTest(t);
     const buyer = await buyerTokenHeaders(await addKey(world, "checkout"), "ann", {
       exp: Math.ceil(Date.now() / 1_000) + 6,
     });

@@ -22,7 +22,7 @@ import {
   skipWithoutPostgres,
 } from "../../src/replication/external/postgres/postgres-cluster.test-support.ts";
 import { joinMarket, readMarketSecret, startFirstHost } from "./hosts.test-support.ts";
-import { cleanUp, isFullDepth, runSuccessfully, startMarket } from "./market.test-support.ts";
+import { isFullDepth, registerCleanup, runSuccessfully, startMarket } from "./market.test-support.ts";
 import { emptyDirectory } from "./recovery.test-support.ts";
 import { Terminal } from "./terminal.test-support.ts";
 
@@ -60,7 +60,7 @@ async function runSuggestedRecovery(
   const [down, backup, restore, up] = lines.map(([, line]) => {
     return `NEW_LOG='${newLog}'; bazaar() { exec '${process.execPath}' '${bazaarScriptPath}' "$@"; }; ${line}`;
   });
-  cleanUp(t, () => terminal.close());
+  registerCleanup(t, () => terminal.close());
   for (const line of [down, backup, restore]) await terminal.run(line);
   const { said } = terminal.spawnCommand(`${up} --port 0 --catalogs 0 --console off`);
   const url = await eventually(
@@ -116,7 +116,7 @@ test("after PostgreSQL is rolled back to an older dump, no replica becomes leade
   skip: skipWithoutPostgres,
 }, async (t) => {
   const postgres = await PostgresCluster.start("single");
-  cleanUp(t, () => postgres.close());
+  registerCleanup(t, () => postgres.close());
   const urlOf = (name: string): string => `${postgres.url(name)}&replication=external`;
   const run = (program: string, ...words: string[]) =>
     execFileSync(program, ["-d", postgres.url("").replace(/\?.*/, ""), ...words]);
@@ -150,7 +150,7 @@ test("after PostgreSQL is rolled back to an older dump, a host stops selling whe
   skip: skipWithoutPostgres,
 }, async (t) => {
   const postgres = await PostgresCluster.start("single");
-  cleanUp(t, () => postgres.close());
+  registerCleanup(t, () => postgres.close());
   const url = `${postgres.url("sale")}&replication=external`;
   const run = (program: string, ...words: string[]) =>
     execFileSync(program, ["-d", postgres.url("").replace(/\?.*/, ""), ...words]);

@@ -9,7 +9,7 @@ import { eventually } from "../../lab/harness/wait.ts";
 import type { DoctorReport } from "../../src/cli/diagnosis/doctor-checks.ts";
 import { EtcdCluster, hasEtcd } from "../../src/replication/external/etcd/etcd-cluster.test-support.ts";
 import { joinMarket, readMarketSecret, startFirstHost } from "./hosts.test-support.ts";
-import { cleanUp, isFullDepth, runSuccessfully, startMarket } from "./market.test-support.ts";
+import { isFullDepth, registerCleanup, runSuccessfully, startMarket } from "./market.test-support.ts";
 
 const skip = hasEtcd ? false : "etcd is not installed";
 
@@ -35,7 +35,7 @@ async function placeOrderStatus({ url }: Market): Promise<number> {
 
 async function startSingleEtcd(t: TestContext): Promise<string> {
   const etcd = await EtcdCluster.start(1);
-  cleanUp(t, () => etcd.close());
+  registerCleanup(t, () => etcd.close());
   const [endpoint] = etcd.options.endpoints;
   return `etcd://${endpoint?.host}:${endpoint?.port}`;
 }

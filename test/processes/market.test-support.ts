@@ -32,7 +32,7 @@ const cleanups = new WeakMap<TestContext, (() => unknown)[]>();
  * Registers a cleanup for the end of the test. Cleanups run in reverse order, so a market stops before its directory is
  * removed.
  */
-export function cleanUp(t: TestContext, cleanup: () => unknown): void {
+export function registerCleanup(t: TestContext, cleanup: () => unknown): void {
   const known = cleanups.get(t);
   if (known !== undefined) {
     known.push(cleanup);
@@ -47,7 +47,9 @@ export function cleanUp(t: TestContext, cleanup: () => unknown): void {
 
 export function temporaryDirectory(t: TestContext): string {
   const directory = mkdtempSync(join(tmpdir(), "bazaar-test-"));
-  cleanUp(t, () => rmSync(directory, { recursive: true, force: true, maxRetries: 5, retryDelay: 50 }));
+  registerCleanup(t, () =>
+    rmSync(directory, { recursive: true, force: true, maxRetries: 5, retryDelay: 50 }),
+  );
   return directory;
 }
 
@@ -68,7 +70,7 @@ export async function startMarket(
 ): Promise<Market> {
   const market = await Market.start({ freshStatusWithinMs, ...options });
   t.afterEach((part) => printOutputIfFailed(part, market));
-  cleanUp(t, async () => {
+  registerCleanup(t, async () => {
     printOutputIfFailed(t, market);
     await market.close();
   });

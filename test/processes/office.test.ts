@@ -15,7 +15,7 @@ import {
   launchChromium,
   skipWithoutChromium,
 } from "./browser.test-support.ts";
-import { cleanUp, startMarket } from "./market.test-support.ts";
+import { registerCleanup, startMarket } from "./market.test-support.ts";
 
 const htmlInjectionText = "<img src=x onerror=alert(1)>";
 const shopifyExportCsv = `Handle,Title,Option1 Name,Option1 Value,Variant SKU,Variant Inventory Tracker,Variant Inventory Qty,Variant Price,Status
@@ -40,7 +40,7 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
     JSON.parse((await market.run("key", "add", name, "--scope", scope, "--json")).stdout).secret;
   const [admin, reader] = await Promise.all([addKey("Marta", "admin"), addKey("auditor", "read")]);
   const browser = await launchChromium();
-  cleanUp(t, () => browser.close());
+  registerCleanup(t, () => browser.close());
   // Pick a time zone in which it is about noon, so that the day does not end during the test.
   const offset = new Date().getUTCHours() - 12;
   const timezoneId = `Etc/GMT${offset < 0 ? "" : "+"}${offset}`;

@@ -20,7 +20,7 @@ import {
 import { extractSuggestedOverrides, findStartupRefusal } from "../operators/commands.ts";
 import { waitForArchiveReport, waitUntilArchiveCaughtUp } from "./archive.test-support.ts";
 import { joinMarket, readMarketSecret, startFirstHost } from "./hosts.test-support.ts";
-import { cleanUp, startMarket, temporaryDirectory } from "./market.test-support.ts";
+import { registerCleanup, startMarket, temporaryDirectory } from "./market.test-support.ts";
 
 const placeOrder = async ({ url }: Market) =>
   dataOf(await call(`${url}/orders`, { body: { name: "FishCo", quantity: 1 } })).number;
@@ -40,7 +40,7 @@ function replaceDirectory(directory: string, by: string): void {
  * Places an order, copies the data directory to a directory named `snapshot`, places a second order, and stops the
  * market. The copy is then outdated.
  */
-async function sellAfterSnapshot(market: Market, atSnapshot?: () => void): Promise<void> {
+async function createOutdatedSnapshot(market: Market, atSnapshot?: () => void): Promise<void> {
   await placeOrder(market);
   await waitUntilArchiveCaughtUp(market);
   await market.stop();
@@ -56,7 +56,7 @@ test("a market refuses to start from a data directory that lacks orders which it
   const archive = temporaryDirectory(t);
   const options = { standalone: true, words: ["--archive", archive] };
   const market = await startMarket(t, options);
-  await sellAfterSnapshot(market);
+  await createOutdatedSnapshot(market);
 
   await t.test(
     "an outdated copy of the data directory is refused, and the suggested restore command recovers every order",
@@ -128,14 +128,14 @@ test("with the log in PostgreSQL, an outdated data directory is refused only if 
   skip: skipWithoutPostgres,
 }, async (t) => {
   const postgres = await PostgresCluster.start("single");
-  cleanUp(t, () => postgres.close());
+  registerCleanup(t, () => postgres.close());
   const url = `${postgres.url("sale")}&replication=external`;
   const run = (program: string, ...words: string[]) =>
     execFileSync(program, ["-d", url.replace(/\?.*/, ""), ...words]);
   const location = temporaryDirectory(t);
   const words = ["--archive", location];
   const a = await startFirstHost(t, url, { words });
-  await sellAfterSnapshot(a, () => run("pg_dump", "--format=custom", "--file", a.file("dump")));
+  await createOutdatedSnapshot(a, () => run("pg_dump", "--format=custom", "--file", a.file("dump")));
   replaceDirectory(a.data, a.file("snapshot"));
   await guardStart(
     { data: a.data, location, name: "stocks", ignored: [], engineUrl: url },

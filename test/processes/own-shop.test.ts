@@ -13,8 +13,8 @@ import { BazaarClient } from "../../src/client/client.ts";
 import { present } from "../../src/lib/assert.ts";
 import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
 import {
-  cleanUp,
   isFullDepth,
+  registerCleanup,
   runSuccessfully,
   startMarket,
   temporaryDirectory,
@@ -141,7 +141,7 @@ test("the example programs of docs/own-shop.md work as documented, even while le
       env: { ...process.env, ...keys },
       stdio: ["ignore", "pipe", "pipe"],
     });
-    cleanUp(t, () => hasExited(child) || child.kill("SIGKILL"));
+    registerCleanup(t, () => hasExited(child) || child.kill("SIGKILL"));
     return child;
   };
   const run = async (name: string): Promise<string> => {
@@ -150,7 +150,7 @@ test("the example programs of docs/own-shop.md work as documented, even while le
     return stdout;
   };
   const client = new BazaarClient({ url, token: keys.READ_KEY });
-  cleanUp(t, () => client.close());
+  registerCleanup(t, () => client.close());
 
   await runSuccessfully(market, "import", market.file("items.csv"));
   const port = await choosePort();
@@ -169,7 +169,7 @@ test("the example programs of docs/own-shop.md work as documented, even while le
   await market.waitForLeaderOtherThan(first);
   // At full depth, keep the webhook receiver down for a minute, so that the retry backoff grows.
   if (isFullDepth) await sleep(60_000);
-  const receiver = await startReceiver({ after: (cleanup) => cleanUp(t, cleanup) }, { port, secret });
+  const receiver = await startReceiver({ after: (cleanup) => registerCleanup(t, cleanup) }, { port, secret });
   await market.killOrPauseLeader("kill");
   const said = await selling;
 
@@ -207,7 +207,7 @@ test("the example programs of docs/own-shop.md work as documented, even while le
   assert.equal(await market.findReplicaDifferences("--deep"), "");
 
   const shop = new BazaarClient({ url, token: keys.CHECKOUT_KEY });
-  cleanUp(t, () => shop.close());
+  registerCleanup(t, () => shop.close());
   let buyers = 0;
   /**
    * Runs the example checkout.mjs for a new buyer, after replacing the text `from` with `to` in its source. `meanwhile`

@@ -10,7 +10,7 @@ import type { Browser, Locator, Page } from "playwright-core";
 import { call, dataOf } from "../../lab/harness/http.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { present } from "../../src/lib/assert.ts";
-import { worldFor } from "../../src/processes/frontend/testing/fake-world.test-support.ts";
+import { startWorldForTest } from "../../src/processes/frontend/testing/fake-world.test-support.ts";
 import { operatorToken } from "../../src/processes/supervisor/control/running-market.ts";
 import {
   assertAccessible,
@@ -265,7 +265,7 @@ test("the API's reference lists every operation, and each of its examples succee
 test("on a market that imitates a published system's API, the API reference's forms still reach Bazaar's native API", {
   skip,
 }, async (t) => {
-  const { url } = await worldFor(t, { dialect: "flask" });
+  const { url } = await startWorldForTest(t, { dialect: "flask" });
   for (const base of [url, `${url}/api`]) {
     const { page, wrong } = await openApiReference(t, base);
     assert.match(await submitForm(operationForm(page, "POST /orders")), /"status": "filled"/);

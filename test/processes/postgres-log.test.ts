@@ -7,13 +7,13 @@ import {
   hasPostgres,
   PostgresCluster,
 } from "../../src/replication/external/postgres/postgres-cluster.test-support.ts";
-import { cleanUp, isFullDepth, startMarket } from "./market.test-support.ts";
+import { isFullDepth, registerCleanup, startMarket } from "./market.test-support.ts";
 
 const skip = hasPostgres ? false : "PostgreSQL is not installed";
 
 test("a market with its log on PostgreSQL keeps every order when the primary dies", { skip }, async (t) => {
   const postgres = await PostgresCluster.start("a", "b", "c");
-  cleanUp(t, () => postgres.close());
+  registerCleanup(t, () => postgres.close());
   const market = await startMarket(t, { catalogs: 1, words: ["--log", postgres.url("sale")] });
   const shopping = market.run(
     "shop",
@@ -44,7 +44,7 @@ test("a market with its log on PostgreSQL keeps every order when the primary die
 
 test("a PostgreSQL server without a standby is refused with instructions", { skip }, async (t) => {
   const postgres = await PostgresCluster.start("single");
-  cleanUp(t, () => postgres.close());
+  registerCleanup(t, () => postgres.close());
   const single = { orders: 1, catalogs: 0 };
   await assert.rejects(
     startMarket(t, { ...single, words: ["--log", postgres.url("sale")] }),

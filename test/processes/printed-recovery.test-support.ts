@@ -16,7 +16,7 @@ import { askStatus } from "../../src/processes/supervisor/control/control-client
 import { readLastCompactedIndex } from "../../src/storage/backup/lost-database.ts";
 import { waitUntilArchiveCaughtUp } from "./archive.test-support.ts";
 import { Ledger } from "./ledger.test-support.ts";
-import { cleanUp, runSuccessfully } from "./market.test-support.ts";
+import { registerCleanup, runSuccessfully } from "./market.test-support.ts";
 import { shortLogOptions } from "./recovery.test-support.ts";
 import { type RunningCommand, Terminal } from "./terminal.test-support.ts";
 
@@ -43,7 +43,7 @@ export const backupFiles = {
 };
 
 /** The orders of each prepared market, by the directory where the market is cached for later tests. */
-const preparedMarkets = new Map<string, Orders>();
+const ordersByPreparedMarket = new Map<string, Orders>();
 const readyPattern = /^ready in /m;
 const oneUnitOrder = { body: { name: "FishCo", quantity: 1 } };
 
@@ -111,13 +111,13 @@ export class Operator {
   static async withPreparedMarket(t: TestContext, shape: MarketShape): Promise<Operator> {
     const saved = join(root, `${shape.copies}-${shape.isCompacted}`);
     rmSync(marketDirectory, { recursive: true, force: true });
-    if (preparedMarkets.has(saved)) cpSync(saved, marketDirectory, { recursive: true });
+    if (ordersByPreparedMarket.has(saved)) cpSync(saved, marketDirectory, { recursive: true });
     else {
-      preparedMarkets.set(saved, await prepareMarket(shape));
+      ordersByPreparedMarket.set(saved, await prepareMarket(shape));
       cpSync(marketDirectory, saved, { recursive: true });
     }
-    const operator = new Operator(present(preparedMarkets.get(saved), "orders"));
-    cleanUp(t, () => operator.stop().finally(() => operator.#terminal.close()));
+    const operator = new Operator(present(ordersByPreparedMarket.get(saved), "orders"));
+    registerCleanup(t, () => operator.stop().finally(() => operator.#terminal.close()));
     return operator;
   }
 

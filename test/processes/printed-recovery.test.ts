@@ -26,9 +26,9 @@ import { ResizableDisk, whyCannotMount } from "../../lab/torture/resizable-disk.
 import { present } from "../../src/lib/assert.ts";
 import { fullTest } from "../../src/lib/depth.test-support.ts";
 import { hasEtcd, startEtcd } from "../../src/replication/external/etcd/etcd-cluster.test-support.ts";
-import { markFile, setStoreAside, storeFile } from "../../src/storage/sqlite/file/damage.ts";
+import { damageMarkPath, quarantineStore, storeFile } from "../../src/storage/sqlite/file/damage.ts";
 import { alterDatabase } from "./database-damage.test-support.ts";
-import { cleanUp, isFullDepth, temporaryDirectory } from "./market.test-support.ts";
+import { isFullDepth, registerCleanup, temporaryDirectory } from "./market.test-support.ts";
 import { archiveDirectory, backupFiles, Operator } from "./printed-recovery.test-support.ts";
 
 /** Overwrites the root page of a table or an index. */
@@ -318,12 +318,12 @@ fullTest(
 );
 
 const interruptedRebuildStates: Record<string, (replica: string) => unknown> = {
-  "it marked the old database": (replica) => writeFileSync(markFile(replica), "replaced"),
+  "it marked the old database": (replica) => writeFileSync(damageMarkPath(replica), "replaced"),
   "it renamed the old database, but not SQLite's log": (replica) => {
     renameSync(storeFile(replica), `${storeFile(replica)}.set-aside-1`);
     writeFileSync(`${storeFile(replica)}-wal`, "frames");
   },
-  "it set the old database aside": setStoreAside,
+  "it set the old database aside": quarantineStore,
 };
 
 for (const [step, leave] of Object.entries(interruptedRebuildStates)) {
@@ -347,7 +347,7 @@ for (const copies of isFullDepth ? ([1, 3] as const) : []) {
     skip: whyCannotMount,
   }, async (t) => {
     const disk = new ResizableDisk(64);
-    cleanUp(t, disk.unmount);
+    registerCleanup(t, disk.unmount);
     const elsewhere = temporaryDirectory(t);
     const operator = await Operator.withPreparedMarket(t, { copies, isCompacted: true });
     const flags = copies === 1 ? "--standalone" : "";

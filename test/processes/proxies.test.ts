@@ -19,7 +19,7 @@ import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
 import { portOf } from "../../src/lib/net/server-socket.ts";
 import { collectPageErrors, launchChromium, skipWithoutChromium } from "./browser.test-support.ts";
 import { callOverHttps, type SecureAnswer, type SecureRequest, shopHostname } from "./https.test-support.ts";
-import { cleanUp, isFullDepth, shareMarket } from "./market.test-support.ts";
+import { isFullDepth, registerCleanup, shareMarket } from "./market.test-support.ts";
 import { type ProxyName, skipWithoutProxy, startProxy } from "./proxy.test-support.ts";
 
 const operatorToken = "sesame";
@@ -70,7 +70,7 @@ async function startCountingRelay(t: TestContext): Promise<{ port: number; accep
     );
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
-  cleanUp(t, () => server.close());
+  registerCleanup(t, () => server.close());
   const relay = { port: portOf(server), accepted: 0, open: 0 };
   return relay;
 }

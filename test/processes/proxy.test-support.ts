@@ -10,7 +10,7 @@ import { collectOutput, hasExited, waitForExit } from "../../lab/harness/process
 import { eventually } from "../../lab/harness/wait.ts";
 import { findProgram } from "../../scripts/debian-tools.ts";
 import { present } from "../../src/lib/assert.ts";
-import { cleanUp, temporaryDirectory } from "./market.test-support.ts";
+import { registerCleanup, temporaryDirectory } from "./market.test-support.ts";
 
 export type ProxyName = "nginx" | "caddy";
 
@@ -45,7 +45,7 @@ export async function startProxy(t: TestContext, name: ProxyName, port: number, 
   writeFileSync(join(cwd, "config"), config(site));
   const child = spawn(present(findProgram(name), name), words, { cwd, env: { HOME: cwd } });
   const [said, ended] = [collectOutput(child), waitForExit(child)];
-  cleanUp(t, () => child.kill() && ended);
+  registerCleanup(t, () => child.kill() && ended);
   await eventually(`${name} to listen`, async () => {
     assert.ok(!hasExited(child), said.stderr);
     const socket = connect(port, "127.0.0.1");

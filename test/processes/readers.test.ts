@@ -9,16 +9,16 @@ import { renameSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { test } from "node:test";
-import { type Answer, call, type Request } from "../../lab/harness/http.ts";
+import { type Answer, call, type HttpRequestOptions } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { bazaar } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { testSeed } from "../../scripts/test-seed.ts";
 import type { Command } from "../../src/app/schema.ts";
 import { integerBetween, seededRandom } from "../../src/lib/random.ts";
-import { cleanUp, isFullDepth, runSuccessfully, startMarket } from "./market.test-support.ts";
+import { isFullDepth, registerCleanup, runSuccessfully, startMarket } from "./market.test-support.ts";
 
-type WriteRequest = Request & { readonly path: string };
+type WriteRequest = HttpRequestOptions & { readonly path: string };
 
 /**
  * The kinds of command that this test's log must contain. The other kinds are hard to provoke: they need a large
@@ -138,7 +138,7 @@ async function exportAllTables(market: Market): Promise<readonly string[]> {
 test(`random writes of every kind do not break retries, \`log show\`, the console, exports or backups (seed ${testSeed})`, async (t) => {
   const receiver = createServer((_, response) => response.end()).listen(0, "127.0.0.1");
   await once(receiver, "listening");
-  cleanUp(t, () => receiver.close());
+  registerCleanup(t, () => receiver.close());
   const options = { standalone: true, words: ["--allow-private-webhooks", "--access", "open"] };
   const market = await startMarket(t, options);
   const { draws, learn } = createRequestGenerators(

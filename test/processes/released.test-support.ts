@@ -64,7 +64,7 @@ function pickExpectedFields(expected: unknown, given: unknown): unknown {
  * Asserts that the change feed still matches the page that was recorded at the release. Reading that far may take
  * several requests: a page can end early at its time limit, and never goes beyond the market's newest position.
  */
-async function assertChanges(url: string, expected: ReleasedPage): Promise<void> {
+async function assertFeedMatchesRelease(url: string, expected: ReleasedPage): Promise<void> {
   const changes: unknown[] = [];
   for (let after = 0; after < Number(expected.next); ) {
     const { data, next } = JSON.parse((await call(`${url}&after=${after}`)).body);
@@ -80,7 +80,7 @@ async function assertChanges(url: string, expected: ReleasedPage): Promise<void>
  * Repeats a recorded search of orders by status, and compares the results. A page of results can end early at its time
  * limit, so this keeps paging down to the order number where the recorded page ended.
  */
-async function assertSearch(url: string, expected: ReleasedPage): Promise<void> {
+async function assertSearchMatchesRelease(url: string, expected: ReleasedPage): Promise<void> {
   const lowest = Number(expected.next ?? 0);
   const orders: unknown[] = [];
   for (let before = ""; ; ) {
@@ -97,11 +97,11 @@ export async function assertRecordedReplies({ url }: Market, format: ReleasedFor
   assert.ok(calls.length > 30);
   for (const { method, path, body, key, status, reply } of calls) {
     if (path.startsWith("/changes?")) {
-      await assertChanges(`${url}${path}`, reply as ReleasedPage);
+      await assertFeedMatchesRelease(`${url}${path}`, reply as ReleasedPage);
       continue;
     }
     if (path.startsWith("/orders?status=")) {
-      await assertSearch(`${url}${path}`, reply as ReleasedPage);
+      await assertSearchMatchesRelease(`${url}${path}`, reply as ReleasedPage);
       continue;
     }
     const given = { method, ...(body !== undefined && { body }), ...(key !== undefined && { key }) };

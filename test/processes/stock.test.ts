@@ -11,7 +11,13 @@ import { bazaar } from "../../lab/harness/processes.ts";
 import { BazaarClient } from "../../src/client/client.ts";
 import type { Change, Hold, Item } from "../../src/client/types.ts";
 import { present } from "../../src/lib/assert.ts";
-import { cleanUp, isFullDepth, runSuccessfully, shareMarket, startMarket } from "./market.test-support.ts";
+import {
+  isFullDepth,
+  registerCleanup,
+  runSuccessfully,
+  shareMarket,
+  startMarket,
+} from "./market.test-support.ts";
 
 const hallSeats = isFullDepth ? 1_000 : 200;
 const earlyTickets = isFullDepth ? 120 : 24;
@@ -56,7 +62,7 @@ const market = shareMarket({ frontends: 2, catalogs: 1, definition });
 
 function createClient(t: TestContext, url: string): BazaarClient {
   const client = new BazaarClient({ url, deadlineMs: 120_000 });
-  cleanUp(t, () => client.close());
+  registerCleanup(t, () => client.close());
   return client;
 }
 

@@ -8,7 +8,7 @@ import { test } from "node:test";
 import { call, dataOf } from "../../lab/harness/http.ts";
 import { bazaarScriptPath } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { cleanUp, isFullDepth, startMarket } from "./market.test-support.ts";
+import { isFullDepth, registerCleanup, startMarket } from "./market.test-support.ts";
 import { Terminal } from "./terminal.test-support.ts";
 
 const buggyEnvironment = {
@@ -19,7 +19,7 @@ const poisonOrderRequest = { body: { ...normalOrderBody, reference: "poison" }, 
 
 test("when a bug crashes the replicas at one log entry, `status` and `doctor` explain it, and each suggested recovery keeps all orders", async (t) => {
   const terminal = new Terminal("empty");
-  cleanUp(t, () => terminal.close());
+  registerCleanup(t, () => terminal.close());
   const typed = (line: string): string =>
     `bazaar() { exec '${process.execPath}' '${bazaarScriptPath}' "$@"; }; ${line}`;
   const archive = `${terminal.directory}/archive`;

@@ -14,7 +14,7 @@ import { startCatalog } from "../../src/processes/catalog/main.ts";
 import { startFrontend } from "../../src/processes/frontend/main.ts";
 import { stocks } from "../../src/processes/frontend/testing/fake-world.test-support.ts";
 import { startScratchRole } from "../../src/processes/supervisor/children/scratch-role.ts";
-import { cleanUp, startMarket, temporaryDirectory } from "./market.test-support.ts";
+import { registerCleanup, startMarket, temporaryDirectory } from "./market.test-support.ts";
 
 const warmUpOptions = { orders: 1, catalogs: 0, words: ["--warm-up"] };
 const warmUpDirectory = (market: Market) => join(market.data, "warm-up");
@@ -65,7 +65,7 @@ test("a market with little free disk space skips its warm-up, and takes orders",
   skip: whyCannotMount,
 }, async (t) => {
   const disk = new ResizableDisk(256);
-  cleanUp(t, disk.unmount);
+  registerCleanup(t, disk.unmount);
   const market = await startMarket(t, { ...warmUpOptions, parent: disk.path });
   await eventually("the warning", () =>
     market.supervisorOutput.includes("ended early (the disk has too little free space)"),

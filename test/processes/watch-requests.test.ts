@@ -13,13 +13,13 @@ import {
   writeSupervisorFile,
 } from "../../src/processes/supervisor/data-directory/supervisor-file.ts";
 import { isRequestEvent } from "../../src/protocol/request-events.ts";
-import { cleanUp, startMarket, temporaryDirectory } from "./market.test-support.ts";
+import { registerCleanup, startMarket, temporaryDirectory } from "./market.test-support.ts";
 
 test("`watch --requests` shows each request's steps only to the watcher that asked, and omits text that clients sent", async (t) => {
   const market = await startMarket(t, { words: ["--standalone", "--dialect", "asterix"] });
   const timeline = await market.watch();
   const watcher = spawn(process.execPath, [bazaarScriptPath, "watch", "--requests", "--data", market.data]);
-  cleanUp(t, () => watcher.kill("SIGKILL"));
+  registerCleanup(t, () => watcher.kill("SIGKILL"));
   const output = collectOutput(watcher);
   const api = `${market.url}/api`;
   await eventually("a traced hit", async () => {
@@ -74,7 +74,7 @@ test("`watch --requests` fails with an explanation if the supervisor is too old 
   const server = createServer((client) =>
     client.once("data", () => client.end(`${JSON.stringify(replies.shift())}\n`)),
   );
-  cleanUp(t, () => server.close());
+  registerCleanup(t, () => server.close());
   await once(server.listen(socket), "listening");
   writeSupervisorFile(data, { pid: process.pid, run: "", socket, url: "" });
   const { code, stderr } = await bazaar("watch", "--requests", "--data", data);

@@ -8,7 +8,7 @@ import { call, dataOf } from "../../lab/harness/http.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { startReceiver } from "../../src/api/routes/webhooks/receiver-example.test-support.ts";
 import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
-import { cleanUp, runSuccessfully, shareMarket } from "./market.test-support.ts";
+import { registerCleanup, runSuccessfully, shareMarket } from "./market.test-support.ts";
 
 interface ChangeFeedPage {
   readonly data: readonly { readonly id: string }[];
@@ -94,7 +94,7 @@ test("a webhook receiver that was down gets every change once and in order, alth
     return (await call(`${url}/webhooks`)).body.includes('"status":"failing"');
   });
   await market.killOrPauseLeader("kill");
-  const receiver = await startReceiver({ after: (cleanup) => cleanUp(t, cleanup) }, { port, secret });
+  const receiver = await startReceiver({ after: (cleanup) => registerCleanup(t, cleanup) }, { port, secret });
   await eventually("the first deliveries", () => receiver.lines.length > 0, 30_000);
   for (const name of ["frontend-1", "frontend-2"]) {
     const { pid } = await market.process(name);

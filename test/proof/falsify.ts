@@ -113,7 +113,9 @@ function itemNamesOf({ item, lines }: Operation): readonly string[] {
  * A short history may contain no such overlap, so the other operations' replies are delayed to create it. Delaying a
  * reply violates no rule.
  */
-function missWitnessedOrder(isWitness: (one: Operation, item: string) => boolean): Falsification["falsify"] {
+function staleReadAfterWitness(
+  isWitness: (one: Operation, item: string) => boolean,
+): Falsification["falsify"] {
   return (operations) =>
     firstFalsification(operations.filter(isOrder), (order) => {
       const [item = ""] = itemNamesOf(order);
@@ -250,12 +252,12 @@ const falsifications: readonly Falsification[] = [
     // front-end does not.
     name: "a delivery that went backward",
     rules: ["backward-read", "real-time-read"],
-    falsify: missWitnessedOrder((one, item) => isRead(one) && one.item === item),
+    falsify: staleReadAfterWitness((one, item) => isRead(one) && one.item === item),
   },
   {
     name: "a read below a state seen by another item",
     rules: ["older-state"],
-    falsify: missWitnessedOrder((one, item) => isOrder(one) && !itemNamesOf(one).includes(item)),
+    falsify: staleReadAfterWitness((one, item) => isOrder(one) && !itemNamesOf(one).includes(item)),
   },
   {
     name: "an order that another front-end does not find",

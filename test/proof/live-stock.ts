@@ -26,7 +26,7 @@ const orderPace = {
 };
 const pageUpdateDelayMsMax = 2_000;
 /** The maximum increase in p99 order latency while browser pages watch the live stock. */
-const orderDelayMsMax = 100;
+const p99IncreaseMsMax = 100;
 
 export async function proveLiveStock(
   market: Market,
@@ -78,7 +78,7 @@ export async function proveLiveStock(
       `pages were ${delays.p99Ms} ms late, ${pageUpdateDelayMsMax} ms are allowed`,
     );
     findings.addMissedTimeLimitUnless(
-      besideMs <= aloneMs + orderDelayMsMax,
+      besideMs <= aloneMs + p99IncreaseMsMax,
       `the p99 of orders rose from ${aloneMs} to ${besideMs} ms`,
     );
     for (const end of await market.findUnexpectedExits()) findings.faults.push(end);

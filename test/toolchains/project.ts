@@ -5,7 +5,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
-import { cleanUp } from "../processes/market.test-support.ts";
+import { registerCleanup } from "../processes/market.test-support.ts";
 import { root, Terminal } from "../processes/terminal.test-support.ts";
 
 export const installTimeoutMs = 400_000;
@@ -20,7 +20,7 @@ export const clientPackage = join(root, "dist/client");
  */
 export async function createProjectWith(t: TestContext, ...packages: readonly string[]): Promise<Terminal> {
   const project = new Terminal("empty");
-  cleanUp(t, () => project.close());
+  registerCleanup(t, () => project.close());
   writeFiles(project, { "package.json": '{ "private": true }' });
   const words: string[] = [];
   for (const name of packages)

@@ -54,7 +54,11 @@ async function buildPaymentRequestText(
   return undefined;
 }
 
-async function handleFurtherPayment(market: BazaarClient, number: number, hasFailed: boolean): Promise<void> {
+async function handleExchangePayment(
+  market: BazaarClient,
+  number: number,
+  hasFailed: boolean,
+): Promise<void> {
   const purchase = await reconcileOrderPayment(market, number, "has a further payment");
   const request = hasFailed && purchase && (await buildPaymentRequestText(purchase, number));
   if (request) mail(purchase.first.customer, `your payment has failed; ${request}`);
@@ -99,7 +103,7 @@ async function handleChange(market: BazaarClient, change: Change): Promise<void>
     case "order-changed": {
       const { number, metadata } = change.changed;
       if (Object.keys(metadata).some((key) => key.startsWith("pi_")))
-        await handleFurtherPayment(
+        await handleExchangePayment(
           market,
           number,
           Object.values(metadata).includes(exchangePaymentNotes.failed),

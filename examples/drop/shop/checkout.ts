@@ -15,13 +15,15 @@ import { isPermanentError, stripe } from "./stripe.ts";
 const sessionSeconds = 31 * 60;
 
 const shippingMinor = 490;
-const freeShippingFromMinor = 20_000;
+const freeShippingThresholdMinor = 20_000;
 
 /**
  * Creates a Checkout session, and returns its URL. Returns `undefined` if the amount is below Stripe's minimum charge,
  * which depends on the account's currency and on exchange rates.
  */
-async function openSession(details: Stripe.Checkout.SessionCreateParams): Promise<string | undefined> {
+async function createCheckoutSession(
+  details: Stripe.Checkout.SessionCreateParams,
+): Promise<string | undefined> {
   try {
     const session = await stripe.checkout.sessions.create({
       mode: "payment",
@@ -46,8 +48,8 @@ async function openSession(details: Stripe.Checkout.SessionCreateParams): Promis
  */
 export async function startCheckout(hold: Hold): Promise<string | undefined> {
   const currency = stripeCurrency(hold.currency);
-  const amount = hold.totalMinor < freeShippingFromMinor ? shippingMinor : 0;
-  return await openSession({
+  const amount = hold.totalMinor < freeShippingThresholdMinor ? shippingMinor : 0;
+  return await createCheckoutSession({
     line_items: hold.lines.map(({ name, quantity, priceMinor }) => ({
       quantity,
       price_data: { currency, unit_amount: priceMinor, product_data: { name } },
@@ -75,7 +77,7 @@ export async function startExchangeCheckout(first: Order, amount: number): Promi
   const name = `Exchange for order ${first.number}`;
   // Identify the order by its reference, because after a restore from backup its number may belong to another order.
   const metadata = { differenceOf: first.reference ?? "" };
-  return await openSession({
+  return await createCheckoutSession({
     line_items: [
       {
         quantity: 1,

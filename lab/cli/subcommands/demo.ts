@@ -8,7 +8,7 @@ import { useColours } from "../../../src/cli/output/event-text.ts";
 import { forcedStopExitCode, onStopSignals } from "../../../src/cli/output/stop-signals.ts";
 import { CommandFailure, type ExitCode, exitCodes } from "../../../src/lib/command-line/command-failure.ts";
 import { dialectNames } from "../../../src/protocol/dialects.ts";
-import { playSystem } from "../../demo/main.ts";
+import { runSystemDemo } from "../../demo/main.ts";
 import { formatList } from "../../demo/scene.ts";
 import { Transcript } from "../../demo/transcript.ts";
 
@@ -27,7 +27,7 @@ export async function run({ dialect }: FlagsOf<"demo">): Promise<ExitCode> {
   );
   const names = dialect === undefined ? dialectNames : [dialect];
   for (const name of names) {
-    if (await playSystem(name, transcript, stopped.signal)) continue;
+    if (await runSystemDemo(name, transcript, stopped.signal)) continue;
     transcript.add(transcript.styled("red", `FAILED: ${name}.`));
     return exitCodes.verification;
   }

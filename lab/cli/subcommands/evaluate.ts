@@ -12,7 +12,7 @@ import {
   usageFailure,
 } from "../../../src/lib/command-line/command-failure.ts";
 import { systemErrorCode } from "../../../src/lib/failure.ts";
-import { makeDirectory } from "../../../src/lib/files/sync-directory.ts";
+import { makeDirectoryDurably } from "../../../src/lib/files/sync-directory.ts";
 import { evaluate, isEvaluationErrorFree, renderEvaluationPage } from "../../evaluate/main.ts";
 import { evaluateRemote, renderRemotePage } from "../../evaluate/remote.ts";
 
@@ -41,7 +41,7 @@ function openReportFile(directory: string): ReportFile {
     }
   };
   try {
-    created = makeDirectory(directory).length;
+    created = makeDirectoryDurably(directory).length;
     if (statSync(path, { throwIfNoEntry: false })?.isDirectory()) {
       throw usageFailure(`${path} is a directory.`, "Choose another directory with --out.");
     }

@@ -13,7 +13,7 @@ import {
   usageFailure,
 } from "../../../src/lib/command-line/command-failure.ts";
 import { systemErrorCode } from "../../../src/lib/failure.ts";
-import { makeDirectory } from "../../../src/lib/files/sync-directory.ts";
+import { makeDirectoryDurably } from "../../../src/lib/files/sync-directory.ts";
 import { programFolder } from "../../../src/lib/module-url.ts";
 import { storyTitles } from "../../playground/protocol.ts";
 
@@ -34,7 +34,7 @@ export async function run({ out }: FlagsOf<"playground">): Promise<ExitCode> {
         `${out} exists and is not a playground, so it is not replaced.`,
         chooseOtherFileAdvice,
       );
-    makeDirectory(dirname(out));
+    makeDirectoryDurably(dirname(out));
     writeFileSync(out, readFileSync(built));
   } catch (error) {
     const code = systemErrorCode(error);

@@ -11,8 +11,8 @@ import type { Write } from "../../sim/market/writes.ts";
 import {
   confirmHoldWrite,
   extendHoldWrite,
-  type HeldUnits,
-  holdWrite,
+  type PlacedHold,
+  placeHoldWrite,
   queryHold,
   releaseHoldWrite,
 } from "../holds/requests.ts";
@@ -28,7 +28,7 @@ const tabsPerBuyer = 2;
 const holdDurations = [1, 2, 3, 8] as const;
 /** Each array gives the quantities of one hold's lines. No single hold exceeds the limit of units per buyer. */
 const holdQuantities = [[1], [2], [3], [1, 1], [1, 2]] as const;
-const foreignAccessEveryMs = 400;
+const crossBuyerAccessEveryMs = 400;
 /**
  * Attempts to access another buyer's hold or order target only the newest ones, because new holds are likely to be
  * active. This is the number of candidates.
@@ -41,7 +41,7 @@ export class Buyers {
   readonly #callers: Callers;
   readonly #operator: Operator;
   readonly #reportSituation: (situation: AccessSituation) => void;
-  readonly #createdHolds: (HeldUnits & { readonly buyer: string })[] = [];
+  readonly #createdHolds: (PlacedHold & { readonly buyer: string })[] = [];
   readonly #orderNumbers: number[] = [];
   readonly #lastKeyNumberByBuyer = new Map<string, number>();
 
@@ -59,7 +59,7 @@ export class Buyers {
   start(): void {
     for (const [i, buyer] of buyerNames.entries())
       for (let tab = 0; tab < tabsPerBuyer; tab++) void this.#keepShopping(firstBuyerClientId + i, buyer);
-    this.#clients.repeat(foreignAccessEveryMs, () => this.#tryForeignAccess());
+    this.#clients.repeat(crossBuyerAccessEveryMs, () => this.#tryCrossBuyerAccess());
   }
 
   /**
@@ -75,14 +75,14 @@ export class Buyers {
     );
   }
 
-  get #hasTokens(): boolean {
+  get #canSignTokens(): boolean {
     return this.#operator.shopKey.by.keyId !== undefined;
   }
 
   async #keepShopping(client: number, buyer: string): Promise<void> {
     const clients = this.#clients;
     while (!clients.isStopped) {
-      if (this.#hasTokens && !clients.isBusy) await this.#holdAndFollowUp(client, buyer);
+      if (this.#canSignTokens && !clients.isBusy) await this.#holdAndFollowUp(client, buyer);
       await clients.http.wait(clients.schedule.random() * 1_500);
     }
   }
@@ -96,7 +96,7 @@ export class Buyers {
     const made = await this.#writeAsBuyer(
       client,
       buyer,
-      holdWrite({ side: "buy", lines, short: false }, schedule.pick(holdDurations)),
+      placeHoldWrite({ side: "buy", lines, short: false }, schedule.pick(holdDurations)),
     );
     if (made?.status !== 200 || made.hold === undefined) return;
     const held = { hold: made.hold, lines, reference: undefined, buyer };
@@ -154,7 +154,7 @@ export class Buyers {
    * Lets a buyer try to read arbitrary orders, or to read, extend or release another buyer's hold. These requests must
    * have no effect, so they are not recorded in the history.
    */
-  #tryForeignAccess(): void {
+  #tryCrossBuyerAccess(): void {
     const { schedule, ports, nextOrderNumber: nextNumber } = this.#clients;
     if (this.#createdHolds.length === 0) return;
     const held = schedule.pick(this.#createdHolds.slice(-recentHoldCount));

@@ -31,14 +31,14 @@ export class Operator {
   readonly #operatorToken: ApiKey;
   readonly #clients: Clients;
   readonly #callers: Callers;
-  readonly #scene: SimulationContext<AccessSituation>;
+  readonly #context: SimulationContext<AccessSituation>;
 
   constructor(scene: SimulationContext<AccessSituation>, callers: Callers, own: ApiKey) {
     this.shopKey = own;
     this.#operatorToken = own;
     this.#clients = scene.clients;
     this.#callers = callers;
-    this.#scene = scene;
+    this.#context = scene;
   }
 
   /**
@@ -58,7 +58,7 @@ export class Operator {
       const kind = this.#clients.schedule.pick(["open", "open", "shop", "private", "private"]);
       this.#maybeIsolateFrontend();
       await this.#sendWrite(jsonRequest("PATCH", "/access", { kind, hideSalesFigures: ++changes % 3 !== 0 }));
-      this.#scene.reached("the kind of access was changed");
+      this.#context.reached("the kind of access was changed");
     };
     this.#clients.repeat(accessSwitchIntervalMs, () => void change());
   }
@@ -81,7 +81,7 @@ export class Operator {
       this.#maybeIsolateFrontend();
       await this.#sendWrite({ method: "DELETE", url: `/keys/${old.by.keyId}` });
       this.shopKey = next;
-      this.#scene.reached("a key was rotated");
+      this.#context.reached("a key was rotated");
       onRevoked(old);
     }
   }
@@ -102,7 +102,7 @@ export class Operator {
    * send requests to it.
    */
   #maybeIsolateFrontend(): void {
-    const { cluster, nemesis, reached } = this.#scene;
+    const { cluster, nemesis, reached } = this.#context;
     const { schedule, network, frontends } = cluster;
     if (frontends.length === 1 || !schedule.chance(partitionFrontendChance)) return;
     const port = schedule.pick(cluster.frontendPorts);

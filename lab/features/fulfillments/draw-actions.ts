@@ -15,7 +15,7 @@ import {
   regularItemNames,
 } from "./model-actions.ts";
 import type { Order, Unit } from "./model-order.ts";
-import type { Shop } from "./model-shop.ts";
+import type { ShopModel } from "./model-shop.ts";
 
 const locations = ["default", "annex"] as const;
 const officeActions = ["refund", "cancel", "edit"] as const;
@@ -43,7 +43,7 @@ const recentOrdersToChange = 4;
  * Draws a set of actions to send concurrently. A round that counts the stock still has purchases, but no shipments,
  * returns or exchanges, which would move the goods being counted.
  */
-export function drawRound(schedule: Schedule, shop: Shop): readonly Action[] {
+export function drawRound(schedule: Schedule, shop: ShopModel): readonly Action[] {
   const isCounting = schedule.chance(0.3);
   const actions: Action[] = isCounting ? drawStockCounts(schedule, shop) : [];
   // Each customer orders a few times, so that some customers reach their purchase limit.
@@ -77,7 +77,12 @@ export function drawRound(schedule: Schedule, shop: Shop): readonly Action[] {
  * offer, and exchanges ordered units for the offered badge. Some customers try twice, or try to use another customer's
  * offer.
  */
-function drawBadgeActions(schedule: Schedule, shop: Shop, number: number, order: Order): readonly Action[] {
+function drawBadgeActions(
+  schedule: Schedule,
+  shop: ShopModel,
+  number: number,
+  order: Order,
+): readonly Action[] {
   const { customer } = order.basket;
   const basket = { customer, lines: [badgeLine] };
   const own = [...shop.offers].find(([, each]) => each.customer === customer);
@@ -100,7 +105,7 @@ function drawBadgeActions(schedule: Schedule, shop: Shop, number: number, order:
  * Generates the rows of a random import of shipped parcels. It repeats the last rows of earlier imports, and adds one
  * new parcel that can be shipped. It avoids fully refunded orders, which the import would skip.
  */
-export function drawParcelTable(schedule: Schedule, shop: Shop): readonly ParcelRow[] {
+export function drawParcelTable(schedule: Schedule, shop: ShopModel): readonly ParcelRow[] {
   const repeated = shop.importedParcels
     .slice(-3)
     .filter(({ number }) => !shop.orders.get(number)?.isCancelled);
@@ -121,7 +126,7 @@ export function drawParcelTable(schedule: Schedule, shop: Shop): readonly Parcel
  * Generates random stocktaking actions. Each reports the true number of units on the shelf, one unit fewer, or that
  * number plus a delivery.
  */
-function drawStockCounts(schedule: Schedule, { shelf }: Shop): Action[] {
+function drawStockCounts(schedule: Schedule, { shelf }: ShopModel): Action[] {
   return (["Hoodie-M", "Hoodie-L"] as const).flatMap((name) =>
     locations.map((location): Action => {
       const delivered = shelf.findPieces(name, location, "free").length < 4 ? schedule.between(2, 9) : 0;

@@ -3,7 +3,7 @@ import { present } from "../../../src/lib/assert.ts";
 import { type Basket, type LineUnits, type Return, shopItems, sum } from "./model-actions.ts";
 import { amountPaidForUnits, lineListPrice } from "./model-cash.ts";
 import type { Piece } from "./model-shelf.ts";
-import { Till } from "./model-till.ts";
+import { OrderLedger } from "./model-till.ts";
 
 export interface Unit {
   readonly line: number;
@@ -21,7 +21,7 @@ export interface Unit {
 export class Order {
   readonly basket: Basket;
   readonly units: readonly Unit[];
-  readonly till: Till;
+  readonly till: OrderLedger;
   metadata: object;
   /** Each fulfillment's tracking text. The index is the fulfillment's id minus one. */
   readonly parcels: { tracking: string | undefined; readonly isImported: boolean }[] = [];
@@ -30,7 +30,7 @@ export class Order {
   constructor(basket: Basket, units: readonly Unit[]) {
     this.basket = basket;
     this.units = units;
-    this.till = new Till(basket);
+    this.till = new OrderLedger(basket);
     this.metadata = basket.metadata ?? {};
   }
 

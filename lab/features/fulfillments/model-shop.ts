@@ -64,7 +64,7 @@ function assertMatchesModel(what: string, shown: unknown, actual: unknown): void
 
 const piecesOfUnits = (units: readonly Unit[]): readonly Piece[] => units.flatMap(({ pieces }) => pieces);
 
-export class Shop {
+export class ShopModel {
   readonly shelf = new Shelf();
   readonly orders = new Map<number, Order>();
   /** For each unpaid hold, the order that it will become. Keyed by the hold's id. */
@@ -347,7 +347,7 @@ export class Shop {
         plan.refundMinor,
       );
       order.till.refundReturn(plan.refundMinor, plan.shares, "paid");
-      this.#takeBack(plan.units, back);
+      this.#returnUnits(plan.units, back);
     };
   }
 
@@ -377,7 +377,7 @@ export class Shop {
         difference,
       );
       order.till.refundReturn(plan.refundMinor, plan.shares, "credited");
-      this.#takeBack(plan.units, back);
+      this.#returnUnits(plan.units, back);
       this.offers.delete(offer);
       if (offered) offered.piece.state = "free";
       const metadata = { ...order.metadata, ...basket.metadata };
@@ -391,11 +391,11 @@ export class Shop {
       assertMatchesModel(`the refund for cancelling order ${number}`, refundMinor, order.balanceMinor);
       order.till.refund(order.balanceMinor);
       order.isCancelled = true;
-      this.#takeBack(order.keptUnits(), { restock: true });
+      this.#returnUnits(order.keptUnits(), { restock: true });
     };
   }
 
-  #takeBack(units: readonly Unit[], { restock, location }: Omit<Return, "lines">): void {
+  #returnUnits(units: readonly Unit[], { restock, location }: Omit<Return, "lines">): void {
     for (const unit of units) unit.isReturned = true;
     this.shelf.remove(piecesOfUnits(units));
     for (const { pieces, sender } of restock ? units : [])

@@ -37,7 +37,7 @@ const amountOfTax = (name: string, taxes: readonly ReplyTax[] = []): number =>
 const addParts = (parts: AmountsByPart, more: AmountsByPart, times = 1): AmountsByPart =>
   parts.map((part, i) => Math.max(0, part + times * (more[i] ?? 0)));
 
-export class Till {
+export class OrderLedger {
   readonly refunds: Refund[] = [];
   readonly #basket: Basket;
   readonly #taxes: readonly Adjustment[];

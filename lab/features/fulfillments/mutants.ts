@@ -14,7 +14,7 @@ const stockMutants: MutantTable = {
   "shipped-units-stay-on-hand": {
     rule: "shipped units leave the shelf",
     file: "features/orders/fulfillments.ts",
-    from: "commitUnits(transaction, parcel.moved, -1);",
+    from: "changeCommittedUnits(transaction, parcel.moved, -1);",
     to: "",
   },
   "parcel-leaves-booked-shelf": {
@@ -32,7 +32,7 @@ const stockMutants: MutantTable = {
   "undone-parcel-not-on-hand": {
     rule: "the units of an undone fulfillment are on the shelf again",
     file: "features/orders/fulfillments.ts",
-    from: "commitUnits(transaction, shipped.moved, 1);",
+    from: "changeCommittedUnits(transaction, shipped.moved, 1);",
     to: "",
   },
   "returned-parcel-undone": {
@@ -56,13 +56,13 @@ const stockMutants: MutantTable = {
   "cancelled-units-stay-committed": {
     rule: "a cancelled order commits no units",
     file: "features/orders/cancel-order.ts",
-    from: "commitUnits(transaction, remainingCommittedParts(state), -1);",
+    from: "changeCommittedUnits(transaction, remainingCommittedParts(state), -1);",
     to: "",
   },
   "returned-units-stay-committed": {
     rule: "units that are returned before shipping are on hand once",
     file: "features/orders/returns.ts",
-    from: "commitUnits(transaction, line.uncommitted ?? [], -1);",
+    from: "changeCommittedUnits(transaction, line.uncommitted ?? [], -1);",
     to: "",
   },
 };
@@ -126,7 +126,7 @@ const paymentMutants: MutantTable = {
     rule: "a return refunds the taxes of its own lines",
     file: "market/changes/refund-breakdown.ts",
     from: "[values]",
-    to: "[allowFullAmounts(this.#parts)]",
+    to: "[remainingAmountsByPart(this.#parts)]",
   },
   "refund-reversed-twice": {
     rule: "a refund is reversed at most once",

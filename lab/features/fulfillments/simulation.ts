@@ -19,7 +19,7 @@ import { sellsScarceGoods } from "../waiting-room/simulation.ts";
 import { operatorToken, withOperatorToken } from "../waiting-room/storefront.ts";
 import { drawParcelTable, drawRound } from "./draw-actions.ts";
 import { type Action, type ReplyData, shopItemNames, shopItems } from "./model-actions.ts";
-import { type ReportTotal, Shop } from "./model-shop.ts";
+import { type ReportTotal, ShopModel } from "./model-shop.ts";
 import { parcelImportRequest, requestForAction } from "./requests.ts";
 
 /**
@@ -102,7 +102,7 @@ class MailOrderParticipant implements Participant {
   readonly ownItems = shopItemNames;
   readonly slowsShoppers = 3;
   readonly #context: SimulationContext<string>;
-  readonly #shop = new Shop();
+  readonly #shopModel = new ShopModel();
   #isRunning = true;
 
   constructor(scene: SimulationContext<string>) {
@@ -118,7 +118,7 @@ class MailOrderParticipant implements Participant {
   }
 
   async readEverything(): Promise<void> {
-    const shop = this.#shop;
+    const shop = this.#shopModel;
     const day = (offsetMs: number): string => new Date(epochMs + offsetMs).toISOString().slice(0, 10);
     const report = `/reports/sales?from=${day(-yearMs)}&to=${day(yearMs)}`;
     await Promise.all([
@@ -138,10 +138,10 @@ class MailOrderParticipant implements Participant {
     const { schedule, http } = clients;
     while (!clients.isStopped) {
       const calls = await Promise.all(
-        drawRound(schedule, this.#shop).map((action) => this.#sendAction(action)),
+        drawRound(schedule, this.#shopModel).map((action) => this.#sendAction(action)),
       );
       for (const { action, answer } of calls.sort((a, b) => a.position - b.position)) {
-        this.#shop.applyAnswer(action, answer);
+        this.#shopModel.applyAnswer(action, answer);
         const situation = situations[typeof answer === "string" ? answer : action.kind];
         if (situation !== undefined) reached(situation);
         if ("offer" in action && typeof answer !== "string") reached(offerExchangedSituation);
@@ -194,11 +194,11 @@ class MailOrderParticipant implements Participant {
    */
   async #importParcels(): Promise<void> {
     const { clients, reached } = this.#context;
-    const rows = drawParcelTable(clients.schedule, this.#shop);
+    const rows = drawParcelTable(clients.schedule, this.#shopModel);
     if (rows.length === 0) return;
     const { status, body } = await this.#sendUntilAnswered(parcelImportRequest(rows));
     assert(status === 200, () => `${JSON.stringify(rows)} was answered ${status} ${body}`);
-    this.#shop.applyImportSummary(rows, JSON.parse(body).data);
+    this.#shopModel.applyImportSummary(rows, JSON.parse(body).data);
     if (rows.length > 1) reached(importRepeatedSituation);
   }
 
@@ -206,7 +206,9 @@ class MailOrderParticipant implements Participant {
     const { clients } = this.#context;
     const stocked = shopItemNames.filter((name) => shopItems[name].stock !== undefined);
     await Promise.all(
-      stocked.map(async (name) => this.#shop.checkStock(name, await this.#readData(clients.itemPath(name)))),
+      stocked.map(async (name) =>
+        this.#shopModel.checkStock(name, await this.#readData(clients.itemPath(name))),
+      ),
     );
   }
 

@@ -13,8 +13,8 @@ import type { Write } from "../../sim/market/writes.ts";
 import {
   confirmHoldWrite,
   extendHoldWrite,
-  type HeldUnits,
-  holdWrite,
+  type PlacedHold,
+  placeHoldWrite,
   queryHold,
   releaseHoldWrite,
 } from "./requests.ts";
@@ -33,7 +33,7 @@ export type HoldSituation = (typeof situations)[number];
 /** Hold durations in seconds. They are short, so that many holds expire during their confirmation. */
 const holdDurations = [1, 1, 2, 3, 5, 10, 60] as const;
 /** A client waits for a hold to expire only if the hold lasts at most this many seconds. */
-const watchedSecondsMax = 2;
+const expiryWaitSecondsMax = 2;
 const queryChance = 0.3;
 const referenceChance = 0.2;
 /**
@@ -44,7 +44,7 @@ const firstHoldClientId = 2_000_000;
 export class HoldClients {
   readonly #clients: Clients;
   readonly #reportSituation: (situation: HoldSituation) => void;
-  readonly #createdHolds: HeldUnits[] = [];
+  readonly #createdHolds: PlacedHold[] = [];
   #lastClientId = firstHoldClientId;
   #lastKeyNumber = 0;
 
@@ -74,9 +74,9 @@ export class HoldClients {
     const { schedule, http, items } = this.#clients;
     const expiresIn = schedule.pick(holdDurations);
     const order = { ...drawOrderRequest(schedule, items), side: "buy" } as const;
-    const made = await this.#write(client, holdWrite(order, expiresIn));
+    const made = await this.#write(client, placeHoldWrite(order, expiresIn));
     if (made?.status !== 200 || made.hold === undefined) return;
-    const held: HeldUnits = { hold: made.hold, lines: order.lines, reference: order.reference };
+    const held: PlacedHold = { hold: made.hold, lines: order.lines, reference: order.reference };
     this.#createdHolds.push(held);
     const plan = schedule.pick([
       "confirm",
@@ -107,14 +107,14 @@ export class HoldClients {
     this.#readItems(client, held);
   }
 
-  async #query(client: number, held: HeldUnits): Promise<HoldState | undefined> {
+  async #query(client: number, held: PlacedHold): Promise<HoldState | undefined> {
     const state = await queryHold(this.#clients, client, held);
     if (state === "expired") this.#reportSituation("a hold was shown as expired");
     return state;
   }
 
   /** Reads the hold's items at every front-end, so that the checkers notice a cache that still shows the old stock. */
-  #readItems(client: number, { lines }: HeldUnits): void {
+  #readItems(client: number, { lines }: PlacedHold): void {
     if (this.#clients.isStopped) return;
     for (const item of new Set(lines.map((line) => line.item)))
       for (const port of this.#clients.ports) void readItem(this.#clients, client, port, item);
@@ -124,9 +124,9 @@ export class HoldClients {
    * Lets the hold expire while reading its items, which keeps them cached. After the expiry, every front-end must show
    * the units as returned.
    */
-  async #watchExpiry(client: number, held: HeldUnits, expiresIn: number): Promise<void> {
+  async #watchExpiry(client: number, held: PlacedHold, expiresIn: number): Promise<void> {
     const { http } = this.#clients;
-    if (expiresIn > watchedSecondsMax) return;
+    if (expiresIn > expiryWaitSecondsMax) return;
     await http.wait(expiresIn * 900);
     let state: HoldState | undefined = "active";
     while (!this.#clients.isStopped && (state === "active" || state === undefined)) {
@@ -140,7 +140,7 @@ export class HoldClients {
    * Polls one of the hold's items at one front-end every few milliseconds. When the item changes, reads it at all other
    * front-ends at once: none may still show the old state.
    */
-  async #probeCachesOnChange(client: number, { lines }: HeldUnits): Promise<void> {
+  async #probeCachesOnChange(client: number, { lines }: PlacedHold): Promise<void> {
     const { schedule, http, ports } = this.#clients;
     const from = schedule.pick(ports);
     const item = schedule.pick(lines).item;
@@ -154,7 +154,7 @@ export class HoldClients {
     }
   }
 
-  #confirm(client: number, held: HeldUnits): Promise<Operation | undefined> {
+  #confirm(client: number, held: PlacedHold): Promise<Operation | undefined> {
     const { schedule } = this.#clients;
     return this.#write(client, confirmHoldWrite(held, schedule.chance(referenceChance) ? "paid" : undefined));
   }
@@ -163,7 +163,7 @@ export class HoldClients {
    * Sends a confirmation concurrently with a release or a second confirmation of the same hold. At most one may
    * succeed.
    */
-  async #raceToEndHold(client: number, held: HeldUnits): Promise<void> {
+  async #raceToEndHold(client: number, held: PlacedHold): Promise<void> {
     const { schedule } = this.#clients;
     const other = schedule.chance(0.5)
       ? this.#write(client, releaseHoldWrite(held))

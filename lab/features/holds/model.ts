@@ -20,7 +20,7 @@ export const shortestSecondNs = 900_000_000;
  * The maximum number of lines of expired holds that the market restocks at once. Any others may be restocked later. So
  * if a history's holds have more lines, the checker does not assume that an expired hold's units are back in stock.
  */
-const linesReturnedAtOnceMax = 2_000;
+const linesRestockedAtOnceMax = 2_000;
 
 type FinalState = Exclude<HoldState, "active">;
 
@@ -57,7 +57,7 @@ export const model: FeatureModel = ({ operations }, { writes }) => {
     0,
   );
   return {
-    unrequested: all.flatMap((hold) => hold.expiryWrite(lines <= linesReturnedAtOnceMax) ?? []),
+    unrequested: all.flatMap((hold) => hold.expiryWrite(lines <= linesRestockedAtOnceMax) ?? []),
     contradictions: all.flatMap((hold) => hold.findContradictions()),
   };
 };
@@ -145,7 +145,7 @@ class HoldHistory {
       found.push({ rule, message: `hold ${this.id} ${message}`, operations, ofPositions: false });
     };
     this.#checkSameContents(report);
-    this.#checkEnds(report);
+    this.#checkFinalStateConsistency(report);
     this.#checkLifetime(report);
     return found;
   }
@@ -168,7 +168,7 @@ class HoldHistory {
     }
   }
 
-  #checkEnds(report: ReportContradiction): void {
+  #checkFinalStateConsistency(report: ReportContradiction): void {
     const [first, ...others] = this.#answersReportingEnd;
     if (first === undefined) return;
     const how = reportedFinalState(first);

@@ -1,5 +1,5 @@
 /** Deliberate bugs in holds and in the journal of changes. The simulator must detect each of them. */
-import { assertions, type MutantTable } from "../../sim/mutant.ts";
+import { assertionDisablingEdits, type MutantTable } from "../../sim/mutant.ts";
 
 export const mutants: MutantTable = {
   "expired-units-not-returned": {
@@ -39,7 +39,7 @@ export const mutants: MutantTable = {
     file: "features/holds/rules.ts",
     from: 'if (end.how === "confirmed")',
     to: 'if (end.how === "confirmed") return hold;\n  if (end.how === "confirmed")',
-    without: assertions.stock,
+    without: assertionDisablingEdits.stock,
   },
   "extension-forgotten": {
     rule: "an extended hold lasts for the whole extension",
@@ -58,14 +58,14 @@ export const mutants: MutantTable = {
     file: "features/holds/feature.ts",
     from: "else for (const { id } of lines) writeSet.items.add(id);",
     to: "",
-    without: assertions.writeSet,
+    without: assertionDisablingEdits.writeSet,
   },
   "release-not-announced": {
     rule: "caches drop an item before a hold of it ends",
     file: "features/holds/feature.ts",
     from: "affectsWithdrawnOffers : affectsHeldItems",
-    to: "affectsWithdrawnOffers : noItems",
-    without: assertions.writeSet,
+    to: "affectsWithdrawnOffers : affectsNoItems",
+    without: assertionDisablingEdits.writeSet,
   },
   "confirmed-whatever-the-version": {
     rule: "a hold is confirmed only in the version that its client knows",

@@ -4,7 +4,7 @@
  */
 import { integerBetween, type Random } from "../../../src/lib/random.ts";
 import type { HoldState, Operation, OrderedLine } from "../../check/history.ts";
-import type { ClientInterval, RandomTrading } from "../../check/random-trading.test-support.ts";
+import type { ClientInterval, ModelMarket } from "../../check/model-market.test-support.ts";
 
 const secondNs = 1_000_000_000;
 
@@ -19,11 +19,11 @@ interface RandomHold {
 }
 
 export class RandomHolds {
-  readonly #market: RandomTrading;
+  readonly #market: ModelMarket;
   readonly #random: Random;
   readonly #knownHolds: RandomHold[] = [];
 
-  constructor(market: RandomTrading, random: Random) {
+  constructor(market: ModelMarket, random: Random) {
     this.#market = market;
     this.#random = random;
   }

@@ -20,7 +20,7 @@ import {
 import type { Request } from "../../sim/modules/http.ts";
 
 /** A hold that a simulated client made, with what is needed to confirm or release it. */
-export interface HeldUnits {
+export interface PlacedHold {
   readonly hold: string;
   readonly lines: readonly OrderedLine[];
   readonly reference: string | undefined;
@@ -43,7 +43,7 @@ function historyFieldsFromReply(
   return linesToHistoryFields(asked.map((line, i) => ({ ...line, ...shown[i] })));
 }
 
-export function holdWrite(order: OrderRequest, expiresIn: number): Write {
+export function placeHoldWrite(order: OrderRequest, expiresIn: number): Write {
   const request = (seconds: number): Request =>
     jsonRequest("POST", "/holds", { ...orderRequestBody(order), expiresIn: seconds });
   const lines = order.lines.map(({ by: _, ...line }) => line);
@@ -61,12 +61,12 @@ export function holdWrite(order: OrderRequest, expiresIn: number): Write {
 const historyFieldsFromHold = ({
   hold: id,
   lines,
-}: HeldUnits): Pick<Operation, "hold" | "item" | "quantity" | "lines"> => ({
+}: PlacedHold): Pick<Operation, "hold" | "item" | "quantity" | "lines"> => ({
   hold: id,
   ...linesToHistoryFields(withoutPrices(lines)),
 });
 
-export function extendHoldWrite(held: HeldUnits, expiresIn: number): Write {
+export function extendHoldWrite(held: PlacedHold, expiresIn: number): Write {
   const url = `/holds/${held.hold}`;
   return {
     asked: { op: "extend-hold", ...historyFieldsFromHold(held), expiresIn },
@@ -76,7 +76,7 @@ export function extendHoldWrite(held: HeldUnits, expiresIn: number): Write {
   };
 }
 
-export function releaseHoldWrite(held: HeldUnits): Write {
+export function releaseHoldWrite(held: PlacedHold): Write {
   const url = `/holds/${held.hold}`;
   return {
     asked: { op: "release-hold", ...historyFieldsFromHold(held) },
@@ -87,7 +87,7 @@ export function releaseHoldWrite(held: HeldUnits): Write {
 }
 
 /** Builds the request that confirms a hold. `reference` replaces the hold's reference. */
-export function confirmHoldWrite(held: HeldUnits, reference: string | undefined): Write {
+export function confirmHoldWrite(held: PlacedHold, reference: string | undefined): Write {
   const url = `/holds/${held.hold}/confirm`;
   return {
     asked: { op: "confirm-hold", ...historyFieldsFromHold(held) },
@@ -112,7 +112,7 @@ export function confirmHoldWrite(held: HeldUnits, reference: string | undefined)
 export async function queryHold(
   clients: Clients,
   client: number,
-  held: HeldUnits,
+  held: PlacedHold,
 ): Promise<HoldState | undefined> {
   const { http, schedule, ports } = clients;
   const start = http.nowNs;

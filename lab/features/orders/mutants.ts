@@ -1,5 +1,5 @@
 /** Deliberate bugs in placing and cancelling orders. The simulator must detect each of them. */
-import { assertions, type MutantTable } from "../../sim/mutant.ts";
+import { assertionDisablingEdits, type MutantTable } from "../../sim/mutant.ts";
 
 export const mutants: MutantTable = {
   "time-of-its-own": {
@@ -64,6 +64,6 @@ export const mutants: MutantTable = {
     file: "market/core/write-set.ts",
     from: "else for (const item of items) this.items.add(item);",
     to: "",
-    without: assertions.writeSet,
+    without: assertionDisablingEdits.writeSet,
   },
 };

@@ -1,5 +1,5 @@
 /** Deliberate bugs in waiting lists and their offers. The simulator must detect each of them. */
-import { assertions, type MutantTable, requiringScarceGoods } from "../../sim/mutant.ts";
+import { assertionDisablingEdits, type MutantTable, requiringScarceGoods } from "../../sim/mutant.ts";
 
 export const mutants: MutantTable = requiringScarceGoods({
   "offers-wait-for-the-tick": {
@@ -23,7 +23,7 @@ export const mutants: MutantTable = requiringScarceGoods({
   "buyers-overtake-the-list": {
     rule: "units are withheld while an entry fits them",
     file: "features/waiting-lists/policies.ts",
-    from: "indexOf(market, waitingListTable).byItem.size > 0",
+    from: "tableIndexOf(market, waitingListTable).byItem.size > 0",
     to: "false",
   },
   "list-before-the-queue": {
@@ -37,7 +37,7 @@ export const mutants: MutantTable = requiringScarceGoods({
     file: "features/waiting-lists/policies.ts",
     from: "for (const { id } of waitlistedItemsUsing(market, items))",
     to: "for (const { id } of [])",
-    without: assertions.writeSet,
+    without: assertionDisablingEdits.writeSet,
   },
   "entries-not-restored": {
     rule: "a replica that restarts or copies a state finds its entries in their order",

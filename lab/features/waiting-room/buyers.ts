@@ -24,16 +24,16 @@ const behaviourProbabilities = { oversized: 0.3, swap: 0.4, cancel: 0.3, list: 0
 const purchaseAttemptsMax = 3;
 
 export class Buyer {
-  readonly #shop: SaleServices;
-  readonly #store: Storefront;
+  readonly #services: SaleServices;
+  readonly #storefront: Storefront;
   readonly #sale: string;
   readonly #customer: string;
   /** All tickets that the buyer has collected. */
   readonly #tickets: string[] = [];
 
   constructor(shop: SaleServices, sale: string, customer: string) {
-    this.#shop = shop;
-    this.#store = shop.store;
+    this.#services = shop;
+    this.#storefront = shop.store;
     this.#sale = sale;
     this.#customer = customer;
   }
@@ -43,19 +43,19 @@ export class Buyer {
    * this buyer. `earlier` is the buyer's queue ticket from an earlier sale.
    */
   async queueAndBuy(earlier: string | undefined): Promise<string> {
-    const { clients } = this.#store;
+    const { clients } = this.#storefront;
     const temper = clients.schedule.pick(behaviours);
     if (earlier !== undefined) await this.#tryToTakeUnit({ ticket: earlier });
     let place = await this.#pollQueue(earlier);
     if (temper === "greedy") await Promise.all(clients.ports.map((port) => this.#pollQueue(undefined, port)));
     place = await this.#awaitTurn(place, temper);
     if (temper === "sleeps" && place.status === "admitted") {
-      await this.#store.waitRandomTime(1_200 * admissionSeconds, 900 * admissionSeconds);
+      await this.#storefront.waitRandomTime(1_200 * admissionSeconds, 900 * admissionSeconds);
       await this.#tryToTakeUnit({ ticket: place.ticket });
       place = await this.#awaitTurn(await this.#pollQueue(place.ticket), temper);
     }
     if (place.status === "sold-out" && clients.schedule.chance(behaviourProbabilities.list)) {
-      const offer = await this.#shop.regulars.joinWaitingList(this.#customer, this.#drawLine());
+      const offer = await this.#services.regulars.joinWaitingList(this.#customer, this.#drawLine());
       if (offer !== undefined) this.#startCheckout(offer);
     }
     if (place.status !== "admitted" || temper === "leaves") return place.ticket;
@@ -73,7 +73,7 @@ export class Buyer {
   }
 
   async #awaitTurn(first: QueuePlace, temper: (typeof behaviours)[number]): Promise<QueuePlace> {
-    const { http, schedule } = this.#store.clients;
+    const { http, schedule } = this.#storefront.clients;
     let place = first;
     while (place.status === "waiting" || place.status === "missed") {
       if (temper === "leaves" && schedule.chance(0.3)) break;
@@ -85,7 +85,7 @@ export class Buyer {
   }
 
   async #jumpQueue(ticket: string): Promise<void> {
-    const { schedule } = this.#store.clients;
+    const { schedule } = this.#storefront.clients;
     await schedule.pick([
       () => this.#pollQueue(undefined),
       () => this.#tryToTakeUnit({ ticket }),
@@ -94,7 +94,7 @@ export class Buyer {
   }
 
   async #buy(ticket: string): Promise<void> {
-    const store = this.#store;
+    const store = this.#storefront;
     const { schedule } = store.clients;
     await store.waitRandomTime(600);
     if (schedule.chance(behaviourProbabilities.oversized))
@@ -113,7 +113,7 @@ export class Buyer {
    * then changing that hold to the wanted item. Resolves to whether it succeeded.
    */
   async #tryToTakeUnit(given: Partial<UnitsRequest>): Promise<boolean> {
-    const store = this.#store;
+    const store = this.#storefront;
     const { schedule } = store.clients;
     const claim = { customer: this.#customer, lines: [this.#drawLine()], ...given };
     const how = schedule.pick(["order", "hold", "hold", "change"]);
@@ -131,7 +131,7 @@ export class Buyer {
   }
 
   #startCheckout(purchase: HoldOrOrder): void {
-    const { store, checkout } = this.#shop;
+    const { store, checkout } = this.#services;
     void store.runClient("checkout", async () => {
       const order = purchase.status === "filled" ? purchase : await checkout.finishHold(purchase);
       if (order !== undefined && store.clients.schedule.chance(behaviourProbabilities.cancel))
@@ -140,13 +140,18 @@ export class Buyer {
   }
 
   #drawLine(): Line {
-    return { name: this.#store.clients.schedule.pick(wantedItems), quantity: 1 };
+    return { name: this.#storefront.clients.schedule.pick(wantedItems), quantity: 1 };
   }
 
   async #pollQueue(ticket: string | undefined, port?: number): Promise<QueuePlace> {
     const body = { customer: this.#customer, ticket };
     const request = jsonRequest("POST", `/sales/${this.#sale}/queue`, body);
-    const call = await this.#store.sendUntilAnswered("queue", { sale: this.#sale, ...body }, request, port);
+    const call = await this.#storefront.sendUntilAnswered(
+      "queue",
+      { sale: this.#sale, ...body },
+      request,
+      port,
+    );
     if (call.data === undefined) throw new Error(`a queue refused a buyer: ${JSON.stringify(call)}`);
     if (!this.#tickets.includes(call.data.ticket)) this.#tickets.push(call.data.ticket);
     return call.data;

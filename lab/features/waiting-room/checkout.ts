@@ -12,7 +12,7 @@ import type { Storefront } from "./storefront.ts";
  * forces late payments to look the hold up in the on-disk journal.
  */
 export const endedHoldTicks = 1;
-const forgottenAfterMs = 1_000 * (endedHoldTicks + 1);
+const endedHoldRetentionMs = 1_000 * (endedHoldTicks + 1);
 /**
  * The time from sending a payment callback until the front-end begins to search the journal for the hold, on a network
  * without faults. By then the front-end has already asked the leader for the hold.
@@ -30,12 +30,12 @@ const chances = {
 } as const;
 
 export class Checkout {
-  readonly #store: Storefront;
-  readonly #scene: Pick<SimulationContext<never>, "cluster" | "nemesis">;
+  readonly #storefront: Storefront;
+  readonly #context: Pick<SimulationContext<never>, "cluster" | "nemesis">;
 
   constructor(store: Storefront, scene: Pick<SimulationContext<never>, "cluster" | "nemesis">) {
-    this.#store = store;
-    this.#scene = scene;
+    this.#storefront = store;
+    this.#context = scene;
   }
 
   /**
@@ -43,7 +43,7 @@ export class Checkout {
    * one.
    */
   async finishHold({ id: hold, version, totalMinor }: HoldOrOrder): Promise<HoldOrOrder | undefined> {
-    const store = this.#store;
+    const store = this.#storefront;
     const { schedule } = store.clients;
     if (schedule.chance(chances.release)) {
       await store.waitRandomTime(800);
@@ -79,18 +79,18 @@ export class Checkout {
     payment: PaymentCallback,
     otherValues: Partial<PaymentCallback>,
   ): Promise<HoldOrOrder | undefined> {
-    const store = this.#store;
+    const store = this.#storefront;
     const { schedule, ports } = store.clients;
     const delayMs = schedule.pick(paymentDelaysMs);
     await store.waitRandomTime(delayMs);
     const port = schedule.pick(ports);
-    const isStalled = delayMs > forgottenAfterMs && ports.length > 1 && schedule.chance(chances.stall);
+    const isStalled = delayMs > endedHoldRetentionMs && ports.length > 1 && schedule.chance(chances.stall);
     if (isStalled) this.#stallFrontend(port);
     const first = this.#sendPaymentCallback(payment, port);
     if (isStalled)
       await this.#sendPaymentCallback(payment, schedule.pick(ports.filter((other) => other !== port)));
     const repeat = async (): Promise<unknown> => {
-      await store.waitRandomTime(schedule.pick([5, 500, 2 * forgottenAfterMs]));
+      await store.waitRandomTime(schedule.pick([5, 500, 2 * endedHoldRetentionMs]));
       const repeated = schedule.chance(chances.otherValues) ? { ...payment, ...otherValues } : payment;
       return this.#sendPaymentCallback(repeated, schedule.pick(ports));
     };
@@ -104,17 +104,17 @@ export class Checkout {
    * the market settles the hold for the other callback, and drops it from memory again.
    */
   #stallFrontend(port: number): void {
-    const { cluster, nemesis } = this.#scene;
+    const { cluster, nemesis } = this.#context;
     const { network, replicas } = cluster;
     nemesis.later(journalSearchStartMs, () => {
       for (const { leads, machine } of replicas) if (leads) network.cut(network.machineAt(port), machine);
-      nemesis.later(1.5 * forgottenAfterMs, () => network.heal());
+      nemesis.later(1.5 * endedHoldRetentionMs, () => network.heal());
     });
   }
 
   async #sendPaymentCallback(payment: PaymentCallback, port: number): Promise<HoldOrOrder | undefined> {
     const { hold, ...body } = payment;
     const request = jsonRequest("POST", `/holds/${hold}/confirm`, { ...body, ifExpired: "retake" });
-    return (await this.#store.sendUntilAnswered("pay", payment, request, port)).data;
+    return (await this.#storefront.sendUntilAnswered("pay", payment, request, port)).data;
   }
 }

@@ -5,8 +5,8 @@
  * nobody with a valid one may be refused as not admitted. The leader appends at most one `admit` command per tick, and
  * admits no more buyers than the free stock allows.
  */
-import { addedLines, saleStocks, unitsNeededByStock, usesAnyStock } from "./model-goods.ts";
-import type { Judge, LogStep, LowStockItemsModel, Sale } from "./model-market.ts";
+import { addedLines, saleItemNames, unitsNeededPerItem, usesAnyStock } from "./model-goods.ts";
+import type { LogStep, LowStockItemsModel, ReplayChecker, Sale } from "./model-market.ts";
 import {
   assertRule,
   callsOfKind,
@@ -46,16 +46,16 @@ type ReportSituation = (situation: (typeof admissionSituations)[number]) => void
 type TicketVerdict = keyof typeof refusalSituations | "admitted" | "kept" | "unknown";
 
 /** Using an admission invalidates the customer's other waiting-room tickets that are at least this old. */
-const ticketVoidMarginMs = 2_000;
+const ticketInvalidationMarginMs = 2_000;
 /** When the leader decides how many buyers to admit, its view of the free stock may be up to this many ticks old. */
 const leaderLagTicks = 15;
 
 function exceedsUnitsPerBuyer(sale: Sale | undefined, lines: readonly Line[]): boolean {
-  const units = saleStocks.reduce((sum, stock) => sum + (unitsNeededByStock(lines).get(stock) ?? 0), 0);
+  const units = saleItemNames.reduce((sum, stock) => sum + (unitsNeededPerItem(lines).get(stock) ?? 0), 0);
   return units > (sale?.shown.unitsPerBuyer ?? units);
 }
 
-export class AdmissionChecker implements Judge {
+export class AdmissionChecker implements ReplayChecker {
   readonly #market: LowStockItemsModel;
   readonly #recording: Recording;
   readonly #reportSituation: ReportSituation;
@@ -108,7 +108,7 @@ export class AdmissionChecker implements Judge {
         );
       const added = addedLines(asked.lines, holds.get(asked.hold ?? "")?.lines);
       const verdict =
-        sale !== undefined && usesAnyStock(added, saleStocks) ? this.#evaluateTicket(sale, asked) : "kept";
+        sale !== undefined && usesAnyStock(added, saleItemNames) ? this.#evaluateTicket(sale, asked) : "kept";
       if (error.reason !== "not-admitted") {
         if (verdict === "admitted") this.#refusedTickets.add(asked.ticket);
       } else if (verdict !== "unknown") {
@@ -126,7 +126,7 @@ export class AdmissionChecker implements Judge {
   change(change: FeedChange, { time }: LogStep): void {
     const { sale } = this.#market;
     const lines = this.#market.unitsTakenByRequest(change);
-    if (sale === undefined || !usesAnyStock(lines, saleStocks)) return;
+    if (sale === undefined || !usesAnyStock(lines, saleItemNames)) return;
     if (change.by !== undefined) return this.#reportSituation("an administrator took units of a sale");
     const claim = this.#findRequestForChange(change);
     const verdict = this.#evaluateTicket(sale, claim);
@@ -153,18 +153,18 @@ export class AdmissionChecker implements Judge {
     if (this.#refusedTickets.has(claim.ticket))
       this.#reportSituation("an admission was used after a refusal");
     if (claim.hold !== undefined) this.#reportSituation("an admission was used to change a hold");
-    if (lines.every(({ name }) => !saleStocks.includes(name)))
+    if (lines.every(({ name }) => !saleItemNames.includes(name)))
       this.#reportSituation("an admission was used through another item");
     const arrival = arrivalSecondOfRank(this.#tickets.get(claim.ticket)?.rank ?? 0);
-    const validFrom = Math.max(arrival + 1, arrivalSecondAt(time - ticketVoidMarginMs, sale.opensAt));
+    const validFrom = Math.max(arrival + 1, arrivalSecondAt(time - ticketInvalidationMarginMs, sale.opensAt));
     return void this.#lastAdmissionUses.set(key, { hold: change.hold?.id, validFrom });
   }
 
   after(): void {
     const { tick, free } = this.#market;
-    const units = saleStocks.reduce((sum, stock) => sum + (free.get(stock) ?? 0), 0);
+    const units = saleItemNames.reduce((sum, stock) => sum + (free.get(stock) ?? 0), 0);
     this.#maxFreeUnitsByTick[tick] = Math.max(this.#maxFreeUnitsByTick[tick] ?? 0, units);
-    const scarcest = Math.min(...saleStocks.map((stock) => free.get(stock) || units));
+    const scarcest = Math.min(...saleItemNames.map((stock) => free.get(stock) || units));
     this.#maxScarcestUnitsByTick[tick] = Math.max(this.#maxScarcestUnitsByTick[tick] ?? 0, scarcest);
   }
 

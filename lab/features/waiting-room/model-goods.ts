@@ -28,14 +28,14 @@ export const scarceItems: Readonly<Record<string, ScarceItem>> = {
 };
 
 /**
- * The items and products that every simulated sale lists. `saleStocks` names the items that hold their stock. The
+ * The items and products that every simulated sale lists. `saleItemNames` names the items that hold their stock. The
  * bundle "Gift" is not listed, but is affected because it contains a "Pin".
  */
 export const saleListing = { items: ["Pin"], products: ["Sneaker"] } as const;
-export const saleStocks: readonly string[] = ["Sneaker-41", "Sneaker-42", "Pin"];
+export const saleItemNames: readonly string[] = ["Sneaker-41", "Sneaker-42", "Pin"];
 
 /** Returns how many units of each item the lines need. A bundle counts as its components. */
-export function unitsNeededByStock(lines: readonly Line[]): ReadonlyMap<string, number> {
+export function unitsNeededPerItem(lines: readonly Line[]): ReadonlyMap<string, number> {
   const units = new Map<string, number>();
   for (const { name, quantity } of lines) {
     for (const [stock, each] of Object.entries(scarceItems[name]?.uses ?? { [name]: 1 }))
@@ -45,10 +45,10 @@ export function unitsNeededByStock(lines: readonly Line[]): ReadonlyMap<string, 
 }
 
 export const usesAnyStock = (lines: readonly Line[], stocks: Iterable<string>): boolean =>
-  [...stocks].some((stock) => unitsNeededByStock(lines).has(stock));
+  [...stocks].some((stock) => unitsNeededPerItem(lines).has(stock));
 
 export const competeForStock = (a: readonly Line[], b: readonly Line[]): boolean =>
-  usesAnyStock(a, unitsNeededByStock(b).keys());
+  usesAnyStock(a, unitsNeededPerItem(b).keys());
 
 export const countMatchingUnits = (lines: readonly Line[], matches: (name: string) => boolean): number =>
   lines.reduce((sum, { name, quantity }) => sum + (matches(name) ? quantity : 0), 0);

@@ -1,13 +1,13 @@
 /**
  * Replays a recorded run in log order. It maintains a model of the simulation's low-stock items, and calls each
- * feature's checker (`Judge`) at every log position.
+ * feature's checker (`ReplayChecker`) at every log position.
  */
 import {
   addedLines,
   countMatchingUnits,
-  saleStocks,
+  saleItemNames,
   scarceItems,
-  unitsNeededByStock,
+  unitsNeededPerItem,
   usesAnyStock,
 } from "./model-goods.ts";
 import type {
@@ -49,7 +49,7 @@ export interface LogStep extends LoggedCommand {
 }
 
 /** A checker that `replayRecording` calls at each log position. Each method throws if the market has broken a rule. */
-export interface Judge {
+export interface ReplayChecker {
   /** Called before each command, while the model still has the state on which the market decided that command. */
   before?(step: LogStep): void;
   /** Called before each change is applied to the model. */
@@ -81,12 +81,12 @@ export class LowStockItemsModel {
 
   /** How many units of the item can be bought from the free stock. For a bundle, its scarcest component decides. */
   availableUnits(name: string): number {
-    const each = [...unitsNeededByStock([{ name, quantity: 1 }])];
+    const each = [...unitsNeededPerItem([{ name, quantity: 1 }])];
     return Math.min(...each.map(([stock, units]) => Math.floor((this.free.get(stock) ?? 0) / units)));
   }
 
   hasStock(lines: readonly Line[]): boolean {
-    return [...unitsNeededByStock(lines)].every(([stock, units]) => units <= (this.free.get(stock) ?? 0));
+    return [...unitsNeededPerItem(lines)].every(([stock, units]) => units <= (this.free.get(stock) ?? 0));
   }
 
   /**
@@ -115,7 +115,7 @@ export class LowStockItemsModel {
    */
   isReservedForSale(lines: readonly Line[]): boolean {
     const { sale } = this;
-    return (sale?.hasQueue === true || sale?.shown.status === "paused") && usesAnyStock(lines, saleStocks);
+    return (sale?.hasQueue === true || sale?.shown.status === "paused") && usesAnyStock(lines, saleItemNames);
   }
 
   /**
@@ -198,7 +198,7 @@ export class LowStockItemsModel {
 export function replayRecording(
   { names, calls, feed, log }: Recording,
   market: LowStockItemsModel,
-  judges: readonly Judge[],
+  judges: readonly ReplayChecker[],
 ): void {
   const callsAt = Map.groupBy(calls, ({ position }) => position);
   const changesAt = Map.groupBy(feed, ({ position }) => position);

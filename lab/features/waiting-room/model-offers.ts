@@ -7,7 +7,7 @@
  * - The market may withhold a free unit only for a waiting-list entry.
  */
 import { competeForStock, countMatchingUnits, usesAnyStock } from "./model-goods.ts";
-import type { Judge, LogStep, LowStockItemsModel } from "./model-market.ts";
+import type { LogStep, LowStockItemsModel, ReplayChecker } from "./model-market.ts";
 import {
   assertRule,
   callsOfKind,
@@ -52,7 +52,7 @@ export const firstOvertakenEntry = (
   entries: readonly WaitingListEntry[],
 ) => entries.find((entry) => market.hasStock(lines) && !market.hasStock([...lines, entry]));
 
-export class OfferJudge implements Judge {
+export class OfferChecker implements ReplayChecker {
   readonly #market: LowStockItemsModel;
   readonly #itemNames: readonly string[];
   readonly #reportSituation: ReportSituation;
@@ -73,7 +73,7 @@ export class OfferJudge implements Judge {
       if (error?.reason !== "insufficient-stock" || asked.hold !== undefined || !market.hasStock(asked.lines))
         continue;
       assertRule(
-        this.#competingEntriesDueOffer(asked.lines).length > 0,
+        this.#eligibleCompetingEntries(asked.lines).length > 0,
         "units were withheld for nobody",
         call,
       );
@@ -90,7 +90,7 @@ export class OfferJudge implements Judge {
     const market = this.#market;
     const { kind, entry } = change;
     const claimed = market.unitsTakenByRequest(change);
-    const passed = firstOvertakenEntry(market, claimed, this.#competingEntriesDueOffer(claimed));
+    const passed = firstOvertakenEntry(market, claimed, this.#eligibleCompetingEntries(claimed));
     assertRule(passed === undefined, "a buyer overtook the waiting list", passed, change);
     const isAllowed =
       kind === "hold-changed" || market.customerMayBuy(claimed, (change.hold ?? change.order)?.customer);
@@ -108,7 +108,7 @@ export class OfferJudge implements Judge {
     const market = this.#market;
     if (step.changes.length === 0 && step.thresholds === undefined) return;
     this.#checkWithdrawnOffer(step.changes);
-    const freed = this.#stocksFreedBy(step);
+    const freed = this.#itemsWithFreedUnits(step);
     const dueSince = new Map<WaitingListEntry, number>();
     for (const entry of market.waitingListEntries.values()) {
       if (market.areOffersPaused || !market.canSell([entry], entry.customer)) continue;
@@ -150,7 +150,7 @@ export class OfferJudge implements Judge {
     );
   }
 
-  #competingEntriesDueOffer(lines: readonly Line[]): readonly WaitingListEntry[] {
+  #eligibleCompetingEntries(lines: readonly Line[]): readonly WaitingListEntry[] {
     return satisfiableCompetingEntries(this.#market, lines).filter(
       (entry) => !this.#market.isReservedForSale([entry]),
     );
@@ -160,7 +160,7 @@ export class OfferJudge implements Judge {
    * Returns the names of the items for which this command freed units. It counts units as freed even if the same
    * command then offered them to a waiting list.
    */
-  #stocksFreedBy({ changes }: LogStep): readonly string[] {
+  #itemsWithFreedUnits({ changes }: LogStep): readonly string[] {
     const movements = changes.flatMap(({ kind, stock }) => (kind === "hold-offered" ? [] : stock));
     return [...Map.groupBy(movements, ({ id }) => this.#itemNames[id - 1] ?? "")]
       .filter(([, own]) => own.reduce((sum, { quantity }) => sum + quantity, 0) > 0)
@@ -187,7 +187,7 @@ export class OfferJudge implements Judge {
       market.sale,
     );
     assertRule(!market.areOffersPaused, "an offer was made during a pause", change);
-    const [first] = this.#competingEntriesDueOffer([entry]);
+    const [first] = this.#eligibleCompetingEntries([entry]);
     assertRule(first === entry, "an offer passed over an older entry that fits", first, change);
     for (const situation of this.#situationsReachedByOffer(entry, step)) this.#reportSituation(situation);
   }
@@ -197,7 +197,7 @@ export class OfferJudge implements Judge {
     step: LogStep,
   ): Iterable<Parameters<ReportSituation>[0]> {
     const market = this.#market;
-    const isFreed = usesAnyStock([entry], this.#stocksFreedBy(step));
+    const isFreed = usesAnyStock([entry], this.#itemsWithFreedUnits(step));
     yield isFreed
       ? "an offer was made by the command that freed its units"
       : "an offer was made by a later tick";

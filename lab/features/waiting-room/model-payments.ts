@@ -5,7 +5,7 @@
  * be taken again because of the stock, a purchase limit, a waiting list or a newer sale.
  */
 import { isDeepStrictEqual } from "node:util";
-import type { Judge, LowStockItemsModel } from "./model-market.ts";
+import type { LowStockItemsModel, ReplayChecker } from "./model-market.ts";
 import { firstOvertakenEntry, satisfiableCompetingEntries } from "./model-offers.ts";
 import {
   assertRule,
@@ -36,7 +36,7 @@ const linesAndTotal = ({ lines, totalMinor }: HoldOrOrder): unknown => [
   totalMinor,
 ];
 
-export class PaymentJudge implements Judge {
+export class PaymentChecker implements ReplayChecker {
   readonly #market: LowStockItemsModel;
   readonly #recording: Recording;
   readonly #reportSituation: ReportSituation;

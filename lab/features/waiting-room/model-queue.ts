@@ -6,7 +6,7 @@
  * only after a missed admission. No buyer may be admitted during a long polling pause that the queue told them to make.
  */
 import { createHmac, hash } from "node:crypto";
-import type { Judge, LowStockItemsModel, Sale } from "./model-market.ts";
+import type { LowStockItemsModel, ReplayChecker, Sale } from "./model-market.ts";
 import { assertRule, type CallOf, callsOfKind, type Recording } from "./model-recording.ts";
 import {
   arrivalSecondAt,
@@ -37,11 +37,11 @@ const lateBuyersMin = 5;
 const lotteryNumber = (seed: string, customer: string): number =>
   Number.parseInt(createHmac("sha256", seed).update(customer).digest("hex").slice(0, 7), 16);
 
-export function queueJudge(
+export function createQueueChecker(
   market: LowStockItemsModel,
   recording: Recording,
   reached: ReportSituation,
-): Judge {
+): ReplayChecker {
   return {
     end() {
       const tickets = collectTickets(recording);

@@ -4,10 +4,10 @@
  * stock at that later position.
  */
 import { scarceItems } from "./model-goods.ts";
-import type { Judge, LowStockItemsModel } from "./model-market.ts";
+import type { LowStockItemsModel, ReplayChecker } from "./model-market.ts";
 import { assertRule, callsOfKind, type Recording } from "./model-recording.ts";
 
-export function createReadChecker(market: LowStockItemsModel, { calls }: Recording): Judge {
+export function createReadChecker(market: LowStockItemsModel, { calls }: Recording): ReplayChecker {
   /** For each item, the positions at which its available quantity changed, with the new quantity. */
   const pasts = new Map(
     Object.keys(scarceItems).map((name) => [name, [{ position: 0, units: market.availableUnits(name) }]]),

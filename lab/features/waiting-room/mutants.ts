@@ -48,7 +48,7 @@ export const mutants: MutantTable = requiringScarceGoods({
     rule: "a place is in the ticket, so a front-end need not remember its buyer",
     file: "api/routes/waiting-room/room.ts",
     from: "equalHash(ticket.sale, sale.nonce) ?",
-    to: "equalHash(ticket.sale, sale.nonce) && this.#present.get(lot) ?",
+    to: "equalHash(ticket.sale, sale.nonce) && this.#presentBuyers.get(lot) ?",
   },
   "late-buyers-in-the-draw": {
     rule: "buyers who come after the opening follow in the order of their arrival",

@@ -5,7 +5,7 @@
 
 import { jsonRequest } from "../../sim/market/writes.ts";
 import type { Checkout } from "./checkout.ts";
-import { unitsNeededByStock } from "./model-goods.ts";
+import { unitsNeededPerItem } from "./model-goods.ts";
 import type { HoldOrOrder, Line } from "./model-recording.ts";
 import type { Storefront } from "./storefront.ts";
 
@@ -28,11 +28,11 @@ const waitingListPollCount = 3;
 const writeOffChance = 0.15;
 
 export class RegularCustomers {
-  readonly #store: Storefront;
+  readonly #storefront: Storefront;
   readonly #checkout: Checkout;
 
   constructor(store: Storefront, checkout: Checkout) {
-    this.#store = store;
+    this.#storefront = store;
     this.#checkout = checkout;
   }
 
@@ -40,8 +40,8 @@ export class RegularCustomers {
    * Lets a random customer order or hold the item `name`, or join its waiting list. The resulting order is cancelled
    * later, so that the units return to the stock.
    */
-  async shopOnce(name: string = this.#store.clients.schedule.pick(wantedItems)): Promise<void> {
-    const store = this.#store;
+  async shopOnce(name: string = this.#storefront.clients.schedule.pick(wantedItems)): Promise<void> {
+    const store = this.#storefront;
     const { schedule } = store.clients;
     const customer = schedule.pick(customers);
     const line = { name, quantity: schedule.pick([1, 1, 2]) };
@@ -55,14 +55,14 @@ export class RegularCustomers {
 
   /** Writes off the units of a hold or an order as broken. The shop replaces them later, so that the goods do not run out. */
   async #writeOff({ id, number, lines }: HoldOrOrder): Promise<void> {
-    const store = this.#store;
+    const store = this.#storefront;
     const body = { restock: false };
     const { error } = await (number === undefined
       ? store.sendUntilAnswered("other", {}, jsonRequest("DELETE", `/holds/${id}`, body))
       : store.sendUntilAnswered("cancel", { number }, jsonRequest("POST", `/orders/${number}/cancel`, body)));
     if (error !== undefined) return;
     await store.waitRandomTime(1_000);
-    for (const [name, delta] of unitsNeededByStock(lines))
+    for (const [name, delta] of unitsNeededPerItem(lines))
       await store.sendUntilAnswered(
         "other",
         {},
@@ -75,7 +75,7 @@ export class RegularCustomers {
    * or abandons the entry.
    */
   async joinWaitingList(customer: string, line: Line): Promise<HoldOrOrder | undefined> {
-    const store = this.#store;
+    const store = this.#storefront;
     const { schedule } = store.clients;
     const asked = { ...line, customer };
     const body = { ...asked, expiresIn: schedule.pick(holdDurations) };

@@ -6,7 +6,7 @@ import { jsonRequest } from "../../sim/market/writes.ts";
 import { epochMs } from "../../sim/modules/clock.ts";
 import type { Request } from "../../sim/modules/http.ts";
 import { admissionSeconds, Buyer, type SaleServices } from "./buyers.ts";
-import { saleListing, saleStocks, scarceItems } from "./model-goods.ts";
+import { saleItemNames, saleListing, scarceItems } from "./model-goods.ts";
 import { type Storefront, withOperatorToken } from "./storefront.ts";
 
 const earlyBuyerCount = 10;
@@ -14,18 +14,18 @@ const lateBuyerCount = 6;
 const saleAdmissionOptions = [{}, {}, { unitsPerBuyer: 1, pacing: "scarcest" }, { unitsPerBuyer: 2 }];
 
 export class Seller {
-  readonly #shop: SaleServices;
-  readonly #store: Storefront;
+  readonly #services: SaleServices;
+  readonly #storefront: Storefront;
   /** The waiting-room tickets of the most recent sale, keyed by customer. */
   readonly #tickets = new Map<string, string>();
 
   constructor(shop: SaleServices) {
-    this.#shop = shop;
-    this.#store = shop.store;
+    this.#services = shop;
+    this.#storefront = shop.store;
   }
 
   async runSales(): Promise<void> {
-    const store = this.#store;
+    const store = this.#storefront;
     const { clients } = store;
     while (!clients.isStopped) {
       const sale = store.newName("drop");
@@ -62,15 +62,15 @@ export class Seller {
       await this.#sendSaleRequest(sale, jsonRequest("POST", `/sales/${sale}/end`, {}));
       // Try to buy the sale's leftover units right away. The market may refuse, because it keeps them for customers on
       // the waiting lists, who get their offers at the next tick.
-      for (const name of saleStocks)
-        void store.runClient("regular", () => this.#shop.regulars.shopOnce(name));
+      for (const name of saleItemNames)
+        void store.runClient("regular", () => this.#services.regulars.shopOnce(name));
       await store.waitRandomTime(3_000);
-      for (const name of saleStocks) await this.#editItem(name, { delta: clients.schedule.between(1, 2) });
+      for (const name of saleItemNames) await this.#editItem(name, { delta: clients.schedule.between(1, 2) });
     }
   }
 
   async makeRandomChange(): Promise<void> {
-    const store = this.#store;
+    const store = this.#storefront;
     const { schedule } = store.clients;
     if (schedule.chance(0.15)) return this.#pauseOffers();
     if (schedule.chance(0.7))
@@ -80,7 +80,7 @@ export class Seller {
     await this.#editItem("Vinyl-red", { retired: true });
     await store.waitRandomTime(2_000);
     await this.#editItem("Vinyl-red", { retired: false });
-    return this.#shop.regulars.shopOnce("Vinyl-red");
+    return this.#services.regulars.shopOnce("Vinyl-red");
   }
 
   /**
@@ -88,7 +88,7 @@ export class Seller {
    * once. The hold expires after a second, so its unit goes back to the buyers in the queue.
    */
   async #sellInPresale(sale: string): Promise<void> {
-    const store = this.#store;
+    const store = this.#storefront;
     const customer = store.newName("member");
     const { data } = await store.sendUntilAnswered(
       "issue",
@@ -101,30 +101,34 @@ export class Seller {
 
   async #pauseOffers(): Promise<void> {
     const set = (paused: boolean) =>
-      this.#store.sendUntilAnswered("other", {}, jsonRequest("PATCH", "/waiting-list/offers", { paused }));
+      this.#storefront.sendUntilAnswered(
+        "other",
+        {},
+        jsonRequest("PATCH", "/waiting-list/offers", { paused }),
+      );
     await set(true);
-    await this.#store.waitRandomTime(2_000);
+    await this.#storefront.waitRandomTime(2_000);
     await set(false);
   }
 
   #startBuyer(sale: string, i: number): Promise<void> {
-    const store = this.#store;
+    const store = this.#storefront;
     const customer = `fan-${i}`;
     return store.runClient(`${customer} in ${sale}`, async () => {
       await store.waitRandomTime(i < earlyBuyerCount ? 2_000 : 12_000);
       const earlier = store.clients.schedule.chance(0.3) ? this.#tickets.get(customer) : undefined;
-      this.#tickets.set(customer, await new Buyer(this.#shop, sale, customer).queueAndBuy(earlier));
+      this.#tickets.set(customer, await new Buyer(this.#services, sale, customer).queueAndBuy(earlier));
     });
   }
 
   /** Lets the sale run for a while. Sometimes pauses it, restocks, or buys as an administrator. */
   async #superviseSale(sale: string): Promise<void> {
-    const store = this.#store;
+    const store = this.#storefront;
     const { clients } = store;
     const { schedule } = clients;
     for (let rounds = schedule.pick([5, 14, 22]); rounds > 0 && !clients.isStopped; rounds--) {
       await store.waitRandomTime(3_000);
-      const name = schedule.pick(saleStocks);
+      const name = schedule.pick(saleItemNames);
       const deed = schedule.pick(["pause", "restock", "restock", "buy", "nothing", "nothing"]);
       if (deed === "restock") await this.#editItem(name, { delta: 1 });
       if (deed === "buy")
@@ -141,15 +145,15 @@ export class Seller {
   }
 
   async #sendSaleRequest(sale: string, request: Request): Promise<void> {
-    const { error } = await this.#store.sendUntilAnswered("sale", { sale }, request);
+    const { error } = await this.#storefront.sendUntilAnswered("sale", { sale }, request);
     if (error !== undefined) throw new Error(`${request.method} ${request.url} was refused: ${error.reason}`);
   }
 
   async #editItem(name: string, fields: object): Promise<void> {
-    await this.#store.sendUntilAnswered(
+    await this.#storefront.sendUntilAnswered(
       "other",
       {},
-      jsonRequest("PATCH", this.#store.clients.itemPath(name), fields),
+      jsonRequest("PATCH", this.#storefront.clients.itemPath(name), fields),
     );
   }
 }

@@ -21,9 +21,9 @@ import { Checkout, endedHoldTicks } from "./checkout.ts";
 import { AdmissionChecker, admissionSituations } from "./model-admission.ts";
 import { scarceItems } from "./model-goods.ts";
 import { LowStockItemsModel, replayRecording } from "./model-market.ts";
-import { OfferJudge, offerSituations, offerWithinTicks } from "./model-offers.ts";
-import { PaymentJudge, paymentSituations } from "./model-payments.ts";
-import { queueJudge, queueSituations } from "./model-queue.ts";
+import { OfferChecker, offerSituations, offerWithinTicks } from "./model-offers.ts";
+import { PaymentChecker, paymentSituations } from "./model-payments.ts";
+import { createQueueChecker, queueSituations } from "./model-queue.ts";
 import { createReadChecker } from "./model-reads.ts";
 import type { LoggedCommand, Recording } from "./model-recording.ts";
 import { scarceOrdersAsOperations } from "./order-operations.ts";
@@ -102,14 +102,14 @@ export const simulation: Simulation<Situation> = {
 class ScarceGoodsParticipant implements Participant {
   readonly ownItems = Object.keys(scarceItems);
   readonly slowsShoppers = 5;
-  readonly #scene: SimulationContext<Situation>;
-  readonly #store: Storefront;
+  readonly #context: SimulationContext<Situation>;
+  readonly #storefront: Storefront;
   readonly #log: LoggedCommand[] = [];
   #hadTrueClocks = true;
 
   constructor(scene: SimulationContext<Situation>) {
-    this.#scene = scene;
-    this.#store = new Storefront(scene.clients);
+    this.#context = scene;
+    this.#storefront = new Storefront(scene.clients);
     watchEntries((commands, first, time) => {
       const { schedule, replicas } = scene.cluster;
       this.#hadTrueClocks &&= replicas.every(({ machine }) => machine.wallShiftedAt < 0);
@@ -128,10 +128,10 @@ class ScarceGoodsParticipant implements Participant {
   }
 
   start(): void {
-    const store = this.#store;
+    const store = this.#storefront;
     const { clients } = store;
     const { schedule, ports } = clients;
-    const checkout = new Checkout(store, this.#scene);
+    const checkout = new Checkout(store, this.#context);
     const regulars = new RegularCustomers(store, checkout);
     const seller = new Seller({ store, checkout, regulars });
     const repeat = (name: "regular" | "terms", act: () => Promise<void>): void =>
@@ -153,25 +153,25 @@ class ScarceGoodsParticipant implements Participant {
   }
 
   unfinished(): string | undefined {
-    const { runningClients: running } = this.#store;
+    const { runningClients: running } = this.#storefront;
     return running.size === 0 ? undefined : `still busy: ${[...running].join(", ")}`;
   }
 
   async readEverything(): Promise<void> {
-    const { cluster, clients, reached } = this.#scene;
+    const { cluster, clients, reached } = this.#context;
     const log = [...this.#log];
-    const feed = await this.#store.readFeed();
+    const feed = await this.#storefront.readFeed();
     const recording: Recording = {
       names: cluster.wholeDefinition.items.map(({ name }) => name),
-      ...{ calls: this.#store.calls, log, hadTrueClocks: this.#hadTrueClocks },
+      ...{ calls: this.#storefront.calls, log, hadTrueClocks: this.#hadTrueClocks },
       feed: feed.filter(({ position }) => position <= log.length),
     };
     const market = new LowStockItemsModel();
     replayRecording(recording, market, [
       new AdmissionChecker(market, recording, reached),
-      new OfferJudge(market, recording, reached),
-      new PaymentJudge(market, recording, reached),
-      queueJudge(market, recording, reached),
+      new OfferChecker(market, recording, reached),
+      new PaymentChecker(market, recording, reached),
+      createQueueChecker(market, recording, reached),
       createReadChecker(market, recording),
     ]);
     for (const operation of scarceOrdersAsOperations(recording)) clients.record(operation);
@@ -182,7 +182,7 @@ class ScarceGoodsParticipant implements Participant {
    * open under a leader with such a clock.
    */
   #correctClocks(): void {
-    const { schedule, replicas } = this.#scene.cluster;
+    const { schedule, replicas } = this.#context.cluster;
     for (const { machine } of replicas)
       if (machine.wallOffsetMs !== 0) machine.shiftWallClock(-machine.wallOffsetMs);
     schedule.after(intervalsMs.clocks, () => this.#correctClocks());

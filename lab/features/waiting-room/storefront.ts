@@ -27,14 +27,14 @@ export class Storefront {
   readonly calls: Call[] = [];
   /** The names of the simulated clients that are still running. */
   readonly runningClients = new Set<string>();
-  #lastNumber = 0;
+  #lastNameSuffix = 0;
 
   constructor(clients: Clients) {
     this.clients = clients;
   }
 
   newName(prefix: string): string {
-    return `${prefix}-${++this.#lastNumber}`;
+    return `${prefix}-${++this.#lastNameSuffix}`;
   }
 
   /**

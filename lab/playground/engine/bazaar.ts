@@ -12,8 +12,8 @@ import { formatEntryRange } from "../../../src/protocol/process-events.ts";
 import { leaseTimes } from "../../../src/replication/raft/lease-times.ts";
 import { SimDisk } from "../../sim/machines/disk.ts";
 import { watchEntries } from "../../sim/modules/apply.ts";
-import { leasedReadsAt } from "../../sim/modules/leased-reads.ts";
-import { simulatedCluster as cluster } from "../../sim/modules/net.ts";
+import { leasedReadsByMachine } from "../../sim/modules/leased-reads.ts";
+import { simulatedClusterName as cluster } from "../../sim/modules/net.ts";
 import { mount } from "../../sim/modules/replica-disk.ts";
 import type { CacheView, EntryView, ProcessName, StockView } from "../protocol.ts";
 import { BazaarFrameLabeller } from "./bazaar-frames.ts";
@@ -30,7 +30,7 @@ export class Bazaar implements SystemImplementation {
   readonly engine = "embedded";
   readonly #processes: Processes;
   readonly #narrate: Narrate;
-  readonly #frames = new BazaarFrameLabeller();
+  readonly #frameLabeller = new BazaarFrameLabeller();
   readonly #replicas = new Map<ProcessName, { disk: SimDisk; entries(): readonly EntryView[] }>();
   readonly #startedReplicas = new Set<ProcessName>();
   /** The stock after the newest entry that any replica has applied. */
@@ -107,7 +107,7 @@ export class Bazaar implements SystemImplementation {
   }
 
   describe(frame: SentFrame): FrameDescription {
-    const description = this.#frames.describe(frame);
+    const description = this.#frameLabeller.describe(frame);
     if (description.role === "invalidation")
       this.#narrate(`${frame.from} tells the front-end to drop the item from its cache.`, "cache");
     return description;
@@ -133,7 +133,7 @@ export class Bazaar implements SystemImplementation {
 
   cache(): CacheView {
     const { machine, isReady } = this.#processes["frontend-1"];
-    const reads = isReady ? leasedReadsAt.get(machine) : undefined;
+    const reads = isReady ? leasedReadsByMachine.get(machine) : undefined;
     const rows = playgroundMarket.items.flatMap((_, i) => reads?.cache.find(i + 1)?.content?.rows ?? []);
     const lengthMs = leaseTimes.leaseMs;
     let leftMs = 0;

@@ -2,7 +2,7 @@
 import { fork } from "node:child_process";
 import { once } from "node:events";
 import type { TestContext } from "node:test";
-import type { Action, PlaygroundView, Request, Response, StoryName } from "../protocol.ts";
+import type { Action, PlaygroundView, StoryName, WorkerRequest, WorkerResponse } from "../protocol.ts";
 
 export function openPlayground(
   t: TestContext,
@@ -16,9 +16,9 @@ export function openPlayground(
   t.after(() => child.kill());
   const exited = new AbortController();
   child.on("exit", () => exited.abort());
-  const ask = async (request: Request): Promise<PlaygroundView> => {
+  const ask = async (request: WorkerRequest): Promise<PlaygroundView> => {
     child.send(request);
-    const [response] = (await once(child, "message", { signal: exited.signal })) as [Response];
+    const [response] = (await once(child, "message", { signal: exited.signal })) as [WorkerResponse];
     if (response.kind === "refused") throw new Error(response.message);
     return response.view;
   };

@@ -3,7 +3,7 @@
  * simulator's replacements for Node's network, disk and clock modules. The browser bundle has them built in, and Node
  * loads them through lab/sim/hooks.ts.
  */
-import type { Request, Response } from "../protocol.ts";
+import type { WorkerRequest, WorkerResponse } from "../protocol.ts";
 import { decodeLink, Refusal, type RunRecord } from "./link.ts";
 import { PlaygroundRun } from "./run.ts";
 
@@ -21,7 +21,7 @@ export class Playground {
   }
 
   /** Handles requests one after another, and never rejects. */
-  handle(request: Request): Promise<Response> {
+  handle(request: WorkerRequest): Promise<WorkerResponse> {
     const response = this.#previousResponse.then(() => this.#answer(request));
     this.#previousResponse = response;
     return response;
@@ -32,7 +32,7 @@ export class Playground {
     this.#run = undefined;
   }
 
-  async #answer(request: Request): Promise<Response> {
+  async #answer(request: WorkerRequest): Promise<WorkerResponse> {
     try {
       const run = await this.#applyRequest(request);
       return { kind: "view", view: run.view(this.#version) };
@@ -46,7 +46,7 @@ export class Playground {
     }
   }
 
-  async #applyRequest(request: Request): Promise<PlaygroundRun> {
+  async #applyRequest(request: WorkerRequest): Promise<PlaygroundRun> {
     if (request.kind === "open") return await this.#start(decodeLink(this.#version, request.link));
     if (request.kind === "start")
       return await this.#start({ seed: request.seed, story: request.story, actions: [], untilUs: 0 });

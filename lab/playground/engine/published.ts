@@ -7,7 +7,7 @@ import { parseJsonLines } from "../../course/files.ts";
 import type { FrontEnd } from "../../course/frontend.ts";
 import type { CourseItem, CourseOrder } from "../../course/messages.ts";
 import { startCourseCatalog, startCourseFrontend, startCourseOrder } from "../../course/processes.ts";
-import { simulatedCluster as cluster } from "../../sim/modules/net.ts";
+import { simulatedClusterName as cluster } from "../../sim/modules/net.ts";
 import { removeTextFile, textAt } from "../../sim/modules/text-files.ts";
 import type { CacheView, EntryView, ProcessName, StockView } from "../protocol.ts";
 import {
@@ -24,7 +24,7 @@ const logFile = (name: ProcessName): string => `/${name}/orders.log`;
 
 export class PublishedProtocol implements SystemImplementation {
   readonly engine = "course";
-  readonly #frames: PublishedFrameLabeller;
+  readonly #frameLabeller: PublishedFrameLabeller;
   /** A cache of each replica's parsed log entries, with the file text that they were parsed from. */
   readonly #parsedLogs = new Map<
     ProcessName,
@@ -33,11 +33,11 @@ export class PublishedProtocol implements SystemImplementation {
   #frontendCache: FrontEnd["cached"] = new Map();
 
   constructor(narrate: Narrate) {
-    this.#frames = new PublishedFrameLabeller(narrate);
+    this.#frameLabeller = new PublishedFrameLabeller(narrate);
   }
 
   get doubled(): ReadonlySet<number> {
-    return this.#frames.requestsAppliedTwice;
+    return this.#frameLabeller.requestsAppliedTwice;
   }
 
   async start(name: ProcessName, host: ProcessHost): Promise<RunningProcess> {
@@ -47,7 +47,7 @@ export class PublishedProtocol implements SystemImplementation {
     const role = roleOf(name);
     if (role === "catalog")
       return await startCourseCatalog({ role, ...common, listen, market: playgroundMarket }, (wish) =>
-        this.#frames.noteTrade(wish),
+        this.#frameLabeller.noteTrade(wish),
       );
     if (role === "order") return await startCourseOrder({ role, ...common, ...peers }, host);
     const cache = playgroundMarket.items.length;
@@ -68,7 +68,7 @@ export class PublishedProtocol implements SystemImplementation {
   }
 
   describe(frame: SentFrame): FrameDescription {
-    return this.#frames.describe(frame);
+    return this.#frameLabeller.describe(frame);
   }
 
   leader(statuses: ProcessStatuses): ProcessName | undefined {

@@ -21,7 +21,7 @@ import { networkConditions, SimulatedSystem } from "./system.ts";
  * One request from the page advances simulated time by at most this many microseconds, so that the web worker stays
  * responsive.
  */
-const advanceUsMax = 1e6;
+const advanceMicrosecondsMax = 1e6;
 /**
  * The most unanswered requests that the user may have at once. The linearizability search grows quickly with the number
  * of concurrent requests.
@@ -126,12 +126,15 @@ export class PlaygroundRun {
 
   async advance(ms: number, stopsAtMessage = false): Promise<void> {
     this.#assertTimeRemains();
-    const endUs = Math.min(this.#nowUs + Math.min(Math.ceil(ms * 1_000), advanceUsMax), runMicrosecondsMax);
+    const endUs = Math.min(
+      this.#nowUs + Math.min(Math.ceil(ms * 1_000), advanceMicrosecondsMax),
+      runMicrosecondsMax,
+    );
     const { bazaar, published } = this.#systems;
     const sent = (): number =>
       bazaar.traffic.nonRoutineMessageCount + published.traffic.nonRoutineMessageCount;
     const sentBefore = sent();
-    const stepUs = stopsAtMessage ? 1_000 : advanceUsMax;
+    const stepUs = stopsAtMessage ? 1_000 : advanceMicrosecondsMax;
     while (this.#nowUs < endUs && sent() === sentBefore)
       if (!(await this.#advanceTo(Math.min(endUs, this.#nowUs + stepUs)))) return;
   }
@@ -140,7 +143,7 @@ export class PlaygroundRun {
     this.#assertTimeRemains();
     // Advance in steps of the minimum network latency, so that no message is both sent and delivered within one step.
     const safeUs = networkConditions.fastMs * 1_000;
-    for (let passedUs = 0; passedUs < advanceUsMax; passedUs += safeUs) {
+    for (let passedUs = 0; passedUs < advanceMicrosecondsMax; passedUs += safeUs) {
       const waitsUs = this.#runningSystems.flatMap(({ traffic, nowMs }) =>
         traffic.inFlight.flatMap(({ view: { arrivesMs, topic } }) =>
           arrivesMs === undefined || (skipsRoutine && topic === "routine")

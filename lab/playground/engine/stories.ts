@@ -9,7 +9,7 @@ import { replicaNames } from "./shop.ts";
 import type { SimulatedSystem } from "./system.ts";
 import type { FrameDescription, Message } from "./traffic.ts";
 
-export interface StoryScene {
+export interface StoryContext {
   readonly system: SimulatedSystem;
   /** The replica that led when the story began. */
   readonly leader: ProcessName;
@@ -28,7 +28,7 @@ interface Step {
   readonly title: string;
   /** If true, this step's captions also include the sentences about the front-end's cache. */
   readonly concernsCache?: true;
-  play(scene: StoryScene): StepScript;
+  play(scene: StoryContext): StepScript;
 }
 
 export interface Story extends Pick<StoryView, "introduction" | "assumption"> {
@@ -44,7 +44,7 @@ function* wait(ms: number): StepScript {
   for (let left = ms; left > 0; left--) yield;
 }
 
-function* untilAnswered({ system }: StoryScene): StepScript {
+function* untilAnswered({ system }: StoryContext): StepScript {
   while (system.buyers.pending.size > 0) yield;
   // Wait until the slower follower has caught up and the request's trace is complete.
   yield* wait(110);
@@ -54,7 +54,7 @@ function* untilAnswered({ system }: StoryScene): StepScript {
  * Orders a lamp. Then advances the simulation until the first network message with this `role` (such as a reply) is
  * about halfway to its receiver.
  */
-function* orderAndWaitForMessage(role: FrameDescription["role"], scene: StoryScene): StepScript {
+function* orderAndWaitForMessage(role: FrameDescription["role"], scene: StoryContext): StepScript {
   scene.system.act({ kind: "buy", item: "Lamp", quantity: 1 });
   while (scene.target === undefined) {
     yield;
@@ -63,7 +63,7 @@ function* orderAndWaitForMessage(role: FrameDescription["role"], scene: StorySce
   yield* wait(4);
 }
 
-function* crashLeader({ system, leader, say }: StoryScene): StepScript {
+function* crashLeader({ system, leader, say }: StoryContext): StepScript {
   const sent = system.traffic.inFlight.filter(({ view }) => view.from === leader);
   for (const { channel } of sent) system.traffic.breakChannel(channel);
   system.act({ kind: "kill", target: leader });
@@ -72,11 +72,11 @@ function* crashLeader({ system, leader, say }: StoryScene): StepScript {
   yield;
 }
 
-function narrateStock({ system, say }: StoryScene): void {
+function narrateStock({ system, say }: StoryContext): void {
   say(`The stock is ${system.implementation.stock().find(({ item }) => item === "Lamp")?.quantity}.`);
 }
 
-function narrateLogs({ system, leader, say }: StoryScene): void {
+function narrateLogs({ system, leader, say }: StoryContext): void {
   const ordersOf = (name: ProcessName): readonly string[] =>
     system.implementation.entries(name).flatMap(({ kind, label }) => (kind === "order" ? label : []));
   const others = replicaNames.filter((name) => name !== leader).flatMap(ordersOf);
@@ -84,7 +84,7 @@ function narrateLogs({ system, leader, say }: StoryScene): void {
     if (!others.includes(label)) say(`Only ${leader} has “${label}” in its log.`);
 }
 
-function narrateCache({ system, say }: StoryScene): void {
+function narrateCache({ system, say }: StoryContext): void {
   const { items, lease } = system.implementation.cache();
   if (items[0] === undefined) return say("The cache is empty.");
   const limit = lease
@@ -93,7 +93,7 @@ function narrateCache({ system, say }: StoryScene): void {
   return say(`The cache says ${items[0].quantity}. The front-end uses that ${limit}.`);
 }
 
-function* lookUp(scene: StoryScene): StepScript {
+function* lookUp(scene: StoryContext): StepScript {
   scene.system.act({ kind: "look-up", item: "Lamp" });
   yield* untilAnswered(scene);
 }

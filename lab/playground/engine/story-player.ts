@@ -4,7 +4,7 @@
  */
 import { assert, present } from "../../../src/lib/assert.ts";
 import type { StoryName, StoryView, SystemName } from "../protocol.ts";
-import { type StepScript, type StoryScene, stories } from "./stories.ts";
+import { type StepScript, type StoryContext, stories } from "./stories.ts";
 import type { SimulatedSystem } from "./system.ts";
 
 /** The most simulated milliseconds that one step of a story may take. Only a bug can exceed this. */
@@ -13,7 +13,7 @@ const stepMsMax = 20_000;
 /** How far the story has got in one of the two simulated systems, with its captions so far. */
 interface SystemProgress {
   readonly name: SystemName;
-  readonly scene: StoryScene;
+  readonly scene: StoryContext;
   readonly captions: string[];
   /** The narration of the current step. */
   readonly sentences: Set<string>;
@@ -24,7 +24,7 @@ interface SystemProgress {
 function newProgress(name: SystemName, system: SimulatedSystem): SystemProgress {
   const sentences = new Set<string>();
   const leader = present(system.leader, "a leader at the start");
-  const scene: StoryScene = { system, leader, say: (sentence) => void sentences.add(sentence) };
+  const scene: StoryContext = { system, leader, say: (sentence) => void sentences.add(sentence) };
   return { name, scene, captions: [], sentences, script: undefined };
 }
 

@@ -3,7 +3,7 @@
  * `watch --requests` prints it.
  */
 import { eventParts } from "../../../src/cli/output/event-text.ts";
-import { RequestTraces } from "../../../src/cli/output/request-traces.ts";
+import { RequestTraceCollector } from "../../../src/cli/output/request-traces.ts";
 import { stepLines } from "../../../src/cli/output/trace-text.ts";
 import { isRequestEvent } from "../../../src/protocol/request-events.ts";
 import type { TimelineEvent } from "../../../src/protocol/timeline.ts";
@@ -35,7 +35,7 @@ export class Timeline {
   readonly events: FormattedEvent[] = [];
   readonly #schedule: Schedule;
   readonly #currentUserRequest: () => BuyerRequest | undefined;
-  readonly #traces = new RequestTraces();
+  readonly #traces = new RequestTraceCollector();
   /** The requests that wait for their traces, keyed by the id of the trace. */
   readonly #requestsByTraceId = new Map<string, BuyerRequest>();
 

@@ -2,7 +2,7 @@
  * The entry point of the playground's web worker, which runs the simulation. The page passes the version of the code in
  * the worker's `name`.
  */
-import type { Request, Response } from "../protocol.ts";
+import type { WorkerRequest, WorkerResponse } from "../protocol.ts";
 import { Playground } from "./playground.ts";
 
 /**
@@ -11,8 +11,8 @@ import { Playground } from "./playground.ts";
  */
 declare const self: {
   readonly name: string;
-  onmessage: (event: { readonly data: Request }) => void;
-  postMessage(response: Response): void;
+  onmessage: (event: { readonly data: WorkerRequest }) => void;
+  postMessage(response: WorkerResponse): void;
 };
 
 const playground = new Playground(self.name);

@@ -2,7 +2,7 @@
  * Drives the playground's simulation from the page: decides how much simulated time passes in each animation frame, and
  * keeps a link to the current run in the browser's address bar.
  */
-import type { Action, MessageView, PlaygroundView, Request, SystemView } from "../protocol.ts";
+import type { Action, MessageView, PlaygroundView, SystemView, WorkerRequest } from "../protocol.ts";
 import type { SendToWorker } from "./start-worker.ts";
 import { systemNames } from "./systems.ts";
 
@@ -191,7 +191,7 @@ export class Player {
    * Sends a request to the simulation worker, and stores the new view or the error. Returns whether the request was
    * carried out.
    */
-  async #send(request: Request): Promise<boolean> {
+  async #send(request: WorkerRequest): Promise<boolean> {
     this.#pendingRequestCount++;
     if (request.kind !== "advance") this.#runningSystems = systemNames;
     try {

@@ -15,7 +15,7 @@ import type { Fault, FaultProfile, SimulatedSystem } from "../faults/nemesis.ts"
 import type { Machine } from "../machines/machine.ts";
 import type { Network } from "../machines/network.ts";
 import type { Schedule } from "../machines/schedule.ts";
-import { simulatedCluster } from "../modules/net.ts";
+import { simulatedClusterName } from "../modules/net.ts";
 import { textAt } from "../modules/text-files.ts";
 import { Coverage } from "../world/coverage.ts";
 import { type ProcessEvents, SimProcess } from "../world/process.ts";
@@ -54,7 +54,13 @@ export class CourseCluster implements SimulatedSystem {
     this.network = network;
     const [orders, catalog, listen] = [orderAddresses, catalogAddress, frontendAddress];
     const common = ({ name, id }: ServiceAddress) => {
-      return { log: "course", cluster: simulatedCluster, name, id, directory: dataDirectory(name) } as const;
+      return {
+        log: "course",
+        cluster: simulatedClusterName,
+        name,
+        id,
+        directory: dataDirectory(name),
+      } as const;
     };
     this.orders = orders.map((self) =>
       this.#createProcess(self, async (host) => {

@@ -16,7 +16,7 @@ import {
 import { judgeBySearch } from "../world/judge.ts";
 import { describeProcesses } from "../world/process.ts";
 import type { FaultModel } from "../world/task.ts";
-import { type History, type HistoryOptions, PromiseBroken, type World } from "../world/world.ts";
+import { PromiseBroken, type SimulatedRun, type SimulatedRunOptions, type World } from "../world/world.ts";
 import { CourseCluster } from "./cluster.ts";
 import { type CourseOrderPlan, CourseShoppers } from "./shoppers.ts";
 
@@ -78,14 +78,14 @@ const waitBeforeFinalReadsMs = 5_000;
  */
 const orderDurationMs = 6;
 
-export class CourseHistory implements History {
+export class SimulatedCourseRun implements SimulatedRun {
   readonly clients: CourseShoppers;
-  readonly #options: HistoryOptions;
+  readonly #options: SimulatedRunOptions;
   readonly #world: World;
   readonly #cluster: CourseCluster;
   readonly #nemesis: Nemesis;
 
-  constructor(world: World, options: HistoryOptions, model?: FaultModel) {
+  constructor(world: World, options: SimulatedRunOptions, model?: FaultModel) {
     this.#options = options;
     this.#world = world;
     const { schedule } = world;

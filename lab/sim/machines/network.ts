@@ -93,8 +93,8 @@ export class Network {
   readonly #cuts = new Map<Machine, Set<Machine>>();
   readonly #blockedChannels = new Set<Channel>();
   readonly #exitListeners = new Map<Machine, Set<ExitListener>>();
-  readonly #extraMs = new Map<Machine, number>();
-  #lag: { readonly from: Machine; readonly to: Machine; readonly untilMs: number } | undefined;
+  readonly #extraDelayMsByMachine = new Map<Machine, number>();
+  #delayedLink: { readonly from: Machine; readonly to: Machine; readonly untilMs: number } | undefined;
 
   /** `normal` overrides the fault-free network conditions, which by default are those of a data center. */
   constructor(schedule: Schedule, normal: Partial<NetworkConditions> = {}) {
@@ -137,7 +137,7 @@ export class Network {
 
   /** Delay everything that a machine sends or receives. */
   slowDownMachine(machine: Machine, ms: number): void {
-    this.#extraMs.set(machine, ms);
+    this.#extraDelayMsByMachine.set(machine, ms);
   }
 
   /**
@@ -145,14 +145,14 @@ export class Network {
    * time, so this replaces any earlier one.
    */
   delayLink(from: Machine, to: Machine, ms: number): void {
-    this.#lag = { from, to, untilMs: this.schedule.now + ms };
+    this.#delayedLink = { from, to, untilMs: this.schedule.now + ms };
   }
 
   /** Heal all cuts. TCP retransmits the held messages after a random time. */
   heal(): void {
     this.healCount++;
     this.#cuts.clear();
-    this.#extraMs.clear();
+    this.#extraDelayMsByMachine.clear();
     const held = [...this.#blockedChannels];
     this.#blockedChannels.clear();
     for (const channel of held) {
@@ -238,8 +238,9 @@ export class Network {
     if (conditions.delayChance > 0 && schedule.chance(conditions.delayChance))
       ms += schedule.random() * conditions.delayMs;
     if (conditions.lossChance > 0 && schedule.chance(conditions.lossChance)) ms += resendMs;
-    if (this.#lag?.from === from && this.#lag.to === to) ms += Math.max(0, this.#lag.untilMs - schedule.now);
-    return ms + (this.#extraMs.get(from) ?? 0) + (this.#extraMs.get(to) ?? 0);
+    if (this.#delayedLink?.from === from && this.#delayedLink.to === to)
+      ms += Math.max(0, this.#delayedLink.untilMs - schedule.now);
+    return ms + (this.#extraDelayMsByMachine.get(from) ?? 0) + (this.#extraDelayMsByMachine.get(to) ?? 0);
   }
 
   #releaseChannel(channel: Channel): void {

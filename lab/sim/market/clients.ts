@@ -13,7 +13,7 @@ import { KnownItems } from "./order-requests.ts";
 
 /** Each request gets one of these client timeouts at random. Some are much shorter than the front-end's own timeout. */
 const timeoutsMs = [60, 400, 3_000, 11_000, 11_000] as const;
-const openWritesMax = 200;
+const maxWritesInFlight = 200;
 /**
  * The share of requests that put their idempotency key in quotes. The market must treat both spellings as the same key.
  */
@@ -48,7 +48,7 @@ export class Clients {
   /** Names of items that a client tried to add. */
   readonly addedItemNames = new Set<string>();
   /** The number of requests in flight. */
-  #openWrites = 0;
+  #writesInFlight = 0;
   /** The number of requests that are waiting to be retried. */
   #pendingRetries = 0;
   /** One more than the highest order number that any client has seen. */
@@ -89,7 +89,7 @@ export class Clients {
 
   /** Whether so many writes are in flight that no client should begin another. */
   get isBusy(): boolean {
-    return this.#openWrites >= openWritesMax;
+    return this.#writesInFlight >= maxWritesInFlight;
   }
 
   itemPath(item: string): string {
@@ -112,9 +112,9 @@ export class Clients {
   async send(port: number, request: ClientRequest, key?: string): Promise<Outcome> {
     const written = key !== undefined && this.schedule.chance(quotedKeyChance) ? `"${key}"` : key;
     const headers = { ...request.headers, ...(written !== undefined && { "idempotency-key": written }) };
-    this.#openWrites++;
+    this.#writesInFlight++;
     const outcome = await this.request(port, { ...request, headers });
-    this.#openWrites--;
+    this.#writesInFlight--;
     return outcome;
   }
 
@@ -127,7 +127,7 @@ export class Clients {
 
   /** Whether no write is in flight, and none is waiting to be retried. */
   get isIdle(): boolean {
-    return this.#openWrites === 0 && this.#pendingRetries === 0;
+    return this.#writesInFlight === 0 && this.#pendingRetries === 0;
   }
 
   /** Add an operation to the history. */

@@ -23,7 +23,7 @@ import type { Machine } from "../machines/machine.ts";
 import type { Network } from "../machines/network.ts";
 import type { Schedule } from "../machines/schedule.ts";
 import { openEngine } from "../modules/engine.ts";
-import { simulatedCluster } from "../modules/net.ts";
+import { simulatedClusterName } from "../modules/net.ts";
 import { type Coverage, situationForEvent } from "../world/coverage.ts";
 import { type ProcessEvents, SimProcess } from "../world/process.ts";
 import { Invariants } from "./invariants.ts";
@@ -111,7 +111,7 @@ export class SimCluster implements SimulatedSystem {
   readonly #logSettings: { readonly segmentBytes: number; readonly keptLogBytes: number };
   readonly #events: ClusterEvents;
   readonly #invariants: Invariants;
-  readonly #isolation: IsolationInvariants;
+  readonly #isolationInvariants: IsolationInvariants;
   readonly #highestPosition = { value: 0 };
   /**
    * The processes that have stopped with an error since the external engine lost the log, or `undefined` if it has not
@@ -151,8 +151,8 @@ export class SimCluster implements SimulatedSystem {
       keptLogBytes: schedule.pick([0, 0, 0, 1024 * 1024]),
     };
     this.#replicas = bootstrapIds.map((self) => this.#newReplica(self));
-    this.#isolation = new IsolationInvariants(network, [...this.#replicas], events.broken);
-    const cluster = simulatedCluster;
+    this.#isolationInvariants = new IsolationInvariants(network, [...this.#replicas], events.broken);
+    const cluster = simulatedClusterName;
     const common = (self: ServiceAddress) => {
       return { name: self.name, id: self.id, cluster, orders: this.#addresses, listen: self };
     };
@@ -218,7 +218,8 @@ export class SimCluster implements SimulatedSystem {
 
   #checkInvariants(): void {
     for (const replica of this.#replicas) this.#invariants.check(replica);
-    if (this.#lastReplicaId === this.#bootstrapIds.length && !this.hasEngine) this.#isolation.check();
+    if (this.#lastReplicaId === this.#bootstrapIds.length && !this.hasEngine)
+      this.#isolationInvariants.check();
     this.schedule.after(invariantCheckIntervalMs, () => this.#checkInvariants());
   }
 
@@ -233,7 +234,7 @@ export class SimCluster implements SimulatedSystem {
   kill(machine: Machine): void {
     if (!machine.isRunning) return;
     this.processAt(machine)?.kill();
-    this.#notifyDiskOfEnd(machine, "die");
+    this.#notifyDiskOfCrash(machine, "die");
   }
 
   /** Simulates a power failure: the machine stops at once, unsynced data may be lost, and peers are not notified. */
@@ -241,10 +242,10 @@ export class SimCluster implements SimulatedSystem {
     if (!machine.hasPower) return;
     machine.hasPower = false;
     this.processAt(machine)?.kill();
-    this.#notifyDiskOfEnd(machine, "losePower");
+    this.#notifyDiskOfCrash(machine, "losePower");
   }
 
-  #notifyDiskOfEnd(machine: Machine, how: "die" | "losePower"): void {
+  #notifyDiskOfCrash(machine: Machine, how: "die" | "losePower"): void {
     const replica = this.replicaAt(machine);
     if (replica === undefined) return;
     replica.disk[how]();
@@ -307,9 +308,9 @@ export class SimCluster implements SimulatedSystem {
     machine.startProcess();
     disk.start();
     schedule.runOn(machine, 0, "input", () => {
-      const identity = { cluster: simulatedCluster, replica: id, bootstrapIds };
+      const identity = { cluster: simulatedClusterName, replica: id, bootstrapIds };
       const formatting = this.hasEngine
-        ? bootstrapLog(openEngine(), simulatedCluster)
+        ? bootstrapLog(openEngine(), simulatedClusterName)
         : formatReplica(disk.directory, identity, this.#logSettings.segmentBytes);
       formatting.then(
         () => {
@@ -330,7 +331,13 @@ export class SimCluster implements SimulatedSystem {
     const foundingItems = market.maxQuantity === 250 ? 1 : 1_000;
     const limits = { foundingItems, ...(this.hasSmallEntries && { entryWork: 12 }) };
     const process = this.#newProcess(self, (host) => {
-      const place = { name, id, cluster: simulatedCluster, orders: this.#addresses, directory: `/${name}` };
+      const place = {
+        name,
+        id,
+        cluster: simulatedClusterName,
+        orders: this.#addresses,
+        directory: `/${name}`,
+      };
       const engine = this.hasEngine ? { engine: "etcd://simulated" } : {};
       return startOrderReplica(
         { role: "order", ...place, ...this.#logSettings, ...limits, ...engine, market },

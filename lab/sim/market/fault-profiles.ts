@@ -101,7 +101,7 @@ const engineFaults: readonly FaultKind[] = ["resign under a lease", "cut leader 
 
 const themeChance = 0.7;
 
-export interface MarketProfile extends FaultProfile {
+export interface MarketFaultProfile extends FaultProfile {
   /**
    * The probabilities of injecting a fault right after a process's critical event, and right after an answer to an
    * order.
@@ -110,7 +110,7 @@ export interface MarketProfile extends FaultProfile {
   readonly onAnswer: number;
 }
 
-export function drawFaultProfile(cluster: SimCluster, marketFaults: MarketFaults): MarketProfile {
+export function drawFaultProfile(cluster: SimCluster, marketFaults: MarketFaults): MarketFaultProfile {
   const { schedule } = cluster;
   const faults = { ...commonFaults, ...marketFaults.kinds };
   const kinds = (Object.keys(faultWeights) as FaultKind[]).filter(

@@ -19,10 +19,10 @@ import type { Schedule } from "../machines/schedule.ts";
 import type { Coverage } from "../world/coverage.ts";
 import { judgeByPosition, judgeBySearch } from "../world/judge.ts";
 import { describeProcesses, type SimProcess } from "../world/process.ts";
-import type { History, HistoryOptions, World } from "../world/world.ts";
+import type { SimulatedRun, SimulatedRunOptions, World } from "../world/world.ts";
 import { Clients } from "./clients.ts";
 import { SimCluster } from "./cluster.ts";
-import { drawFaultProfile, type MarketProfile } from "./fault-profiles.ts";
+import { drawFaultProfile, type MarketFaultProfile } from "./fault-profiles.ts";
 import { loseEngineData } from "./forgetful-engine.ts";
 import { MarketFaults } from "./market-faults.ts";
 import { MembershipChanger } from "./membership-changer.ts";
@@ -73,10 +73,10 @@ const engineLossSalt = 0x6c_6f7373;
  * 3. The new leader waits for the cache leases to expire.
  * 4. The client, whose attempt has timed out, pauses before it retries.
  */
-const answeredWithinMs = 8_000;
+const orderAnswerTimeoutMs = 8_000;
 const orderEveryMs = 250;
 /** By this time the market has certainly started. */
-const startedAfterMs = 3_000;
+const startupAllowanceMs = 3_000;
 /**
  * If a run includes the scenario in overtaken-orders.ts, it injects no other faults during this initial share of the
  * fault phase.
@@ -88,21 +88,21 @@ const faultFreeStartShare = 0.3;
  */
 const linearizabilitySearchEvery = 5;
 
-export class MarketHistory implements History {
+export class SimulatedMarketRun implements SimulatedRun {
   readonly clients: Clients;
-  readonly #options: HistoryOptions;
+  readonly #options: SimulatedRunOptions;
   readonly #world: World;
   readonly #schedule: Schedule;
   readonly #cluster: SimCluster;
   readonly #coverage: Coverage;
   readonly #faults: MarketFaults;
-  readonly #profile: MarketProfile;
+  readonly #profile: MarketFaultProfile;
   readonly #nemesis: Nemesis;
   readonly #membershipChanger: MembershipChanger;
   readonly #participants: readonly Participant[];
   readonly #shoppers: Shoppers;
 
-  constructor(world: World, coverage: Coverage, options: HistoryOptions) {
+  constructor(world: World, coverage: Coverage, options: SimulatedRunOptions) {
     this.#options = options;
     this.#world = world;
     this.#schedule = world.schedule;
@@ -167,7 +167,7 @@ export class MarketHistory implements History {
       if (isDrawn && !this.#cluster.hasSmallEntries) {
         const isOver = (): boolean => schedule.now >= ms;
         repeatedlyHangMinorityOfDisks(this.#cluster, isOver);
-        schedule.after(startedAfterMs, () => this.#keepOrderingWithDeadline(isOver));
+        schedule.after(startupAllowanceMs, () => this.#keepOrderingWithDeadline(isOver));
       } else {
         this.#nemesis.start();
         // Membership changes apply only to the built-in Raft. With an external log engine, the replicas do not vote.
@@ -192,16 +192,16 @@ export class MarketHistory implements History {
     }
   }
 
-  /** Keeps placing orders until `isOver()`, and fails the run if one is not answered within `answeredWithinMs`. */
+  /** Keeps placing orders until `isOver()`, and fails the run if one is not answered within `orderAnswerTimeoutMs`. */
   #keepOrderingWithDeadline(isOver: () => boolean): void {
     const schedule = this.#schedule;
     schedule.after(orderEveryMs, () => {
       if (isOver()) return;
       const placed = this.#placeOrder(schedule.pick(this.#cluster.frontendPorts));
-      schedule.after(answeredWithinMs, () => {
+      schedule.after(orderAnswerTimeoutMs, () => {
         if (!placed.isAnswered && !isOver())
           schedule.fail(
-            new Error(`an order waits for ${answeredWithinMs} ms, although a majority of the disks work`),
+            new Error(`an order waits for ${orderAnswerTimeoutMs} ms, although a majority of the disks work`),
           );
       });
       this.#keepOrderingWithDeadline(isOver);

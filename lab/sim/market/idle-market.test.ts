@@ -11,7 +11,7 @@ import type { World } from "../world/world.ts";
 await import("../hooks.ts");
 const { Coverage } = await import("../world/coverage.ts");
 const { HttpClient } = await import("../world/http-client.ts");
-const { runHistory } = await import("../world/world.ts");
+const { runSimulation } = await import("../world/world.ts");
 const { SimCluster } = await import("./cluster.ts");
 
 const leaderFaults = ["killed", "hung", "cut off"] as const;
@@ -56,7 +56,7 @@ function withMarket(
   frontendSettings: object,
   use: (market: Awaited<ReturnType<typeof startMarket>>) => Promise<void>,
 ) {
-  return runHistory({ seed, ms: 0, faults: false }, (world) => ({
+  return runSimulation({ seed, ms: 0, faults: false }, (world) => ({
     clients: { history: [], answeredAt: [] },
     live: async () => use(await startMarket(world, frontendSettings)),
   }));

@@ -14,8 +14,8 @@ import {
 import type { Machine } from "../machines/machine.ts";
 import { currentMachine } from "./clock.ts";
 
-const delayMs = 3;
-const slowMs = 400;
+const maxNormalDelayMs = 3;
+const maxSlowDelayMs = 400;
 const slowChance = 0.01;
 const lossChance = 0.01;
 const duplicateWriteChance = 0.02;
@@ -92,7 +92,7 @@ export function cutFromEngine(machine: Machine, ms: number): void {
 }
 
 function drawDelayMs({ schedule }: Machine): number {
-  return schedule.random() * (schedule.chance(slowChance) ? slowMs : delayMs);
+  return schedule.random() * (schedule.chance(slowChance) ? maxSlowDelayMs : maxNormalDelayMs);
 }
 
 /**

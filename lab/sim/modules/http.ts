@@ -10,7 +10,7 @@ import { currentMachine } from "./clock.ts";
 
 let network: Network | undefined;
 
-export function enterHttp(entered: Network | undefined): void {
+export function setHttpNetwork(entered: Network | undefined): void {
   network = entered;
 }
 

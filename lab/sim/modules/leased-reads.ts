@@ -4,11 +4,14 @@ import type { Machine } from "../machines/machine.ts";
 import { currentMachine } from "./clock.ts";
 
 /** The cache and the lease of the front-end that started last on each machine. */
-export const leasedReadsAt = new WeakMap<Machine, Pick<Unwatched<unknown, unknown>, "cache" | "holds">>();
+export const leasedReadsByMachine = new WeakMap<
+  Machine,
+  Pick<Unwatched<unknown, unknown>, "cache" | "holds">
+>();
 
 export class LeasedReads extends Unwatched<unknown, unknown> {
   constructor(...parameters: ConstructorParameters<typeof Unwatched<unknown, unknown>>) {
     super(...parameters);
-    leasedReadsAt.set(currentMachine(), this);
+    leasedReadsByMachine.set(currentMachine(), this);
   }
 }

@@ -4,7 +4,7 @@ import { Machine } from "../machines/machine.ts";
 import { Network } from "../machines/network.ts";
 import { Schedule } from "../machines/schedule.ts";
 import { enterWorld } from "./clock.ts";
-import { connect, createServer, enterNetwork, type Socket } from "./net.ts";
+import { connect, createServer, type Socket, setSocketNetwork } from "./net.ts";
 
 const port = 7;
 
@@ -20,7 +20,7 @@ class TestNetwork {
 
   constructor() {
     enterWorld(this.schedule);
-    enterNetwork(this.network);
+    setSocketNetwork(this.network);
     this.network.ports.set(port, this.server);
     this.client.startProcess();
     this.server.startProcess();
@@ -76,7 +76,7 @@ beforeEach(() => {
 
 afterEach(() => {
   enterWorld(undefined);
-  enterNetwork(undefined);
+  setSocketNetwork(undefined);
 });
 
 describe("the simulator's TCP sockets", () => {

@@ -12,7 +12,7 @@ import { currentMachine } from "./clock.ts";
 
 let network: Network | undefined;
 
-export function enterNetwork(entered: Network | undefined): void {
+export function setSocketNetwork(entered: Network | undefined): void {
   network = entered;
 }
 
@@ -27,7 +27,7 @@ export const frameHeaderBytes = 5;
 /** The number of TCP keep-alive probes, which is libuv's default. */
 const keepAliveProbes = 10;
 /** The cluster name of all processes in a simulated world. */
-export const simulatedCluster = "simulated";
+export const simulatedClusterName = "simulated";
 
 function socketError(code: string, message: string): Error {
   return Object.assign(new Error(`${message} ${code}`), { code });
@@ -234,7 +234,7 @@ export class Socket extends EventEmitter {
   #isRaftConnection(bytes: Buffer): boolean {
     if (bytes[4] !== helloFrame.kind) return this.#peer !== undefined && this.#peer.#carriesRaft === true;
     const hello = new ByteReader(bytes, frameHeaderBytes, frameHeaderBytes + bytes.readUInt32LE(0));
-    return readHello(hello, simulatedCluster).role === "order";
+    return readHello(hello, simulatedClusterName).role === "order";
   }
 
   /** Send each Raft frame separately: it may be dropped, duplicated or reordered. */

@@ -53,7 +53,7 @@ class SimulatedThread extends EventEmitter {
   readonly #retryMs: number | undefined;
   /** The queued calls. The first one is in progress. */
   readonly #messages: (ThreadCall | "close")[] = [];
-  #isFull = false;
+  #isDiskFull = false;
 
   constructor(file: StoreFile, calls: object, retryMs: number | undefined) {
     super();
@@ -112,8 +112,8 @@ class SimulatedThread extends EventEmitter {
   #waitIfDiskFull(name: string): boolean {
     if (this.#retryMs === undefined) return false;
     const isFull = this.#file.full && (name !== "open" || this.#file.owner === undefined);
-    if (isFull !== this.#isFull) this.#report({ kind: "full", full: isFull });
-    this.#isFull = isFull;
+    if (isFull !== this.#isDiskFull) this.#report({ kind: "full", full: isFull });
+    this.#isDiskFull = isFull;
     if (!isFull) return false;
     if (this.#messages.includes("close")) this.emit("exit");
     else this.#file.times.timer(this.#retryMs, this.#execute);

@@ -61,7 +61,8 @@ function linearizabilityVerdict(recording: Recording) {
   return checkLinearizable(recording, { configurationsMax: exploredStatesMax }).kind;
 }
 
-const isIllegal = (recording: Recording): boolean => linearizabilityVerdict(recording) === "illegal";
+const violatesLinearizability = (recording: Recording): boolean =>
+  linearizabilityVerdict(recording) === "illegal";
 
 /**
  * Returns at most one violation of each kind, each with its smallest proof. `whole` must contain all operations of the
@@ -100,7 +101,7 @@ export function findViolations(whole: Recording, finalState: FinalState): Proven
     "stale read",
     items.map(({ item }) => minimizeIfViolated(historyOfItem(whole, item), hasStaleRead)),
   );
-  report("one number twice", [minimizeIfViolated(whole, hasNumberTwice)]);
+  report("one number twice", [minimizeIfViolated(whole, hasDuplicateOrderNumber)]);
   return found;
 }
 
@@ -127,7 +128,8 @@ function minimizeIfViolated(
   recording: Recording,
   hasViolation: (recording: Recording) => boolean,
 ): Recording | undefined {
-  const faulty: ViolationPredicate = (candidate) => hasViolation(candidate) && isIllegal(candidate);
+  const faulty: ViolationPredicate = (candidate) =>
+    hasViolation(candidate) && violatesLinearizability(candidate);
   return faulty(recording) ? minimizeHistory(recording, faulty) : undefined;
 }
 
@@ -145,10 +147,10 @@ function smallestDuplicationProof(
   const stale = new Set(findStaleReads({ header, operations }));
   const fresh = { header, operations: operations.filter((operation) => !stale.has(operation)) };
   const faulty: ViolationPredicate = (candidate) => {
-    if (!candidate.operations.includes(order) || !isIllegal(candidate)) return false;
+    if (!candidate.operations.includes(order) || !violatesLinearizability(candidate)) return false;
     const others = candidate.operations.filter((one) => one !== order);
     return (
-      isIllegal(withDuplicateOrders(candidate, others, finalState)) &&
+      violatesLinearizability(withDuplicateOrders(candidate, others, finalState)) &&
       linearizabilityVerdict(withDuplicateOrders(candidate, candidate.operations, finalState)) === "ok"
     );
   };
@@ -199,7 +201,7 @@ function hasLostOrder({ operations }: Recording): boolean {
   );
 }
 
-function hasNumberTwice({ operations }: Recording): boolean {
+function hasDuplicateOrderNumber({ operations }: Recording): boolean {
   const numbers = operations.filter(isAcknowledgedOrder).map(({ number }) => number);
   return new Set(numbers).size < numbers.length;
 }

@@ -10,8 +10,8 @@ import { Schedule } from "../machines/schedule.ts";
 import { watchEntries } from "../modules/apply.ts";
 import { enterWorld } from "../modules/clock.ts";
 import { removeEngine } from "../modules/engine.ts";
-import { enterHttp } from "../modules/http.ts";
-import { enterNetwork } from "../modules/net.ts";
+import { setHttpNetwork } from "../modules/http.ts";
+import { setSocketNetwork } from "../modules/net.ts";
 import { unmountAll } from "../modules/replica-disk.ts";
 import { removeTextFiles } from "../modules/text-files.ts";
 import { fatalErrors, ProcessEnded } from "./process.ts";
@@ -30,7 +30,7 @@ export class PromiseBroken extends Error {
   }
 }
 
-export interface HistoryOptions {
+export interface SimulatedRunOptions {
   readonly seed: number;
   /** How long the run injects faults, in virtual milliseconds. */
   readonly ms: number;
@@ -44,7 +44,7 @@ export interface HistoryOptions {
 }
 
 /** One run of a simulated system, with the clients that record its history of operations. */
-export interface History {
+export interface SimulatedRun {
   readonly clients: {
     /** The recorded operations, ordered by end time. */
     readonly history: readonly Operation[];
@@ -75,15 +75,15 @@ export class World {
    */
   enter(): void {
     enterWorld(this.schedule);
-    enterNetwork(this.network);
-    enterHttp(this.network);
+    setSocketNetwork(this.network);
+    setHttpNetwork(this.network);
   }
 
   leave(): void {
     process.off("unhandledRejection", this.#onUnhandledRejection);
     enterWorld(undefined);
-    enterNetwork(undefined);
-    enterHttp(undefined);
+    setSocketNetwork(undefined);
+    setHttpNetwork(undefined);
     watchEntries(undefined);
     unmountAll();
     removeEngine();
@@ -116,13 +116,13 @@ export class World {
 }
 
 /** Run one history, in a world of its own. Rejects with `PromiseBroken` if anything was wrong. */
-export async function runHistory(
-  { seed, trace }: HistoryOptions,
-  begin: (world: World) => History,
+export async function runSimulation(
+  { seed, trace }: SimulatedRunOptions,
+  begin: (world: World) => SimulatedRun,
 ): Promise<Verdict> {
   const world = new World(seed, trace);
   const { schedule } = world;
-  let clients: History["clients"] = { history: [], answeredAt: [] };
+  let clients: SimulatedRun["clients"] = { history: [], answeredAt: [] };
   try {
     const history = begin(world);
     ({ clients } = history);

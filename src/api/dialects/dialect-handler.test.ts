@@ -7,10 +7,10 @@ import { describe, test } from "node:test";
 import { present } from "../../lib/assert.ts";
 import {
   sendRaw,
-  shareWorld,
+  setUpSharedWorld,
+  startWorldForTest,
   type World,
   withIdempotencyKey,
-  worldFor,
 } from "../../processes/frontend/testing/fake-world.test-support.ts";
 
 interface ReceivedReply {
@@ -31,7 +31,7 @@ function postBytes(world: World, path: string, body: string, type?: string): Pro
 }
 
 describe("a front-end that imitates the Flask stock bazaar", () => {
-  const world = shareWorld({ dialect: "flask", token: "sesame" });
+  const world = setUpSharedWorld({ dialect: "flask", token: "sesame" });
 
   test("GET /leader is answered in the dialect's format, while GET /api/leader is answered in the API's format", async () => {
     const { port } = (await world.get("/api/leader")).body.data as unknown as { readonly port: number };
@@ -88,7 +88,7 @@ describe("a front-end that imitates the Flask stock bazaar", () => {
 });
 
 describe("a front-end that imitates the book store Pygmy", () => {
-  const world = shareWorld({ dialect: "pygmy" });
+  const world = setUpSharedWorld({ dialect: "pygmy" });
 
   test("GET /buy places an order, while HEAD, POST or OPTIONS /buy and GET /api/buy get a 404", async () => {
     const { length } = world.market.orders;
@@ -160,7 +160,7 @@ describe("a front-end that imitates the book store Pygmy", () => {
 });
 
 describe("a front-end that imitates Asterix and Double Trouble", () => {
-  const world = shareWorld({
+  const world = setUpSharedWorld({
     dialect: "asterix",
     catalogs: 1,
     cache: 8,
@@ -200,7 +200,7 @@ describe("a front-end that imitates Asterix and Double Trouble", () => {
 });
 
 test("an order with an unknown outcome gets a 500 whose headers give the reason and an idempotency key for a safe retry", async (t) => {
-  const world = await worldFor(t, { dialect: "toystore" });
+  const world = await startWorldForTest(t, { dialect: "toystore" });
   const replica = present(world.replicas[0], "the leader");
   replica.corruptsReplyTo = ({ kind }) => kind === "place";
   const order = `{"name":"FishCo","qty":1}`;
@@ -225,7 +225,7 @@ test("each dialect keeps or closes the connection after a reply as its original 
     ["pygmy", "/heartbeat", 1],
     ["flask", "/orders?order_no=0", 1],
   ] as const) {
-    const world = await worldFor(t, { dialect });
+    const world = await startWorldForTest(t, { dialect });
     const answered = async (path: string): Promise<number | undefined> => {
       const first = `GET ${path} HTTP/1.1\r\nHost: a\r\nConnection: keep-alive\r\n\r\n`;
       const last = "GET /livez HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";

@@ -7,7 +7,7 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { anyCharacter } from "../../lib/characters.test-support.ts";
 import { byDepth } from "../../lib/depth.test-support.ts";
-import { worldFor } from "../../processes/frontend/testing/fake-world.test-support.ts";
+import { startWorldForTest } from "../../processes/frontend/testing/fake-world.test-support.ts";
 import { dialectNames } from "../../protocol/dialects.ts";
 import { dialects } from "./all.ts";
 
@@ -50,7 +50,7 @@ function buildRouteUrl(request: string, text: string): string {
 
 for (const dialect of dialectNames) {
   test(`random unusual parameters and bodies sent to the ${dialect} dialect always get an answer, and never a 5xx`, async (t) => {
-    const world = await worldFor(t, { dialect });
+    const world = await startWorldForTest(t, { dialect });
     const requests = Object.keys(dialects[dialect].answers);
     await fc.assert(
       fc.asyncProperty(

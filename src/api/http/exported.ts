@@ -1,7 +1,7 @@
 /** Lets a route that lists a table page by page also export all of it, with `format=csv` or `format=jsonl`. */
 
 import type { RulesNotice } from "../../protocol/service.ts";
-import { type ExportTable, exportTypes } from "./exports/export-table.ts";
+import { exportMediaTypes, type TableTextGenerator } from "./exports/export-table.ts";
 import type { AccessRule } from "./request/caller.ts";
 import { allowOperators } from "./request/caller.ts";
 import { rejectRequest, respondProblem } from "./request/http-context.ts";
@@ -26,12 +26,12 @@ export const periodParameters = {
 export function withExport<Part, const Query extends Entries>(
   list: Route<Part>,
   query: Query,
-  table: ExportTable<ValuesOf<Query>>,
+  table: TableTextGenerator<ValuesOf<Query>>,
   allow: AccessRule | ((options: ValuesOf<Query>) => AccessRule) = allowOperators("read"),
   refusal?: (options: Parameters<typeof table>[2], rules: RulesNotice | undefined) => Problem | undefined,
 ): Route<Part> {
   const readQuery = createQueryParser<Entries>({ format: formatParameter, ...query });
-  const files = Object.values(exportTypes).map((type) => [type.replace(/;.*/, ""), string]);
+  const files = Object.values(exportMediaTypes).map((type) => [type.replace(/;.*/, ""), string]);
   return {
     ...list,
     query: { ...query, ...list.query, format: formatParameter },

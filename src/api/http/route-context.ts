@@ -4,7 +4,7 @@
  */
 
 import type { FrontendConfig, ProcessHost } from "../../protocol/process.ts";
-import type { ExportOptions, ExportTable } from "./exports/export-table.ts";
+import type { ExportOptions, TableTextGenerator } from "./exports/export-table.ts";
 import type { ListPage } from "./pages/render-page.ts";
 import type { ItemRead } from "./reads/item-read.ts";
 import type { ReadServices } from "./reads/read-services.ts";
@@ -52,5 +52,9 @@ export interface Exporter {
    * failure after the first byte closes the connection, so that the client cannot mistake a partial file for a complete
    * one.
    */
-  send<Options>(http: NodeHttpContext, table: ExportTable<Options>, options: Options & ExportOptions): void;
+  send<Options>(
+    http: NodeHttpContext,
+    table: TableTextGenerator<Options>,
+    options: Options & ExportOptions,
+  ): void;
 }

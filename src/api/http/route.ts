@@ -14,7 +14,11 @@ import type { AccessRule } from "./request/caller.ts";
 import { hasRulesVersion } from "./request/has-rules.ts";
 import { type HttpContext, type NodeHttpContext, rejectRequest } from "./request/http-context.ts";
 import { readJson } from "./request/json-body.ts";
-import { type ChangeCounter, type ChangeCounts, getChangeCounts } from "./request/metrics.ts";
+import {
+  getWriteOutcomeCounts,
+  type WriteCounterDefinition,
+  type WriteOutcomeCounts,
+} from "./request/metrics.ts";
 import { type ErrorKind, type Problem, type Reason, rulesVersionProblem } from "./request/problem.ts";
 import type { RouteContext } from "./route-context.ts";
 import { text } from "./schemas/fields.ts";
@@ -72,7 +76,7 @@ interface RouteDescription {
    */
   readonly changes?: {
     readonly commands: readonly IdentifiedCommand["kind"][];
-    readonly counter: ChangeCounter;
+    readonly counter: WriteCounterDefinition;
   };
   /** Set if the route's replies have a `Bazaar-Position` header although it declares neither `query` nor `changes`. */
   readonly hasPosition?: true;
@@ -194,8 +198,8 @@ export type NewCommand = WithoutId<IdentifiedCommand>;
 export type AnyCall = Call<unknown, unknown, unknown, HttpContext>;
 
 /** Returns the metrics that count this route's write requests by outcome. */
-export function getOutcomeCounts({ context, route: { changes, path } }: AnyCall): ChangeCounts {
-  return getChangeCounts(context.metrics, present(changes, `the changes of ${path}`).counter);
+export function getOutcomeCounts({ context, route: { changes, path } }: AnyCall): WriteOutcomeCounts {
+  return getWriteOutcomeCounts(context.metrics, present(changes, `the changes of ${path}`).counter);
 }
 
 interface SubmitOptions extends AnswerOptions {

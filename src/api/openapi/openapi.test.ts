@@ -9,7 +9,7 @@ import { before, describe, test } from "node:test";
 import { runInNewContext } from "node:vm";
 import { Ajv2020, type ValidateFunction } from "ajv/dist/2020.js";
 import { longTest } from "../../lib/depth.test-support.ts";
-import { shareWorld } from "../../processes/frontend/testing/fake-world.test-support.ts";
+import { setUpSharedWorld } from "../../processes/frontend/testing/fake-world.test-support.ts";
 import { isValidTime } from "../http/schemas/reader.test-support.ts";
 import { addKey, jsonRequest, localTokenHeaders } from "../routes/access/access.test-support.ts";
 
@@ -64,7 +64,7 @@ describe("the OpenAPI document", () => {
     ["uri", "uri-reference", "email", "media-range", "regex", "int32", "int64"].map((name) => [name, true]),
   );
   const ajv = new Ajv2020({ strict: false, formats: { ...ignored, "date-time": isValidTime } });
-  const world = shareWorld({ catalogs: 1, allowsPrivateWebhooks: true });
+  const world = setUpSharedWorld({ catalogs: 1, allowsPrivateWebhooks: true });
   let api: OpenApiDocument;
   before(async () => {
     api = (await (await fetch(`${world.url}/openapi.json`)).json()) as OpenApiDocument;

@@ -8,12 +8,12 @@ import type { TableHeader } from "./table-header.ts";
  * The reader yields to the event loop after this many characters. It counts characters and not rows, because rows may
  * be empty or huge.
  */
-const charactersPerTurn = 32 * 1024;
+const charactersBetweenYields = 32 * 1024;
 
 /** A marker between records or rows, at which the consumer should yield to the event loop. */
-export const endOfTurn = Symbol("end of turn");
+export const yieldPoint = Symbol("end of turn");
 
-export type PausableIterable<Element> = Iterable<Element | typeof endOfTurn>;
+export type PausableIterable<Element> = Iterable<Element | typeof yieldPoint>;
 
 export function* dataRecords(
   bytes: Uint8Array,
@@ -23,9 +23,9 @@ export function* dataRecords(
   let characters = 0;
   for (const record of readRecords(decodeText(bytes, encoding), separator)) {
     for (const cell of record.cells) characters += cell.length + 1;
-    if (characters >= charactersPerTurn) {
+    if (characters >= charactersBetweenYields) {
       characters = 0;
-      yield endOfTurn;
+      yield yieldPoint;
     }
     if (record.line <= line) continue;
     const cells = record.cells.map((cell) => cell.trim());
@@ -44,7 +44,7 @@ function isBlank(cells: readonly string[]): boolean {
   return cells.every((cell) => cell === "" || cell === "```");
 }
 
-/** Calls `visit` for each record, and awaits `pause` at each `endOfTurn` marker. Returns the number of records. */
+/** Calls `visit` for each record, and awaits `pause` at each `yieldPoint` marker. Returns the number of records. */
 export async function visitRecords<Record>(
   records: PausableIterable<Record>,
   pause: () => Promise<void>,
@@ -52,7 +52,7 @@ export async function visitRecords<Record>(
 ): Promise<number> {
   let count = 0;
   for (const record of records) {
-    if (record === endOfTurn) await pause();
+    if (record === yieldPoint) await pause();
     else {
       visit(record);
       count++;

@@ -2,14 +2,14 @@
 
 import { exceedsNameLength } from "../../market/values/names.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
-import type { FileNotes } from "./cells/file-notes.ts";
 import type { FileProblem } from "./cells/file-problem.ts";
 import type { TableRecord } from "./cells/table-records.ts";
+import type { WarningCollector } from "./cells/warning-collector.ts";
 import type { ColumnCells } from "./columns/item-columns.ts";
 import { type ItemFileRow, type RowCells, type RowFormat, readItemRow } from "./columns/item-row.ts";
-import { endOfTurn, type PausableIterable, visitRecords } from "./data-records.ts";
+import { type PausableIterable, visitRecords, yieldPoint } from "./data-records.ts";
 import { LocationRowMerger } from "./location-rows.ts";
-import type { ShopRows } from "./shop-rows.ts";
+import type { ShopRowConverter } from "./shop-rows.ts";
 import type { TableHeader } from "./table-header.ts";
 import { withoutNumberMarker } from "./xlsx/workbook-cells.ts";
 
@@ -30,8 +30,8 @@ export function cellsByColumn(record: readonly string[], { columns, stores }: Ta
 interface ReadContext {
   readonly header: TableHeader;
   readonly format: RowFormat;
-  readonly reader: Pick<ShopRows, "read">;
-  readonly notes: FileNotes;
+  readonly reader: Pick<ShopRowConverter, "read">;
+  readonly notes: WarningCollector;
 }
 
 const totalRowNamePattern =
@@ -43,7 +43,7 @@ export function* readRows(
 ): PausableIterable<FileRow> {
   const sums = { priceMinor: 0, quantity: 0 };
   for (const record of records) {
-    if (record === endOfTurn) {
+    if (record === yieldPoint) {
       yield record;
       continue;
     }

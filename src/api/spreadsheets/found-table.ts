@@ -3,7 +3,7 @@
 import type { FileProblem } from "./cells/file-problem.ts";
 import { decodeText, detectEncoding, type TextEncoding } from "./cells/text-encoding.ts";
 import { listHeadings } from "./columns/column-choice.ts";
-import type { NamedColumns } from "./columns/named-columns.ts";
+import type { UserColumnMapping } from "./columns/user-column-mapping.ts";
 import { findHeader, type TableHeader } from "./table-header.ts";
 import { isWorkbook, readWorkbook } from "./xlsx/workbook.ts";
 
@@ -13,7 +13,7 @@ export interface TableOptions {
   /** The text encoding, sheet and columns that the user has chosen. Whatever is not given is detected from the file. */
   readonly encoding?: string;
   readonly sheet?: string;
-  readonly namedColumns?: NamedColumns;
+  readonly namedColumns?: UserColumnMapping;
 }
 
 export interface FoundTable {

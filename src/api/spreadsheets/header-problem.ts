@@ -9,13 +9,13 @@ import { mayMeanCurrency } from "./cells/numbers.ts";
 import { isStocktakeHeading, listHeadings } from "./columns/column-choice.ts";
 import { headingRemarks } from "./columns/heading-meaning.ts";
 import { itemColumns, numberColumns } from "./columns/item-columns.ts";
-import { columnFlag, type NamedColumns } from "./columns/named-columns.ts";
+import { columnFlag, type UserColumnMapping } from "./columns/user-column-mapping.ts";
 import type { TableHeader } from "./table-header.ts";
 
 export function headerProblem(
   { line, columns, headings, stores, shop }: TableHeader,
   currency: string,
-  namedColumns: NamedColumns | undefined,
+  namedColumns: UserColumnMapping | undefined,
 ): FileProblem | undefined {
   if (!columns.has("name") && !columns.has("sku") && !columns.has("product"))
     return {

@@ -5,7 +5,7 @@ import { itemId, position } from "../../lib/units.ts";
 import { neutralizeFormulas, restoreFormulas } from "./cells/formula-text.ts";
 import { readPairs, writePairs } from "./cells/pair-list.ts";
 import { formatExportedCell } from "./columns/exported-item.ts";
-import { endOfTurn } from "./data-records.ts";
+import { yieldPoint } from "./data-records.ts";
 import type { FileRow } from "./file-rows.ts";
 import { type ItemFileOptions, openItemFile } from "./item-file.ts";
 import { collectRows, summarizeFile } from "./read-file.test-support.ts";
@@ -301,6 +301,6 @@ test("the reader yields to the event loop between long rows, and within long run
     const file = Buffer.from(`name,description\n${filler.repeat(4)}A,a\n`);
     const opened = await openItemFile(file, dollarOptions, async () => {});
     assert.ok(!("problem" in opened));
-    assert.equal([...opened.rows()].filter((row) => row === endOfTurn).length, 4);
+    assert.equal([...opened.rows()].filter((row) => row === yieldPoint).length, 4);
   }
 });

@@ -8,28 +8,28 @@
 import { defaultLocation } from "../../market/items/item-stock.ts";
 import { foldName } from "../../market/values/names.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
-import { FileNotes } from "./cells/file-notes.ts";
 import { type FileProblem, headingsToOffer } from "./cells/file-problem.ts";
 import type { DecimalMark } from "./cells/numbers.ts";
 import type { TableRecord } from "./cells/table-records.ts";
 import { findAccentedWord } from "./cells/text-encoding.ts";
+import { WarningCollector } from "./cells/warning-collector.ts";
 import { listHeadings } from "./columns/column-choice.ts";
 import { nameKey } from "./columns/exported-item.ts";
 import { normalizeHeading } from "./columns/heading-meaning.ts";
 import type { ItemColumn } from "./columns/item-columns.ts";
-import { columnFlag, type NamedColumns } from "./columns/named-columns.ts";
-import { type QuantityMeaning, quantityMeaning } from "./columns/quantity-meaning.ts";
+import { inferQuantityMeaning, type QuantityMeaning } from "./columns/quantity-meaning.ts";
+import { columnFlag, type UserColumnMapping } from "./columns/user-column-mapping.ts";
 import { YesNoColumnDetector } from "./columns/yes-no-columns.ts";
-import { dataRecords, endOfTurn, type PausableIterable, visitRecords } from "./data-records.ts";
+import { dataRecords, type PausableIterable, visitRecords, yieldPoint } from "./data-records.ts";
 import { findDecimalMark } from "./decimal-mark.ts";
 import { cellsByColumn, type FileRow, mergeLocationRows, readRows } from "./file-rows.ts";
 import type { FileSources } from "./file-sources.ts";
 import { findTable, type TableOptions } from "./found-table.ts";
+import { GenericRowConverter } from "./generic-rows.ts";
 import { headerProblem } from "./header-problem.ts";
 import { toStoredName } from "./item-names.ts";
-import { PlainRows } from "./plain-rows.ts";
 import { rowLimitProblem } from "./row-limit.ts";
-import { ShopRows } from "./shop-rows.ts";
+import { ShopRowConverter } from "./shop-rows.ts";
 import type { ShopFormat } from "./shops/shop-format.ts";
 import type { TableHeader } from "./table-header.ts";
 
@@ -87,7 +87,7 @@ export interface ItemFile {
   /** Warnings about ignored data that the user may have meant to import. Complete only after all rows have been read. */
   readonly doubts: readonly string[];
   /** Collects warnings while the rows are read. */
-  readonly notes: FileNotes;
+  readonly notes: WarningCollector;
   /**
    * Set if the skus come from a column of internal ids, such as `Product ID`. Such skus are unreliable, because another
    * system may use the same ids for different items.
@@ -139,16 +139,16 @@ export async function openItemFile(
   const mark = options.decimalMark ?? (await findDecimalMark(records(), header, options, pause));
   if (typeof mark === "object") return mark;
   const { headings, stores, restrictions } = header;
-  const survey = (...readers: readonly Pick<ShopRows, "survey">[]): Promise<number> =>
+  const survey = (...readers: readonly Pick<ShopRowConverter, "survey">[]): Promise<number> =>
     visitRecords(records(), pause, ({ cells }) => {
       const own = cellsByColumn(cells, header).cells;
       for (const reader of readers) reader.survey(cells, own);
     });
   const yesNoColumns = new YesNoColumnDetector(headings, restrictions, header.shop !== undefined);
-  const plainRows = new PlainRows(header);
+  const plainRows = new GenericRowConverter(header);
   if (header.shop === undefined) await survey(plainRows, yesNoColumns);
   const shop = header.shop ?? plainRows.toShopFormat();
-  const shopRows = shop && new ShopRows(header, shop, namedColumns);
+  const shopRows = shop && new ShopRowConverter(header, shop, namedColumns);
   if (shopRows !== undefined) await survey(shopRows, ...(header.shop ? [yesNoColumns] : []));
   if (shopRows !== undefined)
     await visitRecords(records(), pause, ({ cells }) =>
@@ -161,7 +161,7 @@ export async function openItemFile(
       roundsPrices: shop?.format.roundsPrices === true,
     },
   };
-  const notes = new FileNotes();
+  const notes = new WarningCollector();
   const read = readRows(records(), { header, format, reader: shopRows ?? plainRows, notes });
   const rows = header.columns.has("location") ? await mergeLocationRows(read, pause) : read;
   const columns = new Map(Array.from(header.columns, ([column, i]) => [column, headings[i] ?? ""]));
@@ -219,22 +219,22 @@ function* useMarketSpellingOfTitles(
   const read = (cell: string, place: number): string =>
     (places.includes(place) && titles.get(nameKey(toStoredName(cell)))) || cell;
   for (const record of records)
-    yield record === endOfTurn ? record : { ...record, cells: record.cells.map(read) };
+    yield record === yieldPoint ? record : { ...record, cells: record.cells.map(read) };
 }
 
 function quantityMeaningByLocation(
   { headings, columns, stores, shop }: TableHeader,
-  named: NamedColumns,
+  named: UserColumnMapping,
 ): ItemFile["meaningAt"] {
   const hasCommitted = shop?.format.committed?.some((heading) => shop.placeOf(heading) !== undefined);
   const main =
     hasCommitted && !named.has("quantity")
       ? "onHand"
-      : quantityMeaning(headings[columns.get("quantity") ?? -1] ?? "", headings);
+      : inferQuantityMeaning(headings[columns.get("quantity") ?? -1] ?? "", headings);
   const byStore = new Map(
     stores.map(({ name, heading }) => [
       nameKey(name),
-      quantityMeaning(/^(.*?)@/.exec(heading)?.[1] ?? "", headings),
+      inferQuantityMeaning(/^(.*?)@/.exec(heading)?.[1] ?? "", headings),
     ]),
   );
   return (location) => byStore.get(nameKey(location)) ?? main;

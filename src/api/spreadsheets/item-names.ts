@@ -1,9 +1,9 @@
 /** Builds valid item names from the titles, options and codes in an imported file. */
 import { cleanName } from "../../market/values/names.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
-import type { AddRowWarning } from "./cells/file-notes.ts";
 import { removeInvisibleCharacters, shortenText, toSingleLine } from "./cells/fitted-text.ts";
 import { restoreFormulas } from "./cells/formula-text.ts";
+import type { AddRowWarning } from "./cells/warning-collector.ts";
 import type { ColumnCells } from "./columns/item-columns.ts";
 import { optionsLabel, type RowSource, shortenWithWarning, variantName } from "./columns/item-row.ts";
 import type { ShopItem } from "./shops/shop-format.ts";

@@ -1,7 +1,7 @@
 /** Reads an item import file into short strings that tests can compare at a glance. */
 
 import { writePairs } from "./cells/pair-list.ts";
-import { endOfTurn } from "./data-records.ts";
+import { yieldPoint } from "./data-records.ts";
 import type { FileRow } from "./file-rows.ts";
 import { type ItemFile, type ItemFileOptions, openItemFile } from "./item-file.ts";
 
@@ -13,7 +13,8 @@ export interface FileSummary {
   readonly warnings: readonly string[];
 }
 
-export const collectRows = (file: ItemFile): FileRow[] => [...file.rows()].filter((row) => row !== endOfTurn);
+export const collectRows = (file: ItemFile): FileRow[] =>
+  [...file.rows()].filter((row) => row !== yieldPoint);
 
 function formatRow(row: FileRow): readonly string[] {
   if ("isSkipped" in row) return [];

@@ -2,7 +2,7 @@
 import { requestLimits } from "../../market/values/request-limits.ts";
 import type { FileProblem } from "./cells/file-problem.ts";
 import type { TableRecord } from "./cells/table-records.ts";
-import { endOfTurn, type PausableIterable } from "./data-records.ts";
+import { type PausableIterable, yieldPoint } from "./data-records.ts";
 import type { TableHeader } from "./table-header.ts";
 
 const { itemsMax } = requestLimits;
@@ -26,7 +26,7 @@ export async function rowLimitProblem(
   const items = new Set<string>();
   let count = 0;
   for (const record of records) {
-    if (record === endOfTurn) await pause();
+    if (record === yieldPoint) await pause();
     else if (columns.has("location")) count = items.add(places.map((i) => record.cells[i]).join("\n")).size;
     else count++;
     if (count > itemsMax)

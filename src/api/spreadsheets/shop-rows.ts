@@ -4,21 +4,21 @@
  */
 import { foldName } from "../../market/values/names.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
-import type { AddRowWarning } from "./cells/file-notes.ts";
 import { htmlToPlainText, shortenText } from "./cells/fitted-text.ts";
 import { writePairs } from "./cells/pair-list.ts";
+import type { AddRowWarning } from "./cells/warning-collector.ts";
 import type { ColumnCells } from "./columns/item-columns.ts";
 import {
-  type CodedNames,
   corruptedTextPattern,
+  type ItemAndProductNames,
   optionsLabel,
   type RowCells,
   shortenWithWarning,
   type TableVariant,
   variantName,
 } from "./columns/item-row.ts";
-import type { NamedColumns } from "./columns/named-columns.ts";
 import { applyRestrictions } from "./columns/restrictions.ts";
+import type { UserColumnMapping } from "./columns/user-column-mapping.ts";
 import { FileSources } from "./file-sources.ts";
 import {
   appendCodeToName,
@@ -29,11 +29,11 @@ import {
   scannedCharactersMax,
   toStoredName,
 } from "./item-names.ts";
-import type { ShopFormat, ShopItem, ShopReader, ShopRow } from "./shops/shop-format.ts";
+import type { CellByHeading, ShopFormat, ShopItem, ShopReader } from "./shops/shop-format.ts";
 import { parseIntegerCell } from "./shops/shop-format.ts";
 import type { ShopHeader } from "./shops/shop-header.ts";
 import type { TableHeader } from "./table-header.ts";
-import { genericTableSystem, tableVariant } from "./table-variant.ts";
+import { buildTableVariant, genericTableSystem } from "./table-variant.ts";
 import { withoutNumberMarker } from "./xlsx/workbook-cells.ts";
 
 const { optionsPerItem } = requestLimits;
@@ -67,11 +67,11 @@ function identifyTableVariant(
   handle: string,
 ): TableVariant | undefined {
   if (variant === undefined)
-    return name ? { ...tableVariant(name, options, handle), ...(beside && { beside }) } : undefined;
-  return tableVariant(name || variant.product, variant.options, name ? handle : variant.productId);
+    return name ? { ...buildTableVariant(name, options, handle), ...(beside && { beside }) } : undefined;
+  return buildTableVariant(name || variant.product, variant.options, name ? handle : variant.productId);
 }
 
-export class ShopRows {
+export class ShopRowConverter {
   /** The indexes of the columns that the shop format's reader has accessed. They are not reported as ignored. */
   readonly columnIndexesRead = new Set<number>();
   readonly sources: FileSources;
@@ -94,7 +94,7 @@ export class ShopRows {
   /** Caches the last description that was converted from HTML, because variants repeat their product's description. */
   #lastDescription = { html: "", text: "" };
 
-  constructor(header: TableHeader, shop: ShopHeader, named: NamedColumns) {
+  constructor(header: TableHeader, shop: ShopHeader, named: UserColumnMapping) {
     this.#shop = shop;
     this.#restrictions = header.restrictions;
     this.sources = new FileSources(shop.format);
@@ -140,7 +140,7 @@ export class ShopRows {
     const source = identity && { ...identity, ...possibleNames(item, cells) };
     const variant =
       format.name === genericTableSystem ? identifyTableVariant(item, cells, row("Handle")) : undefined;
-    const coded = this.#assignNames(cells, item, note);
+    const coded = this.#writeUniqueNames(cells, item, note);
     if (cells.title) cells.title = this.#descriptionToTitle(cells.title, note);
     if (cells.topic) cells.topic = cleanCellText(cells.topic);
     const stores = given.stores.map(({ location, cell }) => ({
@@ -163,7 +163,7 @@ export class ShopRows {
     };
   }
 
-  #cellLookup(record: readonly string[]): ShopRow {
+  #cellLookup(record: readonly string[]): CellByHeading {
     return (...headings) => {
       for (const heading of headings) {
         const place = this.#shop.placeOf(heading);
@@ -187,7 +187,11 @@ export class ShopRows {
    * Writes the item's final name, sku, product and components into `cells`. Returns the alternative names, with a
    * distinguishing code appended, that the item would get if an earlier row had the same name.
    */
-  #assignNames(cells: ColumnCells, item: ShopItem, note: AddRowWarning): CodedNames | undefined {
+  #writeUniqueNames(
+    cells: ColumnCells,
+    item: ShopItem,
+    note: AddRowWarning,
+  ): ItemAndProductNames | undefined {
     const { id: given, hint = given, variant, pool } = item;
     const id = given || cells.sku || "";
     if (cells.sku && (this.#skuOwners.get(cells.sku) ?? id) !== id) {
@@ -200,7 +204,7 @@ export class ShopRows {
     }
     if (cells.sku) this.#skuOwners.set(cells.sku, id);
     const own = shortenWithWarning(cleanCellText(cells.name ?? ""), "name", note);
-    const asVariant = variant && this.#assignVariant(cells, variant, note);
+    const asVariant = variant && this.#writeProductAndOptions(cells, variant, note);
     if (pool !== undefined) {
       const used = this.#itemNames.assignUniqueName(
         shortenText(cleanCellText(pool.name)),
@@ -220,11 +224,11 @@ export class ShopRows {
   /**
    * Writes a variant's product and options into `cells`. Returns the variant's default name, which is built from both.
    */
-  #assignVariant(
+  #writeProductAndOptions(
     cells: ColumnCells,
     { productId, product: given, options: all, label }: NonNullable<ShopItem["variant"]>,
     note: AddRowWarning,
-  ): { readonly name: string; readonly coded?: CodedNames } {
+  ): { readonly name: string; readonly coded?: ItemAndProductNames } {
     const plain = shortenWithWarning(cleanCellText(given), "name", note);
     const product = this.#productNames.assignUniqueName(plain, productId, productId, note);
     if (all.length > optionsPerItem) note(`Only the first ${optionsPerItem} options are kept.`);

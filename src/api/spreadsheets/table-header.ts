@@ -5,9 +5,9 @@ import { readRecords } from "./cells/table-records.ts";
 import { type ColumnChoice, chooseColumns, findBareOptionColumn } from "./columns/column-choice.ts";
 import { createHeadingRecognizer } from "./columns/heading-meaning.ts";
 import type { ItemColumn } from "./columns/item-columns.ts";
-import { columnFlag, findHeadingIndexes, type NamedColumns } from "./columns/named-columns.ts";
-import { findRestrictions, type Restriction } from "./columns/restrictions.ts";
+import { findRestrictions, type RestrictionColumn } from "./columns/restrictions.ts";
 import { type LocationInImportFile, parseLocationHeading } from "./columns/store-columns.ts";
+import { columnFlag, findHeadingIndexes, type UserColumnMapping } from "./columns/user-column-mapping.ts";
 import { recognizeShop, type ShopHeader } from "./shops/shop-header.ts";
 
 export interface TableHeader extends ColumnChoice {
@@ -19,7 +19,7 @@ export interface TableHeader extends ColumnChoice {
   /** The per-location quantity columns, each with its location, index and heading. */
   readonly stores: readonly (LocationInImportFile & { readonly place: number; readonly heading: string })[];
   readonly shop: ShopHeader | undefined;
-  readonly restrictions: readonly Restriction[];
+  readonly restrictions: readonly RestrictionColumn[];
   /**
    * The heading that the user chose with `--column options=HEADING`. Set only if that column has bare values, such as
    * `XL` instead of `size=XL`. An empty string means that the user turned the options column off.
@@ -44,7 +44,7 @@ const sampleRowCount = 500;
 export function findHeader(
   start: string,
   currency: string,
-  named: NamedColumns,
+  named: UserColumnMapping,
   known?: string,
 ): TableHeader | FileProblem {
   const meaningOf = createHeadingRecognizer(currency);
@@ -100,7 +100,7 @@ export function findHeader(
  * Recognises a shop platform's format by its headings. If the user chose a different name column, the file is read as a
  * generic table instead, because variant names are built from the platform's own name column.
  */
-function detectShopFormat(headings: readonly string[], named: NamedColumns): ShopHeader | undefined {
+function detectShopFormat(headings: readonly string[], named: UserColumnMapping): ShopHeader | undefined {
   const shop = recognizeShop(headings);
   const [place] = findHeadingIndexes(named.get("name") ?? "", headings);
   return place === undefined || shop?.format.columns.name?.some((own) => shop.placeOf(own) === place)
@@ -121,7 +121,7 @@ function findLocationColumns(
 
 function knownColumnIndexes(
   { format, placeOf }: ShopHeader,
-  named: NamedColumns,
+  named: UserColumnMapping,
 ): ReadonlyMap<ItemColumn, readonly number[]> {
   const known = new Map<ItemColumn, readonly number[]>();
   for (const [column, headings] of Object.entries(format.columns) as [ItemColumn, readonly string[]][]) {

@@ -47,7 +47,7 @@ export interface TableLayout extends RowLayout {
   readonly places: readonly number[];
 }
 
-export function tableLayout({ headings, columns, namedOption }: TableHeader): TableLayout {
+export function detectTableLayout({ headings, columns, namedOption }: TableHeader): TableLayout {
   const { placeOf } = createShopHeader(createShopFormat(genericTableFormat), headings);
   const isFree = (heading: string): boolean => ![undefined, ...columns.values()].includes(placeOf(heading));
   const options = [

@@ -32,7 +32,7 @@ export const storedOptionDigests = ({ variant }: ItemSource): readonly Pair[] =>
  * Builds the stored identity and the candidate item names for a variant in an imported table. `given` has the row's
  * options. `handle` is the row's `Handle` cell, which identifies the product, or "" if the table has no such column.
  */
-export function tableVariant(product: string, given: readonly Pair[], handle: string): TableVariant {
+export function buildTableVariant(product: string, given: readonly Pair[], handle: string): TableVariant {
   const name = toStoredName(product);
   const options = given.slice(0, requestLimits.optionsPerItem).map((option) => ({
     name: shortenText(cleanCellText(option.name)),

@@ -1,7 +1,7 @@
 import { choice, integer, text, texts, toggle } from "../../lib/command-line/flags.ts";
 import { data, json } from "../../lib/command-line/subcommand.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
-import { optionalEngineFlag } from "./log-flag.ts";
+import { engineOrEmbeddedFlag } from "./log-flag.ts";
 import { archiveFlags, integerMax, replicaCounts, subcommand } from "./subcommand-spec.ts";
 
 export const dataSubcommands = {
@@ -84,7 +84,7 @@ export const dataSubcommands = {
         replicaCounts,
         "number of order replicas (default: as many as the market was created with)",
       ),
-      log: optionalEngineFlag("external engine that will keep the log, as for `up --log` (default: none)"),
+      log: engineOrEmbeddedFlag("external engine that will keep the log, as for `up --log` (default: none)"),
       "host-name": text("NAME", "name of this host, as for `up`"),
       data,
     },

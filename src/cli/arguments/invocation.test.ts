@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { CommandFailure } from "../../lib/command-line/command-failure.ts";
 import { npmBannerWarning, rewriteCommandHints } from "./invocation.ts";
-import { requireFlagsPassedOn } from "./parse.ts";
+import { rejectFlagsSwallowedByNpm } from "./parse.ts";
 
 test("commands suggested in messages are rewritten to match how the user started Bazaar: npm start, npm run, npx or bazaar", () => {
   const forms = [
@@ -32,7 +32,7 @@ test("when Bazaar is installed as a package, messages suggest the `bazaar` comma
 test("a command is refused if npm swallowed its flags because the user left out the -- separator", () => {
   const refusal = (words: readonly string[], environment: NodeJS.ProcessEnv): string | undefined => {
     try {
-      requireFlagsPassedOn(words, environment);
+      rejectFlagsSwallowedByNpm(words, environment);
       return undefined;
     } catch (error) {
       assert.ok(error instanceof CommandFailure);

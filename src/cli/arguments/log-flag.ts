@@ -43,7 +43,7 @@ export function engineFlag(help: string): Flag<LogChoice | undefined> {
  * Declares a flag that accepts the URL of an external log engine (etcd or PostgreSQL), or the word "embedded" for the
  * built-in log.
  */
-export function optionalEngineFlag(help: string): Flag<LogChoice | undefined> {
+export function engineOrEmbeddedFlag(help: string): Flag<LogChoice | undefined> {
   return {
     ...engineFlag(help),
     parse: (name, text) => (text === "embedded" ? undefined : parseUrl(name, text)),

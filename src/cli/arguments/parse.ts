@@ -119,7 +119,7 @@ const npmFlags: ReadonlySet<string> = new Set(["all", "cache", "json", "name", "
  * Throws `CommandFailure` if npm swallowed one of the subcommand's flags because the user left out `--`. Otherwise the
  * subcommand would silently run without that flag.
  */
-export function requireFlagsPassedOn(
+export function rejectFlagsSwallowedByNpm(
   [subcommand = "", ...words]: readonly string[],
   environment: Environment,
 ): void {

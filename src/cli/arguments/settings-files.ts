@@ -41,7 +41,7 @@ export async function readSecret(name: string, path: string): Promise<string> {
   return secret;
 }
 
-export interface FileEntry {
+export interface SettingsFileEntry {
   /** The setting's value. Numbers and booleans are converted to text. */
   readonly value: string | readonly string[];
   readonly line: number;
@@ -104,9 +104,9 @@ export async function readSettingsFile(
   path: string,
   origin: string,
   keys: readonly string[],
-): Promise<ReadonlyMap<string, FileEntry>> {
+): Promise<ReadonlyMap<string, SettingsFileEntry>> {
   const text = await readText(path, `${path}, which ${origin} names,`);
-  const entries = new Map<string, FileEntry>();
+  const entries = new Map<string, SettingsFileEntry>();
   const seen = new Set<string>();
   for (const { offset, children: [name, node] = [] } of parseTopLevelProperties(path, text)) {
     const key = String(name?.value);

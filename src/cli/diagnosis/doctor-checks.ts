@@ -294,7 +294,7 @@ const checkOpenFilesLimit: Check = (facts) =>
       },
     }));
 
-const checkPurchaseCounts: Check = (facts) =>
+const checkPurchaseTableCapacity: Check = (facts) =>
   gaugeSamples(facts, "bazaar_purchase_counts")
     .filter(({ value }) => value > thresholds.purchaseCounts)
     .map(() => ({
@@ -348,7 +348,7 @@ const checks: readonly Check[] = [
     checkArchiveEnabled,
     checkArchiveDisk,
     checkOpenFilesLimit,
-    checkPurchaseCounts,
+    checkPurchaseTableCapacity,
     checkFailingWebhooks,
     checkLaggingWebhooks,
     checkPublicSalesFigures,

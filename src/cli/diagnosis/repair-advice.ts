@@ -13,7 +13,7 @@ import {
 } from "../../protocol/recovery-advice.ts";
 import { readLastCompactedIndex } from "../../storage/backup/lost-database.ts";
 import { usesEmbeddedLog } from "../../ui/model/majority.ts";
-import { hasLostLog } from "../../ui/model/problems.ts";
+import { isLogUnrecoverable } from "../../ui/model/problems.ts";
 
 const describeDeployment = (data: string, cluster: ClusterStatus): Deployment => ({
   data: resolve(data),
@@ -25,7 +25,7 @@ const describeDeployment = (data: string, cluster: ClusterStatus): Deployment =>
 
 /** Returns recovery instructions if too few replicas still have the log. */
 export function lostLogAdvice(data: string, cluster: ClusterStatus): readonly string[] {
-  if (!hasLostLog(cluster)) return [];
+  if (!isLogUnrecoverable(cluster)) return [];
   const [best] = cluster.processes
     .filter(({ role, position = 0 }) => role === "order" && position > 0)
     .toSorted((a, b) => (b.position ?? 0) - (a.position ?? 0));

@@ -23,12 +23,12 @@ interface Question {
 }
 
 /** Shows the prompt, and resolves to the line that the user has typed. */
-export type Ask = (prompt: string) => Promise<string>;
+export type PromptUser = (prompt: string) => Promise<string>;
 
 async function resolveAnswer(
   question: Question,
   flags: FlagsOf<"init">,
-  ask: Ask | undefined,
+  ask: PromptUser | undefined,
 ): Promise<string> {
   const { flag, prompt, defaultAnswer = "" } = question;
   const given = flags[flag];
@@ -58,7 +58,7 @@ async function resolveAnswer(
 export async function collectShopChoices(
   flags: FlagsOf<"init">,
   defaultName: string,
-  ask?: Ask,
+  ask?: PromptUser,
 ): Promise<ShopChoices> {
   const answer = (question: Question): Promise<string> => resolveAnswer(question, flags, ask);
   const name = await answer({

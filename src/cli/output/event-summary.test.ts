@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { TimelineEvent } from "../../protocol/timeline.ts";
-import { EventSorter, EventSummary } from "./event-summary.ts";
+import { EventSorter, EventSummarizer } from "./event-summary.ts";
 import { eventLine, eventTopic } from "./event-text.ts";
 
 type Event = TimelineEvent["event"];
@@ -17,7 +17,7 @@ const commitEvent = (to: number, orders: number): Event => ({
 
 /** Returns the lines printed for these events if they arrive without delay, including summaries that are due by `untilMs`. */
 function printedLines(events: readonly TimelineEvent[], untilMs = 0): readonly string[] {
-  const summary = new EventSummary({ entry: 10, orders: 5 });
+  const summary = new EventSummarizer({ entry: 10, orders: 5 });
   const lines = events.flatMap((event) => summary.linesToShow([event], event.at));
   return [...lines, ...summary.linesToShow([], untilMs)].map((line) => eventLine(line, false).slice(14));
 }
@@ -90,7 +90,7 @@ test("when a process is killed, its buffered events are printed before the line 
 });
 
 test("simultaneous losses of connections to one process are combined in one line", () => {
-  const summary = new EventSummary({ entry: 0, orders: 0 });
+  const summary = new EventSummarizer({ entry: 0, orders: 0 });
   const lost = (process: string): TimelineEvent =>
     eventAt(1, process, { kind: "peer-lost", peer: "order-3" });
   const lines = summary.linesToShow([lost("order-1"), lost("frontend-1")], 1);

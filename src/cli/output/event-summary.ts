@@ -87,14 +87,14 @@ export interface Summary extends TimelineEvent {
  * Limits the rate of output: rare events are shown one by one, frequent ones as one line a second.
  * So an election is not lost among thousands of commits, and an idle system is silent.
  */
-export class EventSummary {
+export class EventSummarizer {
   #reportedProgress: CommitProgress;
   /** The newest "entries committed" event that has not been printed yet. */
   #pendingCommit: EventOf<"entries-committed"> | undefined;
-  #commitsShownMs = Number.NEGATIVE_INFINITY;
+  #commitsShownAtMs = Number.NEGATIVE_INFINITY;
   /** All cache invalidations that were not shown yet. */
   #pendingInvalidations: EventOf<"items-invalidated"> | undefined;
-  #invalidationsShownMs = Number.NEGATIVE_INFINITY;
+  #invalidationsShownAtMs = Number.NEGATIVE_INFINITY;
   /** The replicas whose most recently printed event said that they know no leader. */
   readonly #leaderlessReplicas = new Set<string>();
   readonly #warnings = new WarningDeduplicator();
@@ -141,9 +141,9 @@ export class EventSummary {
       }
     }
     // Give each summary line the timestamp of the newest event, so that the printed timestamps never decrease.
-    if (nowMs - this.#invalidationsShownMs >= summaryIntervalMs)
+    if (nowMs - this.#invalidationsShownAtMs >= summaryIntervalMs)
       shown.push(...this.#flushInvalidations(nowMs, this.#newestEventAt));
-    if (nowMs - this.#commitsShownMs >= summaryIntervalMs)
+    if (nowMs - this.#commitsShownAtMs >= summaryIntervalMs)
       shown.push(...this.#flushCommits(nowMs, this.#newestEventAt));
     return shown;
   }
@@ -172,7 +172,7 @@ export class EventSummary {
     // These entries contain no new order, so nothing is shown. An idle market commits only its once-a-second clock
     // ticks.
     if (orders <= before.orders) return [];
-    this.#commitsShownMs = nowMs;
+    this.#commitsShownAtMs = nowMs;
     const event = { ...newest.event, from: before.entry + 1 };
     return [{ at, process: newest.process, event, orders: orders - before.orders }];
   }
@@ -181,7 +181,7 @@ export class EventSummary {
     const due = this.#pendingInvalidations;
     if (due === undefined) return [];
     this.#pendingInvalidations = undefined;
-    this.#invalidationsShownMs = nowMs;
+    this.#invalidationsShownAtMs = nowMs;
     return [{ ...due, at }];
   }
 }

@@ -2,17 +2,17 @@
 import { present } from "../../lib/assert.ts";
 import type { EventKind } from "../../lib/event.ts";
 import { countWithNoun, formatEntryRange } from "../../protocol/process-events.ts";
-import { describeEvent, type TimelineEvent } from "../../protocol/timeline.ts";
+import { lookUpEventKind, type TimelineEvent } from "../../protocol/timeline.ts";
 import type { Summary } from "./event-summary.ts";
 
 type Event = TimelineEvent["event"];
 
 const requireEventDescription = (event: Event): EventKind<object> =>
-  present(describeEvent(event), event.kind);
+  present(lookUpEventKind(event), event.kind);
 
 /** Returns an event's topic, or `undefined` for an unknown event from a newer version of Bazaar. */
 export const eventTopic = (event: { readonly kind: string }): string | undefined =>
-  describeEvent(event)?.topic;
+  lookUpEventKind(event)?.topic;
 
 /** An event as text, without its process and time. */
 const eventText = (event: Event): string => requireEventDescription(event).text(event);

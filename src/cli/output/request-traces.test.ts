@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { TimelineEvent } from "../../protocol/timeline.ts";
-import { RequestTraces } from "./request-traces.ts";
+import { RequestTraceCollector } from "./request-traces.ts";
 import { stepLines, traceLines } from "./trace-text.ts";
 
 type ReportedEvent = readonly [at: number, process: string, event: TimelineEvent["event"]];
 
-function collectTraces(...reported: readonly ReportedEvent[]): RequestTraces {
-  const traces = new RequestTraces();
+function collectTraces(...reported: readonly ReportedEvent[]): RequestTraceCollector {
+  const traces = new RequestTraceCollector();
   for (const [at, process, event] of reported) traces.add({ at, process, event }, 0);
   return traces;
 }

@@ -36,7 +36,7 @@ export function eventsOfKind<Kind extends Event["kind"]>(
 export const isTraceStep = ({ event }: TimelineEvent): boolean =>
   isRequestEvent(event) && ("request" in event || "position" in event);
 
-export class RequestTraces {
+export class RequestTraceCollector {
   readonly #openTraces = new Map<string, { readonly steps: TimelineEvent[]; dueMs: number }>();
   /** The most recent events that do not belong to a request. */
   #recentEvents: TimelineEvent[] = [];

@@ -5,7 +5,7 @@
 import { flushCompileCache } from "node:module";
 import { setFlagsFromString } from "node:v8";
 import { assert } from "../../lib/assert.ts";
-import { type StartRole, SupervisedHost } from "../../processes/supervisor/children/process-host.ts";
+import { type StartRole, SupervisedProcessHost } from "../../processes/supervisor/children/process-host.ts";
 import type { CourseConfig } from "../../protocol/course.ts";
 import type { ProcessConfig, ProcessHost, RunningProcess } from "../../protocol/process.ts";
 
@@ -41,7 +41,7 @@ export function runRole<Role extends ProductionConfig["role"]>(
   role: Role,
   start: RoleStartFunction<Role>,
 ): void {
-  new SupervisedHost(roleStarter(role, start));
+  new SupervisedProcessHost(roleStarter(role, start));
 }
 
 /**

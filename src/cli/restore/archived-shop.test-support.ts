@@ -17,13 +17,13 @@ import { logIndex, term } from "../../lib/units.ts";
 import { FullCopyWriter } from "../../storage/archive/objects/full-copy.ts";
 import { openArchive } from "../../storage/archive/objects/location.ts";
 import { type MarketObjects, objectsInFolder } from "../../storage/archive/objects/objects.ts";
-import { describeSegment, encodeSegment } from "../../storage/archive/objects/segment.ts";
+import { buildSegmentDescriptor, encodeSegment } from "../../storage/archive/objects/segment.ts";
 import { appendEntry, type ReplayedMarket } from "../../storage/archive/restore/replay.ts";
 import { sampleOrigin as firstOrigin } from "../../storage/backup/backup.test-support.ts";
 import { BackupWriter } from "../../storage/backup/backup-writer.ts";
 import type { MarketOrigin } from "../../storage/backup/metadata.ts";
 import { openMemoryStore } from "../../storage/store/memory-store.ts";
-import { RestoreProgress } from "./restore-progress.ts";
+import { RestoreProgressReporter } from "./restore-progress.ts";
 import { openSource } from "./restore-source.ts";
 
 export class ArchivedShop {
@@ -74,7 +74,7 @@ export class ArchivedShop {
     const at = Date.now();
     const replies = await appendEntry(this.state, { at, commands });
     const entry = { ...this.state.last, payload: encodeBatch(at, commands.map(encodeCommand)) };
-    const { key } = describeSegment(entry.index, entry, at);
+    const { key } = buildSegmentDescriptor(entry.index, entry, at);
     await this.objects.put(key, await encodeSegment({ entries: [entry], stateHash: undefined }));
     this.lastSegment = join(this.#root, this.origin.cluster, key);
     return replies;
@@ -98,7 +98,7 @@ export class ArchivedShop {
     mkdirSync(data);
     const lines: string[] = [];
     const say = (line: string): number => lines.push(line);
-    const progress = new RestoreProgress(() => {});
+    const progress = new RestoreProgressReporter(() => {});
     this.#t.after(() => progress.close());
     const until = untilMs === undefined ? undefined : new Date(untilMs).toISOString();
     const source = await openSource(

@@ -3,7 +3,7 @@
  * sort them out with its buyers and suppliers.
  */
 import { renderChanges } from "../../api/http/pages/render-change-page.ts";
-import { csvHeader, csvRows } from "../../api/routes/orders/orders-csv.ts";
+import { createOrderCsvFormatter, csvHeader } from "../../api/routes/orders/orders-csv.ts";
 import { commandText } from "../../app/schema.ts";
 import { present } from "../../lib/assert.ts";
 import { isoTime } from "../../lib/iso-time.ts";
@@ -16,7 +16,7 @@ import type { DroppedHistorySink } from "../../storage/archive/restore/rewind.ts
 import { openReadOnlyView } from "../../storage/sqlite/read-only-view.ts";
 import { RecordFile } from "./record-file.ts";
 
-export class DroppedFiles implements DroppedHistorySink {
+export class DroppedHistoryWriter implements DroppedHistorySink {
   readonly #files: Readonly<Record<"orders" | "returns" | "changes" | "commands", RecordFile>>;
   readonly #renderer: Renderer;
   readonly #changeCountsByKind = new Map<string, number>();
@@ -80,7 +80,11 @@ export class DroppedFiles implements DroppedHistorySink {
     try {
       const { definition, skus, hasReturns, hasLocations } = database;
       const columns = { hasSkus: skus.size > 0, hasReturns, hasLocations };
-      const rows = csvRows(definition.currency, { ...columns, skus, decimals: marketDecimals(definition) });
+      const rows = createOrderCsvFormatter(definition.currency, {
+        ...columns,
+        skus,
+        decimals: marketDecimals(definition),
+      });
       for (const file of [orders, returns]) file.header = csvHeader(columns);
       for (const state of database.orders(database.position)) {
         const last = [state.cancellation, state.returns?.at(-1), state.events?.at(-1)];

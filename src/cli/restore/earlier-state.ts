@@ -60,13 +60,13 @@ const wrongMarketFailure = (source: string, { data, origin }: MarketToRebuild): 
   );
 
 /** Fills an empty store from a backup file or an archive. Throws `CommandFailure` if the source has no usable state of the market. */
-export function fillEarlierState(
+export function loadEarlierState(
   source: string,
   market: MarketToRebuild,
   store: Store,
   output: RestoreOutput,
 ): Promise<EarlierState> {
-  return (isUrl(source) || isDirectory(source) ? fillFromArchiveFolder : fillFromBackupFile)(
+  return (isUrl(source) || isDirectory(source) ? loadFromArchiveFolder : loadFromBackupFile)(
     source,
     market,
     store,
@@ -74,7 +74,7 @@ export function fillEarlierState(
   );
 }
 
-async function fillFromBackupFile(
+async function loadFromBackupFile(
   path: string,
   market: MarketToRebuild,
   store: Store,
@@ -106,7 +106,7 @@ async function fillFromBackupFile(
   }
 }
 
-async function fillFromArchiveFolder(
+async function loadFromArchiveFolder(
   location: string,
   market: MarketToRebuild,
   store: Store,

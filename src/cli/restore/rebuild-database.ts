@@ -12,7 +12,7 @@ import { OperatingFailure } from "../../lib/failure.ts";
 import { syncDirectory } from "../../lib/files/sync-directory.ts";
 import { quoteForShell } from "../../lib/quote-for-shell.ts";
 import { listReplicaLogs, type ReplicaLog } from "../../processes/inspection/replica-logs.ts";
-import { isOtherMarketsLog } from "../../replication/external/check-history.ts";
+import { isOtherMarketsLog } from "../../replication/external/verify-log-history.ts";
 import { retryIfPruned } from "../../storage/archive/objects/pruned.ts";
 import { withNewStore } from "../../storage/backup/new-store.ts";
 import { quarantineFiles, StoreDamage, storeFile } from "../../storage/sqlite/file/damage.ts";
@@ -21,7 +21,7 @@ import { duplicateStoreForReplica } from "../../storage/sqlite/file/duplicate-st
 import { readStoredIndex } from "../../storage/sqlite/file/stored-index.ts";
 import { decodeLogEntry } from "../../storage/store/entry-input.ts";
 import { readMarketOrigin } from "./backup-origin.ts";
-import { type EarlierState, fillEarlierState, incompatibleSourceFailure } from "./earlier-state.ts";
+import { type EarlierState, incompatibleSourceFailure, loadEarlierState } from "./earlier-state.ts";
 import { createFullDiskNotifier, type RestoreOutput } from "./restore-source.ts";
 
 const emptyState: EarlierState = { index: 0, term: 0, time: 0 };
@@ -73,7 +73,7 @@ export async function rebuildDatabases(
         first.identity,
         createFullDiskNotifier(data),
         async (store) =>
-          uncompactedLog === undefined ? await fillEarlierState(source, market, store, output) : emptyState,
+          uncompactedLog === undefined ? await loadEarlierState(source, market, store, output) : emptyState,
       );
     }, output.say);
     const why = await replayProblem(state, first);

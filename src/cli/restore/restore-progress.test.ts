@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { listArchiveInventory } from "../../storage/archive/maintenance/inventory.ts";
 import { MemoryObjects } from "../../storage/archive/objects/objects.test-support.ts";
 import { keyBeforeSegment } from "../../storage/archive/objects/segment.ts";
-import { RestoreProgress } from "./restore-progress.ts";
+import { RestoreProgressReporter } from "./restore-progress.ts";
 
 test("a restore prints its progress every five seconds", async (t) => {
   const objects = new MemoryObjects();
@@ -13,7 +13,7 @@ test("a restore prints its progress every five seconds", async (t) => {
     await objects.put(key, new Uint8Array(1));
   t.mock.timers.enable({ apis: ["setInterval"] });
   const lines: string[] = [];
-  const progress = new RestoreProgress((line) => lines.push(line));
+  const progress = new RestoreProgressReporter((line) => lines.push(line));
   const archive = progress.trackArchive({ objects, inventory: await listArchiveInventory(objects) });
   const file = progress.trackFile(
     { stat: async () => ({ size: 200 }), read: async () => ({ bytesRead: 1 }) },

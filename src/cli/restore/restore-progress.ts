@@ -6,7 +6,7 @@ import type { BackupFile } from "../../storage/backup/chunks.ts";
 
 const reportIntervalSeconds = 5;
 
-export class RestoreProgress {
+export class RestoreProgressReporter {
   readonly #timer: NodeJS.Timeout;
   #activity = (): string => "listing the archive";
 

@@ -32,8 +32,8 @@ import type { Store } from "../../storage/store/port.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { parseTimeFlag } from "../arguments/time-flag.ts";
 import { reportCarriedOver } from "./carry-over-report.ts";
-import { DroppedFiles } from "./dropped-files.ts";
-import type { RestoreProgress } from "./restore-progress.ts";
+import { DroppedHistoryWriter } from "./dropped-files.ts";
+import type { RestoreProgressReporter } from "./restore-progress.ts";
 import { describeState, preservedCommandsLine } from "./restore-text.ts";
 import { parseUndoFlag } from "./undo-flag.ts";
 
@@ -53,7 +53,7 @@ export interface RestoreOutput {
   print(text: string): void;
   /** Prints a warning or advice. The line has no trailing newline. */
   say(line: string): void;
-  readonly progress: RestoreProgress;
+  readonly progress: RestoreProgressReporter;
 }
 
 type SourceFlags = Pick<FlagsOf<"restore">, "until" | "data"> & {
@@ -88,7 +88,7 @@ export function isDirectory(path: string): boolean {
 /** Opens and verifies a backup. The caller closes `file`. Throws `CommandFailure` if it is unreadable or damaged. */
 export async function openBackupFile(
   path: string,
-  progress: RestoreProgress,
+  progress: RestoreProgressReporter,
 ): Promise<{ readonly file: FileHandle; readonly backup: CheckedBackup }> {
   let file: FileHandle;
   try {
@@ -196,7 +196,7 @@ async function openArchiveSource(
       );
     },
     async fill(store) {
-      const files = new DroppedFiles(directory, copy.backup.state.definition);
+      const files = new DroppedHistoryWriter(directory, copy.backup.state.definition);
       let dropped = "";
       const onNewest: ArchiveRestoreOptions["onNewest"] = ({ market }) => {
         dropped = files.finish(restore.scratch, market.position);

@@ -1,7 +1,7 @@
 /** `up --office`: prints the address of the back office, and the key with which the owner of a new shop signs in. */
 
 import { quoteForShell } from "../../lib/quote-for-shell.ts";
-import { callAsOperator } from "../../processes/supervisor/control/running-market.ts";
+import { requestJsonAsOperator } from "../../processes/supervisor/control/running-market.ts";
 import { commandToType } from "../arguments/invocation.ts";
 import type { UpOutput } from "./up-output.ts";
 
@@ -10,10 +10,10 @@ import type { UpOutput } from "./up-output.ts";
  * not create a replacement for a key that was revoked on purpose.
  */
 async function addFirstKey(data: string): Promise<string | undefined> {
-  const keys = await callAsOperator<readonly unknown[]>(data, { method: "GET", path: "-/keys" });
+  const keys = await requestJsonAsOperator<readonly unknown[]>(data, { method: "GET", path: "-/keys" });
   if (keys.length > 0) return undefined;
   const request = { method: "POST", path: "-/keys", body: { name: "owner", scopes: ["admin"] } };
-  return (await callAsOperator<{ readonly secret: string }>(data, request)).secret;
+  return (await requestJsonAsOperator<{ readonly secret: string }>(data, request)).secret;
 }
 
 export async function announceOffice(url: string, data: string, output: UpOutput): Promise<void> {

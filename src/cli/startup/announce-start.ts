@@ -10,7 +10,7 @@ import { fileSystemProblem } from "../../processes/supervisor/data-directory/fil
 import type { RunningSystem } from "../../processes/supervisor/system.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { unusedSettingsWarning } from "../new-shop/shop-files.ts";
-import { accessText, missingItemsWarning, unprotectedSellsWarning } from "./up-options.ts";
+import { describeAccess, missingItemsWarning, unprotectedSellsWarning } from "./up-options.ts";
 import type { UpOutput } from "./up-output.ts";
 
 /** If the start takes longer than this, `up` lists the processes that are not ready yet. */
@@ -139,7 +139,7 @@ async function announceAccess(
   const isCourse = flags.log.engine === "course";
   const { processes } = await supervisor.status();
   const kind = isCourse ? "open" : processes.find(({ access }) => access !== undefined)?.access;
-  const message = accessText(kind, isCourse ? {} : cluster, market, guardsSells);
+  const message = describeAccess(kind, isCourse ? {} : cluster, market, guardsSells);
   output.announce("access", `access      ${message}`, { message, access: kind });
   const warning = unprotectedSellsWarning(market, guardsSells, cluster.token !== undefined);
   if (kind === "open" && warning !== undefined) output.say("warn", "warning", warning);

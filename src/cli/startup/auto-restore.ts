@@ -26,10 +26,10 @@ import {
   deleteArchiveNotes,
   openArchiveNotes,
   raiseWarning,
-  readStandingWarnings,
+  readUnacknowledgedWarnings,
 } from "../../storage/archive/shipping/local-notes.ts";
 import { type RestoreTarget, restoreInto } from "../restore/restore-market.ts";
-import { RestoreProgress } from "../restore/restore-progress.ts";
+import { RestoreProgressReporter } from "../restore/restore-progress.ts";
 import { openSource } from "../restore/restore-source.ts";
 import type { StartContext } from "./start-guard.ts";
 
@@ -48,11 +48,11 @@ export async function autoRestore(
   const notes = openArchiveNotes(data);
   // Retry an interrupted restore only if it was automatic. An operator's restore may have used another source or point
   // in time.
-  const wasAutomatic = [...(await readStandingWarnings(notes)).keys()].some((key) =>
+  const wasAutomatic = [...(await readUnacknowledgedWarnings(notes)).keys()].some((key) =>
     key.includes(warningName),
   );
   if (!wasAutomatic) refuseInterruptedRestore(data);
-  const progress = new RestoreProgress(say);
+  const progress = new RestoreProgressReporter(say);
   try {
     const { markets, ignoredIds } = await listArchivedMarkets(start);
     const market = await chooseMarketToRestore(start, markets);

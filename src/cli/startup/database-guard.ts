@@ -16,7 +16,7 @@ import {
   findDatabaseLoss,
   findLossOnAllReplicas,
   formatLossCauses,
-  lossAdvice,
+  formatRecoveryAdvice,
   readLastCompactedIndex,
 } from "../../storage/backup/lost-database.ts";
 import { StoreDamage } from "../../storage/sqlite/file/damage.ts";
@@ -35,7 +35,7 @@ export async function lostDatabaseAdvice(market: Deployment): Promise<string | u
   const losses = await findLossOnAllReplicas(embeddedLogReplicas(market.data), ({ directory }) =>
     findDatabaseLoss(directory),
   );
-  return losses && lossAdvice(losses, market);
+  return losses && formatRecoveryAdvice(losses, market);
 }
 
 /**
@@ -50,7 +50,7 @@ export async function requireDatabase(market: Deployment, autoRestores: boolean,
       (autoRestores ? await detectDamageOnOpen(files, warn) : undefined),
   );
   if (losses === undefined) return;
-  if (!autoRestores) throw new CommandFailure(exitCodes.failure, lossAdvice(losses, market));
+  if (!autoRestores) throw new CommandFailure(exitCodes.failure, formatRecoveryAdvice(losses, market));
   const archive = present(market.archive, "the archive of --auto-restore");
   warn(`${formatLossCauses(losses)}\nRebuilding the database from ${archive} and the log. Check the disk.`);
   await rebuildFromArchive(archive, market, warn);
@@ -83,7 +83,7 @@ async function detectDamageOnOpen(
 
 async function rebuildFromArchive(archive: string, market: Deployment, say: Warn): Promise<void> {
   const { rebuildDatabases } = await import("../restore/rebuild-database.ts");
-  const progress = new (await import("../restore/restore-progress.ts")).RestoreProgress(say);
+  const progress = new (await import("../restore/restore-progress.ts")).RestoreProgressReporter(say);
   try {
     await rebuildDatabases(archive, market, { say, print: (text) => say(text.trimEnd()), progress });
   } catch (error) {

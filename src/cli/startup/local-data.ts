@@ -13,9 +13,9 @@ import {
   type OpenedCluster,
   orderReplicaName,
 } from "../../processes/supervisor/data-directory/data-directory.ts";
-import { isOtherMarketsLog } from "../../replication/external/check-history.ts";
 import type { LogRecord } from "../../replication/external/port/engine.ts";
-import type { LocalData, StoppedMarket } from "../../storage/archive/comparison/compare-folder.ts";
+import { isOtherMarketsLog } from "../../replication/external/verify-log-history.ts";
+import type { LocalData, StoppedMarketResources } from "../../storage/archive/comparison/compare-folder.ts";
 import { readLocalHistory, type StoredReplica } from "../../storage/archive/comparison/local-history.ts";
 import { openReadOnlyView, type ReadOnlyView } from "../../storage/sqlite/read-only-view.ts";
 
@@ -51,8 +51,8 @@ export async function withLocalData(
   const replicas: readonly StoredReplica[] =
     sharedLog && own.length === 0 ? [{ readLog: sharedLog, database: undefined }] : own;
   const scratch = join(data, "comparison.tmp");
-  const openStopped = async (): Promise<StoppedMarket | undefined> => {
-    if (engineUrl !== undefined && (await hasLeader(engineUrl, record))) return undefined;
+  const openStopped = async (): Promise<StoppedMarketResources | undefined> => {
+    if (engineUrl !== undefined && (await pollForLeaderActivity(engineUrl, record))) return undefined;
     return {
       history: await readLocalHistory(replicas),
       scratchFor({ id, location }) {
@@ -61,7 +61,7 @@ export async function withLocalData(
       },
     };
   };
-  let stopped: Promise<StoppedMarket | undefined> | undefined;
+  let stopped: Promise<StoppedMarketResources | undefined> | undefined;
   try {
     await use({
       origin: { cluster, market: market.name, secret, restorations },
@@ -92,7 +92,7 @@ async function readEngineLogRecord(url: string): Promise<LogRecord | undefined> 
   return await withEngine(url, (engine) => engine.read());
 }
 
-const hasLeader = (url: string, before: LogRecord | undefined): Promise<true | undefined> =>
+const pollForLeaderActivity = (url: string, before: LogRecord | undefined): Promise<true | undefined> =>
   poll(
     leaderPolling,
     async () => (await readEngineLogRecord(url))?.sequence !== before?.sequence || undefined,

@@ -9,7 +9,7 @@ const markerPath = (data: string): string => join(data, "standalone");
 
 export const wasStandalone = (data: string): boolean => existsSync(markerPath(data));
 
-export function markStandalone(data: string, isStandalone: boolean): void {
+export function updateStandaloneMarker(data: string, isStandalone: boolean): void {
   try {
     if (isStandalone) writeFileSync(markerPath(data), "", { mode: 0o600 });
     else rmSync(markerPath(data), { force: true });

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { MockS3 } from "../../storage/archive/objects/mock-s3.test-support.ts";
-import { openArchiveNotes, readStandingWarnings } from "../../storage/archive/shipping/local-notes.ts";
+import { openArchiveNotes, readUnacknowledgedWarnings } from "../../storage/archive/shipping/local-notes.ts";
 import { guardStart } from "./start-guard.ts";
 
 /** Creates an empty data directory, and a mock S3 bucket that contains an earlier market's archive. */
@@ -38,6 +38,6 @@ test("if S3 lists an archived market but denies read access to it, `up` starts a
   s3.fault = ({ method }) =>
     method === "GET" ? { kind: "refused", status: 403, code: "AccessDenied" } : undefined;
   await up();
-  const [warning] = (await readStandingWarnings(openArchiveNotes(data))).values();
+  const [warning] = (await readUnacknowledgedWarnings(openArchiveNotes(data))).values();
   assert.match(`${warning?.meaning}`, /a{32} cannot be compared: .*403/);
 });

@@ -74,7 +74,7 @@ const restrictedAccessTexts: Readonly<Record<string, string>> = {
 };
 
 /** Describes in one line who may buy and who may make changes. `kind` is the current access mode, if a front-end has reported it. */
-export function accessText(
+export function describeAccess(
   kind: string | undefined,
   { token, tokenFile, earlierTokenHash }: Tokens,
   { sides }: MarketDefinition,

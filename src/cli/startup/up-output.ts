@@ -3,7 +3,7 @@
 import { within } from "../../lib/waiting.ts";
 import type { HostOutput } from "../../processes/supervisor/children/process-log.ts";
 import { formatLogLine, type LogLevel, logLevels } from "../../protocol/log-record.ts";
-import { describeEvent, eventLogLevel, type TimelineEvent } from "../../protocol/timeline.ts";
+import { eventLogLevel, lookUpEventKind, type TimelineEvent } from "../../protocol/timeline.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { OutputQueue, type OutputTarget, writeStandardOutput } from "../output/output-queue.ts";
 import { WarningDeduplicator } from "../output/warning-deduplicator.ts";
@@ -21,7 +21,8 @@ const debugEvents: ReadonlySet<string> = new Set(["entries-committed", "items-in
  * Formats an event as text. Falls back to the event's kind, because another host may run a newer version with events
  * that are unknown here.
  */
-const eventText = (event: TimelineEvent["event"]): string => describeEvent(event)?.text(event) ?? event.kind;
+const eventText = (event: TimelineEvent["event"]): string =>
+  lookUpEventKind(event)?.text(event) ?? event.kind;
 
 /** Returns the notice that `up` prints for an event, or `undefined` if only `watch` shows the event. */
 function noticeForEvent({ process: name, event }: TimelineEvent): string | undefined {

@@ -7,7 +7,7 @@ import type { accessSubcommands } from "../../features/access/operation.ts";
 import { type AccessKind, type AccessRow, accessKinds } from "../../features/access/tables.ts";
 import { type ExitCode, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
 import type { FlagValues } from "../../lib/command-line/flags.ts";
-import { callAsOperator } from "../../processes/supervisor/control/running-market.ts";
+import { requestJsonAsOperator } from "../../processes/supervisor/control/running-market.ts";
 
 const accessDescriptions: Readonly<Record<AccessKind, string>> = {
   open: "strangers may order and hold, and the limits do not apply",
@@ -41,7 +41,7 @@ export async function run(
     ...Object.fromEntries(limits.map(([field, flag]) => [field, flags[flag]])),
   };
   const changes = Object.values(body).some((value) => value !== undefined);
-  const access = await callAsOperator<AccessRow>(flags.data, {
+  const access = await requestJsonAsOperator<AccessRow>(flags.data, {
     path: "-/access",
     ...(changes ? { method: "PATCH", body } : { method: "GET" }),
   });

@@ -11,7 +11,7 @@ import { quoteForMessage } from "../../lib/command-line/flags.ts";
 import { isoTime } from "../../lib/iso-time.ts";
 import { askStatus, NotRunning } from "../../processes/supervisor/control/control-client.ts";
 import type { ArchiveStatus } from "../../protocol/archive.ts";
-import { isSourceFailure } from "../../protocol/recovery-advice.ts";
+import { isBackupSourceFailure } from "../../protocol/recovery-advice.ts";
 import { isCopyRequested, requestCopy } from "../../storage/archive/shipping/copy-request.ts";
 import {
   acknowledgeLosses,
@@ -48,7 +48,7 @@ async function requestFullCopyAndWait(data: string): Promise<void> {
     const problem = await readArchiveProblem(data);
     if (problem === undefined) lastHealthyMs = performance.now();
     else if (performance.now() - lastHealthyMs > problemTimeoutMs) {
-      const effect = isSourceFailure(problem) ? "gets no full copy" : "is not written";
+      const effect = isBackupSourceFailure(problem) ? "gets no full copy" : "is not written";
       throw new CommandFailure(exitCodes.failure, `The archive ${effect}: ${problem}`, [
         "The market takes the copy as soon as it can. `bazaar status` shows the time of the newest copy.",
       ]);

@@ -11,8 +11,8 @@ import {
   replicaHashesOf,
   type StateComparison,
 } from "../../processes/replica/state-comparison.ts";
-import type { NamedDigest } from "../../processes/supervisor/control/control.ts";
-import { ask, askStatus } from "../../processes/supervisor/control/control-client.ts";
+import type { ReplicaDigest } from "../../processes/supervisor/control/control.ts";
+import { askStatus, askSupervisorOrThrow } from "../../processes/supervisor/control/control-client.ts";
 import type { ClusterStatus } from "../../protocol/process.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { repairAdvice } from "../diagnosis/repair-advice.ts";
@@ -70,7 +70,7 @@ interface DigestFindings {
   readonly sightings: readonly ReplicaHash[];
 }
 
-function evaluateDigests(digests: readonly NamedDigest[]): DigestFindings {
+function evaluateDigests(digests: readonly ReplicaDigest[]): DigestFindings {
   const problems: string[] = [];
   const wrong: string[] = [];
   const missing: string[] = [];
@@ -94,7 +94,7 @@ function evaluateDigests(digests: readonly NamedDigest[]): DigestFindings {
 }
 
 async function recomputeDigests(data: string): Promise<DigestFindings> {
-  const reply = await ask(data, { verb: "digests" });
+  const reply = await askSupervisorOrThrow(data, { verb: "digests" });
   if (reply.kind !== "digests")
     throw new CommandFailure(
       exitCodes.failure,

@@ -14,11 +14,11 @@ import { listen, portOf } from "../../lib/net/server-socket.ts";
 import { quoteForShell } from "../../lib/quote-for-shell.ts";
 import { marketDecimals } from "../../market/definition/currency.ts";
 import { connectionMessage, readyMessage } from "../../processes/console/console-port.ts";
-import { createConsoleServer, type LabRequest } from "../../processes/console/console-server.ts";
-import { type EventReader, LiveMarket } from "../../processes/console/live-market.ts";
+import { createConsoleServer, type LabRequestHandler } from "../../processes/console/console-server.ts";
+import { type EventFormatter, LiveMarket } from "../../processes/console/live-market.ts";
 import { traceOrder } from "../../processes/console/order-trace.ts";
 import { askStatus, NotRunning } from "../../processes/supervisor/control/control-client.ts";
-import type { MarketRequest } from "../../processes/supervisor/control/running-market.ts";
+import type { OperatorClient } from "../../processes/supervisor/control/running-market.ts";
 import {
   createOperatorClient,
   operatorToken,
@@ -30,7 +30,7 @@ import type { ClusterStatus } from "../../protocol/process.ts";
 import { watchTopics } from "../../protocol/timeline.ts";
 import { commandToType } from "../arguments/invocation.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
-import { commitProgressFromStatus, EventSorter, EventSummary } from "../output/event-summary.ts";
+import { commitProgressFromStatus, EventSorter, EventSummarizer } from "../output/event-summary.ts";
 import { eventParts } from "../output/event-text.ts";
 import { onStopSignals } from "../output/stop-signals.ts";
 import { loadLab } from "../programs/load-lab.ts";
@@ -44,9 +44,9 @@ const idlePollMs = 5_000;
 const metricsTimeoutMs = 1_000;
 
 /** Creates a reader that sorts, combines and formats events for the console's timeline, in the same way as `watch`. */
-function createEventReader(cluster: ClusterStatus | undefined): EventReader {
+function createEventReader(cluster: ClusterStatus | undefined): EventFormatter {
   const sorter = new EventSorter();
-  const summary = new EventSummary(commitProgressFromStatus(cluster));
+  const summary = new EventSummarizer(commitProgressFromStatus(cluster));
   return {
     add: (event, nowMs) => sorter.add(event, nowMs),
     take: (nowMs) => summary.linesToShow(sorter.takeReady(nowMs), nowMs).map(eventParts),
@@ -67,8 +67,8 @@ function commandTemplate(data: string): string {
  * Returns a function that sends API requests to the market, even after a restart has changed its address. It rereads
  * the supervisor's file in the data directory for each request, because asking the supervisor would be slower.
  */
-function currentMarketClient(data: string): MarketRequest {
-  let known: { readonly run: string; readonly send: MarketRequest } | undefined;
+function currentMarketClient(data: string): OperatorClient {
+  let known: { readonly run: string; readonly send: OperatorClient } | undefined;
   return async (path, init) => {
     const run = readSupervisorFile(resolve(data))?.run;
     if (run === undefined || known?.run !== run)
@@ -99,7 +99,7 @@ async function serveForwardedConnections(server: Server, live: LiveMarket): Prom
   await promise;
 }
 
-async function attachLab(data: string, resource: string, live: LiveMarket): Promise<LabRequest> {
+async function attachLab(data: string, resource: string, live: LiveMarket): Promise<LabRequestHandler> {
   const { openLab } = await (await loadLab()).loadConsole();
   let url = await runningMarketUrl(data);
   const lab = openLab(resolve(data), {

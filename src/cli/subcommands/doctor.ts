@@ -6,7 +6,7 @@
 import { stat } from "node:fs/promises";
 import { resolve } from "node:path";
 import { type ExitCode, exitCodes } from "../../lib/command-line/command-failure.ts";
-import { ask, askStatus } from "../../processes/supervisor/control/control-client.ts";
+import { askStatus, askSupervisorOrThrow } from "../../processes/supervisor/control/control-client.ts";
 import { errorMessageOf, requestAsOperator } from "../../processes/supervisor/control/running-market.ts";
 import { fileSystemProblem } from "../../processes/supervisor/data-directory/file-system.ts";
 import { rewriteCommandHints } from "../arguments/invocation.ts";
@@ -43,7 +43,7 @@ async function isArchiveOnDataDisk(data: string, { processes }: DoctorFacts["clu
 async function gatherFacts(data: string): Promise<DoctorFacts> {
   const cluster = await askStatus(data);
   const [metrics, keys, webhooks, access, retiredItems, saleWarnings] = await Promise.all([
-    ask(data, { verb: "metrics" }),
+    askSupervisorOrThrow(data, { verb: "metrics" }),
     fetchData<DoctorFacts["keys"]>(data, "-/keys"),
     fetchData<DoctorFacts["webhooks"]>(data, "webhooks"),
     fetchData<DoctorFacts["access"]>(data, "-/access"),

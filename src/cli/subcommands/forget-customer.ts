@@ -6,7 +6,7 @@
 import type { customerSubcommands } from "../../features/customers/subcommands.ts";
 import { type ExitCode, exitCodes } from "../../lib/command-line/command-failure.ts";
 import type { FlagValues } from "../../lib/command-line/flags.ts";
-import { callAsOperator } from "../../processes/supervisor/control/running-market.ts";
+import { requestJsonAsOperator } from "../../processes/supervisor/control/running-market.ts";
 
 interface ErasureReply {
   readonly orders: number;
@@ -23,7 +23,7 @@ export async function run(
   let after: string | undefined = "0";
   while (after !== undefined) {
     const request = { method: "POST", path: "customers/forget", body: { customer, after } };
-    const data: ErasureReply = await callAsOperator(
+    const data: ErasureReply = await requestJsonAsOperator(
       flags.data,
       request,
       "Run the command again to erase the rest.",

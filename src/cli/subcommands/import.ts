@@ -1,7 +1,7 @@
 /** `import FILE`: adds and updates items of the running market from a file. Either all rows are imported, or none. */
 import { openAsBlob } from "node:fs";
 import { buffer } from "node:stream/consumers";
-import { readNamedColumns } from "../../api/spreadsheets/columns/named-columns.ts";
+import { parseUserColumnMapping } from "../../api/spreadsheets/columns/user-column-mapping.ts";
 import type { importSubcommands } from "../../features/imports/operation.ts";
 import {
   CommandFailure,
@@ -55,7 +55,7 @@ async function readImportFile(path: string): Promise<Blob | Uint8Array<ArrayBuff
   throw usageFailure(`${path} is empty.`);
 }
 
-function problemLines(problems: readonly Problem[], count: number): readonly string[] {
+function formatProblems(problems: readonly Problem[], count: number): readonly string[] {
   const lines = problems.map(
     ({ line, problem }) => `${line === undefined ? "" : `line ${line}: `}${problem}`,
   );
@@ -103,7 +103,7 @@ function formatResult(outcome: ImportResult, dryRun: boolean): string {
   if (read.length > 0) shown.push(`columns read as ${read.join(", ")}`);
   if (ignoredColumns.length > 0) shown.push(`ignored columns: ${ignoredColumns.join(", ")}`);
   const warned = warnings.map(({ line, warning }) => ({ line, problem: warning }));
-  shown.push(...problemLines(warned, warningCount).map((line) => `warning: ${line}`));
+  shown.push(...formatProblems(warned, warningCount).map((line) => `warning: ${line}`));
   return `${shown.join("\n")}\n`;
 }
 
@@ -112,7 +112,7 @@ export async function run(
   operands: readonly string[],
 ): Promise<ExitCode> {
   const [path = ""] = operands;
-  const named = readNamedColumns(flags.column);
+  const named = parseUserColumnMapping(flags.column);
   if (typeof named === "string") throw usageFailure(`--${named}.`);
   const query = new URLSearchParams({
     dryRun: String(flags["dry-run"]),
@@ -138,7 +138,7 @@ export async function run(
     throw new CommandFailure(
       exitCodes.failure,
       "Nothing was imported.",
-      problemLines(problems, problemCount),
+      formatProblems(problems, problemCount),
     );
   }
   const { data: outcome } = (await response.json()) as { data: ImportResult };
@@ -148,6 +148,6 @@ export async function run(
   throw new CommandFailure(
     exitCodes.verification,
     "The file cannot be imported.",
-    problemLines(problems, problemCount),
+    formatProblems(problems, problemCount),
   );
 }

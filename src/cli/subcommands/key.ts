@@ -4,7 +4,7 @@ import type { accessSubcommands } from "../../features/access/operation.ts";
 import { scopes as allScopes, type KeyRow } from "../../features/access/tables.ts";
 import { type ExitCode, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
 import type { FlagValues } from "../../lib/command-line/flags.ts";
-import { callAsOperator } from "../../processes/supervisor/control/running-market.ts";
+import { requestJsonAsOperator } from "../../processes/supervisor/control/running-market.ts";
 
 type ApiKey = Pick<KeyRow, "id" | "name" | "scopes" | "status"> & {
   readonly addedAt: string;
@@ -38,7 +38,7 @@ async function performKeyAction(
   [action, operand]: readonly string[],
 ): Promise<readonly [unknown, string]> {
   if (action === "list" && operand === undefined) {
-    const keys = await callAsOperator<readonly ApiKey[]>(data, { method: "GET", path: "-/keys" });
+    const keys = await requestJsonAsOperator<readonly ApiKey[]>(data, { method: "GET", path: "-/keys" });
     return [keys, formatKeyTable(keys)];
   }
   if (operand === undefined) throw usageFailure(usage);
@@ -46,7 +46,7 @@ async function performKeyAction(
     const scopes = scope.flatMap((given) => given.split(","));
     if (scopes.length === 0 || !scopes.every((given) => allScopes.some((known) => known === given)))
       throw usageFailure(`A key needs --scope with one or more of ${allScopes.join(", ")}.`);
-    const key = await callAsOperator<ApiKey>(data, {
+    const key = await requestJsonAsOperator<ApiKey>(data, {
       method: "POST",
       path: "-/keys",
       body: { name: operand, scopes: [...new Set(scopes)] },
@@ -60,7 +60,7 @@ async function performKeyAction(
   if (!/^\d+$/.test(operand))
     throw usageFailure("The ID of a key must be a number. `key list` shows the IDs.", usage);
   const path = `-/keys/${operand}`;
-  const key = await callAsOperator<ApiKey>(
+  const key = await requestJsonAsOperator<ApiKey>(
     data,
     action === "revoke" ? { method: "DELETE", path } : { method: "POST", path: `${path}/resume` },
   );

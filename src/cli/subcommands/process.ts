@@ -4,14 +4,14 @@
  */
 import { assert } from "../../lib/assert.ts";
 import { type ExitCode, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
-import { SupervisedHost } from "../../processes/supervisor/children/process-host.ts";
+import { SupervisedProcessHost } from "../../processes/supervisor/children/process-host.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { loadLab } from "../programs/load-lab.ts";
 
 export async function run({ log, role }: FlagsOf<"process">): Promise<ExitCode> {
   if (process.send === undefined) throw usageFailure("`process` is internal: `up` runs it.");
   if (log === "course") {
-    new SupervisedHost(async (config, host) => {
+    new SupervisedProcessHost(async (config, host) => {
       assert("log" in config, "the configuration is for another protocol");
       return await (await loadLab()).startCourse(config, host);
     });

@@ -15,7 +15,7 @@ import { rewriteCommandHints } from "../arguments/invocation.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { rebuildDatabases } from "../restore/rebuild-database.ts";
 import { restoreInto } from "../restore/restore-market.ts";
-import { RestoreProgress } from "../restore/restore-progress.ts";
+import { RestoreProgressReporter } from "../restore/restore-progress.ts";
 import { openSource, type RestoreOutput, type RestoreSource } from "../restore/restore-source.ts";
 
 export async function run(flags: FlagsOf<"restore">, [path = ""]: readonly string[]): Promise<ExitCode> {
@@ -23,14 +23,14 @@ export async function run(flags: FlagsOf<"restore">, [path = ""]: readonly strin
   const output = {
     print: (text: string) => process.stdout.write(text),
     say,
-    progress: new RestoreProgress(say),
+    progress: new RestoreProgressReporter(say),
   };
   let source: RestoreSource | undefined;
   try {
     if (flags["keep-log"]) return await restoreKeepingLog(path, flags, output);
     await retryIfPruned(async () => {
       source = await openSource(path, flags, output);
-      await (flags.check ? source.check() : createMarket(source, flags, output));
+      await (flags.check ? source.check() : restoreAsNewMarket(source, flags, output));
     }, say);
     return exitCodes.ok;
   } finally {
@@ -71,7 +71,7 @@ async function restoreKeepingLog(
   return exitCodes.ok;
 }
 
-async function createMarket(
+async function restoreAsNewMarket(
   source: RestoreSource,
   flags: FlagsOf<"restore">,
   output: RestoreOutput,

@@ -12,10 +12,10 @@ import {
 } from "../../lib/command-line/command-failure.ts";
 import type { FlagValues } from "../../lib/command-line/flags.ts";
 import {
-  callAsOperator,
   createOperatorClient,
   errorMessageOf,
-  type MarketRequest,
+  type OperatorClient,
+  requestJsonAsOperator,
 } from "../../processes/supervisor/control/running-market.ts";
 
 interface Sale {
@@ -92,7 +92,7 @@ function formatSaleTable(sales: readonly Sale[]): string {
   return sales.length === 0 ? "no sales" : lines.join("\n");
 }
 
-async function fetchAllSales(request: MarketRequest, after = "0"): Promise<readonly Sale[]> {
+async function fetchAllSales(request: OperatorClient, after = "0"): Promise<readonly Sale[]> {
   const response = await request(`-/sales?after=${after}`);
   if (!response.ok) throw new CommandFailure(exitCodes.failure, await errorMessageOf(response));
   const { data, next } = (await response.json()) as {
@@ -127,7 +127,7 @@ async function performSaleAction(
         "A sale needs at least one --item NAME or --product NAME. Both flags may be repeated.",
       );
     const body = { name, ...goods, opensAt, admissionSeconds, unitsPerBuyer, pacing };
-    const sale = await callAsOperator<Sale>(data, { method: "POST", path: "-/sales", body });
+    const sale = await requestJsonAsOperator<Sale>(data, { method: "POST", path: "-/sales", body });
     return [sale, formatSale(sale)];
   }
   if (action !== "create" && (hasGoods || (opensAt ?? admissionSeconds ?? unitsPerBuyer) !== undefined))
@@ -143,15 +143,15 @@ async function performSaleAction(
   if (name === undefined || /^\.{0,2}$/.test(name)) throw usageFailure(usage);
   const path = `-/sales/${encodeURIComponent(name)}`;
   if (action === "show") {
-    const sale = await callAsOperator<Sale>(data, { method: "GET", path });
+    const sale = await requestJsonAsOperator<Sale>(data, { method: "GET", path });
     return [sale, formatSale(sale)];
   }
   if (action === "pace") {
-    const sale = await callAsOperator<Sale>(data, { method: "PATCH", path, body: { pacing } });
+    const sale = await requestJsonAsOperator<Sale>(data, { method: "PATCH", path, body: { pacing } });
     return [sale, formatSale(sale)];
   }
   if (action !== "pause" && action !== "resume" && action !== "end") throw usageFailure(usage);
-  const sale = await callAsOperator<Sale>(data, { method: "POST", path: `${path}/${action}` });
+  const sale = await requestJsonAsOperator<Sale>(data, { method: "POST", path: `${path}/${action}` });
   return [sale, saleHeadline(sale)];
 }
 

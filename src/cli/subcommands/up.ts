@@ -10,7 +10,7 @@ import { writeDurably } from "../../lib/files/durable-file.ts";
 import { builtinMarkets } from "../../market/definition/builtin-markets.ts";
 import { encodeBootstrapFile } from "../../processes/replica/bootstrap-file.ts";
 import type { RunSettings } from "../../processes/supervisor/children/layout.ts";
-import { hasToken } from "../../processes/supervisor/data-directory/access-token.ts";
+import { requiresToken } from "../../processes/supervisor/data-directory/access-token.ts";
 import type { HostIdentity } from "../../processes/supervisor/data-directory/cluster-file.ts";
 import type { FileWriters, OpenedCluster } from "../../processes/supervisor/data-directory/data-directory.ts";
 import type { HostSetup } from "../../processes/supervisor/hosts/host-setup.ts";
@@ -37,7 +37,7 @@ import { archiveConfigFromFlags } from "../startup/archive-flags.ts";
 import { lostDatabaseAdvice, requireDatabase } from "../startup/database-guard.ts";
 import { chooseMarket } from "../startup/market-choice.ts";
 import { applyStandaloneFlags } from "../startup/standalone-flags.ts";
-import { markStandalone } from "../startup/standalone-marker.ts";
+import { updateStandaloneMarker } from "../startup/standalone-marker.ts";
 import {
   marketOfDialect,
   openCertificateFiles,
@@ -111,7 +111,7 @@ export async function run(
     await output.close();
     throw error;
   });
-  if (up.isNew) markStandalone(directory, flags.standalone);
+  if (up.isNew) updateStandaloneMarker(directory, flags.standalone);
   system.supervisor.setWatched(flags["log-level"] === "debug" ? "events" : "off", "output");
   onDirectoryDeleted(directory, () => {
     output.say(
@@ -140,7 +140,7 @@ export function runSettingsFromFlags(flags: FlagsOf<"up">): RunSettings {
   if (log.engine === "course") requireCourseSupportsFlags(flags);
   requireJoinFlags(flags);
   requireValidOrigins(flags["allow-origin"]);
-  requireTokenFlags(flags, hasToken(resolve(flags.data), flags.host, flags["no-token"]));
+  requireTokenFlags(flags, requiresToken(resolve(flags.data), flags.host, flags["no-token"]));
   return {
     frontends,
     catalogs: log.engine === "course" ? 1 : catalogs,
@@ -231,7 +231,7 @@ async function createHostSetup(
   });
 }
 
-const describeDeployment = ({ directory, runSettings, flags }: UpContext) => ({
+const deploymentOf = ({ directory, runSettings, flags }: UpContext) => ({
   data: directory,
   archive: runSettings.archive?.location,
   isStandalone: flags.standalone,
@@ -248,9 +248,9 @@ function createDataLossChecks(up: UpContext): Pick<SystemOptions, "beforeCreatio
     },
     beforeStart: async (cluster) => {
       up.isNew = false;
-      markStandalone(directory, flags.standalone);
+      updateStandaloneMarker(directory, flags.standalone);
       up.isReadingArchive = true;
-      await requireDatabase(describeDeployment(up), flags["auto-restore"], (line) =>
+      await requireDatabase(deploymentOf(up), flags["auto-restore"], (line) =>
         output.say("warn", "warning", line),
       );
       await checkAgainstArchive(flags, { name: cluster.file.market.name, cluster }, output);
@@ -286,7 +286,7 @@ async function checkAgainstArchive(
 async function stopIfDatabaseLost(up: UpContext, printedFailure?: string): Promise<void> {
   const { output, isStopping, stop } = up;
   // Errors are ignored here, because the replicas report unreadable files themselves.
-  const advice = await lostDatabaseAdvice(describeDeployment(up)).catch(() => undefined);
+  const advice = await lostDatabaseAdvice(deploymentOf(up)).catch(() => undefined);
   if (advice === undefined || isStopping()) return;
   if (advice !== printedFailure) output.say("error", "failed", advice);
   process.exitCode = exitCodes.failure;

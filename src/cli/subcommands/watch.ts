@@ -13,9 +13,9 @@ import { requestTopic } from "../../protocol/request-events.ts";
 import type { TimelineEvent } from "../../protocol/timeline.ts";
 import { watchTopics } from "../../protocol/timeline.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
-import { commitProgressFromStatus, EventSorter, EventSummary } from "../output/event-summary.ts";
+import { commitProgressFromStatus, EventSorter, EventSummarizer } from "../output/event-summary.ts";
 import { eventLine, eventTopic, useColours } from "../output/event-text.ts";
-import { isTraceStep, RequestTraces } from "../output/request-traces.ts";
+import { isTraceStep, RequestTraceCollector } from "../output/request-traces.ts";
 import { traceLines } from "../output/trace-text.ts";
 
 const printIntervalMs = 50;
@@ -52,13 +52,13 @@ function createFormatter({ all, json }: FlagsOf<"watch">, cluster: ClusterStatus
   if (json) return (events) => events.map((event) => JSON.stringify(event));
   const coloured = useColours(process.stdout, process.env);
   if (all) return (events) => events.map((event) => eventLine(event, coloured));
-  const summary = new EventSummary(commitProgressFromStatus(cluster));
+  const summary = new EventSummarizer(commitProgressFromStatus(cluster));
   return (events, nowMs) => summary.linesToShow(events, nowMs).map((shown) => eventLine(shown, coloured));
 }
 
 /** Wraps the formatter so that the steps of each request are buffered, and printed together when the request ends. */
 function withTraces(lines: EventFormatter): EventFormatter {
-  const traces = new RequestTraces();
+  const traces = new RequestTraceCollector();
   const coloured = useColours(process.stdout, process.env);
   return (events, nowMs) => {
     for (const event of events) traces.add(event, nowMs);

@@ -3,7 +3,7 @@
 import type { webhookSubcommands } from "../../features/webhooks/subcommands.ts";
 import { type ExitCode, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
 import type { FlagValues } from "../../lib/command-line/flags.ts";
-import { callAsOperator } from "../../processes/supervisor/control/running-market.ts";
+import { requestJsonAsOperator } from "../../processes/supervisor/control/running-market.ts";
 
 interface Webhook {
   readonly id: number;
@@ -71,7 +71,7 @@ export async function run(
   operands: readonly string[],
 ): Promise<ExitCode> {
   const { text, ...request } = buildWebhookRequest(operands, flags.overlap);
-  const data = await callAsOperator(flags.data, request);
+  const data = await requestJsonAsOperator(flags.data, request);
   process.stdout.write(flags.json ? `${JSON.stringify(data)}\n` : text(data));
   return exitCodes.ok;
 }

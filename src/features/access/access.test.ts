@@ -1,6 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { findItem, goods, inSession, named, openShop, tick } from "../../app/fixture.test-support.ts";
+import {
+  findItem,
+  goods,
+  named,
+  openShop,
+  requestIdInSession,
+  tick,
+} from "../../app/fixture.test-support.ts";
 import { type Command, type Reply, requiredRules, restoreMarket } from "../../app/schema.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import { position } from "../../lib/units.ts";
@@ -23,7 +30,7 @@ function shopWithApiKey(limits: object = {}) {
   const shop = openShop();
   let sequence = 0;
   const run = (command: object, by: Actor | null = operator): Reply =>
-    shop.run([{ id: inSession(sequence++), ...command, ...(by && { by }) } as Command]).replies[0] ??
+    shop.run([{ id: requestIdInSession(sequence++), ...command, ...(by && { by }) } as Command]).replies[0] ??
     assert.fail();
   const addKey = (): Reply =>
     run({ kind: "add-key", name: "web", scopes: ["checkout"], nonce: [1, 2, 3, 4] });
@@ -66,7 +73,7 @@ test("a market that requires API keys refuses writes without a key or with a rev
 
 test("a retry may come from a different caller, but is refused if its note or buyer differs", () => {
   const { key, run } = shopWithApiKey();
-  const again = { ...place, id: inSession(500) };
+  const again = { ...place, id: requestIdInSession(500) };
   assert.equal(requiredRules({ ...again, by: operator }), 6);
   assert.equal(outcome(run(again, { key, note: "a" })), "placed");
   assert.equal(outcome(run(again, { ...operator, note: "a" })), "replayed");
@@ -109,7 +116,7 @@ test("a hold beyond a buyer's unit limit is refused, and the same request succee
   hold("ann", 20, [named(item, 1), named(other, 1)]);
   const more = {
     kind: "hold",
-    id: inSession(900),
+    id: requestIdInSession(900),
     shape: "single",
     lines: [named(item, 2)],
     hold: [9, 0, 0, 0],

@@ -2,9 +2,9 @@
  * Tracks how long each buyer has held each item. A buyer may hold an item for `secondsPerItem` in total, over any
  * number of holds. The count resets once the buyer has not held the item for another `secondsPerItem`.
  */
-import { type Described, list, record, varint } from "../../lib/codec.ts";
+import { type CodecValue, list, record, varint } from "../../lib/codec.ts";
 import type { ItemId } from "../../lib/units.ts";
-import { indexOf, type Market } from "../../market/state/market.ts";
+import { type Market, tableIndexOf } from "../../market/state/market.ts";
 import { putRow, removeRows, type Transaction } from "../../market/state/transaction.ts";
 import { type TableIndex, table } from "../../market/tables/table.ts";
 import { commandPosition, existingItemId, orderFields } from "../../market/values/field-codecs.ts";
@@ -33,7 +33,7 @@ const itemHoldTime = record("a kept item", {
   /** The tick at which the buyer's last hold of the item ends or ended. */
   until: varint(),
 });
-export type ItemHoldTime = Described<typeof itemHoldTime>;
+export type ItemHoldTime = CodecValue<typeof itemHoldTime>;
 
 const buyerRow = record("a buyer's holds", {
   /** The position of the command that last changed the row. */
@@ -41,7 +41,7 @@ const buyerRow = record("a buyer's holds", {
   customer: orderFields.customer,
   items: list(itemHoldTime, 0, itemsPerBuyerMax, "a number of items"),
 });
-type BuyerRow = Described<typeof buyerRow>;
+type BuyerRow = CodecValue<typeof buyerRow>;
 
 class BuyerIndex implements TableIndex<BuyerRow> {
   readonly byCustomer = new Map<string, BuyerRow>();
@@ -77,7 +77,7 @@ function isUnexpired(market: Market, { until }: ItemHoldTime): boolean {
 
 /** Returns the records of how long this buyer has held each item, keyed by item id. Expired records are left out. */
 export function holdTimesOf(market: Market, customer: string): Map<ItemId, ItemHoldTime> {
-  const { items = [] } = indexOf(market, buyerHoldsTable).byCustomer.get(customer) ?? {};
+  const { items = [] } = tableIndexOf(market, buyerHoldsTable).byCustomer.get(customer) ?? {};
   return new Map(items.filter((item) => isUnexpired(market, item)).map((item) => [item.id, item]));
 }
 
@@ -86,7 +86,7 @@ export function storeHoldTimes(
   customer: string,
   kept: ReadonlyMap<ItemId, ItemHoldTime>,
 ): void {
-  const { byCustomer, byPosition } = indexOf(transaction.market, buyerHoldsTable);
+  const { byCustomer, byPosition } = tableIndexOf(transaction.market, buyerHoldsTable);
   const replaced =
     byCustomer.get(customer) ?? (byPosition.size >= buyersMax ? byPosition.values().next().value : undefined);
   if (replaced !== undefined) removeRows(transaction, buyerHoldsTable, replaced.position);
@@ -97,7 +97,7 @@ export function storeHoldTimes(
 export function forgetIdleBuyers(transaction: Transaction): void {
   const { market } = transaction;
   let left = evictionsPerTick;
-  for (const { position, items } of indexOf(market, buyerHoldsTable).byPosition.values()) {
+  for (const { position, items } of tableIndexOf(market, buyerHoldsTable).byPosition.values()) {
     if (left-- === 0 || items.some((item) => isUnexpired(market, item))) return;
     removeRows(transaction, buyerHoldsTable, position);
   }

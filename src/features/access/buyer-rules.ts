@@ -6,10 +6,10 @@ import type { ItemId } from "../../lib/units.ts";
 import type { AnyCommand } from "../../market/core/command.ts";
 import type { Policy } from "../../market/core/policy.ts";
 import { effectiveTerms } from "../../market/items/bundle-terms.ts";
-import { type Item, indexOf, itemWithId, type Market, resolveItem } from "../../market/state/market.ts";
+import { type Item, itemWithId, type Market, resolveItem, tableIndexOf } from "../../market/state/market.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
-import { partsOf } from "../../market/tables/order-line.ts";
+import { linePartsOf } from "../../market/tables/order-line.ts";
 import { canBeShortened } from "../holds/change-hold.ts";
 import type { holds } from "../holds/feature.ts";
 import { inactiveHoldRefusals } from "../holds/replies.ts";
@@ -35,7 +35,7 @@ function buyerLimitsOf(market: Market): { readonly units: number; readonly secon
 }
 
 function activeHoldsOfBuyer(market: Market, customer: string): readonly HoldRow[] {
-  const all = indexOf(market, holdsTable).activeHoldsOf(customer);
+  const all = tableIndexOf(market, holdsTable).activeHoldsOf(customer);
   return all.filter((hold) => hold.customer === customer && hold.expires > market.ticks);
 }
 
@@ -66,7 +66,7 @@ export function checkBuyerUnitLimit(
  * refusal if the buyer's time runs out by the tick `heldUntil`, or if the buyer has recently held too many different
  * items.
  */
-function allowedTicks(
+function allowedHoldTicks(
   market: Market,
   buyer: string,
   items: readonly ItemId[],
@@ -108,7 +108,7 @@ function allowedTicks(
  * Otherwise a buyer could hold a component for ever by alternating between two bundles that contain it.
  */
 const heldItemIds = ({ lines }: HoldRow): readonly ItemId[] => [
-  ...new Set(partsOf(lines).map(({ id }) => id)),
+  ...new Set(linePartsOf(lines).map(({ id }) => id)),
 ];
 
 const itemAndComponentIds = ({ id, links }: Item): readonly ItemId[] => [
@@ -153,7 +153,7 @@ function creditUnusedHoldTime(transaction: Transaction, hold: HoldRow): void {
   for (const id of heldItemIds(hold)) {
     const before = kept.get(id);
     if (before === undefined) continue;
-    const holding = others.filter((other) => partsOf(other.lines).some((part) => part.id === id));
+    const holding = others.filter((other) => linePartsOf(other.lines).some((part) => part.id === id));
     const until = holding.reduce((latest, { expires }) => Math.max(latest, expires), market.ticks + 1);
     if (until < before.until)
       kept.set(id, { id, used: Math.max(0, before.used - (before.until - until)), until });
@@ -186,7 +186,7 @@ export const buyerLimits: Policy<HoldCommand<"hold">, typeof buyerLimit> = {
     const items = requestedItemIds(market, command);
     const ticks =
       checkBuyerUnitLimit(market, buyer, totalQuantity(command.lines)) ??
-      allowedTicks(market, buyer, items, command.ticks);
+      allowedHoldTicks(market, buyer, items, command.ticks);
     if (typeof ticks !== "number") return ticks;
     const result = decide({ ...command, customer: buyer, ticks });
     if ("kind" in result) chargeHoldTime(transaction, buyer, command.hold);
@@ -197,7 +197,7 @@ export const buyerLimits: Policy<HoldCommand<"hold">, typeof buyerLimit> = {
 /**
  * Lets a buyer extend only their own hold, only while its items are on sale, and only within the buyer's time limit.
  */
-export const ownerAndLimitsOnExtension: Policy<
+export const buyerHoldExtensionPolicy: Policy<
   HoldCommand<"extend-hold">,
   typeof holdNotFound | typeof buyerLimit | (typeof saleEndedRefusals)[number]
 > = {
@@ -210,7 +210,8 @@ export const ownerAndLimitsOnExtension: Policy<
     if (hold.end !== undefined) return decide(command);
     const items = heldItemIds(hold);
     const ticks =
-      checkItemsStillOnSale(market, hold) ?? allowedTicks(market, buyer, items, command.ticks, hold.expires);
+      checkItemsStillOnSale(market, hold) ??
+      allowedHoldTicks(market, buyer, items, command.ticks, hold.expires);
     if (typeof ticks !== "number") return ticks;
     const result = decide({ ...command, ticks });
     if ("kind" in result) chargeHoldTime(transaction, buyer, command.hold);
@@ -226,7 +227,7 @@ function checkBuyerTimeLimit(
   { expires }: HoldRow,
 ): LimitRefusal | undefined {
   const left = expires - market.ticks - extraTickPerHold;
-  const granted = allowedTicks(market, buyer, items, left, expires - 1);
+  const granted = allowedHoldTicks(market, buyer, items, left, expires - 1);
   return typeof granted === "number" ? undefined : granted;
 }
 
@@ -251,13 +252,13 @@ function withTimeLimit(
   const left = hold.expires - market.ticks - extraTickPerHold;
   const ticksMax =
     canBeShortened(hold) || left > seconds
-      ? allowedTicks(market, buyer, added, left)
+      ? allowedHoldTicks(market, buyer, added, left)
       : (checkBuyerTimeLimit(market, buyer, added, hold) ?? left);
   return typeof ticksMax === "number" ? { ...command, ticksMax } : ticksMax;
 }
 
 /** Lets a buyer change only their own hold, within the buyer's limits on units and hold time. */
-export const ownerAndLimitsOnChange: Policy<
+export const buyerHoldChangePolicy: Policy<
   HoldCommand<"change-hold">,
   typeof holdNotFound | typeof buyerLimit
 > = {
@@ -281,7 +282,7 @@ export const ownerAndLimitsOnChange: Policy<
 };
 
 /** Lets a buyer act only on their own hold. If the command ends the hold, its unused time is credited to the buyer. */
-export const ownerOnly: Policy<AnyCommand & { readonly hold: Hash128 }, typeof holdNotFound> = {
+export const holdOwnerOnlyPolicy: Policy<AnyCommand & { readonly hold: Hash128 }, typeof holdNotFound> = {
   refusals: [holdNotFound],
   decide(transaction, command, decide) {
     const { market, actor: { buyer } = {} } = transaction;

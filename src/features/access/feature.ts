@@ -7,18 +7,18 @@ import { boolean, choice, constant, list, optional, type RecordOf, record, varin
 import type { Position } from "../../lib/units.ts";
 import {
   type AnyCommand,
-  allItemsAffected,
+  affectsAllItems,
+  affectsNoItems,
   command,
-  noItems,
-  nothing,
-  outsideBody,
+  excludeFromRetryHash,
+  loadsNothing,
 } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { query } from "../../market/core/query.ts";
 import { type Market, rowsOf } from "../../market/state/market.ts";
 import { putRow, recordChange, removeRows, type Transaction } from "../../market/state/transaction.ts";
 import { hash } from "../../market/values/field-codecs.ts";
-import { smallWork } from "../../market/values/work.ts";
+import { singleItemWork } from "../../market/values/work.ts";
 import { accessSince, correctionsSince, integritySince } from "../../market/versions.ts";
 import { buyerHoldsTable, forgetIdleBuyers } from "./buyer-holds.ts";
 import { accessEvents, accessSettings, accessSubcommands } from "./operation.ts";
@@ -51,7 +51,12 @@ import {
   rememberedRunsMax,
 } from "./tables.ts";
 
-const commandDefaults = { since: accessSince, loads: nothing, affects: noItems, work: smallWork } as const;
+const commandDefaults = {
+  since: accessSince,
+  loads: loadsNothing,
+  affects: affectsNoItems,
+  work: singleItemWork,
+} as const;
 
 type AccessChange = Partial<Omit<AccessRow, "hideSalesFigures">> & { readonly hideSalesFigures?: boolean };
 
@@ -88,7 +93,7 @@ const addKey = command({
   code: 34,
   since: ({ scopes }) => (scopes.includes("fulfill") ? correctionsSince : accessSince),
   from: "client",
-  body: { name: publicKeyFields.name, scopes: publicKeyFields.scopes, nonce: outsideBody(hash) },
+  body: { name: publicKeyFields.name, scopes: publicKeyFields.scopes, nonce: excludeFromRetryHash(hash) },
   replies: [keyAddedReply],
   refusals: [tooManyKeys],
   changes: [keyAdded],
@@ -142,7 +147,7 @@ const setAccess = command({
   ...commandDefaults,
   // Invalidate every item. Otherwise front-ends of older versions would keep answering from their caches, regardless of
   // the new access settings.
-  affects: allItemsAffected,
+  affects: affectsAllItems,
   kind: "set-access",
   code: 36,
   since: ({ changes }) => (changes.hideSalesFigures === undefined ? accessSince : integritySince),
@@ -174,7 +179,7 @@ const setAccess = command({
  */
 const applyStartupAccessFlag = command({
   ...commandDefaults,
-  affects: allItemsAffected,
+  affects: affectsAllItems,
   kind: "start-access",
   code: 37,
   since: ({ isMinimum }) => (isMinimum ? correctionsSince : accessSince),
@@ -239,7 +244,7 @@ export const access = {
   subcommands: accessSubcommands,
   settings: accessSettings,
   events: accessEvents,
-  tick: { changes: [], affects: noItems, run: forgetIdleBuyers },
+  tick: { changes: [], affects: affectsNoItems, run: forgetIdleBuyers },
   rewind: { carryOver: commandsToKeepAfterRestore },
   gate: {
     state(market) {

@@ -2,7 +2,7 @@
 
 import { choice, type RecordOf, record, varint } from "../../lib/codec.ts";
 import { change } from "../../market/changes/change.ts";
-import { refusal, reply, transient } from "../../market/state/reply.ts";
+import { asTransient, refusal, reply } from "../../market/state/reply.ts";
 import { type AccessRow, accessRow, keyRow, publicKeyFields } from "./tables.ts";
 
 /** Formats an API key as JSON for an HTTP response. */
@@ -59,7 +59,7 @@ export const accessChanged = change({
   show: ({ access }) => ({ number: 0, details: `"access":${renderAccess(access)}` }),
 });
 
-export const unauthorized = transient(refusal("unauthorized", 46, {}));
+export const unauthorized = asTransient(refusal("unauthorized", 46, {}));
 export const keyNotFound = refusal("key-not-found", 43, {});
 export const keyRevoked = refusal("key-revoked", 44, {});
 export const tooManyKeys = refusal("too-many-keys", 42, {});
@@ -68,7 +68,7 @@ export const tooManyKeys = refusal("too-many-keys", 42, {});
  * Refuses a hold that exceeds a per-buyer limit. `allowed` is the limit, and `available` is how much of it the buyer
  * has left. The buyer regains some allowance within `ticks` seconds.
  */
-export const buyerLimit = transient(
+export const buyerLimit = asTransient(
   refusal(
     "buyer-limit",
     45,

@@ -1,8 +1,8 @@
 /** The tables for access control: the access mode with its limits, and the API keys. */
 import {
+  type CodecValue,
   choice,
   constant,
-  type Described,
   extendedRecord,
   integer,
   list,
@@ -51,7 +51,7 @@ export const limitFields = {
   secondsPerItem: limit,
 };
 
-const originalAccessRow = record("the access", {
+const baseAccessRow = record("the access", {
   /** There is only one row. */
   id: integer(1, 1, "the row's id"),
   kind: choice(accessKinds),
@@ -64,10 +64,10 @@ const originalAccessRow = record("the access", {
    */
   runs: list(varint(), 0, rememberedRunsMax, "a number of runs"),
 });
-export const accessRow = extendedRecord(originalAccessRow, 1, {
+export const accessRow = extendedRecord(baseAccessRow, 1, {
   hideSalesFigures: optional(1, constant(true)),
 });
-export type AccessRow = Described<typeof accessRow>;
+export type AccessRow = CodecValue<typeof accessRow>;
 
 /**
  * The access settings of a market that has never changed them. The first change stores a value for every limit, so new
@@ -114,7 +114,7 @@ export const keyRow = record("a key", {
   /** The key's secret is derived from this random value and the market's secret. */
   nonce: hash,
 });
-export type KeyRow = Described<typeof keyRow>;
+export type KeyRow = CodecValue<typeof keyRow>;
 
 export const apiKeysTable = table({
   name: "api_keys",

@@ -6,7 +6,7 @@
 import { list, type ValueOf, varint } from "../../lib/codec.ts";
 import type { OrderNumber, Position } from "../../lib/units.ts";
 import { customerErased } from "../../market/changes/erased-rows.ts";
-import { command, noItems } from "../../market/core/command.ts";
+import { affectsNoItems, command } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { text } from "../../market/values/field-codecs.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
@@ -56,7 +56,7 @@ export const customers = {
   commands: [forgetCustomerCommand],
   queries: [],
   subcommands: customerSubcommands,
-  tick: { changes: [], affects: noItems, run: evictCountsOfEndedSales },
+  tick: { changes: [], affects: affectsNoItems, run: evictCountsOfEndedSales },
   adopted(transaction, rules) {
     const [before, now] = [customerRules.of({ rules }), customerRules.of(transaction.market)];
     if (now.comparesCustomerKeys && !before.comparesCustomerKeys) mergePurchases(transaction);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { inSession, named, openShop, order } from "../../app/fixture.test-support.ts";
+import { named, openShop, order, requestIdInSession } from "../../app/fixture.test-support.ts";
 import type { Command } from "../../app/schema.ts";
 import { formatHash } from "../../lib/hash128.ts";
 import { orderNumber, position } from "../../lib/units.ts";
@@ -14,15 +14,15 @@ const numbers = [0, 1, 2, 99].map((number) => orderNumber(number));
 
 test("erasing a customer removes their name from orders, holds and purchase counts, and leaves other customers alone", () => {
   const shop = openShop();
-  shop.runOne({ kind: "edit-item", id: inSession(0), item: lamp, terms: { maxPerCustomer: 3 } });
+  shop.runOne({ kind: "edit-item", id: requestIdInSession(0), item: lamp, terms: { maxPerCustomer: 3 } });
   const bought = (sequence: number, customer: string): Command => ({
-    ...order(inSession(sequence), "buy", named("Lamp", 2)),
+    ...order(requestIdInSession(sequence), "buy", named("Lamp", 2)),
     customer,
     reference: `of ${customer}`,
   });
   const held = (sequence: number, customer: string): Command => ({
     kind: "hold",
-    id: inSession(sequence),
+    id: requestIdInSession(sequence),
     shape: "single",
     lines: [named("Lamp", 1)],
     hold: [sequence, 2, 3, 4],
@@ -52,15 +52,18 @@ test("erasing a customer removes their name from orders, holds and purchase coun
   assert.match(JSON.stringify([shop.orders, shop.journal]), /Bob/);
   assert.equal(formatHash(counters(shop.market).hash), shop.recomputedHash());
   assert.equal(shop.runOne(bought(6, "Ann")).kind, "placed", "the customer's limit begins anew");
-  assert.equal(shop.runOne({ kind: "cancel", id: inSession(7), order: orderNumber(0) }).kind, "cancelled");
+  assert.equal(
+    shop.runOne({ kind: "cancel", id: requestIdInSession(7), order: orderNumber(0) }).kind,
+    "cancelled",
+  );
   assert.equal(formatHash(counters(shop.market).hash), shop.recomputedHash());
 });
 
 test("after a customer is partly erased, cancelling their remaining order does not make their purchase count negative", () => {
   const shop = openShop();
-  shop.runOne({ kind: "edit-item", id: inSession(0), item: lamp, terms: { maxPerCustomer: 3 } });
+  shop.runOne({ kind: "edit-item", id: requestIdInSession(0), item: lamp, terms: { maxPerCustomer: 3 } });
   const buy = (sequence: number, quantity: number): Command => ({
-    ...order(inSession(sequence), "buy", named("Lamp", quantity)),
+    ...order(requestIdInSession(sequence), "buy", named("Lamp", quantity)),
     customer: "Ann",
   });
   shop.run([buy(1, 1), buy(2, 2)]);
@@ -68,7 +71,7 @@ test("after a customer is partly erased, cancelling their remaining order does n
     return { kind: "forget-customer", customer: "Ann", orders: [orderNumber(number)], changes: [] };
   };
   shop.runOne(forget(0));
-  shop.runOne({ kind: "cancel", id: inSession(3), order: orderNumber(1) });
+  shop.runOne({ kind: "cancel", id: requestIdInSession(3), order: orderNumber(1) });
   assert.equal(rowsOf(shop.market, purchasesTable).size, 0);
   assert.equal(shop.runOne(buy(4, 4)).kind, "refused");
   shop.runOne(forget(1));

@@ -64,7 +64,7 @@ function countsTowardsSubject(
  * `takenAt` is the log position of the purchase. If it is given, items whose purchases were not yet counted at that
  * position are ignored.
  */
-export function limitedUnitsPerUnit(
+export function limitUsagePerUnit(
   market: Market,
   subject: LimitSubject,
   { id, uses = [] }: OrderLine,

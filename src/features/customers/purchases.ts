@@ -4,7 +4,7 @@ import { integer, record } from "../../lib/codec.ts";
 import type { ItemId, Position } from "../../lib/units.ts";
 import { coversBundles } from "../../market/items/bundle-terms.ts";
 import { variantsOf } from "../../market/items/item-table.ts";
-import { ruleSet } from "../../market/rules.ts";
+import { defineRuleSet } from "../../market/rules.ts";
 import type { Market } from "../../market/state/market.ts";
 import { itemWithId, rowsOf } from "../../market/state/market.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
@@ -15,9 +15,9 @@ import { customerKey } from "../../market/values/customer-key.ts";
 import { existingItemId, text } from "../../market/values/field-codecs.ts";
 import { foldName } from "../../market/values/names.ts";
 import { customerKeysSince, journalSince, stockSince } from "../../market/versions.ts";
-import { type LimitKey, limitedUnitsPerUnit, limitSubjectsOf } from "./limit-subjects.ts";
+import { type LimitKey, limitSubjectsOf, limitUsagePerUnit } from "./limit-subjects.ts";
 
-export const customerRules = ruleSet(
+export const customerRules = defineRuleSet(
   {
     /**
      * Maximum number of purchase counts. There is one count per customer and limited item or product. At the maximum, a
@@ -119,8 +119,7 @@ export function countPurchases(
   for (const line of lines) {
     for (const subject of limitSubjectsOf(market, line)) {
       const weight =
-        limitedUnitsPerUnit(market, subject, line, since) -
-        limitedUnitsPerUnit(market, subject, line, countedAt);
+        limitUsagePerUnit(market, subject, line, since) - limitUsagePerUnit(market, subject, line, countedAt);
       if (weight > 0)
         addToPurchaseCount(
           transaction,

@@ -3,7 +3,7 @@
  * confirm it.
  */
 
-import { command, noItems, nothing } from "../../market/core/command.ts";
+import { affectsNoItems, command, loadsNothing } from "../../market/core/command.ts";
 import { putRow, recordChange } from "../../market/state/transaction.ts";
 import { hash } from "../../market/values/field-codecs.ts";
 import { mergeMetadata, metadataChange, metadataProblem } from "../../market/values/metadata.ts";
@@ -27,8 +27,8 @@ export const annotateHold = command({
   since: integritySince,
   from: "client",
   body: { hold: hash, metadata: metadataChange },
-  loads: nothing,
-  affects: noItems,
+  loads: loadsNothing,
+  affects: affectsNoItems,
   work: unknownLinesWork,
   replies: [holdReply],
   refusals: [...inactiveHoldRefusals, holdLimitRefusals[0], metadataTooLarge],

@@ -7,11 +7,11 @@ import type { RecordOf, ValueOf } from "../../lib/codec.ts";
 import { type Ticks, ticks } from "../../lib/units.ts";
 import { referenceText } from "../../market/items/item-reference.ts";
 import { defaultLocation } from "../../market/items/item-stock.ts";
-import { indexOf, type Market, resolveItem } from "../../market/state/market.ts";
+import { type Market, resolveItem, tableIndexOf } from "../../market/state/market.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import { putRow, recordChange, type Transaction } from "../../market/state/transaction.ts";
 import { moveLine } from "../../market/stock/ledger.ts";
-import { joinLines, type OrderLine, partsOf, sliceLine } from "../../market/tables/order-line.ts";
+import { joinLines, linePartsOf, type OrderLine, sliceLine } from "../../market/tables/order-line.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { countPurchases } from "../customers/purchases.ts";
 import { type LineRequest, orderRules, type Sourcing } from "../orders/order-request.ts";
@@ -150,7 +150,7 @@ function matchLines(
  * its existing units.
  */
 function sourcingForAddedUnits({ sourcing }: HoldRow, kept: readonly OrderLine[]): Sourcing | undefined {
-  const part = sourcing?.isWhole ? partsOf(kept).find(({ isUnstocked }) => !isUnstocked) : undefined;
+  const part = sourcing?.isWhole ? linePartsOf(kept).find(({ isUnstocked }) => !isUnstocked) : undefined;
   return part === undefined ? sourcing : { isWhole: true, from: [part.location ?? defaultLocation] };
 }
 
@@ -162,7 +162,7 @@ function withRequestLineIndex(refusal: Refusal, matches: readonly LineMatch[]): 
 }
 
 function checkHoldSize(market: Market, hold: HoldRow, lines: readonly OrderLine[]): Refusal | undefined {
-  const parts = partsOf(lines).length;
+  const parts = linePartsOf(lines).length;
   if (lines.length > requestLimits.linesPerOrder) return { reason: "out-of-range", what: "lines" };
   if (parts > requestLimits.partsPerOrder) return { reason: "out-of-range", what: "parts" };
   if (totalPriceOf(lines) > orderRules.of(market).totalMinorMax)
@@ -177,6 +177,6 @@ export function checkHoldGrowth(
   after: HoldRow,
 ): { readonly reason: "too-many-holds" } | undefined {
   const growth = holdSizeInLines(after) - holdSizeInLines(before);
-  const room = holdRules.of(market).activeHoldLinesMax - indexOf(market, holdsTable).active.lines;
+  const room = holdRules.of(market).activeHoldLinesMax - tableIndexOf(market, holdsTable).active.lines;
   return growth > Math.max(0, room) ? { reason: "too-many-holds" } : undefined;
 }

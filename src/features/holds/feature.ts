@@ -6,13 +6,13 @@
 import { varint } from "../../lib/codec.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import { orderPlaced } from "../../market/changes/order-changes.ts";
-import { command, noItems, nothing } from "../../market/core/command.ts";
+import { affectsNoItems, command, loadsNothing } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { query } from "../../market/core/query.ts";
 import type { WriteSet } from "../../market/core/write-set.ts";
-import { indexOf, type Market } from "../../market/state/market.ts";
+import { type Market, tableIndexOf } from "../../market/state/market.ts";
 import { unknownItem } from "../../market/stock/stock-refusals.ts";
-import { partsOf } from "../../market/tables/order-line.ts";
+import { linePartsOf } from "../../market/tables/order-line.ts";
 import { hash } from "../../market/values/field-codecs.ts";
 import { orderWork, unknownLinesWork, workPerTurn } from "../../market/values/work.ts";
 import { integritySince, journalSince, stockSince } from "../../market/versions.ts";
@@ -20,8 +20,8 @@ import {
   addLineItemsToWriteSet,
   checkSingleLineOrder,
   describeLines,
+  estimateAllocationWork,
   minRulesForLines,
-  stockWork,
 } from "../orders/order-request.ts";
 import { invalidAdjustments, lineRefusals, placedReply, shippedBeforeRestore } from "../orders/replies.ts";
 import { unitsWrittenOff, writeOffField } from "../orders/write-off.ts";
@@ -70,7 +70,7 @@ import { holdRow, holdSizeInLines, holdsTable } from "./tables.ts";
 const commandDefaults = {
   since: journalSince,
   from: "client",
-  loads: nothing,
+  loads: loadsNothing,
   work: unknownLinesWork,
 } as const;
 
@@ -78,19 +78,19 @@ const commandDefaults = {
  * If more hold lines than this expire at once, it is cheaper to invalidate all cached items than to list the affected
  * ones.
  */
-const expiredLinesMax = 2_000;
+const individuallyInvalidatedLinesMax = 2_000;
 
 export function affectsHeldItems({ hold }: { readonly hold: Hash128 }, writeSet: WriteSet): void {
-  const found = indexOf(writeSet.market, holdsTable).find(hold);
+  const found = tableIndexOf(writeSet.market, holdsTable).find(hold);
   // If the hold is not found, a pending command may be about to create it. Its items are then unknown, so all items
   // count as affected.
   if (found === undefined && writeSet.shortestTimer < Number.POSITIVE_INFINITY) writeSet.all = true;
   if (writeSet.mayHoldBeChanged(hold[0])) writeSet.all = true;
-  for (const { id } of partsOf(found?.lines ?? [])) writeSet.items.add(id);
+  for (const { id } of linePartsOf(found?.lines ?? [])) writeSet.items.add(id);
 }
 
 export function estimateCostOfHeldComponents(market: Market, { hold }: { readonly hold: Hash128 }): number {
-  const found = indexOf(market, holdsTable).find(hold);
+  const found = tableIndexOf(market, holdsTable).find(hold);
   return found === undefined ? 0 : 2 * (holdSizeInLines(found) - found.lines.length);
 }
 
@@ -98,8 +98,11 @@ function affectsExpiredHolds(writeSet: WriteSet): void {
   if (writeSet.tick >= writeSet.market.ticks + writeSet.shortestTimer) writeSet.all = true;
   if (writeSet.all) return;
   const expired = expiredHolds(writeSet.market, writeSet.tick);
-  const lines = expired.flatMap((hold) => partsOf(hold.lines));
-  if (lines.length > expiredLinesMax || expired.some(({ hold }) => writeSet.mayHoldBeChanged(hold[0])))
+  const lines = expired.flatMap((hold) => linePartsOf(hold.lines));
+  if (
+    lines.length > individuallyInvalidatedLinesMax ||
+    expired.some(({ hold }) => writeSet.mayHoldBeChanged(hold[0]))
+  )
     writeSet.all = true;
   else for (const { id } of lines) writeSet.items.add(id);
 }
@@ -127,7 +130,7 @@ const holdCommand = command({
   },
   claims: ({ lines }) => lines.map(({ item }) => item),
   work: orderWork,
-  workIn: stockWork,
+  workIn: estimateAllocationWork,
   replies: [holdReply],
   refusals: [...holdLimitRefusals, ...lineRefusals],
   changes: [holdMade],
@@ -209,11 +212,12 @@ const changeHoldCommand = command({
     writeSet.forecast.revised.push(request.hold[0]);
     // Adding units to a waiting-list offer may bring its expiry forward. So assume that it can expire at the next tick
     // when predicting cache invalidations.
-    if (indexOf(writeSet.market, holdsTable).find(request.hold)?.marks?.isOffer)
+    if (tableIndexOf(writeSet.market, holdsTable).find(request.hold)?.marks?.isOffer)
       writeSet.forecast.shortestTimer = Math.min(writeSet.forecast.shortestTimer, 1);
   },
   work: (request) => unknownLinesWork + orderWork(request),
-  workIn: (market, request) => estimateCostOfHeldComponents(market, request) + stockWork(market, request),
+  workIn: (market, request) =>
+    estimateCostOfHeldComponents(market, request) + estimateAllocationWork(market, request),
   replies: [holdReply],
   refusals: [...inactiveHoldRefusals, holdChanged, holdCannotGrow, ...holdLimitRefusals, ...lineRefusals],
   changes: [holdRevisedChange],
@@ -227,7 +231,7 @@ const extendCommand = command({
   code: 15,
   since: minRulesForDuration,
   body: extensionBody,
-  affects: noItems,
+  affects: affectsNoItems,
   replies: [holdReply],
   refusals: [...inactiveHoldRefusals, holdTooLong],
   changes: [holdExtended],
@@ -295,7 +299,7 @@ export const holds = {
   gauges: {
     bazaar_active_holds: {
       help: "Number of holds that reserve units. Their limit counts parts, of which a hold may have many.",
-      of: (market) => indexOf(market, holdsTable).active.byId.size,
+      of: (market) => tableIndexOf(market, holdsTable).active.byId.size,
     },
   },
 } as const satisfies Feature;

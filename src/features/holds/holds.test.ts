@@ -6,10 +6,10 @@ import {
   findItem,
   goods,
   idempotencyKeyId,
-  inSession,
   named,
   openShop,
   order,
+  requestIdInSession,
   type Shop,
   tick,
 } from "../../app/fixture.test-support.ts";
@@ -17,7 +17,7 @@ import type { Command, CommandOf, Reply } from "../../app/schema.ts";
 import { restoreMarket } from "../../app/schema.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import { formatHash } from "../../lib/hash128.ts";
-import { counters, indexOf, marketState } from "../../market/state/market.ts";
+import { counters, marketState, tableIndexOf } from "../../market/state/market.ts";
 import type { LineRequest } from "../orders/order-request.ts";
 import { currentHold } from "./rules.ts";
 import { holdsTable } from "./tables.ts";
@@ -33,17 +33,17 @@ function hold(
 ): CommandOf<"hold"> {
   const shape = lines.length === 1 ? "single" : "lines";
   const limits = { ticksMax: 100, unitsMax: 100 };
-  return { kind: "hold", id: inSession(sequence), shape, lines, hold: id, ticks, ...limits };
+  return { kind: "hold", id: requestIdInSession(sequence), shape, lines, hold: id, ticks, ...limits };
 }
 
 const confirmation = (sequence: number, id: Hash128): Command => {
-  return { kind: "confirm-hold", id: inSession(sequence), hold: id };
+  return { kind: "confirm-hold", id: requestIdInSession(sequence), hold: id };
 };
 const release = (sequence: number, id: Hash128): Command => {
-  return { kind: "release-hold", id: inSession(sequence), hold: id };
+  return { kind: "release-hold", id: requestIdInSession(sequence), hold: id };
 };
 const extension = (sequence: number, id: Hash128, ticks: number, ticksMax = 10): CommandOf<"extend-hold"> => {
-  return { kind: "extend-hold", id: inSession(sequence), hold: id, ticks, ticksMax };
+  return { kind: "extend-hold", id: requestIdInSession(sequence), hold: id, ticks, ticksMax };
 };
 
 /** Returns the item's free units, held units, volume and supply. */
@@ -60,10 +60,13 @@ test("held units cannot be bought by others, and confirming the hold creates an 
   assert.ok(made.kind === "hold");
   assert.equal(made.hold.totalMinor, 5_300);
   assert.deepEqual(stockOf(shop), [0, 10, 0, 10]);
-  assert.equal(reasonOf(shop.runOne(order(inSession(1), "buy", named("Lamp", 1)))), "insufficient-stock");
+  assert.equal(
+    reasonOf(shop.runOne(order(requestIdInSession(1), "buy", named("Lamp", 1)))),
+    "insufficient-stock",
+  );
   shop.runOne({
     kind: "change-item",
-    id: inSession(2),
+    id: requestIdInSession(2),
     item: { kind: "name", name: "Lamp" },
     priceMinor: 900,
   });
@@ -137,7 +140,7 @@ test("a retried request for a hold returns the original hold, even if the retry 
   const again = shop.runOne({ ...command, hold: secondHoldId });
   assert.ok(again.kind === "replayed" && made.kind === "hold");
   assert.deepEqual(again.answer.outcome, { kind: "reply", reply: made });
-  assert.equal(indexOf(shop.market, holdsTable).active.byId.size, 1);
+  assert.equal(tableIndexOf(shop.market, holdsTable).active.byId.size, 1);
   assert.equal(shop.runOne({ ...command, ticks: 4 }).kind, "key-reused");
 });
 
@@ -158,12 +161,12 @@ test("held units count as stock, both for automatic restocking and for the limit
   const shop = openShop();
   shop.run([hold(0, firstHoldId, 50, named("Lamp", 10)), tick, tick, tick]);
   assert.deepEqual(stockOf(shop), [0, 10, 0, 10]);
-  const sale = shop.runOne(order(inSession(1), "sell", named("Lamp", 40)));
+  const sale = shop.runOne(order(requestIdInSession(1), "sell", named("Lamp", 40)));
   assert.equal(sale.kind, "placed");
-  const next = shop.runOne(order(inSession(2), "sell", named("Lamp", 40)));
+  const next = shop.runOne(order(requestIdInSession(2), "sell", named("Lamp", 40)));
   assert.equal(next.kind, "placed");
   assert.equal(
-    reasonOf(shop.runOne(order(inSession(3), "sell", named("Lamp", 11)))),
+    reasonOf(shop.runOne(order(requestIdInSession(3), "sell", named("Lamp", 11)))),
     "max-quantity-exceeded",
   );
 });
@@ -217,9 +220,9 @@ test("a market restored from its state has the same active and ended holds, in t
     fc.property(fc.array(someCommand, { minLength: 1, maxLength: 60 }), (commands) => {
       const shop = openShop();
       for (const command of commands) shop.run([command]);
-      const { active, ended } = indexOf(restoreMarket(marketState(shop.market)), holdsTable);
-      assert.deepEqual([...active.byId], [...indexOf(shop.market, holdsTable).active.byId]);
-      assert.deepEqual([...ended.byId], [...indexOf(shop.market, holdsTable).ended.byId]);
+      const { active, ended } = tableIndexOf(restoreMarket(marketState(shop.market)), holdsTable);
+      assert.deepEqual([...active.byId], [...tableIndexOf(shop.market, holdsTable).active.byId]);
+      assert.deepEqual([...ended.byId], [...tableIndexOf(shop.market, holdsTable).ended.byId]);
     }),
   );
 });

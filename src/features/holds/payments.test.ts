@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { inSession, named, openShop, Shop, tick } from "../../app/fixture.test-support.ts";
+import { named, openShop, requestIdInSession, Shop, tick } from "../../app/fixture.test-support.ts";
 import { restoreMarket } from "../../app/schema.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import { position, ticks } from "../../lib/units.ts";
 import { marketState } from "../../market/state/market.ts";
 
 let sequence = 0;
-const nextRequestId = () => inSession(sequence++);
+const nextRequestId = () => requestIdInSession(sequence++);
 const holdId = (word: number): Hash128 => [word, 0, 0, 0];
 
 /** Makes a hold and releases it. Returns the position of the release command. */

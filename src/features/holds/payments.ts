@@ -8,14 +8,14 @@
 import { type RecordOf, varint } from "../../lib/codec.ts";
 import type { OrderNumber, Position } from "../../lib/units.ts";
 import { orderPlaced } from "../../market/changes/order-changes.ts";
-import { type AnyCommand, command, outsideBody } from "../../market/core/command.ts";
+import { type AnyCommand, command, excludeFromRetryHash } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import type { Policy } from "../../market/core/policy.ts";
 import { changeHasKey } from "../../market/state/changes-page.ts";
-import { indexOf, type Market } from "../../market/state/market.ts";
-import { type AnyRefusal, refusal, reply, transient } from "../../market/state/reply.ts";
+import { type Market, tableIndexOf } from "../../market/state/market.ts";
+import { type AnyRefusal, asTransient, refusal, reply } from "../../market/state/reply.ts";
 import { loadJournalRow, type Transaction } from "../../market/state/transaction.ts";
-import { tradeLine } from "../../market/stock/ledger.ts";
+import { moveLineAndAddVolume } from "../../market/stock/ledger.ts";
 import type { OrderLine } from "../../market/tables/order-line.ts";
 import { unknownLinesWork } from "../../market/values/work.ts";
 import { salesSince } from "../../market/versions.ts";
@@ -41,8 +41,8 @@ import {
   refusePayment,
 } from "./refunds.ts";
 import {
+  defineHoldChange,
   describeHold,
-  holdChange,
   holdChanged,
   holdEnded,
   holdFromJournalChange,
@@ -67,12 +67,12 @@ const settleHoldCommandFields = {
    * The log position up to which the front-end has searched the journal (the stored history of changes) for the hold,
    * or 0 if it has not searched.
    */
-  searched: outsideBody(varint<Position>()),
+  searched: excludeFromRetryHash(varint<Position>()),
   /**
    * The front-end searches the journal (the stored history of changes) for a hold that is no longer in memory. This is
    * the position of the newest row that it found for the hold, or 0 if it found none.
    */
-  recorded: outsideBody(varint<Position>()),
+  recorded: excludeFromRetryHash(varint<Position>()),
 };
 export type Settlement = RecordOf<typeof settleHoldCommandFields>;
 
@@ -101,7 +101,7 @@ export const checkBeforeLatePayment = (check: LatePaymentCheck): Policy<CheckedS
     }),
 });
 
-const holdRetaken = keyedByHold(holdChange("hold-retaken", 120, 0));
+const holdRetaken = keyedByHold(defineHoldChange("hold-retaken", 120, 0));
 
 const holdNotLoadedRefusal = { reason: "hold-unloaded" } as const;
 
@@ -115,7 +115,7 @@ function holdFromJournal(
   { hold: id, searched, recorded }: Settlement,
 ): HoldRow | typeof holdNotLoadedRefusal | undefined {
   const { market } = transaction;
-  const [oldest] = indexOf(market, holdsTable).ended.byId.values();
+  const [oldest] = tableIndexOf(market, holdsTable).ended.byId.values();
   // Every evicted hold ended at or before this position. If no ended hold is left in memory, the bound follows from two
   // facts: a hold is evicted `endedHoldTicks` ticks after it ends, and each tick advances the position.
   const forgottenThrough = oldest?.end?.position ?? market.position - holdRules.of(market).endedHoldTicks;
@@ -181,7 +181,7 @@ function retakeEndedHold(
     return { reason: "refund-due", cause: selected.reason } as const;
   }
   const lines = selected.map((line, i) => ({ ...line, priceMinor: hold.lines[i]?.priceMinor ?? 0 }));
-  for (const line of lines) tradeLine(transaction, line, "free", "customers");
+  for (const line of lines) moveLineAndAddVolume(transaction, line, "free", "customers");
   countPurchases(transaction, lines, hold.customer, 1, market.position);
   const placed = addOrderFromHold(transaction, hold, request, lines);
   storeEndedHold(transaction, holdRetaken, {
@@ -258,7 +258,7 @@ const settleCommand = command({
   loads: ({ recorded }) => (recorded === 0 ? {} : { journal: [recorded] }),
   affects(request, writeSet) {
     affectsHeldItems(request, writeSet);
-    const hold = indexOf(writeSet.market, holdsTable).find(request.hold);
+    const hold = tableIndexOf(writeSet.market, holdsTable).find(request.hold);
     // A late payment takes the units from stock again, using each bundle's current components. These may differ from
     // the components that were held.
     for (const { id } of hold?.lines ?? []) writeSet.addItem({ kind: "id", id });
@@ -284,12 +284,13 @@ const settleCommand = command({
     refundRefusal,
     shippedBeforeRestore,
     refusal("too-many-payments", 160, {}),
-    transient(refusal("hold-unloaded", 121, {})),
+    asTransient(refusal("hold-unloaded", 121, {})),
   ],
   changes: [holdEnded, holdRetaken, refundDue, paymentRefused, orderPlaced],
   decide(transaction, request) {
     const { market } = transaction;
-    const found = indexOf(market, holdsTable).find(request.hold) ?? holdFromJournal(transaction, request);
+    const found =
+      tableIndexOf(market, holdsTable).find(request.hold) ?? holdFromJournal(transaction, request);
     if (found !== undefined && "reason" in found) return found;
     const shipped = checkShippedBeforeRestore(market, request, found);
     if (shipped !== undefined) return shipped;

@@ -7,15 +7,15 @@ import { type Codec, optional, record, type ValueOf } from "../../lib/codec.ts";
 import { ticks } from "../../lib/units.ts";
 import { change } from "../../market/changes/change.ts";
 import { withoutCustomer } from "../../market/changes/erased-rows.ts";
-import { allItemsAffected, command, nothing } from "../../market/core/command.ts";
+import { affectsAllItems, command, loadsNothing } from "../../market/core/command.ts";
 import type { IrreversibleChange } from "../../market/core/feature.ts";
-import { indexOf, type Market } from "../../market/state/market.ts";
+import { type Market, tableIndexOf } from "../../market/state/market.ts";
 import { putRow, recordChange, type Transaction } from "../../market/state/transaction.ts";
 import { text } from "../../market/values/field-codecs.ts";
 import { workPerTurn } from "../../market/values/work.ts";
 import { integritySince } from "../../market/versions.ts";
 import { hasFinalOutcome } from "./payment-outcomes.ts";
-import { describeHold, holdEnded, holdFromJournalChange, keyedByHold, showHold } from "./replies.ts";
+import { describeHold, holdEnded, holdFromJournalChange, keyedByHold, renderHoldChange } from "./replies.ts";
 import { evictOldestEndedHolds, expireHold, storeEndedHold } from "./rules.ts";
 import {
   type HoldEnd,
@@ -34,7 +34,7 @@ export const refundDue = keyedByHold(
     personal: "hold",
     movements: () => [],
     show(shown, renderer) {
-      const { number, details } = showHold(shown, renderer);
+      const { number, details } = renderHoldChange(shown, renderer);
       return { number, details: `${details},"cause":${JSON.stringify(shown.hold.marks?.refundCause)}` };
     },
   }),
@@ -66,7 +66,7 @@ export const paymentRefused = keyedByHold(
     personal: "hold",
     movements: () => [],
     show(shown, renderer) {
-      const { number, details } = showHold(shown, renderer);
+      const { number, details } = renderHoldChange(shown, renderer);
       const { payment: reference = "", marks } = shown.hold;
       const facts = JSON.stringify({ reference, cause: marks?.refused?.at(-1)?.cause ?? "" });
       return { number, details: `${details},${facts.slice(1, -1)}` };
@@ -127,7 +127,7 @@ export function refusePayment(
  * and tick. If `tick` moves back, `expires` is adjusted so that the expiry time shown to clients (`expiresAt`) stays
  * the same.
  */
-function restoredHold(market: Market, hold: HoldRow, position = market.position): HoldRow {
+function adjustHoldForRestore(market: Market, hold: HoldRow, position = market.position): HoldRow {
   const ahead = Math.max(0, hold.tick - market.ticks);
   const expires = ticks(Math.max(0, hold.expires - (hold.extended === undefined ? ahead : 0)));
   return { ...hold, position, tick: ticks(hold.tick - ahead), expires };
@@ -157,16 +157,16 @@ export const keepRefund = command({
     (refused === undefined && (end.order !== undefined || marks?.refundCause === undefined))
       ? "a keep-refund command names a hold for which no refund is due"
       : undefined,
-  loads: nothing,
-  affects: allItemsAffected,
+  loads: loadsNothing,
+  affects: affectsAllItems,
   work: workPerTurn,
   replies: [],
   refusals: [],
   changes: [holdEnded, refundDue, paymentRefused],
   decide(transaction, { refunded, refused, reference }) {
     const { market } = transaction;
-    const known = indexOf(market, holdsTable).find(refunded.hold);
-    const restored = restoredHold(market, refunded, known?.position);
+    const known = tableIndexOf(market, holdsTable).find(refunded.hold);
+    const restored = adjustHoldForRestore(market, refunded, known?.position);
     if (refused !== undefined) {
       if (!hasRecordedPayment(known, refused))
         refusePayment(transaction, known ?? restored, refused, reference);
@@ -192,7 +192,7 @@ export const refundKeptByRestore: IrreversibleChange<ValueOf<typeof refundDue>> 
  * Returns a released version of a hold that was created after the restore point. It is kept only to record its refused
  * payments: no later payment can turn it into an order.
  */
-function droppedHold(hold: HoldRow): HoldRow {
+function placeholderForDroppedHold(hold: HoldRow): HoldRow {
   const { position, at, tick } = hold.end ?? hold;
   return { ...hold, end: { how: "released", position, at, tick }, marks: { retakeBefore: 0 } };
 }
@@ -203,7 +203,7 @@ export const refusedPaymentKeptByRestore: IrreversibleChange<ValueOf<typeof paym
     const refused = hold.marks?.refused?.at(-1);
     const last = own.map(holdFromJournalChange).at(-1);
     if (refused === undefined || hasRecordedPayment(last, refused)) return undefined;
-    const row = last?.end === undefined ? droppedHold(hold) : last;
+    const row = last?.end === undefined ? placeholderForDroppedHold(hold) : last;
     // If the customer's data was erased after the restore point, do not bring it back.
     const refunded = row.customer === hold.customer ? row : withoutCustomer(row);
     return { kind: keepRefund.name, refunded, refused, ...(reference !== undefined && { reference }) };

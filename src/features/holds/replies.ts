@@ -32,7 +32,10 @@ export function renderHold(hold: HoldRow, renderer: Renderer): string {
   return `{"id":"${formatHash(hold.hold)}","status":"${end?.how ?? "active"}","version":${holdVersion(hold)},${renderer.purchase(hold)},"expiresAt":"${expires}"${ended}${marked}}`;
 }
 
-export const showHold = ({ hold }: { readonly hold: HoldRow }, renderer: Renderer): RenderedChange => ({
+export const renderHoldChange = (
+  { hold }: { readonly hold: HoldRow },
+  renderer: Renderer,
+): RenderedChange => ({
   number: hold.position,
   details: `"hold":${renderHold(hold, renderer)}`,
 });
@@ -42,14 +45,14 @@ export const showHold = ({ hold }: { readonly hold: HoldRow }, renderer: Rendere
  * frees them, and 0 if no stock moves. Confirming a hold counts as freeing its units, because the new order's own
  * record then takes them.
  */
-export const holdChange = <const Kind extends string>(kind: Kind, code: number, sign: number) =>
+export const defineHoldChange = <const Kind extends string>(kind: Kind, code: number, sign: number) =>
   change({
     kind,
     code,
     fields: { hold: holdRow },
     personal: "hold",
     movements: ({ hold }) => (sign === 0 ? [] : lineMovements(hold.lines, -sign, sign)),
-    show: showHold,
+    show: renderHoldChange,
     orderFields: ({ hold }) =>
       hold.end?.how === "confirmed" ? `"hold":"${formatHash(hold.hold)}"` : undefined,
   });
@@ -62,7 +65,7 @@ export const holdRevisedChange = change({
   personal: "hold",
   movements: ({ hold, before }) =>
     netMovements([...lineMovements(before, 1, -1), ...lineMovements(hold.lines, -1, 1)]),
-  show: showHold,
+  show: renderHoldChange,
 });
 
 /** Sums the movements into one for each item and location whose stock has changed. */
@@ -76,8 +79,8 @@ function netMovements(movements: readonly StockMovement[]): readonly StockMoveme
   return [...sums.values()].filter(({ quantity, held }) => quantity !== 0 || held !== 0);
 }
 
-export const holdMade = holdChange("hold-made", 4, 1);
-export const holdExtended = holdChange("hold-extended", 5, 0);
+export const holdMade = defineHoldChange("hold-made", 4, 1);
+export const holdExtended = defineHoldChange("hold-extended", 5, 0);
 
 /**
  * Indexes a kind of change by hold id, so that a hold and its payments can be found in the journal after the hold has
@@ -88,7 +91,7 @@ export const keyedByHold = <T extends { readonly hold: HoldRow }>(kind: ChangeKi
   key: ({ hold }) => hold.hold,
 });
 
-export const holdEnded = keyedByHold(holdChange("hold-ended", 6, -1));
+export const holdEnded = keyedByHold(defineHoldChange("hold-ended", 6, -1));
 
 /**
  * Names a hold in log output. Only the start of the id is shown, because anyone who knows the full id can confirm the

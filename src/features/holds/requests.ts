@@ -1,8 +1,8 @@
 /** The request bodies for holds, and their limits. */
 
 import { integer, optional, type RecordOf, varint } from "../../lib/codec.ts";
-import { outsideBody } from "../../market/core/command.ts";
-import { ruleSet } from "../../market/rules.ts";
+import { excludeFromRetryHash } from "../../market/core/command.ts";
+import { defineRuleSet } from "../../market/rules.ts";
 import { adjustments, minRulesForAdjustments } from "../../market/tables/order-details.ts";
 import { hash, orderFields } from "../../market/values/field-codecs.ts";
 import { metadata } from "../../market/values/metadata.ts";
@@ -27,8 +27,8 @@ const ticks = integer(1, holdRequestLimits.ticksMax, "a hold's length");
  * The longest hold that the operator allows this client. This field is ignored when a retry is compared with the
  * original request, so the retry gets the original reply even if the limit has changed.
  */
-const ticksMax = outsideBody(ticks);
-const unitsMax = outsideBody(integer(1, holdRequestLimits.unitsMax, "a limit on a hold's units"));
+const ticksMax = excludeFromRetryHash(ticks);
+const unitsMax = excludeFromRetryHash(integer(1, holdRequestLimits.unitsMax, "a limit on a hold's units"));
 
 export const holdBody = {
   ...linesBody,
@@ -38,7 +38,7 @@ export const holdBody = {
    * The new hold's random id. It is ignored when a retry is compared with the original request, because each attempt
    * generates a new id.
    */
-  hold: outsideBody(hash),
+  hold: excludeFromRetryHash(hash),
   ticksMax,
   unitsMax,
 };
@@ -74,7 +74,7 @@ export const changeHoldBody = {
    * The longest time, in ticks (seconds) from now, for which this client may hold the units that it adds. If absent,
    * they are held as long as the rest of the hold.
    */
-  ticksMax: outsideBody(optional(2, ticks)),
+  ticksMax: excludeFromRetryHash(optional(2, ticks)),
 };
 
 /** Returns the lowest rules version that allows the requested hold durations. */
@@ -90,7 +90,7 @@ export const minRulesForDuration = (request: {
  */
 export const extensionBody = { hold: hash, ticks, ticksMax };
 
-export const holdRules = ruleSet(
+export const holdRules = defineRuleSet(
   {
     /** Maximum total lines of all active holds. Beyond it, new holds are refused. */
     activeHoldLinesMax: 0,

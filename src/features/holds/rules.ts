@@ -13,17 +13,17 @@ import type { Hash128 } from "../../lib/hash128.ts";
 import { ticks } from "../../lib/units.ts";
 import type { ChangeKind } from "../../market/changes/change.ts";
 import type { Market } from "../../market/state/market.ts";
-import { indexOf, resolveItem } from "../../market/state/market.ts";
+import { resolveItem, tableIndexOf } from "../../market/state/market.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
 import { putRow, recordChange, removeRows } from "../../market/state/transaction.ts";
-import { moveLine, tradeLine } from "../../market/stock/ledger.ts";
+import { moveLine, moveLineAndAddVolume } from "../../market/stock/ledger.ts";
 import type { unknownItem } from "../../market/stock/stock-refusals.ts";
 import type { Mutable, OrderRow } from "../../market/tables/rows.ts";
 import { countPurchases } from "../customers/purchases.ts";
 import { canonicalLocationChoice } from "../orders/allocate.ts";
 import type { PlacedDecision } from "../orders/place-order.ts";
-import { checkAndAllocateLines, setOrderTexts, totalPriceOf } from "../orders/place-order.ts";
+import { checkAndAllocateLines, copyReferenceAndCustomer, totalPriceOf } from "../orders/place-order.ts";
 import type { lineRefusals } from "../orders/replies.ts";
 import { writeOff } from "../orders/write-off.ts";
 import {
@@ -69,7 +69,7 @@ export function makeHold(
 ): HoldDecision | OneOf<typeof holdLimitRefusals> | OneOf<typeof lineRefusals> {
   const { market, at } = transaction;
   const { lines, customer, ticksMax, unitsMax } = request;
-  const holds = indexOf(market, holdsTable);
+  const holds = tableIndexOf(market, holdsTable);
   const fits = holds.active.lines + lines.length <= holdRules.of(market).activeHoldLinesMax;
   if (!fits || holds.find(request.hold) !== undefined) return { reason: "too-many-holds" };
   if (request.ticks > ticksMax) return { reason: "hold-too-long", ticks: ticksMax };
@@ -89,7 +89,7 @@ export function makeHold(
     tick: market.ticks,
     expires: ticks(market.ticks + request.ticks + extraTickPerHold),
   };
-  setOrderTexts(hold, request);
+  copyReferenceAndCustomer(hold, request);
   if (request.metadata !== undefined) hold.marks = { metadata: request.metadata };
   if (request.sourcing !== undefined) hold.sourcing = canonicalLocationChoice(market, request.sourcing);
   return storeHold(transaction, holdMade, hold);
@@ -121,7 +121,7 @@ export function sellHeldUnits(
   hold: HoldRow,
   place: () => PlacedDecision,
 ): PlacedDecision {
-  for (const line of hold.lines) tradeLine(transaction, line, "held", "customers");
+  for (const line of hold.lines) moveLineAndAddVolume(transaction, line, "held", "customers");
   // Count the units towards any purchase limits that were set after the hold was made or last changed.
   countPurchases(
     transaction,
@@ -205,7 +205,7 @@ export function extendHold(
  * it yet.
  */
 export function currentHold(market: Market, id: Hash128): HoldRow | undefined {
-  const hold = indexOf(market, holdsTable).find(id);
+  const hold = tableIndexOf(market, holdsTable).find(id);
   if (hold === undefined || hold.end !== undefined || hold.expires > market.ticks) return hold;
   return {
     ...hold,
@@ -263,7 +263,7 @@ export function storeEndedHold(transaction: Transaction, kind: HoldChange, hold:
  */
 export function evictOldestEndedHolds(transaction: Transaction): void {
   const { market } = transaction;
-  const { ended } = indexOf(market, holdsTable);
+  const { ended } = tableIndexOf(market, holdsTable);
   for (const oldest of ended.byId.values()) {
     if (ended.lines <= holdRules.of(market).endedHoldLinesMax) break;
     removeRows(transaction, holdsTable, oldest.position);
@@ -273,14 +273,14 @@ export function evictOldestEndedHolds(transaction: Transaction): void {
 /** The active holds that have expired at this tick, in the order of their positions. */
 export function expiredHolds(market: Market, tick: number): readonly HoldRow[] {
   const expired: HoldRow[] = [];
-  for (const hold of indexOf(market, holdsTable).active.byId.values())
+  for (const hold of tableIndexOf(market, holdsTable).active.byId.values())
     if (hold.expires <= tick) expired.push(hold);
   return expired.sort((a, b) => a.position - b.position);
 }
 
 /** Whether any hold is past its expiry but has not been ended yet. */
 export function hasExpiredHolds(market: Market): boolean {
-  for (const { expires } of indexOf(market, holdsTable).active.byId.values())
+  for (const { expires } of tableIndexOf(market, holdsTable).active.byId.values())
     if (expires <= market.ticks) return true;
   return false;
 }
@@ -299,7 +299,7 @@ export function expireHolds(transaction: Transaction): void {
     expireHold(transaction, hold);
   }
   let left = expiredLinesPerCommand;
-  for (const hold of indexOf(market, holdsTable).ended.byId.values()) {
+  for (const hold of tableIndexOf(market, holdsTable).ended.byId.values()) {
     if (left <= 0 || market.ticks - (hold.end?.tick ?? 0) < endedHoldTicks) break;
     left -= holdSizeInLines(hold);
     removeRows(transaction, holdsTable, hold.position);

@@ -1,8 +1,8 @@
 /** Finds the active holds of a customer or of an item, to list or to release them. */
 import { list, optional, type RecordOf } from "../../lib/codec.ts";
 import { formatHash } from "../../lib/hash128.ts";
-import { indexOf, type Market, resolveItem } from "../../market/state/market.ts";
-import { partsOf } from "../../market/tables/order-line.ts";
+import { type Market, resolveItem, tableIndexOf } from "../../market/state/market.ts";
+import { linePartsOf } from "../../market/tables/order-line.ts";
 import { hash, itemName, text } from "../../market/values/field-codecs.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { type HoldRow, holdsTable } from "./tables.ts";
@@ -23,7 +23,7 @@ export function selectHolds(
   market: Market,
   { customer, buyer, name, ids }: RecordOf<typeof holdFilter>,
 ): HoldRow[] {
-  const holds = indexOf(market, holdsTable);
+  const holds = tableIndexOf(market, holdsTable);
   const item = name === undefined ? undefined : resolveItem(market, { kind: "name", name });
   const owner = buyer ?? customer;
   const listed = ids && new Set(ids.flatMap((id) => holds.active.byId.get(formatHash(id)) ?? []));
@@ -31,7 +31,7 @@ export function selectHolds(
     owner === undefined ? (listed ?? holds.active.byId.values()) : holds.activeHoldsOf(owner);
   const matches = (hold: HoldRow): boolean =>
     hold.expires > market.ticks &&
-    (name === undefined || partsOf(hold.lines).some(({ id }) => id === item?.id)) &&
+    (name === undefined || linePartsOf(hold.lines).some(({ id }) => id === item?.id)) &&
     (buyer === undefined || hold.customer === buyer) &&
     listed?.has(hold) !== false;
   return [...candidates].filter(matches).sort((a, b) => a.position - b.position);

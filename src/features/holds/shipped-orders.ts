@@ -3,15 +3,15 @@
  * request, the shop would ship the goods twice or refund them. So the restore makes the market refuse that request,
  * which it recognises by its hold or its idempotency key.
  */
-import { type Described, record, type ValueOf, varint } from "../../lib/codec.ts";
+import { type CodecValue, record, type ValueOf, varint } from "../../lib/codec.ts";
 import { formatHash } from "../../lib/hash128.ts";
 import type { OrderNumber } from "../../lib/units.ts";
-import { command, noItems, nothing } from "../../market/core/command.ts";
-import { indexOf, type Market } from "../../market/state/market.ts";
+import { affectsNoItems, command, loadsNothing } from "../../market/core/command.ts";
+import { type Market, tableIndexOf } from "../../market/state/market.ts";
 import { putRow } from "../../market/state/transaction.ts";
 import { type TableIndex, table } from "../../market/tables/table.ts";
 import { commandPosition, hash } from "../../market/values/field-codecs.ts";
-import { smallWork } from "../../market/values/work.ts";
+import { singleItemWork } from "../../market/values/work.ts";
 import { correctionsSince } from "../../market/versions.ts";
 import { shippedBeforeRestore } from "../orders/replies.ts";
 import type { Confirmation } from "./confirmation.ts";
@@ -25,7 +25,7 @@ const shippedHold = record("a shipped hold", {
   hold: hash,
   number: droppedOrderNumber,
 });
-type ShippedHold = Described<typeof shippedHold>;
+type ShippedHold = CodecValue<typeof shippedHold>;
 
 class ShippedHoldIndex implements TableIndex<ShippedHold> {
   /** The numbers of the dropped orders, keyed by their holds' formatted ids. */
@@ -64,7 +64,7 @@ export function checkShippedBeforeRestore(
   { hold, reference }: Confirmation,
   known: HoldRow | undefined,
 ): ValueOf<typeof shippedBeforeRestore> | undefined {
-  const { orders } = indexOf(market, shippedHoldsTable);
+  const { orders } = tableIndexOf(market, shippedHoldsTable);
   const order = orders.size === 0 ? undefined : orders.get(formatHash(hold));
   if (order === undefined || hasFinalOutcome(known)) return undefined;
   if (known !== undefined && paymentRefusalCause(known, reference) !== undefined) return undefined;
@@ -73,9 +73,9 @@ export function checkShippedBeforeRestore(
 
 const commandDefaults = {
   since: correctionsSince,
-  loads: nothing,
-  affects: noItems,
-  work: smallWork,
+  loads: loadsNothing,
+  affects: affectsNoItems,
+  work: singleItemWork,
   replies: [],
   changes: [],
 } as const;
@@ -93,7 +93,7 @@ export const recordShippedHold = command({
   refusals: [],
   decide(transaction, { hold, number }) {
     const { market } = transaction;
-    if (!indexOf(market, shippedHoldsTable).orders.has(formatHash(hold)))
+    if (!tableIndexOf(market, shippedHoldsTable).orders.has(formatHash(hold)))
       putRow(transaction, shippedHoldsTable, { position: market.position, hold, number });
   },
   describe: ({ hold, number }) => `keep that ${describeHold(hold)} was shipped as order ${number}`,

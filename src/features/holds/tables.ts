@@ -3,12 +3,12 @@
  * told how its hold ended.
  */
 
-import type { Described } from "../../lib/codec.ts";
+import type { CodecValue } from "../../lib/codec.ts";
 import { checked, choice, constant, flag, list, optional, record, varint } from "../../lib/codec.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import { formatHash } from "../../lib/hash128.ts";
 import type { ItemId, OrderNumber, Position, Ticks } from "../../lib/units.ts";
-import { orderLines, partsOf } from "../../market/tables/order-line.ts";
+import { linePartsOf, orderLines } from "../../market/tables/order-line.ts";
 import type { TableIndex } from "../../market/tables/table.ts";
 import { table } from "../../market/tables/table.ts";
 import { customerKey } from "../../market/values/customer-key.ts";
@@ -31,14 +31,14 @@ const holdEnd = checked(
       ? undefined
       : "a hold must have an order if and only if it was confirmed",
 );
-export type HoldEnd = Described<typeof holdEnd>;
+export type HoldEnd = CodecValue<typeof holdEnd>;
 
 /**
  * A payment that the market refused, and that the shop must refund. `payment` is a hash of the payment's reference
  * (`paymentDigest`). `cause` is `hold-changed`, `paid-twice`, or the hold's `refundCause`.
  */
 export const refusedPayment = record("a refused payment", { payment: varint(), cause: text("a reason") });
-export type RefusedPayment = Described<typeof refusedPayment>;
+export type RefusedPayment = CodecValue<typeof refusedPayment>;
 
 export const holdRow = record("a hold", {
   shape: orderFields.shape,
@@ -113,7 +113,7 @@ export const holdRow = record("a hold", {
     }),
   ),
 });
-export type HoldRow = Described<typeof holdRow>;
+export type HoldRow = CodecValue<typeof holdRow>;
 
 export function withMetadata({ marks: before, ...hold }: HoldRow, pairs: Metadata | undefined): HoldRow {
   const { metadata: _, ...others } = before ?? {};
@@ -142,7 +142,7 @@ export function holdSizeInLines({
   sourcing: chosen,
   marks,
 }: Pick<HoldRow, "lines" | "sourcing" | "marks">): number {
-  const stocked = partsOf(lines).reduce((count, { isUnstocked }) => (isUnstocked ? count : count + 1), 0);
+  const stocked = linePartsOf(lines).reduce((count, { isUnstocked }) => (isUnstocked ? count : count + 1), 0);
   return (
     stocked + Math.floor((chosen?.from?.length ?? 0) / 10) + Math.floor(metadataBytes(marks?.metadata) / 512)
   );
@@ -182,7 +182,7 @@ class HoldIndex implements TableIndex<HoldRow> {
 
   #countOfferedUnits({ marks, lines }: HoldRow, sign: number): void {
     if (!marks?.isOffer) return;
-    for (const { id, quantity } of partsOf(lines))
+    for (const { id, quantity } of linePartsOf(lines))
       this.offeredUnits.set(id, (this.offeredUnits.get(id) ?? 0) + sign * quantity);
   }
 
@@ -240,7 +240,7 @@ export const holdsTable = table({
   // by creation order.
   compare: (a, b) => (a.end?.position ?? 0) - (b.end?.position ?? 0) || a.position - b.position,
   index: (rows) => new HoldIndex(rows),
-  reserves: ({ end, lines }) => (end === undefined ? partsOf(lines) : []),
+  reserves: ({ end, lines }) => (end === undefined ? linePartsOf(lines) : []),
   weight: (hold) => 1 + holdSizeInLines(hold),
   problem(rows, counters) {
     if (

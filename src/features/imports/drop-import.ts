@@ -1,11 +1,11 @@
 /** Discards the uploaded parts of an import that will not be applied. */
-import { indexOf, rowsOf } from "../../market/state/market.ts";
+import { rowsOf, tableIndexOf } from "../../market/state/market.ts";
 import { removeRows, type Transaction } from "../../market/state/transaction.ts";
 import { ImportReservations } from "./reserved.ts";
 import { importerTable, stagedPartsTable } from "./tables.ts";
 
 export function dropImport(transaction: Transaction): void {
-  const importing = indexOf(transaction.market, stagedPartsTable);
+  const importing = tableIndexOf(transaction.market, stagedPartsTable);
   for (const { position } of [...importing.parts]) removeRows(transaction, stagedPartsTable, position);
   importing.reserved = new ImportReservations();
   if (rowsOf(transaction.market, importerTable).size > 0) removeRows(transaction, importerTable, 1);
@@ -16,6 +16,6 @@ export function dropImport(transaction: Transaction): void {
  * rules version 9, a dry run's parts cannot be recognised, so nothing is discarded.
  */
 export function dropDryRun(transaction: Transaction): void {
-  const { parts, isAccepted } = indexOf(transaction.market, stagedPartsTable);
+  const { parts, isAccepted } = tableIndexOf(transaction.market, stagedPartsTable);
   if (parts[0]?.isDryRun && !isAccepted) dropImport(transaction);
 }

@@ -4,10 +4,10 @@
  */
 
 import { boolean, constant, optional, varint } from "../../lib/codec.ts";
-import { allItemsAffected, command, noItems, nothing } from "../../market/core/command.ts";
+import { affectsAllItems, affectsNoItems, command, loadsNothing } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { query } from "../../market/core/query.ts";
-import { indexOf } from "../../market/state/market.ts";
+import { tableIndexOf } from "../../market/state/market.ts";
 import { hash } from "../../market/values/field-codecs.ts";
 import { workPerTurn } from "../../market/values/work.ts";
 import { integritySince, journalSince } from "../../market/versions.ts";
@@ -26,7 +26,7 @@ import {
 } from "./rules.ts";
 import { importerTable, stagedPartsTable } from "./tables.ts";
 
-const commandDefaults = { since: journalSince, loads: nothing, replies: [importReply] } as const;
+const commandDefaults = { since: journalSince, loads: loadsNothing, replies: [importReply] } as const;
 
 /** Decoding and checking this many bytes of import rows costs about one work unit (roughly a microsecond). */
 const bytesPerWorkUnit = 10;
@@ -52,7 +52,7 @@ const stageCommand = command({
   },
   later: { code: 171, body: { isDryRun: optional(1, constant(true)) } },
   problem: ({ rows }) => (rows.length === 0 ? "an import part has no rows" : undefined),
-  affects: noItems,
+  affects: affectsNoItems,
   work: ({ rows }) => rows.length / bytesPerWorkUnit,
   refusals: importRefusals,
   changes: [],
@@ -72,7 +72,7 @@ const commitCommand = command({
   body: { import: hash, parts: varint() },
   since: ({ isDryRun }) => (isDryRun ? integritySince : journalSince),
   later: { code: 170, body: { isDryRun: optional(1, constant(true)) } },
-  affects: (request, writeSet) => (request.isDryRun ? undefined : allItemsAffected(request, writeSet)),
+  affects: (request, writeSet) => (request.isDryRun ? undefined : affectsAllItems(request, writeSet)),
   work: workPerTurn,
   refusals: importRefusals,
   changes: [itemChanged],
@@ -92,7 +92,7 @@ const applyCommand = command({
   from: "frontend",
   body: {},
   due(market) {
-    const importing = indexOf(market, stagedPartsTable);
+    const importing = tableIndexOf(market, stagedPartsTable);
     return importing.isAccepted ? Math.min(importing.parts.length, partsPerTick) : 0;
   },
   affects(_, writeSet) {
@@ -127,5 +127,5 @@ export const imports = {
   queries: [hasLinkedItemsQuery],
   subcommands: importSubcommands,
   settings: importSettings,
-  tick: { changes: [], affects: noItems, run: dropIdleImport },
+  tick: { changes: [], affects: affectsNoItems, run: dropIdleImport },
 } as const satisfies Feature;

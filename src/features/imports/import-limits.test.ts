@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { stageImportCommand } from "../../../lab/features/imports/generator.test-support.ts";
-import { goods, inSession, named, openShop, order, Shop } from "../../app/fixture.test-support.ts";
-import { commandWork, restoreMarket } from "../../app/schema.ts";
+import { goods, named, openShop, order, requestIdInSession, Shop } from "../../app/fixture.test-support.ts";
+import { estimateCommandWork, restoreMarket } from "../../app/schema.ts";
 import { itemId } from "../../lib/units.ts";
 import { validateNewDefinition } from "../../market/definition/definition-validation.ts";
 import { marketState } from "../../market/state/market.ts";
@@ -21,15 +21,15 @@ const editRows = (count: number, fields: object): ImportRow[] =>
     ...fields,
   }));
 const commitCommand = (parts: number) =>
-  ({ kind: "commit-import", id: inSession(9), import: [1, 2, 3, 4], parts }) as const;
+  ({ kind: "commit-import", id: requestIdInSession(9), import: [1, 2, 3, 4], parts }) as const;
 const marketWithStores = { ...goods, locations, items: makeItems(30, { stocks }) };
 
 test("an import is applied in several smaller steps if its items have many locations, even across restarts", () => {
   let shop = openShop(marketWithStores);
   const late = editRows(1, { priceMinor: 3 });
   shop.run([
-    stageImportCommand(inSession(0), 0, editRows(30, { priceMinor: 2 })),
-    stageImportCommand(inSession(1), 1, late),
+    stageImportCommand(requestIdInSession(0), 0, editRows(30, { priceMinor: 2 })),
+    stageImportCommand(requestIdInSession(1), 1, late),
     commitCommand(2),
   ]);
   const changed: number[] = [];
@@ -49,7 +49,7 @@ test("an import is refused if its stock reductions exceed the size limit because
   const shop = openShop(marketWithStores);
   shop.overrideRules({ importRemovalCharactersMax: 10_000 });
   const { replies, items } = shop.run([
-    stageImportCommand(inSession(0), 0, editRows(30, { delta: -1, supplied: 1 })),
+    stageImportCommand(requestIdInSession(0), 0, editRows(30, { delta: -1, supplied: 1 })),
     commitCommand(1),
   ]);
   assert.deepEqual([replies.map(({ kind }) => kind), items], [["import", "refused"], []]);
@@ -64,10 +64,11 @@ test("an import that edits a product's existing variants does not count them twi
     item: { name, priceMinor: 1, quantity: 0, product },
   });
   assert.equal(
-    shop.runOne(stageImportCommand(inSession(0), 0, [...editRows(5, { product }), add("Last")])).kind,
+    shop.runOne(stageImportCommand(requestIdInSession(0), 0, [...editRows(5, { product }), add("Last")]))
+      .kind,
     "import",
   );
-  assert.equal(shop.runOne(stageImportCommand(inSession(1), 1, [add("One more")])).kind, "refused");
+  assert.equal(shop.runOne(stageImportCommand(requestIdInSession(1), 1, [add("One more")])).kind, "refused");
 });
 
 test("having many locations raises an order's estimated processing cost, and can make a market definition too large", () => {
@@ -75,6 +76,6 @@ test("having many locations raises an order's estimated processing cost, and can
     validateNewDefinition({ ...marketWithStores, items: makeItems(1_000, { stocks }) })[0]?.problem ?? "",
     /bazaar import/,
   );
-  const buy = order(inSession(0), "buy", named("I0", 1));
-  assert.ok(commandWork(buy, openShop(marketWithStores).market) >= 2 * commandWork(buy));
+  const buy = order(requestIdInSession(0), "buy", named("I0", 1));
+  assert.ok(estimateCommandWork(buy, openShop(marketWithStores).market) >= 2 * estimateCommandWork(buy));
 });

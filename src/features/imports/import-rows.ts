@@ -4,7 +4,7 @@
  */
 
 import { ByteReader } from "../../lib/bytes.ts";
-import type { Codec, Described } from "../../lib/codec.ts";
+import type { Codec, CodecValue } from "../../lib/codec.ts";
 import {
   checked,
   constant,
@@ -20,10 +20,10 @@ import type { ItemId } from "../../lib/units.ts";
 import { hasStockFields } from "../../market/definition/definition.ts";
 import { itemDefinition, locationFields } from "../../market/definition/definition-codec.ts";
 import { hasRepeatedName } from "../../market/items/item-links.ts";
-import { defaultLocation, perLocation } from "../../market/items/item-stock.ts";
+import { defaultLocation, perLocationListCodec } from "../../market/items/item-stock.ts";
 import { minRulesForTerms } from "../../market/items/item-terms.ts";
 import type { OneOf } from "../../market/state/reply.ts";
-import { ownBytes } from "../../market/values/field-codecs.ts";
+import { copiedBytes } from "../../market/values/field-codecs.ts";
 import { integritySince, journalSince, stockSince } from "../../market/versions.ts";
 import { editFields, type ItemEdit, linkFields } from "../items/edit-fields.ts";
 import { stockChangeFields } from "../items/stock-changes.ts";
@@ -44,7 +44,7 @@ const baseEditRow = member("kind", "edit-item", 17, {
  * change was computed, to detect a stock edit in between.
  */
 const otherLocationChanges = checked(
-  perLocation(record("a change of stock", { ...stockChangeFields, supplied: signed(2) })),
+  perLocationListCodec(record("a change of stock", { ...stockChangeFields, supplied: signed(2) })),
   (all) =>
     hasRepeatedName([defaultLocation, ...all.map(({ location }) => location)])
       ? "an import row changes the same location twice"
@@ -84,7 +84,7 @@ export function* decodeImportRows(rows: Uint8Array): Iterable<ImportRow> {
 }
 
 /** The concatenated encodings of the rows. Decoding validates each row. */
-export const importRows = checked(ownBytes, (rows) => {
+export const importRows = checked(copiedBytes, (rows) => {
   for (const _ of decodeImportRows(rows));
   return undefined;
 });
@@ -100,7 +100,7 @@ export function stockChangesOfRow({
   delta,
   supplied,
   stocks: others = [],
-}: EditRow): Described<typeof otherLocationChanges> {
+}: EditRow): CodecValue<typeof otherLocationChanges> {
   return delta === undefined || supplied === undefined
     ? others
     : [{ location: defaultLocation, delta, supplied }, ...others];

@@ -1,7 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { stageImportCommand } from "../../../lab/features/imports/generator.test-support.ts";
-import { findItem, inSession, named, openShop, order, Shop, tick } from "../../app/fixture.test-support.ts";
+import {
+  findItem,
+  named,
+  openShop,
+  order,
+  requestIdInSession,
+  Shop,
+  tick,
+} from "../../app/fixture.test-support.ts";
 import type { Command } from "../../app/schema.ts";
 import { restoreMarket, schema } from "../../app/schema.ts";
 import { ByteReader } from "../../lib/bytes.ts";
@@ -21,9 +29,9 @@ const addItemRow = (name: string, sku?: string): ImportRow => ({
   item: { name, priceMinor: 5, quantity: 6, ...(sku !== undefined && { sku }) },
 });
 const stageCommand = (part: number, ...rows: readonly ImportRow[]): Command =>
-  stageImportCommand(inSession(10 + part), part, rows);
+  stageImportCommand(requestIdInSession(10 + part), part, rows);
 const commitCommand = (parts: number, sequence = 30): Command => {
-  return { kind: "commit-import", id: inSession(sequence), import: [1, 2, 3, 4], parts };
+  return { kind: "commit-import", id: requestIdInSession(sequence), import: [1, 2, 3, 4], parts };
 };
 const applyPart: Command = { kind: "apply-import" };
 const firstPart = stageCommand(0, addItemRow("New"), {
@@ -77,7 +85,7 @@ test("an import that moves stock to another location moves fewer units if some w
   const stocks = [{ location: "north", delta: 12, supplied: 0 }];
   const move = { kind: "edit-item", item: lamp, delta: 0, supplied: 10, stocks, moved: 10 } as const;
   shop.run([stageCommand(0, { kind: "add-location", name: "north", sells: true }, move), commitCommand(1)]);
-  shop.run([order(inSession(40), "buy", named("Lamp", 3)), applyPart]);
+  shop.run([order(requestIdInSession(40), "buy", named("Lamp", 3)), applyPart]);
   const [item] = shop.market.items;
   assert.deepEqual([item?.quantity, item?.places?.[0]?.quantity], [9, 9]);
 });
@@ -89,8 +97,14 @@ test("importing the same item from another shop system a second time is refused,
     source: { system: "shop", handle: "jug", variant: "" },
   });
   shop.run([stageCommand(0, sourced("Jug")), commitCommand(1), applyPart]);
-  assert.equal(shop.runOne(stageImportCommand(inSession(40), 0, [sourced("Pitcher")])).kind, "refused");
-  assert.equal(shop.runOne(stageImportCommand(inSession(41), 0, [addItemRow("Pitcher")])).kind, "import");
+  assert.equal(
+    shop.runOne(stageImportCommand(requestIdInSession(40), 0, [sourced("Pitcher")])).kind,
+    "refused",
+  );
+  assert.equal(
+    shop.runOne(stageImportCommand(requestIdInSession(41), 0, [addItemRow("Pitcher")])).kind,
+    "import",
+  );
 });
 
 test("if one row of an import is refused, the whole import is dropped and no item changes", () => {
@@ -115,23 +129,33 @@ test("if one row of an import is refused, the whole import is dropped and no ite
 
 test("an import is refused if it would remove units that were sold after it was planned", () => {
   const shop = openShop();
-  shop.run([firstPart, order(inSession(1), "buy", named("Lamp", 7))]);
+  shop.run([firstPart, order(requestIdInSession(1), "buy", named("Lamp", 7))]);
   const reply = shop.runOne(commitCommand(1));
   assert.ok(reply.kind === "refused" && reply.refusal.reason === "insufficient-stock");
   assert.equal(findItem(shop.market, lamp)?.quantity, 3);
   assert.equal(
-    shop.runOne({ kind: "add-item", id: inSession(2), item: { name: "N", priceMinor: 1, quantity: 1 } }).kind,
+    shop.runOne({
+      kind: "add-item",
+      id: requestIdInSession(2),
+      item: { name: "N", priceMinor: 1, quantity: 1 },
+    }).kind,
     "item-added",
   );
 });
 
 test("an import does not add units if the item was restocked after the import was planned", () => {
   const add = stageCommand(0, { kind: "edit-item", item: lamp, delta: 5, supplied: 10 });
-  const again = stageImportCommand(inSession(50), 0, [
+  const again = stageImportCommand(requestIdInSession(50), 0, [
     { kind: "edit-item", item: lamp, delta: 5, supplied: 10 },
   ]);
   const shop = openShop();
-  shop.run([order(inSession(1), "buy", named("Lamp", 2)), add, commitCommand(1), applyPart, applyPart]);
+  shop.run([
+    order(requestIdInSession(1), "buy", named("Lamp", 2)),
+    add,
+    commitCommand(1),
+    applyPart,
+    applyPart,
+  ]);
   const reply = shop.runOne(again);
   assert.ok(reply.kind === "refused" && reply.refusal.reason === "stock-changed", JSON.stringify(reply));
   assert.equal(findItem(shop.market, lamp)?.quantity, 13);
@@ -140,12 +164,12 @@ test("an import does not add units if the item was restocked after the import wa
 test("an uploaded but uncommitted import blocks item edits and other imports, until it times out", () => {
   const shop = openShop();
   const edit = (sequence: number): Command => {
-    return { kind: "change-item", id: inSession(sequence), item: lamp, priceMinor: 1 };
+    return { kind: "change-item", id: requestIdInSession(sequence), item: lamp, priceMinor: 1 };
   };
   const [, refused, other] = shop.run([
     firstPart,
     edit(1),
-    stageImportCommand(inSession(40), 0, [addItemRow("X")]),
+    stageImportCommand(requestIdInSession(40), 0, [addItemRow("X")]),
   ]).replies;
   for (const reply of [refused, other])
     assert.ok(reply?.kind === "refused" && reply.refusal.reason === "import-in-progress");

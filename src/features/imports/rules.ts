@@ -14,9 +14,9 @@ import { varint } from "../../lib/codec.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import { equalHash } from "../../lib/hash128.ts";
 import { defaultLocation } from "../../market/items/item-stock.ts";
-import { ruleSet } from "../../market/rules.ts";
+import { defineRuleSet } from "../../market/rules.ts";
 import type { Item, Market } from "../../market/state/market.ts";
-import { indexOf, itemWithId, rowsOf } from "../../market/state/market.ts";
+import { itemWithId, rowsOf, tableIndexOf } from "../../market/state/market.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import { refusal, reply } from "../../market/state/reply.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
@@ -31,7 +31,7 @@ import { sourcesTable } from "./sources.ts";
 import { checkImportRow, rowRefusals } from "./staging-refusal.ts";
 import { importerTable, isImporting, stagedPartsTable } from "./tables.ts";
 
-export const importRules = ruleSet(
+export const importRules = defineRuleSet(
   {
     importBytesMax: 0,
     /**
@@ -119,12 +119,12 @@ export function stageImport(
 
 /** Whether the import that is being uploaded has this id, and exactly `count` stored chunks. */
 export function isStagedWithParts(market: Market, id: Hash128, count: number): boolean {
-  const { parts, isAccepted } = indexOf(market, stagedPartsTable);
+  const { parts, isAccepted } = tableIndexOf(market, stagedPartsTable);
   return parts[0] !== undefined && equalHash(parts[0].import, id) && parts.length === count && !isAccepted;
 }
 
 function checkAndReserveRows(market: Market, rows: Uint8Array): Refusal | undefined {
-  const [importing, rules] = [indexOf(market, stagedPartsTable), importRules.of(market)];
+  const [importing, rules] = [tableIndexOf(market, stagedPartsTable), importRules.of(market)];
   if (importing.bytes + rows.length > rules.importBytesMax)
     return { reason: "out-of-range", what: "the size of the import" };
   for (const row of decodeImportRows(rows)) {
@@ -142,7 +142,7 @@ function checkAndReserveRows(market: Market, rows: Uint8Array): Refusal | undefi
 export function commitImport(transaction: Transaction, id: Hash128, parts: number, isDryRun = false): Result {
   const { market } = transaction;
   if (!isStagedWithParts(market, id, parts)) return { reason: "import-dropped" };
-  const removals = Array.from(indexOf(market, stagedPartsTable).reserved.removals, ([item, units]) => {
+  const removals = Array.from(tableIndexOf(market, stagedPartsTable).reserved.removals, ([item, units]) => {
     const stocks = Array.from(units, ([location, removed]) => ({ location, delta: -removed }));
     const first = stocks.find(({ location }) => location === defaultLocation);
     const others = stocks.filter((stock) => stock !== first);
@@ -177,7 +177,7 @@ export function commitImport(transaction: Transaction, id: Hash128, parts: numbe
  */
 export function applyImport(transaction: Transaction): number {
   const { market } = transaction;
-  const { parts, isAccepted } = indexOf(market, stagedPartsTable);
+  const { parts, isAccepted } = tableIndexOf(market, stagedPartsTable);
   const [part] = parts;
   if (part === undefined || !isAccepted) return 0;
   transaction.actor = rowsOf(market, importerTable).get(1)?.by;
@@ -224,7 +224,7 @@ function applyRow(transaction: Transaction, row: ImportRow): Item | undefined {
  */
 export function dropIdleImport(transaction: Transaction): void {
   const { market } = transaction;
-  const { parts, isAccepted } = indexOf(market, stagedPartsTable);
+  const { parts, isAccepted } = tableIndexOf(market, stagedPartsTable);
   const last = parts.at(-1);
   if (last !== undefined && !isAccepted && market.ticks - last.tick >= importRules.of(market).importIdleTicks)
     dropImport(transaction);

@@ -2,12 +2,12 @@
  * Stores each imported item's identity in the shop system that it came from, so that later imports find the item after
  * a rename.
  */
-import { type Described, list, optional, record, string, varint } from "../../lib/codec.ts";
+import { type CodecValue, list, optional, record, string, varint } from "../../lib/codec.ts";
 import type { ItemId } from "../../lib/units.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { query } from "../../market/core/query.ts";
 import { variantsOf } from "../../market/items/item-table.ts";
-import { indexOf, type Market, rowsOf } from "../../market/state/market.ts";
+import { type Market, rowsOf, tableIndexOf } from "../../market/state/market.ts";
 import { type TableIndex, table } from "../../market/tables/table.ts";
 import { existingItemId, text } from "../../market/values/field-codecs.ts";
 import { integritySince } from "../../market/versions.ts";
@@ -22,10 +22,10 @@ export const itemSource = record("an item's source", {
   /** A digest of the variant's option values, or of the item's own id in the source system. */
   variant: text("a variant"),
 });
-export type ItemSource = Described<typeof itemSource>;
+export type ItemSource = CodecValue<typeof itemSource>;
 
 const sourceRow = record("an imported item", { item: existingItemId, source: itemSource });
-type SourceRow = Described<typeof sourceRow>;
+type SourceRow = CodecValue<typeof sourceRow>;
 
 class SourceIndex implements TableIndex<SourceRow> {
   readonly #rowsByHandle = new Map<string, readonly SourceRow[]>();
@@ -81,7 +81,7 @@ export const sourcesTable = table({
 
 /** Whether an item other than `owner` has this source. */
 export const isSourceTaken = (market: Market, { handle, variant }: ItemSource, owner?: ItemId): boolean =>
-  indexOf(market, sourcesTable)
+  tableIndexOf(market, sourcesTable)
     .get(handle)
     .some(({ item, source }) => source.variant === variant && item !== owner);
 
@@ -89,7 +89,7 @@ export const foundSource = record("an item and its source", {
   item: varint(),
   source: optional(1, itemSource),
 });
-export type FoundSource = Described<typeof foundSource>;
+export type FoundSource = CodecValue<typeof foundSource>;
 
 /**
  * Returns the import sources of the items in `ids`, of all items with one of the `handles`, and of the first variant of
@@ -101,7 +101,7 @@ const sourcesQuery = query({
   fields: { ids: list(varint()), handles: list(string), products: list(string) },
   row: foundSource,
   run: (market, { ids, handles, products }): readonly FoundSource[] => [
-    ...handles.flatMap((handle) => indexOf(market, sourcesTable).get(handle)),
+    ...handles.flatMap((handle) => tableIndexOf(market, sourcesTable).get(handle)),
     ...[...ids, ...products.flatMap((name) => variantsOf(market, name)[0]?.id ?? [])].map(
       (item) => rowsOf(market, sourcesTable).get(item) ?? { item },
     ),
@@ -120,7 +120,7 @@ const relatedItemsQuery = query({
   row: foundSource,
   run: (market, { variants, products }): readonly FoundSource[] =>
     [
-      ...variants.flatMap((variant) => indexOf(market, sourcesTable).itemsWithVariant(variant)),
+      ...variants.flatMap((variant) => tableIndexOf(market, sourcesTable).itemsWithVariant(variant)),
       ...products.flatMap((name) => variantsOf(market, name).map(({ id }) => id)),
     ].map((item) => rowsOf(market, sourcesTable).get(item) ?? { item }),
 });

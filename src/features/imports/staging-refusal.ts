@@ -5,7 +5,7 @@
 import type { ComponentsRequest, ProductRequest } from "../../market/items/item-links.ts";
 import { referenceText } from "../../market/items/item-reference.ts";
 import { onHand, stockAt } from "../../market/items/item-stock.ts";
-import { type Item, indexOf, type Market } from "../../market/state/market.ts";
+import { type Item, type Market, tableIndexOf } from "../../market/state/market.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import { findLocation } from "../../market/stock/locations.ts";
 import { foldName } from "../../market/values/names.ts";
@@ -29,7 +29,12 @@ export const rowRefusals = [...editRefusals, ...locationRefusals, stockChanged, 
 type Refusal = OneOf<typeof rowRefusals>;
 
 export function checkImportRow(market: Market, row: ImportRow): Refusal | undefined {
-  const { names, skus, addedItemCount: additions, locations } = indexOf(market, stagedPartsTable).reserved;
+  const {
+    names,
+    skus,
+    addedItemCount: additions,
+    locations,
+  } = tableIndexOf(market, stagedPartsTable).reserved;
   if (row.kind === "add-location")
     return locations.has(foldName(row.name))
       ? { reason: "location-taken", location: row.name }
@@ -73,7 +78,7 @@ function checkRowLinks(
     possibleComponents: usable,
     newBundles: users,
     newComponents: used,
-  } = indexOf(market, stagedPartsTable).reserved;
+  } = tableIndexOf(market, stagedPartsTable).reserved;
   const key = foldName(product?.name ?? "");
   const given = joining.get(key) ?? [];
   const isNew = (id: number): boolean => foldName(market.items[id - 1]?.links?.product?.name ?? "") !== key;

@@ -4,7 +4,7 @@
  * command blocks the replicas for long.
  */
 
-import type { Described } from "../../lib/codec.ts";
+import type { CodecValue } from "../../lib/codec.ts";
 import { constant, extendedRecord, integer, optional, record, varint } from "../../lib/codec.ts";
 import { formatHash } from "../../lib/hash128.ts";
 import type { Ticks } from "../../lib/units.ts";
@@ -15,11 +15,11 @@ import type { TableIndex } from "../../market/tables/table.ts";
 import { table } from "../../market/tables/table.ts";
 import { commandPosition, hash } from "../../market/values/field-codecs.ts";
 import { accessSince, journalSince } from "../../market/versions.ts";
-import { changesLinks, type LinkEdit, linksOfAddition } from "../items/link-edit.ts";
+import { changesLinks, type LinkEdit, linkEditForNewItem } from "../items/link-edit.ts";
 import { decodeImportRows, importRows } from "./import-rows.ts";
 import { ImportReservations } from "./reserved.ts";
 
-const originalPartRow = record("a part of an import", {
+const basePartRow = record("a part of an import", {
   /** The log position of the command that uploaded this part of the import. */
   position: commandPosition,
   import: hash,
@@ -30,8 +30,8 @@ const originalPartRow = record("a part of an import", {
    */
   rows: importRows,
 });
-const partRow = extendedRecord(originalPartRow, 1, { isDryRun: optional(1, constant(true)) });
-export type StagedPart = Described<typeof partRow>;
+const partRow = extendedRecord(basePartRow, 1, { isDryRun: optional(1, constant(true)) });
+export type StagedPart = CodecValue<typeof partRow>;
 
 interface PartLinks {
   readonly edits: readonly LinkEdit[];
@@ -42,7 +42,7 @@ interface PartLinks {
 function linksOfRows(rows: Uint8Array): PartLinks {
   const edits: LinkEdit[] = [];
   for (const row of decodeImportRows(rows)) {
-    if (row.kind === "add-item" && changesLinks(row.item)) edits.push(linksOfAddition(row.item));
+    if (row.kind === "add-item" && changesLinks(row.item)) edits.push(linkEditForNewItem(row.item));
     if (row.kind === "edit-item" && changesLinks(row)) edits.push({ ...row, item: row.item.id });
   }
   return { edits, users: new Set(edits.flatMap(({ item, uses = [] }) => (uses.length > 0 ? [item] : []))) };

@@ -4,10 +4,10 @@ import {
   findItem,
   goods,
   idempotencyKeyId,
-  inSession,
   named,
   openShop,
   order,
+  requestIdInSession,
 } from "../../app/fixture.test-support.ts";
 import type { CommandOf } from "../../app/schema.ts";
 import { itemId } from "../../lib/units.ts";
@@ -36,7 +36,7 @@ test("`change-item` changes only the fields that it names", () => {
   ];
   let expected: object = { ...before };
   for (const [i, [what, changed]] of cases.entries()) {
-    const reply = shop.runOne(changeItemCommand(inSession(i), what, "LAMP"));
+    const reply = shop.runOne(changeItemCommand(requestIdInSession(i), what, "LAMP"));
     expected = { ...expected, ...changed, changed: shop.market.position };
     assert.deepEqual(reply, { kind: "item-changed", position: shop.market.position, item: expected });
   }
@@ -48,7 +48,10 @@ test("`change-item` changes only the fields that it names", () => {
 
 test("removing more units than the shop supplied is allowed, and makes the item's `supplied` counter negative", () => {
   const shop = openShop();
-  shop.run([order(inSession(0), "sell", named("Lamp", 30)), changeItemCommand(inSession(1), { delta: -40 })]);
+  shop.run([
+    order(requestIdInSession(0), "sell", named("Lamp", 30)),
+    changeItemCommand(requestIdInSession(1), { delta: -40 }),
+  ]);
   const item = findItem(shop.market, { kind: "name", name: "Lamp" });
   assert.deepEqual([item?.quantity, item?.volume, item?.supplied], [0, 30, -30]);
 });
@@ -57,22 +60,22 @@ const marketWithLowMaximum: MarketDefinition = { ...goods, maxQuantity: 60 };
 const refusalCases: readonly (readonly [string, CommandOf<"change-item">, object])[] = [
   [
     "an unknown item name",
-    changeItemCommand(inSession(0), { delta: 1 }, "nix"),
+    changeItemCommand(requestIdInSession(0), { delta: 1 }, "nix"),
     { reason: "item-not-found", item: "nix" },
   ],
   [
     "an unknown item id",
-    { kind: "change-item", id: inSession(0), item: { kind: "id", id: itemId(9) }, delta: 1 },
+    { kind: "change-item", id: requestIdInSession(0), item: { kind: "id", id: itemId(9) }, delta: 1 },
     { reason: "item-not-found", item: "9" },
   ],
   [
     "a stock below zero",
-    changeItemCommand(inSession(0), { delta: -11, priceMinor: 1 }),
+    changeItemCommand(requestIdInSession(0), { delta: -11, priceMinor: 1 }),
     { reason: "insufficient-stock", id: 1, name: "Lamp", requested: 11, available: 10 },
   ],
   [
     "a stock above the maximum",
-    changeItemCommand(inSession(0), { delta: 51, title: "many" }),
+    changeItemCommand(requestIdInSession(0), { delta: 51, title: "many" }),
     { reason: "max-quantity-exceeded", id: 1, name: "Lamp", requested: 51, available: 50 },
   ],
 ];
@@ -87,7 +90,7 @@ for (const [what, command, refusal] of refusalCases) {
 test("repeating `change-item` with its idempotency key returns the original reply, and changes the stock only once", () => {
   const shop = openShop();
   const first = shop.runOne(changeItemCommand(idempotencyKeyId(1), { delta: 5 }));
-  shop.runOne(changeItemCommand(inSession(0), { delta: 5 }));
+  shop.runOne(changeItemCommand(requestIdInSession(0), { delta: 5 }));
   const again = shop.runOne(changeItemCommand(idempotencyKeyId(1), { delta: 5 }));
   assert.deepEqual(again.kind === "replayed" && again.answer.outcome, { kind: "reply", reply: first });
   assert.equal(shop.runOne(changeItemCommand(idempotencyKeyId(1), { delta: 6 })).kind, "key-reused");

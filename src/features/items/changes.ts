@@ -13,7 +13,7 @@ import { existingItemId, itemName, text } from "../../market/values/field-codecs
 import { linkRefusals } from "./link-refusals.ts";
 import { stockChangeRefusals, stockChanges, stockMovements } from "./stock-changes.ts";
 
-const showItem = ({ item }: { readonly item: ItemRow }, renderer: Renderer): RenderedChange => ({
+const renderItemChange = ({ item }: { readonly item: ItemRow }, renderer: Renderer): RenderedChange => ({
   number: item.id,
   details: `"item":${renderer.item(item)}`,
 });
@@ -27,7 +27,7 @@ export const itemAdded = change({
     const elsewhere = (item.places ?? []).map(({ location, quantity: delta }) => ({ location, delta }));
     return [{ id: item.id, quantity: stockAt(item).quantity, held: 0 }, ...stockMovements(item, elsewhere)];
   },
-  show: showItem,
+  show: renderItemChange,
 });
 
 export const itemChanged = change({
@@ -44,7 +44,7 @@ export const itemChanged = change({
   movements: ({ item, delta, stocks = [] }) =>
     stockMovements(item, [{ location: defaultLocation, delta }, ...stocks]),
   show(changed, renderer) {
-    const { number, details } = showItem(changed, renderer);
+    const { number, details } = renderItemChange(changed, renderer);
     return { number, details: `${details}${changed.isCount ? ',"counted":true' : ""}` };
   },
 });

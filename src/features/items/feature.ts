@@ -5,7 +5,7 @@
 
 import type { RecordOf } from "../../lib/codec.ts";
 import { boolean, integer, optional, record, signed, varint } from "../../lib/codec.ts";
-import { command, nothing } from "../../market/core/command.ts";
+import { command, loadsNothing } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { query } from "../../market/core/query.ts";
 import type { WriteSet } from "../../market/core/write-set.ts";
@@ -21,7 +21,7 @@ import type { Transaction } from "../../market/state/transaction.ts";
 import { findLocation } from "../../market/stock/locations.ts";
 import { itemText, price } from "../../market/values/field-codecs.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
-import { smallWork } from "../../market/values/work.ts";
+import { singleItemWork } from "../../market/values/work.ts";
 import { integritySince, journalSince, stockSince } from "../../market/versions.ts";
 import {
   additionRefusals,
@@ -35,10 +35,17 @@ import {
 } from "./changes.ts";
 import type { ItemEdit } from "./edit-fields.ts";
 import { editFields, linkFields } from "./edit-fields.ts";
-import { addItem, addRestockedItems, applyEdit, checkItemEdit, checkNewItem, restockItems } from "./rules.ts";
+import {
+  addItem,
+  addRestocksToWriteSet,
+  applyEdit,
+  checkItemEdit,
+  checkNewItem,
+  restockItems,
+} from "./rules.ts";
 import { skipItems } from "./skip-items.ts";
 
-const commandDefaults = { from: "client", loads: nothing, work: smallWork } as const;
+const commandDefaults = { from: "client", loads: loadsNothing, work: singleItemWork } as const;
 
 const addCommand = command({
   ...commandDefaults,
@@ -49,7 +56,7 @@ const addCommand = command({
     return Math.max(others, minRulesForTerms(item));
   },
   body: { item: itemDefinition },
-  work: ({ item }) => smallWork + 3 * (item.stocks?.length ?? 0),
+  work: ({ item }) => singleItemWork + 3 * (item.stocks?.length ?? 0),
   affects(_, writeSet) {
     writeSet.lists = true;
     writeSet.forecast.additions++;
@@ -228,7 +235,7 @@ export const items = {
   queries: [exportColumnsQuery],
   tick: {
     changes: [itemRestocked],
-    affects: addRestockedItems,
+    affects: addRestocksToWriteSet,
     run: restockItems,
   },
 } as const satisfies Feature;

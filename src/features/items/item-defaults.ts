@@ -1,7 +1,7 @@
 /** The market's default settings for new items and new sales, such as whether an item requires shipping. */
 
 import { boolean, constant, integer, nullable, optional, record } from "../../lib/codec.ts";
-import { command, noItems, nothing } from "../../market/core/command.ts";
+import { affectsNoItems, command, loadsNothing } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { query } from "../../market/core/query.ts";
 import type { ItemDefaults } from "../../market/definition/definition.ts";
@@ -13,7 +13,7 @@ import { type Market, rowsOf } from "../../market/state/market.ts";
 import { reply } from "../../market/state/reply.ts";
 import { putRow } from "../../market/state/transaction.ts";
 import { table } from "../../market/tables/table.ts";
-import { smallWork } from "../../market/values/work.ts";
+import { singleItemWork } from "../../market/values/work.ts";
 import { correctionsSince, integritySince } from "../../market/versions.ts";
 
 export const itemDefaultsRow = record("the defaults for new items", fields);
@@ -53,9 +53,9 @@ const setDefaultsCommand = command({
      */
     keepsShipping: optional(8, constant(true)),
   },
-  loads: nothing,
-  affects: noItems,
-  work: smallWork,
+  loads: loadsNothing,
+  affects: affectsNoItems,
+  work: singleItemWork,
   replies: [reply({ kind: "item-defaults", code: 210, fields, remembered: "reply", describe: () => "set" })],
   refusals: [],
   changes: [],

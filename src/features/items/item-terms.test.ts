@@ -4,10 +4,10 @@ import {
   at,
   findItem,
   goods,
-  inSession,
   named,
   openShop,
   order,
+  requestIdInSession,
   type Shop,
   tick,
 } from "../../app/fixture.test-support.ts";
@@ -19,11 +19,11 @@ import { noStoredRows } from "../../market/state/stored-rows.ts";
 const lamp = { kind: "name", name: "Lamp" } as const;
 
 function editLampCommand(sequence: number, change: Partial<CommandOf<"edit-item">>): Command {
-  return { kind: "edit-item", id: inSession(sequence), item: lamp, ...change };
+  return { kind: "edit-item", id: requestIdInSession(sequence), item: lamp, ...change };
 }
 
 const buyLampCommand = (sequence: number, quantity: number, customer?: string): CommandOf<"place"> => ({
-  ...order(inSession(sequence), "buy", named("Lamp", quantity)),
+  ...order(requestIdInSession(sequence), "buy", named("Lamp", quantity)),
   ...(customer !== undefined && { customer }),
 });
 
@@ -54,7 +54,7 @@ test("`maxPerCustomer` counts a customer's orders since the limit was set, excep
   assert.equal(refused.refusal.available, 1);
   assert.equal(reasonOf(shop.runOne(buyLampCommand(5, 3, "Bob"))), "placed");
   for (const number of [0, 1])
-    shop.runOne({ kind: "cancel", id: inSession(6 + number), order: number as never });
+    shop.runOne({ kind: "cancel", id: requestIdInSession(6 + number), order: number as never });
   assert.equal(reasonOf(shop.runOne(buyLampCommand(8, 4, "Ann"))), "customer-limit");
   assert.equal(reasonOf(shop.runOne(buyLampCommand(9, 3, "Ann"))), "placed");
 });
@@ -100,7 +100,13 @@ test("from rules version 5, the market's time moves back when a clock that was a
 test("a stocktake sets the units on hand, including held ones, and is refused if the expected number is out of date", () => {
   const shop = openShop();
   const hold = { hold: [1, 2, 3, 4], ticks: 9, ticksMax: 9, unitsMax: 9 } as const;
-  shop.runOne({ kind: "hold", id: inSession(0), shape: "single", lines: [named("Lamp", 4)], ...hold });
+  shop.runOne({
+    kind: "hold",
+    id: requestIdInSession(0),
+    shape: "single",
+    lines: [named("Lamp", 4)],
+    ...hold,
+  });
   assert.equal(
     reasonOf(shop.runOne(editLampCommand(1, { count: { onHand: 9, expected: 6 } }))),
     "stock-changed",

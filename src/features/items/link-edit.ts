@@ -1,11 +1,11 @@
 /** Describes edits of an item's product or components, so that other features can check them. */
 import type { ItemId } from "../../lib/units.ts";
 import type { ItemDefinition } from "../../market/definition/definition.ts";
-import { ruleSet } from "../../market/rules.ts";
+import { defineRuleSet } from "../../market/rules.ts";
 import { integritySince } from "../../market/versions.ts";
 import type { ItemEdit } from "./edit-fields.ts";
 
-export const linkRules = ruleSet(
+export const linkRules = defineRuleSet(
   {
     /**
      * Whether to refuse edits of an item's product or components that would let buyers bypass a sale's queue, a
@@ -29,7 +29,7 @@ export interface LinkEdit extends Pick<ItemEdit, "product" | "uses" | "terms"> {
 export const changesLinks = ({ product, uses }: Pick<ItemEdit, "product" | "uses">): boolean =>
   product !== undefined || uses !== undefined;
 
-export const linksOfAddition = ({ name, product, uses }: ItemDefinition): LinkEdit => ({
+export const linkEditForNewItem = ({ name, product, uses }: ItemDefinition): LinkEdit => ({
   item: name,
   ...(product && { product: { name: product.name } }),
   ...(uses && { uses }),

@@ -3,9 +3,9 @@
  * stores its units.
  */
 
-import { type Described, integer, list, record, varint } from "../../lib/codec.ts";
+import { type CodecValue, integer, list, record, varint } from "../../lib/codec.ts";
 import { change } from "../../market/changes/change.ts";
-import { command, noItems, nothing } from "../../market/core/command.ts";
+import { affectsNoItems, command, loadsNothing } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { query } from "../../market/core/query.ts";
 import { locationFields } from "../../market/definition/definition-codec.ts";
@@ -25,9 +25,9 @@ import {
 import { unknownItem } from "../../market/stock/stock-refusals.ts";
 import { existingItemId, itemName } from "../../market/values/field-codecs.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
-import { orderWork, smallWork } from "../../market/values/work.ts";
+import { orderWork, singleItemWork } from "../../market/values/work.ts";
 import { stockSince } from "../../market/versions.ts";
-import { stockWork } from "../orders/order-request.ts";
+import { estimateAllocationWork } from "../orders/order-request.ts";
 import { addLocation, checkNewLocation, locationAdded, locationRefusals } from "./add-location.ts";
 import { changeStocks, checkStockChanges, stockChangeRefusals } from "./stock-changes.ts";
 
@@ -37,15 +37,15 @@ const { linesPerOrder, stockMax } = requestLimits;
  * The settings that `add-location` and `transfer` share. Both commands are refused during an import (app/policies.ts),
  * because the import relies on the locations and stocks that it has checked.
  */
-const commandDefaults = { since: stockSince, from: "client", loads: nothing } as const;
+const commandDefaults = { since: stockSince, from: "client", loads: loadsNothing } as const;
 
 const addCommand = command({
   ...commandDefaults,
   kind: "add-location",
   code: 51,
   body: locationFields,
-  affects: noItems,
-  work: smallWork,
+  affects: affectsNoItems,
+  work: singleItemWork,
   replies: [
     reply({
       kind: "location",
@@ -79,7 +79,7 @@ const transferRow = record("a transfer", {
   ),
 });
 
-export const renderTransfer = ({ from, to, lines }: Described<typeof transferRow>): string =>
+export const renderTransfer = ({ from, to, lines }: CodecValue<typeof transferRow>): string =>
   JSON.stringify({ from: from.name, to: to.name, lines });
 
 const unitsTransferred = change({
@@ -113,7 +113,7 @@ const transferCommand = command({
     for (const { item } of lines) writeSet.addItem(item);
   },
   work: orderWork,
-  workIn: stockWork,
+  workIn: estimateAllocationWork,
   replies: [
     reply({
       kind: "transferred",

@@ -4,11 +4,11 @@
  * (market/stock/link-items.ts).
  */
 
-import type { Described } from "../../lib/codec.ts";
+import type { CodecValue } from "../../lib/codec.ts";
 import { optional, record, varint } from "../../lib/codec.ts";
 import { change } from "../../market/changes/change.ts";
 import { termsForApi } from "../../market/changes/renderer.ts";
-import { allItemsAffected, command, nothing } from "../../market/core/command.ts";
+import { affectsAllItems, command, loadsNothing } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { query } from "../../market/core/query.ts";
 import { productName } from "../../market/items/item-links.ts";
@@ -37,7 +37,7 @@ export const productRow = record("a product", {
   /** Set only in the change that renames the product, and in its reply. */
   formerName: optional(2, productName),
 });
-type ProductRow = Described<typeof productRow>;
+type ProductRow = CodecValue<typeof productRow>;
 
 export const renderProduct = ({ name, variants, terms, formerName }: ProductRow): string =>
   JSON.stringify({ name, formerName, variants, ...termsForApi(terms) });
@@ -99,8 +99,8 @@ const editCommand = command({
   later: { code: 130, body: { name: optional(1, productName) } },
   from: "client",
   body: { product: productName, terms: termsChange },
-  loads: nothing,
-  affects: allItemsAffected,
+  loads: loadsNothing,
+  affects: affectsAllItems,
   work: workPerTurn,
   replies: [
     reply({

@@ -4,7 +4,7 @@ import type { WriteSet } from "../../market/core/write-set.ts";
 import type { ItemDefinition, RestockRule } from "../../market/definition/definition.ts";
 import type { ProductRequest } from "../../market/items/item-links.ts";
 import { defaultLocation } from "../../market/items/item-stock.ts";
-import { isRetired, setName, setSku, setTexts } from "../../market/items/item-table.ts";
+import { isRetired, setName, setSku, setTitleAndTopic } from "../../market/items/item-table.ts";
 import { applyTermsChange } from "../../market/items/item-terms.ts";
 import type { Item, Market } from "../../market/state/market.ts";
 import { itemRowForApi } from "../../market/state/market.ts";
@@ -95,7 +95,7 @@ export function applyEdit(
   if (product !== undefined) setItemProduct(transaction, item, product);
   if (priceMinor !== undefined) item.priceMinor = priceMinor;
   if (name !== undefined) setName(market, item, name);
-  setTexts(market, item, { title, topic });
+  setTitleAndTopic(market, item, { title, topic });
   if (sku !== undefined) setSku(market, item, sku);
   if (terms !== undefined) item.terms = applyTermsChange(item.terms, terms, market.position);
   recordItemChange(transaction, item);
@@ -132,7 +132,7 @@ const individuallyInvalidatedRestocksMax = 1_000;
  * Adds the items that a tick may restock to the write set. These are the items with low stock now, plus any that
  * unapplied log entries may change before the tick.
  */
-export function addRestockedItems(writeSet: WriteSet): void {
+export function addRestocksToWriteSet(writeSet: WriteSet): void {
   const rule = restockRuleAt(writeSet.market, writeSet.tick);
   if (rule === undefined) return;
   writeSet.addUnappliedItems();

@@ -3,7 +3,7 @@
  * are array indexes and cannot have gaps, so each skipped id gets a retired item without stock.
  */
 import { integer } from "../../lib/codec.ts";
-import { allItemsAffected, command, nothing } from "../../market/core/command.ts";
+import { affectsAllItems, command, loadsNothing } from "../../market/core/command.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { workPerTurn } from "../../market/values/work.ts";
 import { integritySince } from "../../market/versions.ts";
@@ -17,9 +17,9 @@ export const skipItems = command({
   from: "leader",
   /** Items added afterwards get ids above `through`. */
   body: { through: integer(1, requestLimits.itemsMax, "an item's id") },
-  loads: nothing,
+  loads: loadsNothing,
   affects(request, writeSet) {
-    allItemsAffected(request, writeSet);
+    affectsAllItems(request, writeSet);
     writeSet.forecast.additions++;
   },
   work: workPerTurn,

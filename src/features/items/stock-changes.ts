@@ -1,11 +1,11 @@
 /**
  * Checks and applies changes that the shop makes to an item's stock at its locations, such as deliveries and transfers.
  */
-import { type Described, record, signed } from "../../lib/codec.ts";
+import { type CodecValue, record, signed } from "../../lib/codec.ts";
 import {
   defaultLocation,
   locationName,
-  perLocation,
+  perLocationListCodec,
   type StockMovement,
   stockAt,
 } from "../../market/items/item-stock.ts";
@@ -22,8 +22,8 @@ export const stockChangeFields = {
   /** Units added, or removed if negative. */
   delta: signed(1),
 };
-export const stockChanges = perLocation(record("a change of stock", stockChangeFields));
-export type StockChanges = Described<typeof stockChanges>;
+export const stockChanges = perLocationListCodec(record("a change of stock", stockChangeFields));
+export type StockChanges = CodecValue<typeof stockChanges>;
 
 export const stockChangeRefusals = [...stockRefusals, outOfRange, unknownLocation, noOwnStock] as const;
 

@@ -2,7 +2,7 @@
  * An admission describes a buyer's place in a sale's queue, inside a `place` or `hold` command. A front-end copies it
  * from the signed ticket that the waiting room gave to the buyer, after verifying the signature.
  */
-import { type Described, integer, record } from "../../lib/codec.ts";
+import { type CodecValue, integer, record } from "../../lib/codec.ts";
 import { hash, text } from "../../market/values/field-codecs.ts";
 
 export const lotBits = 52;
@@ -23,4 +23,4 @@ export const admission = record("an admission", {
    */
   lot: integer(0, 2 ** lotBits - 1, "a lot"),
 });
-export type Admission = Described<typeof admission>;
+export type Admission = CodecValue<typeof admission>;

@@ -7,12 +7,12 @@ import type { ItemId } from "../../lib/units.ts";
 import { coversBundles } from "../../market/items/bundle-terms.ts";
 import { defaultLocation, stockAt, stockByLocation } from "../../market/items/item-stock.ts";
 import { isHidden } from "../../market/items/item-table.ts";
-import { type Item, indexOf, itemWithId, type Market } from "../../market/state/market.ts";
+import { type Item, itemWithId, type Market, tableIndexOf } from "../../market/state/market.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import { findLocation, locationsTable } from "../../market/stock/locations.ts";
-import { type OrderLine, partsOf, type UnitsFromLocation } from "../../market/tables/order-line.ts";
+import { linePartsOf, type OrderLine, type UnitsFromLocation } from "../../market/tables/order-line.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
-import type { Basket } from "./check-terms-of-sale.ts";
+import type { ExistingUnits } from "./check-terms-of-sale.ts";
 import type { Sourcing } from "./order-request.ts";
 import type { allocationRefusals } from "./replies.ts";
 
@@ -55,15 +55,15 @@ export function allocateUnits(
   market: Market,
   lines: readonly OrderLine[],
   { from, isWhole }: Sourcing = { isWhole: false },
-  basket: Omit<Basket, "since"> = { kept: [], dropped: [] },
+  basket: Omit<ExistingUnits, "since"> = { kept: [], dropped: [] },
 ): readonly OrderLine[] | Refusal {
   const locations =
-    from === undefined ? indexOf(market, locationsTable).selling : sellingLocations(market, from);
+    from === undefined ? tableIndexOf(market, locationsTable).selling : sellingLocations(market, from);
   if ("reason" in locations) return locations;
   const least = lines.reduce((sum, { id }) => sum + 1 + (itemWithId(market, id).links?.uses?.length ?? 0), 0);
   if (least > requestLimits.partsPerOrder) return tooManyAllocationsRefusal;
   const demands = sumDemands(market, lines);
-  for (const { id, quantity, location = defaultLocation, isUnstocked } of partsOf(basket.dropped)) {
+  for (const { id, quantity, location = defaultLocation, isUnstocked } of linePartsOf(basket.dropped)) {
     const demand = isUnstocked ? undefined : demands.get(id);
     demand?.free.set(location, freeUnitsAt(demand, location) + quantity);
   }
@@ -95,7 +95,7 @@ export function allocateUnits(
     }));
     return { ...line, ...own, ...(used && { uses: used }) };
   });
-  return partsOf(allocated).length > requestLimits.partsPerOrder ? tooManyAllocationsRefusal : allocated;
+  return linePartsOf(allocated).length > requestLimits.partsPerOrder ? tooManyAllocationsRefusal : allocated;
 }
 
 /** Returns what an order line stores about one component of a bundle, without its locations. */
@@ -169,15 +169,18 @@ function shortageRefusal(
   demand: Demand,
   locations: readonly string[],
   lines: readonly OrderLine[],
-  basket: Omit<Basket, "since">,
+  basket: Omit<ExistingUnits, "since">,
 ) {
   const { item, line, units } = demand;
   const { id, name } = item;
   let held = 0;
   for (const place of stockByLocation(item)) if (locations.includes(place.location)) held += place.held;
-  for (const part of partsOf(basket.returned ? [] : [...basket.kept, ...basket.dropped]))
+  for (const part of linePartsOf(basket.returned ? [] : [...basket.kept, ...basket.dropped]))
     if (part.id === id && locations.includes(part.location ?? defaultLocation)) held -= part.quantity;
-  const kept = partsOf(basket.kept).reduce((sum, part) => (part.id === id ? sum + part.quantity : sum), 0);
+  const kept = linePartsOf(basket.kept).reduce(
+    (sum, part) => (part.id === id ? sum + part.quantity : sum),
+    0,
+  );
   const asked = lines[line] as OrderLine;
   return {
     ...({

@@ -8,7 +8,7 @@ import type { OrderNumber } from "../../lib/units.ts";
 import { orderChanged, orderRefunded, refundReversed } from "../../market/changes/event-changes.ts";
 import { refundableAmount, refundSteps } from "../../market/changes/order-amounts.ts";
 import { currentMetadata, metadataOwner } from "../../market/changes/shown-order.ts";
-import { command, noItems } from "../../market/core/command.ts";
+import { affectsNoItems, command } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { refusal } from "../../market/state/reply.ts";
 import { loadOrderState, recordEvent, type Transaction } from "../../market/state/transaction.ts";
@@ -63,7 +63,7 @@ const refundCommand = command({
     reference: orderFields.reference,
     ...refundTarget,
   },
-  affects: noItems,
+  affects: affectsNoItems,
   refusals: [
     ...missingOrCancelledRefusals,
     refundTooLarge,
@@ -109,7 +109,7 @@ const reverseRefund = command({
   code: 242,
   since: correctionsSince,
   body: { order: varint<OrderNumber>(), ...refundIdFields },
-  affects: noItems,
+  affects: affectsNoItems,
   refusals: [
     missingOrCancelledRefusals[0],
     refusal("refund-not-found", 242, refundIdFields),
@@ -144,7 +144,7 @@ const annotateCommand = command({
   kind: "annotate-order",
   code: 220,
   body: { order: varint<OrderNumber>(), metadata: metadataChange },
-  affects: noItems,
+  affects: affectsNoItems,
   refusals: [missingOrCancelledRefusals[0], metadataTooLarge, tooManyEvents],
   changes: [orderChanged],
   decide(transaction, { order, metadata: change }) {

@@ -5,10 +5,10 @@ import {
   findItem,
   goods,
   idempotencyKeyId,
-  inSession,
   named,
   openShop,
   order,
+  requestIdInSession,
   type Shop,
 } from "../../app/fixture.test-support.ts";
 import type { CommandOf } from "../../app/schema.ts";
@@ -28,7 +28,7 @@ function stockOf(shop: Shop, name: string): readonly (number | undefined)[] {
 test("cancelling a purchase returns the units of all its lines to stock, and does not lower the items' traded volume", () => {
   const shop = openShop();
   const placed = shop.runOne(
-    order(inSession(0), "buy", named("Lamp", 3), named("Rope", 5), named("LAMP", 1)),
+    order(requestIdInSession(0), "buy", named("Lamp", 3), named("Rope", 5), named("LAMP", 1)),
   );
   assert.deepEqual(
     [stockOf(shop, "Lamp"), stockOf(shop, "Rope")],
@@ -37,7 +37,7 @@ test("cancelling a purchase returns the units of all its lines to stock, and doe
       [45, 5, 50],
     ],
   );
-  const reply = shop.runOne(cancelCommand(inSession(1)));
+  const reply = shop.runOne(cancelCommand(requestIdInSession(1)));
   assert.ok(placed.kind === "placed");
   assert.deepEqual(reply, { kind: "cancelled", position: 4, order: placed.order, at });
   assert.deepEqual(
@@ -53,18 +53,18 @@ test("cancelling a purchase returns the units of all its lines to stock, and doe
 
 test("a cancelled sell order removes its units from the stock again", () => {
   const shop = openShop();
-  shop.runOne(order(inSession(0), "sell", named("Lamp", 4)));
-  assert.equal(shop.runOne(cancelCommand(inSession(1))).kind, "cancelled");
+  shop.runOne(order(requestIdInSession(0), "sell", named("Lamp", 4)));
+  assert.equal(shop.runOne(cancelCommand(requestIdInSession(1))).kind, "cancelled");
   assert.deepEqual(stockOf(shop, "Lamp"), [10, 4, 10]);
 });
 
 test("cancelling a sell order is refused, without any change, if its units have since been bought", () => {
   const shop = openShop();
   shop.run([
-    order(inSession(0), "sell", named("Rope", 1), named("Lamp", 4)),
-    order(inSession(1), "buy", named("Lamp", 11)),
+    order(requestIdInSession(0), "sell", named("Rope", 1), named("Lamp", 4)),
+    order(requestIdInSession(1), "buy", named("Lamp", 11)),
   ]);
-  const refused = shop.runOne(cancelCommand(inSession(2)));
+  const refused = shop.runOne(cancelCommand(requestIdInSession(2)));
   assert.deepEqual(refused.kind === "refused" && refused.refusal, {
     reason: "insufficient-stock",
     line: 1,
@@ -81,20 +81,23 @@ test("cancelling a sell order is refused, without any change, if its units have 
     ],
   );
   // Once the units are back in stock, the sell order can be cancelled.
-  shop.runOne(order(inSession(3), "sell", named("Lamp", 1)));
-  assert.equal(shop.runOne(cancelCommand(inSession(4))).kind, "cancelled");
+  shop.runOne(order(requestIdInSession(3), "sell", named("Lamp", 1)));
+  assert.equal(shop.runOne(cancelCommand(requestIdInSession(4))).kind, "cancelled");
 });
 
 test("a purchase can be cancelled even if the returned units lift the stock above the market's maximum", () => {
   const shop = openShop({ ...goods, maxQuantity: 50 });
-  shop.run([order(inSession(0), "buy", named("Rope", 5)), order(inSession(1), "sell", named("Rope", 5))]);
-  assert.equal(shop.runOne(cancelCommand(inSession(2))).kind, "cancelled");
+  shop.run([
+    order(requestIdInSession(0), "buy", named("Rope", 5)),
+    order(requestIdInSession(1), "sell", named("Rope", 5)),
+  ]);
+  assert.equal(shop.runOne(cancelCommand(requestIdInSession(2))).kind, "cancelled");
   assert.equal(stockOf(shop, "Rope")[0], 55);
   // The market refuses sell orders until the excess units are sold.
-  const refused = shop.runOne(order(inSession(3), "sell", named("Rope", 1)));
+  const refused = shop.runOne(order(requestIdInSession(3), "sell", named("Rope", 1)));
   assert.equal(refused.kind === "refused" && refused.refusal.reason, "max-quantity-exceeded");
-  assert.equal(shop.runOne(order(inSession(4), "buy", named("Rope", 6))).kind, "placed");
-  assert.equal(shop.runOne(order(inSession(5), "sell", named("Rope", 1))).kind, "placed");
+  assert.equal(shop.runOne(order(requestIdInSession(4), "buy", named("Rope", 6))).kind, "placed");
+  assert.equal(shop.runOne(order(requestIdInSession(5), "sell", named("Rope", 1))).kind, "placed");
 });
 
 for (const [where, entries] of [
@@ -104,11 +107,11 @@ for (const [where, entries] of [
   test(`an order that is placed, cancelled and cancelled again ${where} returns its units once`, () => {
     const shop = openShop();
     const commands = [
-      order(inSession(0), "buy", named("Lamp", 3)),
-      cancelCommand(inSession(1)),
-      cancelCommand(inSession(2)),
+      order(requestIdInSession(0), "buy", named("Lamp", 3)),
+      cancelCommand(requestIdInSession(1)),
+      cancelCommand(requestIdInSession(2)),
       cancelCommand(idempotencyKeyId(1)),
-      cancelCommand(inSession(1)),
+      cancelCommand(requestIdInSession(1)),
     ];
     const replies = entries ? commands.map((command) => shop.runOne(command)) : shop.run(commands).replies;
     assert.deepEqual(
@@ -123,10 +126,10 @@ for (const [where, entries] of [
 test("cancelling an order number that does not exist yet is refused, and does not affect the order that later gets it", () => {
   const shop = openShop();
   const { replies } = shop.run([
-    cancelCommand(inSession(0), 0),
-    order(inSession(1), "buy", named("Lamp", 1)),
-    cancelCommand(inSession(2), 1),
-    cancelCommand(inSession(3), 0),
+    cancelCommand(requestIdInSession(0), 0),
+    order(requestIdInSession(1), "buy", named("Lamp", 1)),
+    cancelCommand(requestIdInSession(2), 1),
+    cancelCommand(requestIdInSession(3), 0),
   ]);
   assert.deepEqual(
     replies.map((reply) => (reply.kind === "refused" ? reply.refusal : reply.kind)),
@@ -136,7 +139,10 @@ test("cancelling an order number that does not exist yet is refused, and does no
 
 test("repeating a cancellation returns the stored reply, and reusing its idempotency key for another order is refused", () => {
   const shop = openShop();
-  shop.run([order(inSession(0), "buy", named("Lamp", 1)), order(inSession(1), "buy", named("Lamp", 1))]);
+  shop.run([
+    order(requestIdInSession(0), "buy", named("Lamp", 1)),
+    order(requestIdInSession(1), "buy", named("Lamp", 1)),
+  ]);
   shop.runOne(cancelCommand(idempotencyKeyId(1)));
   const again = shop.runOne(cancelCommand(idempotencyKeyId(1)));
   assert.deepEqual(again.kind === "replayed" && again.answer.outcome, { kind: "cancellation", number: 0 });

@@ -16,7 +16,7 @@ import { itemWithId } from "../../market/state/market.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
 import { loadOrderState, recordCancellation } from "../../market/state/transaction.ts";
-import { checkDefaultStockChange, commitUnits, moveLine } from "../../market/stock/ledger.ts";
+import { changeCommittedUnits, checkDefaultStockChange, moveLine } from "../../market/stock/ledger.ts";
 import type { outOfRange, stockRefusals } from "../../market/stock/stock-refusals.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { countPurchases } from "../customers/purchases.ts";
@@ -63,7 +63,7 @@ export function cancelOrder(
     else moveLine(transaction, line, "free", "customers");
   }
   if (order.side === "buy") countPurchases(transaction, remaining, order.customer, -1, order.position);
-  commitUnits(transaction, remainingCommittedParts(state), -1);
+  changeCommittedUnits(transaction, remainingCommittedParts(state), -1);
   recordCancellation(transaction, number);
   if (isWrittenOff) writeOff(transaction, number, remaining);
   return state;

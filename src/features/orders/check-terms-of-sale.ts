@@ -9,7 +9,7 @@ import { isHidden } from "../../market/items/item-table.ts";
 import { type Item, itemWithId, type Market } from "../../market/state/market.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import type { OrderLine } from "../../market/tables/order-line.ts";
-import { type LimitSubject, limitedUnitsPerUnit, limitSubjectsOf } from "../customers/limit-subjects.ts";
+import { type LimitSubject, limitSubjectsOf, limitUsagePerUnit } from "../customers/limit-subjects.ts";
 import { isPurchaseTableFull, unitsBought } from "../customers/purchases.ts";
 import type { termsRefusals } from "./replies.ts";
 
@@ -17,7 +17,7 @@ import type { termsRefusals } from "./replies.ts";
  * The units that the customer already has before a request: the lines of the hold that is being changed, or of the
  * order in which units are being exchanged.
  */
-export interface Basket {
+export interface ExistingUnits {
   readonly kept: readonly OrderLine[];
   readonly dropped: readonly OrderLine[];
   /**
@@ -36,7 +36,7 @@ export interface TermsRequest {
   readonly customer: string | undefined;
   /** The requested lines, including the components of bundles. */
   readonly lines: readonly OrderLine[];
-  readonly basket: Basket | undefined;
+  readonly basket: ExistingUnits | undefined;
 }
 
 type Refusal = OneOf<typeof termsRefusals>;
@@ -93,7 +93,7 @@ function checkPurchaseLimits(
   if ((maxPerOrder ?? maxPerCustomer) === undefined) return undefined;
   const taken = lines[line] as OrderLine;
   const unitsIn = (some: readonly OrderLine[] = [], takenAt?: Position): number =>
-    some.reduce((sum, each) => sum + each.quantity * limitedUnitsPerUnit(market, subject, each, takenAt), 0);
+    some.reduce((sum, each) => sum + each.quantity * limitUsagePerUnit(market, subject, each, takenAt), 0);
   const requested = unitsIn(lines) + unitsIn(basket?.kept);
   if (maxPerOrder !== undefined && requested > maxPerOrder)
     return {
@@ -130,7 +130,7 @@ function limitRefusalFields(
   const { item, product } = subject;
   if (item.id === line.id || !isHidden(item))
     return { id: item.id, name: item.name, requested, available, ...(product && { product }) };
-  const weight = limitedUnitsPerUnit(market, subject, line);
+  const weight = limitUsagePerUnit(market, subject, line);
   return {
     id: line.id,
     name: line.name,

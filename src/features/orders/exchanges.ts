@@ -14,9 +14,9 @@ import { defaultLocation } from "../../market/items/item-stock.ts";
 import { newOrderNumber } from "../../market/state/order-numbers.ts";
 import { type OneOf, refusal } from "../../market/state/reply.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
-import { tradeLine } from "../../market/stock/ledger.ts";
+import { moveLineAndAddVolume } from "../../market/stock/ledger.ts";
 import { minRulesForAdjustments } from "../../market/tables/order-details.ts";
-import { type OrderLine, partsOf } from "../../market/tables/order-line.ts";
+import { linePartsOf, type OrderLine } from "../../market/tables/order-line.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { isSameCustomer } from "../../market/values/customer-key.ts";
 import { hash } from "../../market/values/field-codecs.ts";
@@ -29,9 +29,9 @@ import {
   addLineItemsToWriteSet,
   checkSingleLineOrder,
   describeLines,
+  estimateAllocationWork,
   linesBody,
   orderBody,
-  stockWork,
 } from "./order-request.ts";
 import {
   addOrder,
@@ -52,8 +52,8 @@ import {
   planReturn,
   type ReturnPlan,
   returnBody,
-  returnProblem,
   returnRefusals,
+  validateReturnRequest,
 } from "./returns.ts";
 
 const differenceFields = { differenceMinor: signed(1) };
@@ -103,7 +103,7 @@ export function planExchange(
   const { restock, target } = plan;
   const goesBack = (line: OrderLine): boolean =>
     target === undefined ||
-    partsOf([line]).every(
+    linePartsOf([line]).every(
       ({ location = defaultLocation, isUnstocked }) => isUnstocked || location === target.name,
     );
   const returned = plan.lines.map(({ given }) => given);
@@ -156,7 +156,7 @@ function decideExchange(transaction: Transaction, request: ExchangeRequest & Off
       totalMinor,
     );
   if (request.offered !== undefined) return request.offered.sell(place);
-  for (const line of lines) tradeLine(transaction, line, "free", "customers");
+  for (const line of lines) moveLineAndAddVolume(transaction, line, "free", "customers");
   countPurchases(transaction, lines, customer, 1, market.position);
   return place();
 }
@@ -168,7 +168,7 @@ const exchangeCommand = command({
     request.offer === undefined ? minRulesForAdjustments(request.adjustments) : correctionsSince,
   from: "client",
   body: exchangeBody,
-  problem: (request) => checkSingleLineOrder(request) ?? returnProblem(request.returned),
+  problem: (request) => checkSingleLineOrder(request) ?? validateReturnRequest(request.returned),
   loads: ({ order }) => ({ orders: [order] }),
   affects(request, writeSet) {
     writeSet.addItemsOfOrder(request.order);
@@ -179,7 +179,7 @@ const exchangeCommand = command({
     writeSet.forecast.orders++;
   },
   work: (request) => unknownLinesWork + orderWork(request),
-  workIn: stockWork,
+  workIn: estimateAllocationWork,
   replies: [placedReply],
   refusals: [
     shippedBeforeRestore,

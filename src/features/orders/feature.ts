@@ -6,7 +6,7 @@
 import { bytes, varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
 import { orderCancelled, orderPlaced } from "../../market/changes/order-changes.ts";
-import { command, nothing } from "../../market/core/command.ts";
+import { command, loadsNothing } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { query } from "../../market/core/query.ts";
 import { outOfRange, stockRefusals } from "../../market/stock/stock-refusals.ts";
@@ -19,11 +19,11 @@ import {
   addLineItemsToWriteSet,
   checkSingleLineOrder,
   describeLines,
+  estimateAllocationWork,
   minRulesForLines,
   orderBody,
   orderRules,
   placeCommandCode,
-  stockWork,
 } from "./order-request.ts";
 import { placeOrder } from "./place-order.ts";
 import {
@@ -51,14 +51,14 @@ const placeCommand = command({
     request.side === "sell" && request.adjustments
       ? "a sell order cannot have adjustments"
       : checkSingleLineOrder(request),
-  loads: nothing,
+  loads: loadsNothing,
   affects(request, writeSet) {
     addLineItemsToWriteSet(request, writeSet);
     writeSet.forecast.orders++;
   },
   claims: ({ lines }) => lines.map(({ item }) => item),
   work: orderWork,
-  workIn: stockWork,
+  workIn: estimateAllocationWork,
   replies: [placedReply],
   refusals: [...lineRefusals, invalidAdjustments, shippedBeforeRestore],
   changes: [orderPlaced],
@@ -107,7 +107,7 @@ const orderCostEstimateQuery = query({
   fields: { orders: bytes },
   row: varint(),
   run: (market, { orders }) =>
-    decodeOrderRequests(orders).map((order) => Math.ceil(stockWork(market, order))),
+    decodeOrderRequests(orders).map((order) => Math.ceil(estimateAllocationWork(market, order))),
 });
 
 export const orders = {

@@ -8,12 +8,12 @@ import { constant, optional, varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
 import { fulfillmentCancelled, orderFulfilled, trackingChanged } from "../../market/changes/event-changes.ts";
 import { countUnits, unitsByLine } from "../../market/changes/order-units.ts";
-import { command, noItems } from "../../market/core/command.ts";
+import { affectsNoItems, command } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { locationName } from "../../market/items/item-stock.ts";
 import { refusal } from "../../market/state/reply.ts";
 import { recordEvent } from "../../market/state/transaction.ts";
-import { commitUnits } from "../../market/stock/ledger.ts";
+import { changeCommittedUnits } from "../../market/stock/ledger.ts";
 import { findLocation } from "../../market/stock/locations.ts";
 import { unitsRebooked } from "../../market/stock/rebooking.ts";
 import { quantityRefusalFields, unknownLocation } from "../../market/stock/stock-refusals.ts";
@@ -140,7 +140,7 @@ const fulfillCommand = command({
     if (missing) return missing;
     const kind = "order-fulfilled";
     recordParcelAtOtherLocation(transaction, parcel, -1);
-    commitUnits(transaction, parcel.moved, -1);
+    changeCommittedUnits(transaction, parcel.moved, -1);
     const id = eventsOfKind(state, kind).length + 1;
     const texts = tracking !== undefined && {
       texts: { ...erasureFieldsFor(transaction, state.order.customer), tracking },
@@ -179,7 +179,7 @@ const cancelFulfillment = command({
     const tooMany = checkShippingEventLimit(state, kind);
     if (tooMany) return tooMany;
     recordParcelAtOtherLocation(transaction, shipped, 1);
-    commitUnits(transaction, shipped.moved, 1);
+    changeCommittedUnits(transaction, shipped.moved, 1);
     return toOrderStateReply(recordEvent(transaction, state, { kind, order, id, moved: shipped.moved }));
   },
   describe: ({ order, fulfillment }) => `undo fulfillment ${fulfillment} of order ${order}`,
@@ -191,7 +191,7 @@ const changeTracking = command({
   code: 246,
   since: correctionsSince,
   body: { order: varint<OrderNumber>(), fulfillment: varint(), tracking: trackingField },
-  affects: noItems,
+  affects: affectsNoItems,
   refusals: [...missingOrCancelledRefusals, unknownFulfillment, tooManyEvents],
   changes: [trackingChanged],
   decide(transaction, { order, fulfillment: id, tracking }) {

@@ -3,12 +3,12 @@
  * cost.
  */
 
-import type { Described, RecordOf } from "../../lib/codec.ts";
+import type { CodecValue, RecordOf } from "../../lib/codec.ts";
 import { flag, list, optional, record, varint } from "../../lib/codec.ts";
 import type { WriteSet } from "../../market/core/write-set.ts";
 import { describeReference, itemReference } from "../../market/items/item-reference.ts";
-import { locationName, perLocation } from "../../market/items/item-stock.ts";
-import { ruleSet } from "../../market/rules.ts";
+import { locationName, perLocationListCodec } from "../../market/items/item-stock.ts";
+import { defineRuleSet } from "../../market/rules.ts";
 import { type Item, type Market, resolveItem } from "../../market/state/market.ts";
 import { hasBundlesOrLocations } from "../../market/stock/locations.ts";
 import { adjustments, minRulesForAdjustments } from "../../market/tables/order-details.ts";
@@ -25,7 +25,7 @@ const lineRequest = record("a line", {
   /** The price limit per unit: the most that a buyer will pay, or the least that a seller will accept. */
   limitMinor: optional(2, varint()),
 });
-export type LineRequest = Described<typeof lineRequest>;
+export type LineRequest = CodecValue<typeof lineRequest>;
 
 export const requestedLines = list(lineRequest, 1, requestLimits.linesPerOrder, "a number of lines");
 
@@ -35,11 +35,11 @@ export const sourcing = record("a choice of locations", {
    * The locations to take units from, in order of preference. The default is all selling locations, in the order of
    * their creation.
    */
-  from: optional(1, perLocation(locationName)),
+  from: optional(1, perLocationListCodec(locationName)),
   /** All units must come from one location. */
   isWhole: flag(2),
 });
-export type Sourcing = Described<typeof sourcing>;
+export type Sourcing = CodecValue<typeof sourcing>;
 
 export const linesBody = {
   shape: orderFields.shape,
@@ -77,7 +77,7 @@ export function addLineItemsToWriteSet({ lines }: Pick<LinesRequest, "lines">, w
  * Estimates the processing cost of taking `units` from an item's locations. It assumes, for example, that taking half
  * of the item's units touches half of its locations.
  */
-function workForLocations(item: Item | undefined, units: number): number {
+function estimateLocationWork(item: Item | undefined, units: number): number {
   if (item?.places === undefined) return 0;
   const { length } = item.places;
   const parts = units > item.quantity ? 0 : Math.min(units, Math.floor((length * units) / item.quantity));
@@ -88,14 +88,14 @@ function workForLocations(item: Item | undefined, units: number): number {
  * Estimates the extra processing cost of the lines that take units from a bundle's components or from several
  * locations.
  */
-export function stockWork(market: Market, { lines }: Pick<LinesRequest, "lines">): number {
+export function estimateAllocationWork(market: Market, { lines }: Pick<LinesRequest, "lines">): number {
   if (!hasBundlesOrLocations(market)) return 0;
   let work = 0;
   for (const line of lines) {
     const item = resolveItem(market, line.item);
-    work += workForLocations(item, line.quantity);
+    work += estimateLocationWork(item, line.quantity);
     for (const { id, units } of item?.links?.uses ?? [])
-      work += workPerExtraStockSource + workForLocations(market.items[id - 1], units * line.quantity);
+      work += workPerExtraStockSource + estimateLocationWork(market.items[id - 1], units * line.quantity);
   }
   return work;
 }
@@ -110,7 +110,7 @@ export const describeLines = ({
   (chosen?.from ? ` from ${chosen.from.join(" or ")}` : "") +
   (chosen?.isWhole ? ", not split" : "");
 
-export const orderRules = ruleSet(
+export const orderRules = defineRuleSet(
   {
     totalMinorMax: Number.MAX_SAFE_INTEGER,
     /**

@@ -7,10 +7,10 @@ import {
   findItem,
   goods,
   idempotencyKeyId,
-  inSession,
   named,
   openShop,
   order,
+  requestIdInSession,
 } from "../../app/fixture.test-support.ts";
 import { itemId } from "../../lib/units.ts";
 import type { MarketDefinition } from "../../market/definition/definition.ts";
@@ -20,7 +20,11 @@ const lampId = { kind: "id", id: itemId(1) } as const;
 
 test("a purchase reduces the stock, adds to the volume and stores the item's canonical name", () => {
   const shop = openShop();
-  const command = { ...order(inSession(0), "buy", named("LAMP", 3)), reference: "R-1", customer: "Ada" };
+  const command = {
+    ...order(requestIdInSession(0), "buy", named("LAMP", 3)),
+    reference: "R-1",
+    customer: "Ada",
+  };
   assert.deepEqual(shop.runOne(command), {
     kind: "placed",
     position: 3,
@@ -50,22 +54,22 @@ test("a purchase reduces the stock, adds to the volume and stores the item's can
 
 test("a sell order adds stock and counts as volume", () => {
   const shop = openShop();
-  assert.equal(shop.runOne(order(inSession(0), "sell", named("Lamp", 5))).kind, "placed");
+  assert.equal(shop.runOne(order(requestIdInSession(0), "sell", named("Lamp", 5))).kind, "placed");
   const item = findItem(shop.market, lampId);
   assert.deepEqual([item?.quantity, item?.volume, item?.supplied], [15, 5, 10]);
 });
 
 test("an order that refers to an item by id stores the item's name in its line", () => {
-  const reply = openShop().runOne(order(inSession(0), "buy", { item: lampId, quantity: 1 }));
+  const reply = openShop().runOne(order(requestIdInSession(0), "buy", { item: lampId, quantity: 1 }));
   assert.equal(reply.kind === "placed" && reply.order.lines[0]?.name, "Lamp");
 });
 
 test("order numbers count from 0 without gaps, and refused orders get no number", () => {
   const shop = openShop();
   const { replies } = shop.run([
-    order(inSession(0), "buy", named("Lamp", 1)),
-    order(inSession(1), "buy", named("Lamp", 11)),
-    order(inSession(2), "buy", named("Lamp", 1)),
+    order(requestIdInSession(0), "buy", named("Lamp", 1)),
+    order(requestIdInSession(1), "buy", named("Lamp", 11)),
+    order(requestIdInSession(2), "buy", named("Lamp", 1)),
   ]);
   const numbers = replies.map((reply) => (reply.kind === "placed" ? reply.order.number : reply.kind));
   assert.deepEqual(numbers, [0, "refused", 1]);
@@ -181,7 +185,7 @@ for (const { of, definition, side, lines, refusal } of refusalCases) {
   test(`an order is refused because of ${of}, and nothing changes`, () => {
     const shop = openShop(definition ?? goods);
     const before = [1, 2, 3].map((id) => findItem(shop.market, { kind: "id", id: itemId(id) }));
-    assert.deepEqual(shop.runOne(order(inSession(0), side, ...lines)), {
+    assert.deepEqual(shop.runOne(order(requestIdInSession(0), side, ...lines)), {
       kind: "refused",
       position: 3,
       refusal,
@@ -195,22 +199,23 @@ for (const { of, definition, side, lines, refusal } of refusalCases) {
 
 test("an order is filled if the item's price equals the order's price limit", () => {
   const shop = openShop();
-  assert.equal(shop.runOne(order(inSession(0), "buy", named("Lamp", 1, 500))).kind, "placed");
-  assert.equal(shop.runOne(order(inSession(1), "sell", named("Lamp", 1, 500))).kind, "placed");
+  assert.equal(shop.runOne(order(requestIdInSession(0), "buy", named("Lamp", 1, 500))).kind, "placed");
+  assert.equal(shop.runOne(order(requestIdInSession(1), "sell", named("Lamp", 1, 500))).kind, "placed");
 });
 
 test("orders at the limits are accepted: buying the whole stock, selling up to the maximum stock, and the largest total", () => {
-  assert.equal(openShop().runOne(order(inSession(0), "buy", named("Lamp", 10))).kind, "placed");
+  assert.equal(openShop().runOne(order(requestIdInSession(0), "buy", named("Lamp", 10))).kind, "placed");
   assert.equal(
-    openShop({ ...goods, maxQuantity: 60 }).runOne(order(inSession(0), "sell", named("Rope", 10))).kind,
+    openShop({ ...goods, maxQuantity: 60 }).runOne(order(requestIdInSession(0), "sell", named("Rope", 10)))
+      .kind,
     "placed",
   );
-  const reply = openShop(expensiveMarket).runOne(order(inSession(0), "buy", named("Lamp", 9_007)));
+  const reply = openShop(expensiveMarket).runOne(order(requestIdInSession(0), "buy", named("Lamp", 9_007)));
   assert.equal(reply.kind === "placed" && reply.order.totalMinor, 9_007_000_000_000_000);
 });
 
 test("an order may name one item in several lines with different spellings, and each line stores the canonical name", () => {
-  const reply = openShop().runOne(order(inSession(0), "buy", named("Lamp", 4), named("lamp", 6)));
+  const reply = openShop().runOne(order(requestIdInSession(0), "buy", named("Lamp", 4), named("lamp", 6)));
   assert.ok(reply.kind === "placed");
   assert.deepEqual(
     reply.order.lines.map((line) => [line.name, line.quantity]),
@@ -224,15 +229,15 @@ test("an order may name one item in several lines with different spellings, and 
 
 test("a refused order does not affect the next order of the same item", () => {
   const shop = openShop();
-  shop.runOne(order(inSession(0), "buy", named("Lamp", 9), named("Lamp", 9)));
-  assert.equal(shop.runOne(order(inSession(1), "buy", named("Lamp", 10))).kind, "placed");
+  shop.runOne(order(requestIdInSession(0), "buy", named("Lamp", 9), named("Lamp", 9)));
+  assert.equal(shop.runOne(order(requestIdInSession(1), "buy", named("Lamp", 10))).kind, "placed");
 });
 
 test("applying a log entry lists each changed item once, in its final state", () => {
   const shop = openShop();
   const { rows } = shop.run([
-    order(inSession(0), "buy", named("Lamp", 1)),
-    order(inSession(1), "buy", named("Rope", 1)),
+    order(requestIdInSession(0), "buy", named("Lamp", 1)),
+    order(requestIdInSession(1), "buy", named("Rope", 1)),
     order(idempotencyKeyId(1), "buy", named("Lamp", 2)),
     acknowledgement(1),
   ]);
@@ -249,7 +254,7 @@ test("an item's row returned from applying one log entry is not mutated by later
   const shop = openShop();
   const before = findItem(shop.market, lampId);
   const copy = structuredClone(before);
-  shop.runOne(order(inSession(0), "buy", named("Lamp", 1)));
+  shop.runOne(order(requestIdInSession(0), "buy", named("Lamp", 1)));
   assert.deepEqual(before, copy);
   assert.notEqual(findItem(shop.market, lampId), before);
 });

@@ -16,13 +16,17 @@ import { newOrderNumber } from "../../market/state/order-numbers.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
 import { recordOrder } from "../../market/state/transaction.ts";
-import { checkDefaultStockChange, commitUnits, tradeLine } from "../../market/stock/ledger.ts";
+import {
+  changeCommittedUnits,
+  checkDefaultStockChange,
+  moveLineAndAddVolume,
+} from "../../market/stock/ledger.ts";
 import type { OrderDetails } from "../../market/tables/order-details.ts";
 import type { OrderLine } from "../../market/tables/order-line.ts";
 import type { Mutable, OrderRow } from "../../market/tables/rows.ts";
 import { countPurchases } from "../customers/purchases.ts";
 import { allocateUnits } from "./allocate.ts";
-import { type Basket, checkTermsOfSale } from "./check-terms-of-sale.ts";
+import { checkTermsOfSale, type ExistingUnits } from "./check-terms-of-sale.ts";
 import type { LineRequest, LinesRequest, OrderRequest } from "./order-request.ts";
 import { orderRules } from "./order-request.ts";
 import type { invalidAdjustments, lineRefusals } from "./replies.ts";
@@ -45,8 +49,8 @@ export function placeOrder(
   const invalid = adjustmentsRefusal(lines, request);
   if (invalid !== undefined) return invalid;
   for (const line of lines) {
-    if (side === "sell") tradeLine(transaction, line, "customers", "free");
-    else tradeLine(transaction, line, "free", "customers");
+    if (side === "sell") moveLineAndAddVolume(transaction, line, "customers", "free");
+    else moveLineAndAddVolume(transaction, line, "free", "customers");
   }
   if (side === "buy") countPurchases(transaction, lines, customer, 1, transaction.market.position);
   return addOrder(transaction, side, request, lines, totalPriceOf(lines));
@@ -70,7 +74,7 @@ export function checkAndAllocateLines(
   market: Market,
   side: Side,
   request: LinesRequest,
-  basket?: Basket,
+  basket?: ExistingUnits,
 ): readonly OrderLine[] | Refusal {
   const { sides } = present(market.definition, "a bootstrapped market's definition");
   if (!sides.includes(side)) return { reason: "side-not-allowed", side };
@@ -115,7 +119,7 @@ function checkLines(
   items: readonly Item[],
   lines: readonly LineRequest[],
   isAllocated: boolean,
-  basket: Basket | undefined,
+  basket: ExistingUnits | undefined,
 ): Refusal | undefined {
   for (let i = 0; i < items.length; i++) {
     const item = items[i] as Item;
@@ -137,7 +141,7 @@ function checkTerms(
   items: readonly Item[],
   lines: readonly OrderLine[],
   customer: string | undefined,
-  basket: Basket | undefined,
+  basket: ExistingUnits | undefined,
 ): Refusal | undefined {
   for (let i = 0; i < items.length; i++) {
     const { terms, links } = items[i] as Item;
@@ -151,7 +155,7 @@ function checkQuantity(
   market: Market,
   item: Item,
   line: number,
-  basket: Basket | undefined,
+  basket: ExistingUnits | undefined,
 ): Refusal | undefined {
   const { id, name } = item;
   const kept = basket?.kept.reduce((sum, each) => (each.id === id ? sum + each.quantity : sum), 0) ?? 0;
@@ -241,21 +245,21 @@ export function addOrder(
     totalMinor,
     at: transaction.at,
   };
-  setOrderTexts(order, request);
+  copyReferenceAndCustomer(order, request);
   const details = buildOrderDetails(
     request,
     side === "buy" ? shippingLines(transaction.market, lines) : undefined,
   );
   if (details !== undefined) {
     order.details = details;
-    commitUnits(transaction, remainingCommittedParts({ order }), 1);
+    changeCommittedUnits(transaction, remainingCommittedParts({ order }), 1);
   }
   recordOrder(transaction, order);
   return { kind: "placed", order };
 }
 
 /** Copies `reference` and `customer` to a row, without creating properties for absent ones. */
-export function setOrderTexts(
+export function copyReferenceAndCustomer(
   row: Pick<Mutable<OrderRow>, "reference" | "customer">,
   { reference, customer }: Pick<OrderRow, "reference" | "customer">,
 ): void {

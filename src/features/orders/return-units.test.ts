@@ -3,10 +3,10 @@ import { test } from "node:test";
 import {
   at,
   findItem,
-  inSession,
   named,
   openShop,
   order,
+  requestIdInSession,
   type Shop,
 } from "../../app/fixture.test-support.ts";
 import type { Command, Reply } from "../../app/schema.ts";
@@ -22,7 +22,7 @@ const returnCommand = (
   restock = true,
 ): Command => ({
   kind: "return-units",
-  id: inSession(sequence),
+  id: requestIdInSession(sequence),
   order: firstOrder,
   lines: Object.entries(lines).map(([line, quantity]) => ({ line: Number(line), quantity })),
   restock,
@@ -36,7 +36,7 @@ const lampAndRopeStock = ({ market }: Shop): readonly (number | undefined)[] =>
 function shopWithOneOrder(): Shop {
   const shop = openShop();
   const lines = [named("Lamp", 1), named("Rope", 6), named("Lamp", 3)];
-  assert.equal(reasonOf(shop.runOne(order(inSession(0), "buy", ...lines))), "placed");
+  assert.equal(reasonOf(shop.runOne(order(requestIdInSession(0), "buy", ...lines))), "placed");
   return shop;
 }
 
@@ -52,7 +52,7 @@ test("a return restocks all its lines or none, and a later cancellation restocks
     available: 0,
   });
   assert.deepEqual(lampAndRopeStock(shop), [9, 46]);
-  const cancelled = shop.runOne({ kind: "cancel", id: inSession(3), order: firstOrder });
+  const cancelled = shop.runOne({ kind: "cancel", id: requestIdInSession(3), order: firstOrder });
   assert.ok(cancelled.kind === "returned" && cancelled.cancelledAt === at && cancelled.returns.length === 1);
   assert.deepEqual(lampAndRopeStock(shop), [10, 50]);
   assert.equal(reasonOf(shop.runOne(returnCommand(4, { 1: 1 }))), "already-cancelled");
@@ -73,9 +73,11 @@ test("repeating a return request does not restock its units a second time", () =
 test("units returned without restocking do not go back on sale, and no longer count towards the customer's limit", () => {
   const shop = shopWithOneOrder();
   const lamp = { kind: "name", name: "Lamp" } as const;
-  shop.runOne({ kind: "edit-item", id: inSession(1), item: lamp, terms: { maxPerCustomer: 2 } });
+  shop.runOne({ kind: "edit-item", id: requestIdInSession(1), item: lamp, terms: { maxPerCustomer: 2 } });
   const buy = (sequence: number): string =>
-    reasonOf(shop.runOne({ ...order(inSession(sequence), "buy", named("Lamp", 2)), customer: "Ann" }));
+    reasonOf(
+      shop.runOne({ ...order(requestIdInSession(sequence), "buy", named("Lamp", 2)), customer: "Ann" }),
+    );
   assert.deepEqual([buy(2), buy(3)], ["placed", "customer-limit"]);
   const back = { ...returnCommand(4, { 0: 2 }, false), order: orderNumber(1) } as Command;
   assert.equal(reasonOf(shop.runOne(back)), "returned");
@@ -85,7 +87,7 @@ test("units returned without restocking do not go back on sale, and no longer co
 
 test("returning units of a sell order or of an unknown order is refused", () => {
   const shop = openShop();
-  shop.runOne(order(inSession(0), "sell", named("Lamp", 1)));
+  shop.runOne(order(requestIdInSession(0), "sell", named("Lamp", 1)));
   assert.equal(reasonOf(shop.runOne(returnCommand(1, { 0: 1 }))), "return-too-large");
   const unknown = { ...returnCommand(2, { 0: 1 }), order: orderNumber(7) } as Command;
   assert.equal(reasonOf(shop.runOne(unknown)), "order-not-found");

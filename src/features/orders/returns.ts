@@ -12,7 +12,7 @@ import {
   committedParts,
   countUnits,
   type LineUnits,
-  lineOfUnits,
+  sliceLineByRanges,
   splitUnits,
   unitsByLine,
 } from "../../market/changes/order-units.ts";
@@ -22,11 +22,11 @@ import { defaultLocation, locationName } from "../../market/items/item-stock.ts"
 import { itemWithId, type Market } from "../../market/state/market.ts";
 import { type OneOf, refusal } from "../../market/state/reply.ts";
 import { recordReturn, type Transaction } from "../../market/state/transaction.ts";
-import { commitUnits, moveLine, moveUnits } from "../../market/stock/ledger.ts";
+import { changeCommittedUnits, moveLine, moveUnits } from "../../market/stock/ledger.ts";
 import { findLocation, type Location, movementAt } from "../../market/stock/locations.ts";
 import { outOfRange, quantityRefusalFields, unknownLocation } from "../../market/stock/stock-refusals.ts";
 import { lineQuantities } from "../../market/tables/order-events.ts";
-import { isPlainLine, type OrderLine, partsOf } from "../../market/tables/order-line.ts";
+import { isPlainLine, linePartsOf, type OrderLine } from "../../market/tables/order-line.ts";
 import type { OrderState, ReturnRow } from "../../market/tables/rows.ts";
 import { lineIndex } from "../../market/values/field-codecs.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
@@ -91,7 +91,7 @@ export type ReturnRequest = RecordOf<typeof returnBody>;
 export const hasDuplicateLine = (lines: ReturnRequest["lines"]): boolean =>
   new Set(lines.map(({ line }) => line)).size < lines.length;
 
-export function returnProblem({ lines, states }: ReturnRequest): string | undefined {
+export function validateReturnRequest({ lines, states }: ReturnRequest): string | undefined {
   if (states !== undefined && states.length !== lines.length)
     return "a return must have one state for each line";
   return hasDuplicateLine(lines) ? "a return lists the same line twice" : undefined;
@@ -143,7 +143,7 @@ function planReturnLine(
   ranges: LineUnits["fulfilled"],
   fulfilled: boolean,
 ): PlannedLine {
-  const given = lineOfUnits(order, line, ranges);
+  const given = sliceLineByRanges(order, line, ranges);
   if (fulfilled) return { line, given, fulfilled };
   const uncommitted = committedParts(order, line, ranges);
   return { line, given, ...(uncommitted.length > 0 && { uncommitted }) };
@@ -200,7 +200,7 @@ export function applyReturn(
   const { state, restock, target, refundMinor } = plan;
   const { order } = state;
   const lines = plan.lines.map(({ given, ...line }) => {
-    commitUnits(transaction, line.uncommitted ?? [], -1);
+    changeCommittedUnits(transaction, line.uncommitted ?? [], -1);
     return {
       ...line,
       id: given.id,
@@ -241,7 +241,7 @@ function moveReturnedUnits(
 ): Pick<ReturnRow["lines"][number], "moved" | "location"> {
   if (!restock || target === undefined) moveLine(transaction, line, "customers", restock ? "free" : "supply");
   if (!restock || (target === undefined && isPlainLine(line))) return {};
-  const parts = partsOf([line]);
+  const parts = linePartsOf([line]);
   if (target !== undefined)
     for (const { id, quantity: units, location = defaultLocation, isUnstocked } of parts) {
       const item = itemWithId(transaction.market, id);
@@ -276,7 +276,7 @@ const returnUnitsCommand = command({
      */
     exchangedFor: optional(16, varint<OrderNumber>()),
   },
-  problem: returnProblem,
+  problem: validateReturnRequest,
   loads: ({ order }) => ({ orders: [order] }),
   affects: ({ order }, writeSet) => writeSet.addItemsOfOrder(order),
   work: unknownLinesWork,

@@ -2,7 +2,7 @@ import type { ItemId } from "../../lib/units.ts";
 import { requiresShipping } from "../../market/items/item-table.ts";
 import { itemWithId, type Market } from "../../market/state/market.ts";
 import type { OrderDetails } from "../../market/tables/order-details.ts";
-import { type OrderLine, partsOf } from "../../market/tables/order-line.ts";
+import { linePartsOf, type OrderLine } from "../../market/tables/order-line.ts";
 
 /**
  * Returns the lines of a new purchase that need shipping, each with the items to ship. A bundle's component is included
@@ -14,7 +14,7 @@ export function shippingLines(market: Market, lines: readonly OrderLine[]): Orde
     const line = lines[i] as OrderLine;
     const shipsWhole = requiresShipping(itemWithId(market, line.id));
     if (!shipsWhole && line.uses === undefined) continue;
-    const parts = partsOf([line]).filter(
+    const parts = linePartsOf([line]).filter(
       ({ id, isUnstocked }) => !isUnstocked && (shipsWhole || requiresShipping(itemWithId(market, id))),
     );
     if (parts.length === 0) continue;

@@ -1,11 +1,11 @@
 /** Skips the order numbers that a point-in-time restore has dropped, so that they are never given to other orders. */
 import { varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
-import { command, nothing } from "../../market/core/command.ts";
+import { command, loadsNothing } from "../../market/core/command.ts";
 import { newOrderNumber } from "../../market/state/order-numbers.ts";
 import { putRow } from "../../market/state/transaction.ts";
 import { skippedOrdersTable } from "../../market/tables/skipped-orders.ts";
-import { smallWork } from "../../market/values/work.ts";
+import { singleItemWork } from "../../market/values/work.ts";
 import { integritySince } from "../../market/versions.ts";
 
 export const skipOrders = command({
@@ -15,11 +15,11 @@ export const skipOrders = command({
   from: "leader",
   /** The lowest number that a new order may get. */
   body: { next: varint<OrderNumber>() },
-  loads: nothing,
+  loads: loadsNothing,
   affects({ next }, writeSet) {
     writeSet.forecast.orders += next;
   },
-  work: smallWork,
+  work: singleItemWork,
   replies: [],
   refusals: [],
   changes: [],

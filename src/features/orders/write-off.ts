@@ -8,7 +8,7 @@ import { itemWithId } from "../../market/state/market.ts";
 import { refusal } from "../../market/state/reply.ts";
 import { recordChange, type Transaction } from "../../market/state/transaction.ts";
 import { countWriteOff, moveUnits } from "../../market/stock/ledger.ts";
-import { lineMovements, type OrderLine, orderLines, partsOf } from "../../market/tables/order-line.ts";
+import { lineMovements, linePartsOf, type OrderLine, orderLines } from "../../market/tables/order-line.ts";
 
 export const writeOffField = (bit: number) => ({ writeOff: optional(bit, constant(true)) });
 
@@ -32,7 +32,7 @@ export const unitsWrittenOff = change({
  */
 export function writeOff(transaction: Transaction, number: number, freed: readonly OrderLine[]): void {
   const lines = freed.filter(({ quantity }) => quantity > 0);
-  for (const { id, quantity, location, isUnstocked } of partsOf(lines)) {
+  for (const { id, quantity, location, isUnstocked } of linePartsOf(lines)) {
     if (isUnstocked) continue;
     const item = itemWithId(transaction.market, id);
     countWriteOff(transaction.market, item, quantity, location);

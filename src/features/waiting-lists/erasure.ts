@@ -4,7 +4,7 @@
  */
 import type { AnyCommand } from "../../market/core/command.ts";
 import type { Policy } from "../../market/core/policy.ts";
-import { indexOf } from "../../market/state/market.ts";
+import { tableIndexOf } from "../../market/state/market.ts";
 import { holdEnded } from "../holds/replies.ts";
 import { releaseHold } from "../holds/rules.ts";
 import { holdsTable } from "../holds/tables.ts";
@@ -21,7 +21,7 @@ export const releaseOffersOfErasedCustomer: Policy<AnyCommand & { readonly custo
   decide(transaction, request, decide) {
     const { market } = transaction;
     if (!waitingListRules.of(market).erasureEndsOffers) return decide(request);
-    const holds = indexOf(market, holdsTable);
+    const holds = tableIndexOf(market, holdsTable);
     const offers = holds.activeHoldsOf(request.customer).filter(({ marks }) => marks?.isOffer);
     const decision = decide(request);
     const erased = offers.filter(({ hold }) => holds.find(hold)?.customer === undefined);

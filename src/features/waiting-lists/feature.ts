@@ -4,24 +4,24 @@
  */
 
 import { list } from "../../lib/codec.ts";
-import { command, noItems, nothing, outsideBody } from "../../market/core/command.ts";
+import { affectsNoItems, command, excludeFromRetryHash, loadsNothing } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { describeReference, itemReference, referenceText } from "../../market/items/item-reference.ts";
 import { availableUnits, stocksTakenPerUnit } from "../../market/items/item-stock.ts";
 import {
   type Item,
-  indexOf,
   itemWithId,
   type Market,
   resolveItem,
   rowsOf,
+  tableIndexOf,
 } from "../../market/state/market.ts";
 import { putRow, recordChange } from "../../market/state/transaction.ts";
 import { unknownItem } from "../../market/stock/stock-refusals.ts";
-import { partsOf } from "../../market/tables/order-line.ts";
+import { linePartsOf } from "../../market/tables/order-line.ts";
 import type { Mutable } from "../../market/tables/rows.ts";
 import { existingItemId, hash, orderFields, text } from "../../market/values/field-codecs.ts";
-import { smallWork, unknownLinesWork, workPerTurn } from "../../market/values/work.ts";
+import { singleItemWork, unknownLinesWork, workPerTurn } from "../../market/values/work.ts";
 import { salesSince } from "../../market/versions.ts";
 import { checkBuyerUnitLimit } from "../access/buyer-rules.ts";
 import { buyerLimit } from "../access/replies.ts";
@@ -29,7 +29,7 @@ import { describeHold } from "../holds/replies.ts";
 import { holdsTable } from "../holds/tables.ts";
 import { componentOfLine } from "../orders/allocate.ts";
 import { checkTermsOfSale } from "../orders/check-terms-of-sale.ts";
-import { setOrderTexts } from "../orders/place-order.ts";
+import { copyReferenceAndCustomer } from "../orders/place-order.ts";
 import { termsRefusals } from "../orders/replies.ts";
 import { isReservedForSaleQueue } from "../waiting-room/gate.ts";
 import { checkWithheldUnits, itemsWithOffersDue, makeOffers } from "./offers.ts";
@@ -53,7 +53,7 @@ import {
   waitingListTable,
 } from "./tables.ts";
 
-const commandDefaults = { since: salesSince, loads: nothing } as const;
+const commandDefaults = { since: salesSince, loads: loadsNothing } as const;
 
 /**
  * Checks an item's terms of sale, such as purchase limits, as if it were in stock. Returns a refusal if this customer
@@ -74,9 +74,9 @@ function alreadyHoldsAwaitedUnits(market: Market, item: Item, quantity: number, 
   const missing = stocksTakenPerUnit(item).filter(
     ({ id, units }) => itemWithId(market, id).quantity < units * quantity,
   );
-  const held = indexOf(market, holdsTable)
+  const held = tableIndexOf(market, holdsTable)
     .activeHoldsOf(customer)
-    .flatMap(({ lines }) => partsOf(lines));
+    .flatMap(({ lines }) => linePartsOf(lines));
   return held.some(({ id }) => id === item.id || missing.some((stock) => stock.id === id));
 }
 
@@ -90,8 +90,8 @@ const joinCommand = command({
     quantity: entryFields.quantity,
     customer: text("a customer"),
     reference: orderFields.reference,
-    hold: outsideBody(hash),
-    ticks: outsideBody(entryFields.ticks),
+    hold: excludeFromRetryHash(hash),
+    ticks: excludeFromRetryHash(entryFields.ticks),
   },
   affects({ item: reference, ticks }, writeSet) {
     const item =
@@ -111,7 +111,7 @@ const joinCommand = command({
     const item = resolveItem(market, request.item);
     if (item === undefined) return { reason: "item-not-found", item: referenceText(request.item) } as const;
     const { id, name } = item;
-    const holds = indexOf(market, holdsTable);
+    const holds = tableIndexOf(market, holdsTable);
     const theirs = entriesOfCustomer(market, customer);
     const hasItem = alreadyHoldsAwaitedUnits(market, item, quantity, customer);
     if (hasItem || theirs.some((row) => row.item === id))
@@ -146,7 +146,7 @@ const joinCommand = command({
       ticks,
       isBuyer,
     };
-    setOrderTexts(row, request);
+    copyReferenceAndCustomer(row, request);
     putRow(transaction, waitingListTable, row);
     recordChange(transaction, waitingListJoined, { entry: row });
     return { kind: "waiting-list-entry", entry: row, place: placeInWaitingList(market, row) } as const;
@@ -160,8 +160,8 @@ const leaveCommand = command({
   code: 111,
   from: "client",
   body: { hold: hash },
-  affects: noItems,
-  work: smallWork,
+  affects: affectsNoItems,
+  work: singleItemWork,
   replies: [entryReply],
   refusals: [entryNotFound],
   changes: [waitingListLeft],
@@ -211,7 +211,7 @@ export const waitingLists = {
   commands: [joinCommand, leaveCommand, makeOffersCommand, setOffersCommand, removeEntries],
   queries: [...waitingListQueries, pauseQuery],
   settings: waitingListSettings,
-  tick: { changes: [waitingListLeft], affects: noItems, run: dropObsoleteEntries },
+  tick: { changes: [waitingListLeft], affects: affectsNoItems, run: dropObsoleteEntries },
   paused: pausedOffersStatusMessages,
   gauges: {
     bazaar_waiting_list_entries: {

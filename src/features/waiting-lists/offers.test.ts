@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { inSession, named, openShop, order } from "../../app/fixture.test-support.ts";
+import { named, openShop, order, requestIdInSession } from "../../app/fixture.test-support.ts";
 import { formatHash } from "../../lib/hash128.ts";
 import { orderNumber } from "../../lib/units.ts";
 import { counters } from "../../market/state/market.ts";
@@ -16,14 +16,17 @@ test("the journal attributes a waiting-list offer to the command that freed its 
     hold: [1, 0, 0, 0],
   } as const;
   shop.run([
-    order(inSession(0), "buy", named("Lamp", 10)),
-    { kind: "join-waiting-list", id: inSession(1), ...entry },
+    order(requestIdInSession(0), "buy", named("Lamp", 10)),
+    { kind: "join-waiting-list", id: requestIdInSession(1), ...entry },
   ]);
-  const rope = (sequence: number) => ({ ...order(inSession(sequence), "buy", named("Rope", 1)), by });
+  const rope = (sequence: number) => ({
+    ...order(requestIdInSession(sequence), "buy", named("Rope", 1)),
+    by,
+  });
   const { rows } = shop.run([
     rope(2),
     rope(3),
-    { kind: "cancel", id: inSession(4), order: orderNumber(0), by },
+    { kind: "cancel", id: requestIdInSession(4), order: orderNumber(0), by },
   ]);
   assert.deepEqual(
     rows.journal.map(({ entries }) => entries.map(({ kind }) => kind)),

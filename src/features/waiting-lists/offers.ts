@@ -10,12 +10,12 @@ import { type ItemId, ticks } from "../../lib/units.ts";
 import { isOnSale } from "../../market/items/bundle-terms.ts";
 import { availableUnits, stocksTakenPerUnit } from "../../market/items/item-stock.ts";
 import { isHidden } from "../../market/items/item-table.ts";
-import { type Item, indexOf, itemWithId, type Market } from "../../market/state/market.ts";
+import { type Item, itemWithId, type Market, tableIndexOf } from "../../market/state/market.ts";
 import { removeRows, type Transaction } from "../../market/state/transaction.ts";
 import { moveLine } from "../../market/stock/ledger.ts";
 import type { stockRefusals } from "../../market/stock/stock-refusals.ts";
 import type { OrderLine } from "../../market/tables/order-line.ts";
-import { partsOf } from "../../market/tables/order-line.ts";
+import { linePartsOf } from "../../market/tables/order-line.ts";
 import type { Mutable } from "../../market/tables/rows.ts";
 import { checkBuyerUnitLimit } from "../access/buyer-rules.ts";
 import { countPurchases } from "../customers/purchases.ts";
@@ -24,7 +24,7 @@ import { storeHold } from "../holds/rules.ts";
 import { extraTickPerHold, type HoldRow, holdSizeInLines, holdsTable } from "../holds/tables.ts";
 import type { TakenLine } from "../holds/taken-lines.ts";
 import { stagedPartsTable } from "../imports/tables.ts";
-import { checkAndAllocateLines, setOrderTexts, totalPriceOf } from "../orders/place-order.ts";
+import { checkAndAllocateLines, copyReferenceAndCustomer, totalPriceOf } from "../orders/place-order.ts";
 import { isReservedForSaleQueue, withSaleIds } from "../waiting-room/gate.ts";
 import { itemsOfSale, type SaleItemsAndProducts } from "../waiting-room/stock.ts";
 import { areOffersPaused } from "./pause.ts";
@@ -46,7 +46,7 @@ type EntryGroup = readonly EntryRow[];
  * The result is in no particular order.
  */
 export function waitlistedItemsUsing(market: Market, stocks: ReadonlySet<ItemId>): readonly Item[] {
-  const { byItem } = indexOf(market, waitingListTable);
+  const { byItem } = tableIndexOf(market, waitingListTable);
   if (byItem.size === 0) return [];
   const found = new Set([...stocks].filter((id) => byItem.has(id)));
   const isListed = ({ id }: { readonly id: ItemId }): boolean => stocks.has(id);
@@ -61,7 +61,7 @@ export function waitlistedItemsUsing(market: Market, stocks: ReadonlySet<ItemId>
  */
 function entryGroupsWithinStock(market: Market, item: Item): readonly EntryGroup[] {
   const available = isOnSale(market.items, item, market.time) ? availableUnits(market.items, item) : 0;
-  const groups = available === 0 ? [] : (indexOf(market, waitingListTable).byItem.get(item.id) ?? []);
+  const groups = available === 0 ? [] : (tableIndexOf(market, waitingListTable).byItem.get(item.id) ?? []);
   return [...groups].flatMap(([quantity, group]) => (quantity <= available ? [group] : []));
 }
 
@@ -82,7 +82,7 @@ function linesToOffer(market: Market, row: EntryRow): readonly OrderLine[] | "cu
   });
   if ("reason" in lines)
     return lines.reason === "customer-limit" || lines.reason === "out-of-range" ? "customer" : "anybody";
-  const holds = indexOf(market, holdsTable);
+  const holds = tableIndexOf(market, holdsTable);
   if (holds.active.lines + holdSizeInLines({ lines }) > holdRules.of(market).activeHoldLinesMax)
     return "anybody";
   const isLimited = row.isBuyer && checkBuyerUnitLimit(market, customer, quantity) !== undefined;
@@ -122,12 +122,12 @@ const hasFillableEntry = (market: Market, group: EntryGroup): boolean =>
  */
 const areOffersSuspended = (market: Market): boolean =>
   areOffersPaused(market) ||
-  (waitingListRules.of(market).offersWaitForImports && indexOf(market, stagedPartsTable).isAccepted);
+  (waitingListRules.of(market).offersWaitForImports && tableIndexOf(market, stagedPartsTable).isAccepted);
 
 /** Returns the items for which an offer is due, sorted by their oldest entry that can be filled. */
 export function itemsWithOffersDue(market: Market): readonly ItemId[] {
   if (areOffersSuspended(market)) return [];
-  const first = [...indexOf(market, waitingListTable).byItem.keys()].flatMap((id) => {
+  const first = [...tableIndexOf(market, waitingListTable).byItem.keys()].flatMap((id) => {
     const item = itemWithId(market, id);
     const groups = entryGroupsWithinStock(market, item);
     return groups.length === 0 || isReservedForSaleQueue(market, item)
@@ -163,7 +163,7 @@ export function makeOffers(transaction: Transaction, items: readonly Item[]): vo
         entry: { rank: rankOf(row), at: row.at, item, quantity, ticks: row.ticks, isBuyer },
       };
     }
-    setOrderTexts(hold, row);
+    copyReferenceAndCustomer(hold, row);
     storeHold(transaction, holdOffered, withSaleIds(market, hold, [itemWithId(market, row.item)]));
     if (--left === 0) return;
   }
@@ -187,7 +187,7 @@ export function checkWithheldUnits(
       demands.set(id, { first, requested: requested + units * line.quantity });
     }
   }
-  for (const { id, quantity, isUnstocked } of partsOf(restocked)) {
+  for (const { id, quantity, isUnstocked } of linePartsOf(restocked)) {
     const demand = isUnstocked ? undefined : demands.get(id);
     if (demand !== undefined) demands.set(id, { ...demand, requested: demand.requested - quantity });
   }
@@ -232,7 +232,7 @@ export function checkWithheldUnits(
  * queue did not have priority.
  */
 export function unitsWantedByWaitingLists(market: Market, sale: SaleItemsAndProducts): number {
-  const { byItem } = indexOf(market, waitingListTable);
+  const { byItem } = tableIndexOf(market, waitingListTable);
   if (byItem.size === 0) return 0;
   const stocks = new Set(
     itemsOfSale(market, sale).flatMap((item) => stocksTakenPerUnit(item).map(({ id }) => id)),

@@ -4,13 +4,13 @@
  */
 import { flag, integer, record, varint } from "../../lib/codec.ts";
 import { change } from "../../market/changes/change.ts";
-import { command, noItems, nothing } from "../../market/core/command.ts";
+import { affectsNoItems, command, loadsNothing } from "../../market/core/command.ts";
 import { query } from "../../market/core/query.ts";
 import { type Market, rowsOf } from "../../market/state/market.ts";
 import { reply } from "../../market/state/reply.ts";
 import { putRow, recordChange, removeRows } from "../../market/state/transaction.ts";
 import { table } from "../../market/tables/table.ts";
-import { smallWork } from "../../market/values/work.ts";
+import { singleItemWork } from "../../market/values/work.ts";
 import { integritySince } from "../../market/versions.ts";
 
 /** Records that waiting-list offers are paused. The table has one row during a pause, and is empty otherwise. */
@@ -53,9 +53,9 @@ export const setOffersCommand = command({
   since: integritySince,
   from: "client",
   body: pauseFields,
-  loads: nothing,
-  affects: noItems,
-  work: smallWork,
+  loads: loadsNothing,
+  affects: affectsNoItems,
+  work: singleItemWork,
   replies: [offersReply],
   refusals: [],
   changes: [offersChanged],

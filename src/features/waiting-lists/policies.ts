@@ -4,7 +4,7 @@ import { equalHash } from "../../lib/hash128.ts";
 import type { AnyCommand } from "../../market/core/command.ts";
 import type { Policy, StockReleaseHandler } from "../../market/core/policy.ts";
 import type { WriteSet } from "../../market/core/write-set.ts";
-import { indexOf, rowsOf } from "../../market/state/market.ts";
+import { rowsOf, tableIndexOf } from "../../market/state/market.ts";
 import { stockRefusals } from "../../market/stock/stock-refusals.ts";
 import type { LatePaymentCheck } from "../holds/payments.ts";
 import type { keepRefund } from "../holds/refunds.ts";
@@ -27,7 +27,7 @@ export const {
   exchanging: waitingListPriorityOnExchange,
 } = policiesFromUnitsCheck<(typeof stockRefusals)[0]>({
   refusals: [stockRefusals[0]],
-  applies: (market) => indexOf(market, waitingListTable).byItem.size > 0,
+  applies: (market) => tableIndexOf(market, waitingListTable).byItem.size > 0,
   decide: ({ market }, { lines, exchange }, decide) =>
     checkWithheldUnits(market, lines, (item) => !isReservedForSaleQueue(market, item), exchange?.restocked) ??
     decide(),
@@ -60,7 +60,7 @@ export const dropRefundedEntry: Policy<ValueOf<typeof keepRefund>> = {
 export const noOfferExtensionPolicy: Policy<AnyCommand & RecordOf<typeof extensionBody>> = {
   refusals: [],
   decide({ market, actor }, request, decide) {
-    const hold = actor?.buyer === undefined ? undefined : indexOf(market, holdsTable).find(request.hold);
+    const hold = actor?.buyer === undefined ? undefined : tableIndexOf(market, holdsTable).find(request.hold);
     return decide(
       hold?.marks?.isOffer ? { ...request, ticksMax: hold.expires - hold.tick - extraTickPerHold } : request,
     );
@@ -71,11 +71,11 @@ export const noOfferExtensionPolicy: Policy<AnyCommand & RecordOf<typeof extensi
  * Adds the possible effects of waiting-list offers to `writeSet` (the items that a log entry may affect). An offer
  * changes the stock of its item and of any components, and starts an expiry timer.
  */
-function affectsOffers(writeSet: WriteSet): void {
+function addOffersToWriteSet(writeSet: WriteSet): void {
   const { market, forecast, items } = writeSet;
   forecast.shortestTimer = Math.min(
     forecast.shortestTimer,
-    indexOf(market, waitingListTable).shortestOfferTicks + extraTickPerHold,
+    tableIndexOf(market, waitingListTable).shortestOfferTicks + extraTickPerHold,
   );
   if (items.size > 0 && writeSet.isPending("relinks")) writeSet.all = true;
   if (!writeSet.all)
@@ -84,7 +84,7 @@ function affectsOffers(writeSet: WriteSet): void {
 
 export const offerToWaitingLists: StockReleaseHandler = {
   changes: [holdOffered],
-  affects: affectsOffers,
+  affects: addOffersToWriteSet,
   run(transaction, freed) {
     const items = waitlistedItemsUsing(transaction.market, freed);
     if (items.length > 0) makeOffers(transaction, items);

@@ -5,7 +5,7 @@ import { formatHash, type Hash128 } from "../../lib/hash128.ts";
 import { query } from "../../market/core/query.ts";
 import { isOnSale } from "../../market/items/bundle-terms.ts";
 import { stocksTakenPerUnit } from "../../market/items/item-stock.ts";
-import { type Item, indexOf, itemWithId, type Market, resolveItem } from "../../market/state/market.ts";
+import { type Item, itemWithId, type Market, resolveItem, tableIndexOf } from "../../market/state/market.ts";
 import { customerKey } from "../../market/values/customer-key.ts";
 import { hash, itemName, text } from "../../market/values/field-codecs.ts";
 import { currentHold } from "../holds/rules.ts";
@@ -22,10 +22,10 @@ import {
 } from "./tables.ts";
 
 export const findEntry = (market: Market, id: Hash128): EntryRow | undefined =>
-  indexOf(market, waitingListTable).byId.get(formatHash(id));
+  tableIndexOf(market, waitingListTable).byId.get(formatHash(id));
 
 export const entriesOfCustomer = (market: Market, customer: string): readonly EntryRow[] =>
-  indexOf(market, waitingListTable).byCustomer.get(customerKey(customer)) ?? [];
+  tableIndexOf(market, waitingListTable).byCustomer.get(customerKey(customer)) ?? [];
 
 /**
  * Caches the results of `competingItemsOf` during one query. The key is a list of ids of items whose stock is
@@ -58,7 +58,7 @@ export function placeInWaitingList(
   entry: EntryRow,
   cache: CompetingItemsCache = new Map(),
 ): number {
-  const { byItem } = indexOf(market, waitingListTable);
+  const { byItem } = tableIndexOf(market, waitingListTable);
   const rivals = waitingListRules.of(market).placesSpanItems ? competingItemsOf(market, entry, cache) : [];
   let place = 0;
   for (const { id } of [{ id: entry.item }, ...rivals])
@@ -111,7 +111,7 @@ export function selectEntries(
   market: Market,
   { name, buyer, customer = buyer, after, limit }: RecordOf<typeof entryFilter>,
 ): EntryRow[] {
-  const { byItem } = indexOf(market, waitingListTable);
+  const { byItem } = tableIndexOf(market, waitingListTable);
   const item = name === undefined ? undefined : resolveItem(market, { kind: "name", name });
   const lists =
     name === undefined

@@ -4,10 +4,10 @@
  */
 import { varint } from "../../lib/codec.ts";
 import type { ItemId } from "../../lib/units.ts";
-import { type AnyCommand, command, noItems, nothing } from "../../market/core/command.ts";
+import { type AnyCommand, affectsNoItems, command, loadsNothing } from "../../market/core/command.ts";
 import type { Policy } from "../../market/core/policy.ts";
 import { effectiveTerms } from "../../market/items/bundle-terms.ts";
-import { indexOf, itemWithId, type Market, resolveItem, rowsOf } from "../../market/state/market.ts";
+import { itemWithId, type Market, resolveItem, rowsOf, tableIndexOf } from "../../market/state/market.ts";
 import { reply } from "../../market/state/reply.ts";
 import { putRow, recordChange, removeRows, type Transaction } from "../../market/state/transaction.ts";
 import { unknownItem } from "../../market/stock/stock-refusals.ts";
@@ -40,7 +40,7 @@ export function isEvictable(market: Market, id: ItemId): boolean {
  */
 export function dropObsoleteEntries(transaction: Transaction): void {
   const { market } = transaction;
-  const { erasedEntries: erased, byItem } = indexOf(market, waitingListTable);
+  const { erasedEntries: erased, byItem } = tableIndexOf(market, waitingListTable);
   const dropOldest = (rows: EntryRow[], count: number): void => {
     for (const row of rows.sort(byRank).slice(0, count)) removeEntry(transaction, row);
   };
@@ -97,8 +97,8 @@ export const removeEntries = command({
   since: integritySince,
   from: "client",
   body: { name: entryFilter.name, customer: entryFilter.customer },
-  loads: nothing,
-  affects: noItems,
+  loads: loadsNothing,
+  affects: affectsNoItems,
   work: workPerTurn,
   replies: [removedReply],
   refusals: [unknownItem],

@@ -4,7 +4,7 @@ import { formatHash } from "../../lib/hash128.ts";
 import { change } from "../../market/changes/change.ts";
 import { refusal, reply } from "../../market/state/reply.ts";
 import { itemRefusalFields } from "../../market/stock/stock-refusals.ts";
-import { holdChange } from "../holds/replies.ts";
+import { defineHoldChange } from "../holds/replies.ts";
 import { type EntryRow, entryRow } from "./tables.ts";
 
 /** Formats a waiting-list entry as JSON for an HTTP response. `place` is its place in line, counted from 1. */
@@ -34,7 +34,7 @@ export const entryReply = reply({
     `${place === undefined ? "left the list" : `place ${place}`} for ${entry.name}`,
 });
 
-const entryChange = <const Kind extends string>(kind: Kind, code: number, status: "waiting" | "left") =>
+const defineEntryChange = <const Kind extends string>(kind: Kind, code: number, status: "waiting" | "left") =>
   change({
     kind,
     code,
@@ -44,13 +44,16 @@ const entryChange = <const Kind extends string>(kind: Kind, code: number, status
     show: ({ entry }) => ({ number: entry.position, details: `"entry":${renderEntry(entry, status)}` }),
   });
 
-export const waitingListJoined = entryChange("waiting-list-joined", 110, "waiting");
+export const waitingListJoined = defineEntryChange("waiting-list-joined", 110, "waiting");
 export const waitingListChanged = {
-  ...entryChange("waiting-list-changed", 152, "waiting"),
+  ...defineEntryChange("waiting-list-changed", 152, "waiting"),
   followsStockRelease: true,
 } as const;
-export const waitingListLeft = entryChange("waiting-list-left", 111, "left");
-export const holdOffered = { ...holdChange("hold-offered", 112, 1), followsStockRelease: true } as const;
+export const waitingListLeft = defineEntryChange("waiting-list-left", 111, "left");
+export const holdOffered = {
+  ...defineHoldChange("hold-offered", 112, 1),
+  followsStockRelease: true,
+} as const;
 
 const nameOf = ({ name }: { readonly name: string }): string => name;
 

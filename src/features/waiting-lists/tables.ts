@@ -4,10 +4,10 @@
  */
 
 import { firstIndexWhere } from "../../lib/binary-search.ts";
-import { type Described, flag, integer, optional, record, varint } from "../../lib/codec.ts";
+import { type CodecValue, flag, integer, optional, record, varint } from "../../lib/codec.ts";
 import { formatHash } from "../../lib/hash128.ts";
 import type { ItemId, Position } from "../../lib/units.ts";
-import { ruleSet } from "../../market/rules.ts";
+import { defineRuleSet } from "../../market/rules.ts";
 import { type TableIndex, table } from "../../market/tables/table.ts";
 import { customerKey } from "../../market/values/customer-key.ts";
 import {
@@ -28,7 +28,7 @@ export const waitingListLimits = {
   removalsPerCommand: 1_000,
 } as const;
 
-export const waitingListRules = ruleSet(
+export const waitingListRules = defineRuleSet(
   {
     /** Whether buying an item removes or reduces the customer's waiting-list entry for it. */
     ordersEndEntries: false,
@@ -79,7 +79,7 @@ export const entryFields = {
   rank: optional(2, commandPosition),
 };
 export const entryRow = record("an entry of a waiting list", entryFields);
-export type EntryRow = Described<typeof entryRow>;
+export type EntryRow = CodecValue<typeof entryRow>;
 
 /**
  * Returns an entry's rank, which is its sort key in the waiting list. Ranks are unique, and the lowest is served first.

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { stageImportCommand } from "../../../lab/features/imports/generator.test-support.ts";
-import { goods, inSession, openShop, tick } from "../../app/fixture.test-support.ts";
+import { goods, openShop, requestIdInSession, tick } from "../../app/fixture.test-support.ts";
 import { schema } from "../../app/schema.ts";
 import { itemId } from "../../lib/units.ts";
 import { rowsOf } from "../../market/state/market.ts";
@@ -16,7 +16,7 @@ function soldOutShop(rules = integritySince) {
   const items = Array.from({ length: 51 }, (_, i) => ({ name: `item-${i + 1}`, priceMinor: 5, quantity: 0 }));
   const shop = openShop({ ...definition, items }, rules);
   let sequence = 0;
-  const id = () => inSession(sequence++);
+  const id = () => requestIdInSession(sequence++);
   const join = (item: number, customer: string) =>
     shop.runOne({
       kind: "join-waiting-list",

@@ -11,7 +11,7 @@ import type { Mutable } from "../../market/tables/rows.ts";
 import { holdRequestLimits } from "../holds/requests.ts";
 import type { ReleaseOptions } from "../holds/rules.ts";
 import { extraTickPerHold, type HoldRow } from "../holds/tables.ts";
-import { setOrderTexts } from "../orders/place-order.ts";
+import { copyReferenceAndCustomer } from "../orders/place-order.ts";
 import { areOffersPaused } from "./pause.ts";
 import { entriesOfCustomer } from "./queries.ts";
 import { waitingListJoined } from "./replies.ts";
@@ -42,7 +42,7 @@ function returnToWaitingList(transaction: Transaction, offer: HoldRow): void {
   // Give the waiting-list entry a new id. An id is a secret, so derive it from a hash that includes the old id, which
   // makes it equally hard to guess.
   entry.hold = waitingListTable.hash(entry);
-  setOrderTexts(entry, offer);
+  copyReferenceAndCustomer(entry, offer);
   putRow(transaction, waitingListTable, entry);
   recordChange(transaction, waitingListJoined, { entry });
 }

@@ -8,14 +8,14 @@
  * order of admission.
  */
 import { ticks as asTicks } from "../../lib/units.ts";
-import { ruleSet } from "../../market/rules.ts";
+import { defineRuleSet } from "../../market/rules.ts";
 import type { Market } from "../../market/state/market.ts";
 import { correctionsSince } from "../../market/versions.ts";
 import { type Census, countWaitingAhead, rankWithBuyersAhead } from "./census.ts";
 import { saleStockOf } from "./stock.ts";
 import { admissionThresholdOf, type Barrier, type SaleRow, saleLimits } from "./tables.ts";
 
-export const barrierRules = ruleSet(
+export const barrierRules = defineRuleSet(
   {
     /**
      * The longest time, in ticks (seconds), for which the sale may promise not to admit buyers far back in the queue.

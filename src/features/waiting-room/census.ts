@@ -4,7 +4,7 @@
  * front-ends counts once.
  */
 import { firstIndexWhere } from "../../lib/binary-search.ts";
-import { boolean, type Described, integer, list, record, varint } from "../../lib/codec.ts";
+import { boolean, type CodecValue, integer, list, record, varint } from "../../lib/codec.ts";
 import { lotteryBitsInRank } from "./admission.ts";
 
 /**
@@ -28,7 +28,7 @@ export const census = record("a census", {
   sample: list(varint(), 0, listedRanksMax.sample, "a number of ranks"),
   level: integer(0, 53, "a sample's level"),
 });
-export type Census = Described<typeof census>;
+export type Census = CodecValue<typeof census>;
 
 const sortedAscending = (ranks: readonly number[]): number[] => Array.from(new Float64Array(ranks).sort());
 

@@ -17,10 +17,10 @@
 import { constant, list, optional, varint } from "../../lib/codec.ts";
 import { quoteForShell } from "../../lib/quote-for-shell.ts";
 import { ticks } from "../../lib/units.ts";
-import { command, noItems, nothing, outsideBody } from "../../market/core/command.ts";
+import { affectsNoItems, command, excludeFromRetryHash, loadsNothing } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { variantsOf } from "../../market/items/item-table.ts";
-import { type Item, indexOf, type Market, resolveItem, rowsOf } from "../../market/state/market.ts";
+import { type Item, type Market, resolveItem, rowsOf, tableIndexOf } from "../../market/state/market.ts";
 import { putRow, recordChange, removeRows, type Transaction } from "../../market/state/transaction.ts";
 import { unknownItem } from "../../market/stock/stock-refusals.ts";
 import { itemName } from "../../market/values/field-codecs.ts";
@@ -60,14 +60,14 @@ import {
   usedAdmissionsTable,
 } from "./tables.ts";
 
-const commandDefaults = { since: salesSince, loads: nothing, affects: noItems } as const;
+const commandDefaults = { since: salesSince, loads: loadsNothing, affects: affectsNoItems } as const;
 
-function replyWithSale(market: Market, sale: SaleRow) {
+function buildSaleReply(market: Market, sale: SaleRow) {
   return { kind: "sale", sale: toPublicSale(market, sale), time: market.time } as const;
 }
 
-function storeSale(transaction: Transaction, sale: SaleRow): ReturnType<typeof replyWithSale> {
-  const { kind, ...fields } = replyWithSale(transaction.market, sale);
+function storeSale(transaction: Transaction, sale: SaleRow): ReturnType<typeof buildSaleReply> {
+  const { kind, ...fields } = buildSaleReply(transaction.market, sale);
   putRow(transaction, salesTable, sale);
   recordChange(transaction, saleChanged, fields);
   return { kind, ...fields };
@@ -120,8 +120,8 @@ const createCommand = command({
     presale: optional(2, constant(true)),
     unitsPerBuyer: optional(4, unitsPerBuyer),
     pacing: optional(8, pacing),
-    nonce: outsideBody(publicSaleFields.nonce),
-    seedHash: outsideBody(publicSaleFields.seedHash),
+    nonce: excludeFromRetryHash(publicSaleFields.nonce),
+    seedHash: excludeFromRetryHash(publicSaleFields.seedHash),
   },
   work: workPerTurn,
   replies: [saleReply],
@@ -129,7 +129,7 @@ const createCommand = command({
   changes: [saleChanged],
   decide(transaction, { name, admissionSeconds, nonce, seedHash, ...request }) {
     const { market } = transaction;
-    const { byName } = indexOf(market, salesTable);
+    const { byName } = tableIndexOf(market, salesTable);
     if (byName.has(foldName(name))) return { reason: "sale-exists", sale: name } as const;
     if (byName.size >= saleLimits.running) return { reason: "too-many-sales" } as const;
     const found = new Set<Item>();
@@ -200,7 +200,7 @@ const changeCommand = command({
     const { market } = transaction;
     const sale = findSale(market, name);
     if (sale === undefined) return { reason: "sale-not-found", sale: name } as const;
-    if (sale.state === state) return replyWithSale(market, sale);
+    if (sale.state === state) return buildSaleReply(market, sale);
     if (sale.state === "ended") return { reason: "sale-ended", sale: sale.name } as const;
     if (state !== "ended") return storeSale(transaction, { ...sale, state });
     const facts = toPublicSale(market, sale);
@@ -265,7 +265,7 @@ const changeAdmissionPacingCommand = command({
  * The command with which the leader admits more buyers from the queues of running sales. It has one step for each sale.
  * The state may have changed since the leader computed the steps, so `decide` checks them again.
  */
-const admitCommand = (unitsAwaited: WaitingListDemand) =>
+const defineAdmitCommand = (unitsAwaited: WaitingListDemand) =>
   command({
     ...commandDefaults,
     kind: "admit",
@@ -334,7 +334,7 @@ export const waitingRoom = (unitsAwaited: WaitingListDemand) =>
     commands: [
       createCommand,
       changeCommand,
-      admitCommand(unitsAwaited),
+      defineAdmitCommand(unitsAwaited),
       rescheduleCommand,
       issueAdmission,
       changeAdmissionPacingCommand,

@@ -4,7 +4,7 @@
  */
 import { choice, type ValueOf } from "../../lib/codec.ts";
 import { equalHash } from "../../lib/hash128.ts";
-import { type Item, indexOf, itemWithId, type Market, rowsOf } from "../../market/state/market.ts";
+import { type Item, itemWithId, type Market, rowsOf, tableIndexOf } from "../../market/state/market.ts";
 import { refusal } from "../../market/state/reply.ts";
 import { putRow, type Transaction } from "../../market/state/transaction.ts";
 import { outOfRange, quantityRefusalFields } from "../../market/stock/stock-refusals.ts";
@@ -168,7 +168,7 @@ export const {
   exchanging: saleAdmissionOnExchange,
 } = policiesFromUnitsCheck<typeof notAdmitted | typeof admissionLimitRefusal | typeof outOfRange>({
   refusals: [notAdmitted, admissionLimitRefusal, outOfRange],
-  applies: (market) => indexOf(market, salesTable).byName.size > 0,
+  applies: (market) => tableIndexOf(market, salesTable).byName.size > 0,
   decide(transaction, taking, decide) {
     const { market } = transaction;
     if (isAdministrator(transaction)) return storeSaleIdsInHold(transaction, taking, decide());

@@ -11,7 +11,7 @@ import type { ProductRequest } from "../../market/items/item-links.ts";
 import { referenceText } from "../../market/items/item-reference.ts";
 import { variantsOf } from "../../market/items/item-table.ts";
 import { applyTermsChange, type ItemTerms, stricterTerms } from "../../market/items/item-terms.ts";
-import { indexOf, itemWithId, type Market, resolveItem, rowsOf } from "../../market/state/market.ts";
+import { itemWithId, type Market, resolveItem, rowsOf, tableIndexOf } from "../../market/state/market.ts";
 import { refusal } from "../../market/state/reply.ts";
 import { itemName } from "../../market/values/field-codecs.ts";
 import { foldName } from "../../market/values/names.ts";
@@ -94,7 +94,7 @@ function plannedComponentsOf(
  * not included.
  */
 function directSalesOf(plan: LinkPlan, key: ItemKey): readonly SaleRow[] {
-  const { byGoods } = indexOf(plan.market, salesTable);
+  const { byGoods } = tableIndexOf(plan.market, salesTable);
   const product = plannedProductOf(plan, key);
   const names =
     product === undefined || plan.renames.has(product)
@@ -117,7 +117,7 @@ const firstSaleMissingFrom = (sales: readonly SaleRow[], from: readonly SaleRow[
  * move to the same unused name. Only products that have terms of sale or are in a sale are considered, because others
  * have no state to preserve. Returns a refusal if the renames would rewrite too many rows.
  */
-function findRenames(before: LinkPlan, after: LinkPlan): Refusal | undefined {
+function recordProductRenames(before: LinkPlan, after: LinkPlan): Refusal | undefined {
   const { market, edits, renames, formerNames } = after;
   const seen = new Set<string>();
   let rows = 0;
@@ -130,7 +130,7 @@ function findRenames(before: LinkPlan, after: LinkPlan): Refusal | undefined {
       variantsOf(market, from),
       linksOf(market, item)?.product,
     ];
-    if (link?.terms === undefined && !indexOf(market, salesTable).byGoods.has(from)) continue;
+    if (link?.terms === undefined && !tableIndexOf(market, salesTable).byGoods.has(from)) continue;
     if (
       market.variants.has(to) ||
       formerNames.has(to) ||
@@ -180,7 +180,7 @@ function* affectedItems(before: LinkPlan, after: LinkPlan): Iterable<ItemKey> {
  * Returns the terms of sale that an item is certain to inherit when it joins a product. Returns `undefined` if the same
  * edits remove all current variants, because the product may then be deleted before the item joins.
  */
-function termsOnJoining(after: LinkPlan, { name }: ProductRequest): ItemTerms | undefined {
+function inheritedProductTerms(after: LinkPlan, { name }: ProductRequest): ItemTerms | undefined {
   const product = foldName(name);
   const variants = variantsOf(after.market, after.formerNames.get(product) ?? product);
   return variants.find(({ id }) => plannedProductOf(after, id) === product)?.links?.product?.terms;
@@ -198,7 +198,7 @@ function checkLeavingProduct(after: LinkPlan, { item, product, terms = {} }: Lin
   if (plannedProductOf(after, item) === from || after.renames.has(from)) return undefined;
   const { countedSince: _, unit: __, ...limits } = link.terms;
   const own = applyTermsChange(itemWithId(market, item).terms, terms, market.position);
-  const next = stricterTerms(own, (product && termsOnJoining(after, product)) ?? {});
+  const next = stricterTerms(own, (product && inheritedProductTerms(after, product)) ?? {});
   const isLooser = Object.entries(stricterTerms(next, limits)).some(
     ([name, value]) => next[name as keyof ItemTerms] !== value,
   );
@@ -213,7 +213,7 @@ function checkLeavingProduct(after: LinkPlan, { item, product, terms = {} }: Lin
 function checkJoiningProduct(after: LinkPlan, { item, product }: LinkEdit): Refusal | undefined {
   const link = product && variantsOf(after.market, product.name)[0]?.links?.product;
   if (!link?.terms || after.renames.has(foldName(link.name))) return undefined;
-  return termsOnJoining(after, link)
+  return inheritedProductTerms(after, link)
     ? undefined
     : protectionRefusal(after.market, item, "loses-terms", link.name);
 }
@@ -222,7 +222,7 @@ function checkJoiningProduct(after: LinkPlan, { item, product }: LinkEdit): Refu
  * Refuses to add a bundle component to an item that is in an active hold. The hold would not reserve any units of the
  * new component, so that component's stock would be overstated.
  */
-function checkHeldItems(before: LinkPlan, after: LinkPlan): Refusal | undefined {
+function checkNewComponentsAgainstHolds(before: LinkPlan, after: LinkPlan): Refusal | undefined {
   const { market } = after;
   const quotas = new Map<ItemId, ItemKey>();
   for (const { item, uses } of after.edits.values()) {
@@ -235,7 +235,7 @@ function checkHeldItems(before: LinkPlan, after: LinkPlan): Refusal | undefined 
   }
   if (quotas.size === 0) return undefined;
   const held = new Set<ItemId>();
-  for (const { lines } of indexOf(market, holdsTable).active.byId.values())
+  for (const { lines } of tableIndexOf(market, holdsTable).active.byId.values())
     for (const { id } of lines) held.add(id);
   for (const [item, quota] of quotas)
     if (held.has(item)) return protectionRefusal(market, item, "held", itemNameOf(market, quota));
@@ -246,9 +246,9 @@ function checkHeldItems(before: LinkPlan, after: LinkPlan): Refusal | undefined 
  * Checks edits of products and components, without changing anything. Returns a refusal, or the products that must be
  * renamed before the edits are applied.
  */
-export function planLinks(market: Market, edits: readonly LinkEdit[]): Refusal | Renames {
+export function checkLinkEdits(market: Market, edits: readonly LinkEdit[]): Refusal | Renames {
   if (!linkRules.of(market).protectsLinks) return new Map();
-  const hasSales = indexOf(market, salesTable).byName.size > 0;
+  const hasSales = tableIndexOf(market, salesTable).byName.size > 0;
   // A new item (identified by its name) can conflict with a sale only if some edit sets bundle components. Otherwise
   // new items are skipped, which keeps a large first import cheap.
   const checksAdditions = hasSales && edits.some(({ uses }) => uses !== undefined);
@@ -257,10 +257,10 @@ export function planLinks(market: Market, edits: readonly LinkEdit[]): Refusal |
     market,
     checksAdditions ? edits : edits.filter(({ item }) => typeof item !== "string"),
   );
-  let refused = findRenames(before, after);
+  let refused = recordProductRenames(before, after);
   if (hasSales)
     for (const key of affectedItems(before, after)) refused ??= checkSaleMembership(before, after, key);
   for (const edit of after.edits.values()) refused ??= checkLeavingProduct(after, edit);
   for (const edit of edits) refused ??= checkJoiningProduct(after, edit);
-  return refused ?? checkHeldItems(before, after) ?? after.renames;
+  return refused ?? checkNewComponentsAgainstHolds(before, after) ?? after.renames;
 }

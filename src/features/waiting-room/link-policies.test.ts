@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { stageImportCommand } from "../../../lab/features/imports/generator.test-support.ts";
-import { goods, inSession, named, openShop, order, Shop } from "../../app/fixture.test-support.ts";
+import { goods, named, openShop, order, requestIdInSession, Shop } from "../../app/fixture.test-support.ts";
 import { type Command, restoreMarket } from "../../app/schema.ts";
 import { itemId } from "../../lib/units.ts";
 import { marketState } from "../../market/state/market.ts";
@@ -11,11 +11,16 @@ const itemRef = (id: number) => ({ kind: "id", id: itemId(id) }) as const;
 const joinProductRow = (id: number, name: string) =>
   ({ kind: "edit-item", item: itemRef(id), product: { name } }) as const;
 const stageParts = (...rows: readonly ImportRow[]) =>
-  rows.map((row, i) => stageImportCommand(inSession(10 + i), i, [row]));
-const commitCommand: Command = { kind: "commit-import", id: inSession(20), import: [1, 2, 3, 4], parts: 2 };
+  rows.map((row, i) => stageImportCommand(requestIdInSession(10 + i), i, [row]));
+const commitCommand: Command = {
+  kind: "commit-import",
+  id: requestIdInSession(20),
+  import: [1, 2, 3, 4],
+  parts: 2,
+};
 const createSaleCommand: Command = {
   kind: "create-sale",
-  id: inSession(3),
+  id: requestIdInSession(3),
   name: "drop",
   items: [],
   products: ["Old"],
@@ -25,7 +30,7 @@ const createSaleCommand: Command = {
 };
 const holdCommand = (sequence: number): Command => ({
   kind: "hold",
-  id: inSession(sequence),
+  id: requestIdInSession(sequence),
   hold: [sequence, 0, 0, 0],
   shape: "single",
   lines: [named("Lamp", 1)],
@@ -47,7 +52,7 @@ function outcomeOf(shop: Shop, command: Command): string {
 function shopWithStagedRename(rules?: number): Shop {
   const shop = openShop(goods, rules);
   shop.run([
-    ...[1, 2].map((id) => ({ ...joinProductRow(id, "Old"), id: inSession(id) })),
+    ...[1, 2].map((id) => ({ ...joinProductRow(id, "Old"), id: requestIdInSession(id) })),
     createSaleCommand,
     ...stageParts(joinProductRow(1, "New"), joinProductRow(2, "New")),
   ]);
@@ -61,8 +66,8 @@ test("from rules version 9, a product stays in its sale while an import that ren
   ] as const) {
     const shop = shopWithStagedRename(rules);
     shop.run([commitCommand, { kind: "apply-import" }]);
-    assert.equal(outcomeOf(shop, order(inSession(30), "buy", named("Lamp", 1))), outcome);
-    assert.equal(outcomeOf(shop, order(inSession(31), "buy", named("Rope", 1))), "not-admitted");
+    assert.equal(outcomeOf(shop, order(requestIdInSession(30), "buy", named("Lamp", 1))), outcome);
+    assert.equal(outcomeOf(shop, order(requestIdInSession(31), "buy", named("Rope", 1))), "not-admitted");
   }
 });
 
@@ -92,16 +97,17 @@ test("an item cannot be held or added to a new sale while an import is turning i
 });
 
 test("an unfinished dry run of an import is discarded by an item edit, a new sale or a real import, even after a restart", () => {
-  const part = (sequence: number) => stageImportCommand(inSession(sequence), 0, [joinProductRow(2, "Old")]);
+  const part = (sequence: number) =>
+    stageImportCommand(requestIdInSession(sequence), 0, [joinProductRow(2, "Old")]);
   const others: readonly Command[] = [
-    { ...joinProductRow(3, "Old"), id: inSession(2) },
+    { ...joinProductRow(3, "Old"), id: requestIdInSession(2) },
     createSaleCommand,
     { ...part(2), import: [5, 6, 7, 8] },
   ];
   for (const command of others) {
     const first = openShop(goods);
     first.run([
-      { ...joinProductRow(1, "Old"), id: inSession(1) },
+      { ...joinProductRow(1, "Old"), id: requestIdInSession(1) },
       { ...part(10), isDryRun: true },
     ]);
     const shop = new Shop(restoreMarket(marketState(first.market)), first);

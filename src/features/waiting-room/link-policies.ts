@@ -7,7 +7,7 @@ import type { AnyCommand } from "../../market/core/command.ts";
 import type { Policy } from "../../market/core/policy.ts";
 import type { ItemDefinition } from "../../market/definition/definition.ts";
 import { variantsOf } from "../../market/items/item-table.ts";
-import { indexOf, resolveItem, rowsOf } from "../../market/state/market.ts";
+import { resolveItem, rowsOf, tableIndexOf } from "../../market/state/market.ts";
 import { putRow, type Transaction } from "../../market/state/transaction.ts";
 import { foldName } from "../../market/values/names.ts";
 import { policiesFromUnitsCheck } from "../holds/taken-lines.ts";
@@ -16,10 +16,10 @@ import { importInProgress, importLock } from "../imports/import-lock.ts";
 import { isStagedWithParts } from "../imports/rules.ts";
 import { stagedPartsTable } from "../imports/tables.ts";
 import type { EditRequest } from "../items/feature.ts";
-import { changesLinks, linkRules, linksOfAddition } from "../items/link-edit.ts";
+import { changesLinks, linkEditForNewItem, linkRules } from "../items/link-edit.ts";
 import { checkComponents } from "../items/link-refusals.ts";
 import { changeProduct, productChanged } from "../items/products.ts";
-import { itemProtected, planLinks, type Renames } from "./link-plan.ts";
+import { checkLinkEdits, itemProtected, type Renames } from "./link-plan.ts";
 import { salesTable } from "./tables.ts";
 
 type LinkCheckPolicy<Fields> = Policy<AnyCommand & Fields, typeof itemProtected>;
@@ -41,7 +41,7 @@ function renameProducts(transaction: Transaction, renames: Renames): void {
 export const linkCheckOnItemAddition: LinkCheckPolicy<{ readonly item: ItemDefinition }> = {
   refusals: [itemProtected],
   decide({ market }, command, decide) {
-    const plan = planLinks(market, [linksOfAddition(command.item)]);
+    const plan = checkLinkEdits(market, [linkEditForNewItem(command.item)]);
     return "reason" in plan ? plan : decide(command);
   },
 };
@@ -54,7 +54,7 @@ export const linkCheckOnItemEdit: LinkCheckPolicy<EditRequest> = {
     const item = changesLinks(command) ? resolveItem(market, command.item) : undefined;
     // Skip this check for an unknown item or invalid components: the wrapped command refuses those itself.
     if (item === undefined || checkComponents(market, item, command.uses ?? [])) return decide(command);
-    const plan = planLinks(market, [{ ...command, item: item.id }]);
+    const plan = checkLinkEdits(market, [{ ...command, item: item.id }]);
     return "reason" in plan
       ? plan
       : decide({ ...command, beforeEdit: () => renameProducts(transaction, plan) });
@@ -71,7 +71,7 @@ export const linkCheckOnProductRename: LinkCheckPolicy<{ readonly product: strin
       // If a product already has the new name, there are no moved variants to check. Either only the name's case changes,
       // or the rename will be refused.
       const moved = market.variants.has(foldName(name)) ? [] : variantsOf(market, product);
-      const plan = planLinks(
+      const plan = checkLinkEdits(
         market,
         moved.map(({ id }) => ({ item: id, product: { name } })),
       );
@@ -93,16 +93,16 @@ export const linkCheckOnImport: LinkCheckPolicy<{ readonly import: Hash128; read
   decide(transaction, command, decide) {
     const { market } = transaction;
     if (!isStagedWithParts(market, command.import, command.parts)) return decide(command);
-    const plan = planLinks(
+    const plan = checkLinkEdits(
       market,
-      indexOf(market, stagedPartsTable).links.flatMap(({ edits }) => edits),
+      tableIndexOf(market, stagedPartsTable).links.flatMap(({ edits }) => edits),
     );
     if ("reason" in plan) {
       dropImport(transaction);
       return plan;
     }
     const result = decide(command);
-    if (indexOf(market, stagedPartsTable).isAccepted) renameProducts(transaction, plan);
+    if (tableIndexOf(market, stagedPartsTable).isAccepted) renameProducts(transaction, plan);
     return result;
   },
 };
@@ -123,13 +123,16 @@ export const importLockOnSale: typeof importLock = {
  * Refuses a hold on an item that a running import is about to turn into a bundle, or whose components the import is
  * about to change.
  */
-export const { making: pendingQuotas, changing: pendingQuotasOnChange } = policiesFromUnitsCheck<
+export const { making: importLockOnHold, changing: importLockOnHoldChange } = policiesFromUnitsCheck<
   typeof importInProgress
 >({
   refusals: [importInProgress],
-  applies: (market) => linkRules.of(market).protectsLinks && indexOf(market, stagedPartsTable).isAccepted,
+  applies: (market) =>
+    linkRules.of(market).protectsLinks && tableIndexOf(market, stagedPartsTable).isAccepted,
   decide: ({ market }, { lines }, decide) =>
-    indexOf(market, stagedPartsTable).links.some(({ users }) => lines.some(({ item }) => users.has(item.id)))
+    tableIndexOf(market, stagedPartsTable).links.some(({ users }) =>
+      lines.some(({ item }) => users.has(item.id)),
+    )
       ? { reason: "import-in-progress" }
       : decide(),
 });

@@ -3,15 +3,15 @@
  * waiting. The reports are not in the log, so a new leader starts without them. Only the resulting admission threshold
  * is logged.
  */
-import { boolean, type Described, extendedRecord, record, varint } from "../../lib/codec.ts";
-import { indexOf, localDataOf, type Market } from "../../market/state/market.ts";
+import { boolean, type CodecValue, extendedRecord, record, varint } from "../../lib/codec.ts";
+import { localDataOf, type Market, tableIndexOf } from "../../market/state/market.ts";
 import { commandPosition } from "../../market/values/field-codecs.ts";
 import { arrivalAt, clockLagMs, rankOf } from "./admission.ts";
 import { lowestBlockedRank, maxPollSecondsWithoutBarrier, planBarriers } from "./barriers.ts";
 import { type Census, countBelow, mergeCensuses } from "./census.ts";
 import { countOpenPresaleAdmissions } from "./presale.ts";
 import { promisedUnits } from "./promised-units.ts";
-import { saleStockOf, unitsOnSale, type WaitingListDemand } from "./stock.ts";
+import { saleStockOf, unitsForAdmittedBuyers, type WaitingListDemand } from "./stock.ts";
 import {
   admissionThresholdOf,
   barriersField,
@@ -52,7 +52,7 @@ export const admissionStep = extendedRecord(
   1,
   barriersField,
 );
-type AdmissionStep = Described<typeof admissionStep>;
+type AdmissionStep = CodecValue<typeof admissionStep>;
 
 /** What the leader tracks about one sale in order to decide how many buyers to admit. Times are in ticks. */
 interface AdmissionRateState {
@@ -137,8 +137,8 @@ function targetShopperCount(
   shoppers: number,
 ): number {
   const { buyers, admitted, opensAt, admissionSeconds } = toPublicSale(market, sale);
-  const available = unitsOnSale(market, sale);
-  const taken = indexOf(market, usedAdmissionsTable).bySale.get(sale.id)?.units ?? 0;
+  const available = unitsForAdmittedBuyers(market, sale);
+  const taken = tableIndexOf(market, usedAdmissionsTable).bySale.get(sale.id)?.units ?? 0;
   if (available === 0 || taken !== watch.taken) Object.assign(watch, { idleSince: market.ticks, taken });
   if (available === 0) return 0;
   const perPurchase =
@@ -194,7 +194,7 @@ function nextAdmissionStep(
   const census = mergedCensusOf(watch, sale, missedRankThreshold(sale, ticks));
   const { near } = census;
   const first = countBelow(near, threshold);
-  const used = indexOf(market, usedAdmissionsTable).bySale.get(sale.id)?.ranks;
+  const used = tableIndexOf(market, usedAdmissionsTable).bySale.get(sale.id)?.ranks;
   const shoppers = near.slice(0, first).filter((rank) => used?.has(rank) !== true).length;
   const barred = lowestBlockedRank(sale, ticks);
   const waiting = near.slice(first, countBelow(near, barred));
@@ -213,7 +213,7 @@ function nextAdmissionStep(
     wanted =
       unitsPerBuyer === undefined
         ? targetShopperCount(market, sale, watch, shoppers) - expected
-        : countServableBuyers(unitsOnSale(market, sale), expected, unitsPerBuyer);
+        : countServableBuyers(unitsForAdmittedBuyers(market, sale), expected, unitsPerBuyer);
   const count = Math.max(
     0,
     Math.min(wanted, countAdmissibleRanks(market, sale, waiting), saleLimits.admittedPerTick),
@@ -247,7 +247,7 @@ export function nextAdmissionSteps(
   unitsAwaited: WaitingListDemand,
 ): readonly AdmissionStep[] {
   const watches = localDataOf(market, newAdmissionRateStates);
-  const running = [...indexOf(market, salesTable).byName.values()];
+  const running = [...tableIndexOf(market, salesTable).byName.values()];
   for (const id of watches.keys()) if (!running.some((sale) => sale.id === id)) watches.delete(id);
   return running.flatMap((sale) => nextAdmissionStep(market, sale, unitsAwaited) ?? []);
 }

@@ -2,10 +2,10 @@
  * In a presale, the shop's server issues admissions that let customers skip the queue. Their places in the regular
  * queue do not change.
  */
-import { type Described, integer, optional, record, varint } from "../../lib/codec.ts";
+import { type CodecValue, integer, optional, record, varint } from "../../lib/codec.ts";
 import { equalHash } from "../../lib/hash128.ts";
-import { command, noItems, nothing } from "../../market/core/command.ts";
-import { indexOf, type Market, rowsOf } from "../../market/state/market.ts";
+import { affectsNoItems, command, loadsNothing } from "../../market/core/command.ts";
+import { type Market, rowsOf, tableIndexOf } from "../../market/state/market.ts";
 import { refusal, reply } from "../../market/state/reply.ts";
 import { putRow } from "../../market/state/transaction.ts";
 import { type TableIndex, table } from "../../market/tables/table.ts";
@@ -32,7 +32,7 @@ const issuedAdmissionRow = record("an issued admission", {
   /** The position of the order or the hold that has used the admission. */
   position: optional(1, commandPosition),
 });
-type IssuedAdmissionRow = Described<typeof issuedAdmissionRow>;
+type IssuedAdmissionRow = CodecValue<typeof issuedAdmissionRow>;
 
 class IssuedAdmissionIndex implements TableIndex<IssuedAdmissionRow> {
   /** The unused admissions, keyed by the sale's id. */
@@ -67,7 +67,7 @@ export const issuedAdmissionsTable = table({
 /** Counts the sale's presale admissions that are neither used nor expired. */
 export function countOpenPresaleAdmissions(market: Market, { id }: SaleRow): number {
   let count = 0;
-  for (const { expires } of indexOf(market, issuedAdmissionsTable).unused.get(id) ?? [])
+  for (const { expires } of tableIndexOf(market, issuedAdmissionsTable).unused.get(id) ?? [])
     if (expires > market.ticks) count++;
   return count;
 }
@@ -85,8 +85,8 @@ export const issueAdmission = command({
     nonce: publicSaleFields.nonce,
     lot: integer(0, 2 ** lotBits - 1, "a lot"),
   },
-  loads: nothing,
-  affects: noItems,
+  loads: loadsNothing,
+  affects: affectsNoItems,
   work: unknownLinesWork,
   replies: [
     reply({

@@ -2,7 +2,7 @@
  * Counts the units that a sale must keep free for its admitted buyers. In a sale with `unitsPerBuyer`, the leader keeps
  * enough for everything that those buyers may still take.
  */
-import { indexOf, type Market, rowsOf } from "../../market/state/market.ts";
+import { type Market, rowsOf, tableIndexOf } from "../../market/state/market.ts";
 import { holdsTable } from "../holds/tables.ts";
 import { countOpenPresaleAdmissions, issuedAdmissionsTable } from "./presale.ts";
 import { countSaleUnits } from "./sale-units.ts";
@@ -15,7 +15,7 @@ function countUnusedQueueAdmissions(market: Market, sale: SaleRow): number {
     if (expires > market.ticks) count += sale.waveCounts?.[i] ?? 0;
   if (count === 0) return 0;
   const missed = missedRankThreshold(sale, market.ticks);
-  for (const rank of indexOf(market, usedAdmissionsTable).bySale.get(sale.id)?.ranks ?? [])
+  for (const rank of tableIndexOf(market, usedAdmissionsTable).bySale.get(sale.id)?.ranks ?? [])
     if (rank >= missed) count--;
   return count;
 }

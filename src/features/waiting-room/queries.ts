@@ -1,5 +1,5 @@
 /** The queries about sales that front-ends send to the leader. */
-import { type Described, flag, optional, record, varint } from "../../lib/codec.ts";
+import { type CodecValue, flag, optional, record, varint } from "../../lib/codec.ts";
 import { query } from "../../market/core/query.ts";
 import { isHidden, variantsOf } from "../../market/items/item-table.ts";
 import { itemWithId, type Market, rowsOf } from "../../market/state/market.ts";
@@ -37,9 +37,9 @@ export const saleView = record("a sale's state", {
     record("visible goods", { items: publicSaleFields.items, products: publicSaleFields.products }),
   ),
 });
-export type SaleView = Described<typeof saleView>;
+export type SaleView = CodecValue<typeof saleView>;
 
-function visibleGoods(market: Market, sale: SaleItemsAndProducts): Pick<SaleView, "visible"> {
+function visibleItemsAndProducts(market: Market, sale: SaleItemsAndProducts): Pick<SaleView, "visible"> {
   const items = sale.items.filter(({ id }) => !isHidden(itemWithId(market, id)));
   const products = sale.products.filter((name) => {
     const variants = variantsOf(market, name);
@@ -60,7 +60,7 @@ function buildSaleView(market: Market, sale: SaleRow, withCensus: boolean): Sale
       ...saleStockOf(market, sale),
       waiting: countWaitingAhead(queue, threshold, Number.MAX_SAFE_INTEGER),
     },
-    ...visibleGoods(market, facts),
+    ...visibleItemsAndProducts(market, facts),
     ...(withCensus && { census: queue }),
   };
 }

@@ -3,7 +3,7 @@ import type { ItemId } from "../../lib/units.ts";
 import { effectiveTerms, isOnSale } from "../../market/items/bundle-terms.ts";
 import { stocksTakenPerUnit } from "../../market/items/item-stock.ts";
 import { isHidden, variantsOf } from "../../market/items/item-table.ts";
-import { type Item, indexOf, itemWithId, type Market } from "../../market/state/market.ts";
+import { type Item, itemWithId, type Market, tableIndexOf } from "../../market/state/market.ts";
 import { holdsTable } from "../holds/tables.ts";
 import { countSaleUnits, lineForItem } from "./sale-units.ts";
 import type { SaleRow } from "./tables.ts";
@@ -74,7 +74,7 @@ const freeUnits = ({ quantity }: Item): number => quantity;
  * excluded.
  */
 const unsoldUnits = (market: Market, { id, quantity, held }: Item): number =>
-  quantity + held - (indexOf(market, holdsTable).offeredUnits.get(id) ?? 0);
+  quantity + held - (tableIndexOf(market, holdsTable).offeredUnits.get(id) ?? 0);
 
 /** Returns the sale's items and bundles that are on sale now, or will be at a later date. */
 export const currentAndUpcomingItems = (market: Market, sale: SaleItemsAndProducts): readonly Item[] =>
@@ -111,7 +111,7 @@ export function findScarcestItem(
  * - if the sale's `pacing` is `scarcest`, the item that would run out first;
  * - if the sale sets `unitsPerBuyer`, the items that take the most units.
  */
-export function unitsOnSale(market: Market, sale: SaleRow): number {
+export function unitsForAdmittedBuyers(market: Market, sale: SaleRow): number {
   const items = itemsCountedAsStock(market, sale, (item) => isOnSale(market.items, item, market.time));
   if (sale.pacing === "scarcest") return findScarcestItem(market, sale, items)?.units ?? 0;
   if (sale.unitsPerBuyer === undefined) return countBuyableUnits(market, items, freeUnits);

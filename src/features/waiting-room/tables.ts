@@ -4,8 +4,8 @@
  */
 import {
   boolean,
+  type CodecValue,
   choice,
-  type Described,
   extendedRecord,
   integer,
   list,
@@ -15,7 +15,7 @@ import {
 } from "../../lib/codec.ts";
 import { ticks as asTicks, type ItemId, type Ticks } from "../../lib/units.ts";
 import { productName } from "../../market/items/item-links.ts";
-import { type Item, indexOf, itemWithId, type Market, rowsOf } from "../../market/state/market.ts";
+import { type Item, itemWithId, type Market, rowsOf, tableIndexOf } from "../../market/state/market.ts";
 import { type TableIndex, table } from "../../market/tables/table.ts";
 import { commandPosition, existingItemId, hash, itemName, text } from "../../market/values/field-codecs.ts";
 import { foldName } from "../../market/values/names.ts";
@@ -100,7 +100,7 @@ const optionalSaleFields = {
 };
 
 export const publicSaleRow = extendedRecord(record("a sale", publicSaleFields), 1, optionalSaleFields);
-export type PublicSale = Described<typeof publicSaleRow>;
+export type PublicSale = CodecValue<typeof publicSaleRow>;
 
 export const frontendIds = list(varint(), 0, saleLimits.frontends, "a number of front-ends");
 
@@ -109,7 +109,7 @@ export const frontendIds = list(varint(), 0, saleLimits.frontends, "a number of 
  * those buyers can poll less often (barriers.ts).
  */
 const barrier = record("a barrier", { rank: varint(), until: varint<Ticks>() });
-export type Barrier = Described<typeof barrier>;
+export type Barrier = CodecValue<typeof barrier>;
 
 /**
  * The sale's barriers, each of which delays the admission of buyers at or behind a given rank. They are sorted so that
@@ -161,7 +161,7 @@ const saleRow = extendedRecord(
     ...barriersField,
   },
 );
-export type SaleRow = Described<typeof saleRow>;
+export type SaleRow = CodecValue<typeof saleRow>;
 
 export const isPaused = ({ state }: SaleRow): boolean => state === "paused" || state === "suspended";
 
@@ -250,7 +250,7 @@ export const salesTable = table({
 /** Finds a sale by name. If all sales with that name have ended, returns the newest one. */
 export function findSale(market: Market, name: string): SaleRow | undefined {
   const folded = foldName(name);
-  const running = indexOf(market, salesTable).byName.get(folded);
+  const running = tableIndexOf(market, salesTable).byName.get(folded);
   return (
     running ??
     rowsOf(market, salesTable)
@@ -261,7 +261,7 @@ export function findSale(market: Market, name: string): SaleRow | undefined {
 
 /** Finds the running or paused sale that lists this item or its product. */
 export function saleOfItem(market: Market, { id, links }: Item): SaleRow | undefined {
-  const { byGoods } = indexOf(market, salesTable);
+  const { byGoods } = tableIndexOf(market, salesTable);
   return byGoods.get(id) ?? (links?.product && byGoods.get(foldName(links.product.name)));
 }
 
@@ -278,7 +278,7 @@ const usedAdmissionRow = record("a used admission", {
   position: commandPosition,
   units: varint(),
 });
-type UsedAdmissionRow = Described<typeof usedAdmissionRow>;
+type UsedAdmissionRow = CodecValue<typeof usedAdmissionRow>;
 
 /**
  * Tracks, per sale, which buyers have used their admission and how many units they took. The leader uses this to

@@ -1,9 +1,9 @@
 /** Finds settings of sales and bundles that are probably mistakes. The back office and `doctor` show these warnings. */
-import { choice, type Described, optional, record, varint } from "../../lib/codec.ts";
+import { type CodecValue, choice, optional, record, varint } from "../../lib/codec.ts";
 import { query } from "../../market/core/query.ts";
 import { coversBundles, effectiveTerms, inheritableTerms } from "../../market/items/bundle-terms.ts";
 import { isHidden, isRetired } from "../../market/items/item-table.ts";
-import { type Item, indexOf, itemWithId, type Market } from "../../market/state/market.ts";
+import { type Item, itemWithId, type Market, tableIndexOf } from "../../market/state/market.ts";
 import { itemName } from "../../market/values/field-codecs.ts";
 import { suggestUnitsPerBuyer } from "./proposed-units.ts";
 import { countSaleUnits, lineForItem } from "./sale-units.ts";
@@ -35,7 +35,7 @@ export const warningRow = record("a warning", {
   /** A suggested `unitsPerBuyer` that would solve the problem. */
   unitsPerBuyer: optional(1, varint()),
 });
-export type Warning = Described<typeof warningRow>;
+export type Warning = CodecValue<typeof warningRow>;
 
 function canStillBeSold(market: Market, item: Item): boolean {
   const { availableUntil = Number.POSITIVE_INFINITY } = effectiveTerms(market.items, item);
@@ -124,7 +124,7 @@ export const warningsQuery = query({
   fields: { item: optional(1, varint()) },
   row: warningRow,
   run(market, { item }) {
-    const sales = item === undefined ? [...indexOf(market, salesTable).byName.values()] : [];
+    const sales = item === undefined ? [...tableIndexOf(market, salesTable).byName.values()] : [];
     return [
       ...sales.sort((a, b) => a.id - b.id).flatMap((sale) => [...saleWarnings(market, sale)]),
       ...bundleWarnings(market, item),

@@ -5,13 +5,13 @@
 
 import { checked, list, varint } from "../../lib/codec.ts";
 import type { Position } from "../../lib/units.ts";
-import { type AnyCommand, command, noItems, nothing } from "../../market/core/command.ts";
+import { type AnyCommand, affectsNoItems, command, loadsNothing } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { query } from "../../market/core/query.ts";
 import { type Market, rowsOf } from "../../market/state/market.ts";
 import { refusal, reply } from "../../market/state/reply.ts";
 import { putRow, removeRows } from "../../market/state/transaction.ts";
-import { smallWork } from "../../market/values/work.ts";
+import { singleItemWork } from "../../market/values/work.ts";
 import { accessSince, journalSince } from "../../market/versions.ts";
 import { webhookEvents } from "./events.ts";
 import { secretOverlapSeconds } from "./overlap.ts";
@@ -38,9 +38,9 @@ const webhookReply = <const Kind extends string>(kind: Kind, code: number) =>
 
 const commandDefaults = {
   since: journalSince,
-  loads: nothing,
-  affects: noItems,
-  work: smallWork,
+  loads: loadsNothing,
+  affects: affectsNoItems,
+  work: singleItemWork,
   changes: [],
 } as const;
 
@@ -64,7 +64,7 @@ const addCommand = command({
   describe: ({ url }) => `add webhook ${url}`,
 });
 
-const existingWebhookDefaults = {
+const changeCommandDefaults = {
   ...commandDefaults,
   from: "client",
   body: { webhook: varint<Position>() },
@@ -73,7 +73,7 @@ const existingWebhookDefaults = {
 } as const;
 
 const removeCommand = command({
-  ...existingWebhookDefaults,
+  ...changeCommandDefaults,
   kind: "remove-webhook",
   code: 31,
   decide(transaction, { webhook: id }) {
@@ -87,7 +87,7 @@ const removeCommand = command({
 
 /** Clears a webhook's failure, so that deliveries continue with the change that failed. */
 const resumeCommand = command({
-  ...existingWebhookDefaults,
+  ...changeCommandDefaults,
   kind: "resume-webhook",
   code: 32,
   decide(transaction, { webhook: id }) {
@@ -105,12 +105,12 @@ const resumeCommand = command({
  * immediately.
  */
 const rotateCommand = command({
-  ...existingWebhookDefaults,
+  ...changeCommandDefaults,
   since: accessSince,
   kind: "rotate-webhook",
   code: 40,
   body: {
-    ...existingWebhookDefaults.body,
+    ...changeCommandDefaults.body,
     overlapSeconds: checked(varint(), (seconds) =>
       seconds > secretOverlapSeconds.max ? "the overlap of a webhook's secrets is too long" : undefined,
     ),
@@ -195,7 +195,7 @@ export const webhooks = {
   subcommands: webhookSubcommands,
   settings: webhookSettings,
   events: webhookEvents,
-  tick: { changes: [], affects: noItems, run: expireWebhookClaims },
+  tick: { changes: [], affects: affectsNoItems, run: expireWebhookClaims },
   rewind: { carryOver: repeatRemovalsAndRotations },
   paused: (market) =>
     rowsOf(market, webhooksTable)

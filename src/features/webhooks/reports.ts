@@ -3,7 +3,7 @@
  * while, so that usually only one front-end delivers to it. If two did, the receiver would get duplicates but miss
  * nothing, because each front-end continues in order from the last reported position.
  */
-import type { Described } from "../../lib/codec.ts";
+import type { CodecValue } from "../../lib/codec.ts";
 import { flag, optional, record, varint } from "../../lib/codec.ts";
 import type { Position } from "../../lib/units.ts";
 import { position, ticks } from "../../lib/units.ts";
@@ -30,7 +30,7 @@ export const webhookReport = record("a report on a webhook", {
    */
   accepted: flag(8),
 });
-export type WebhookReport = Described<typeof webhookReport>;
+export type WebhookReport = CodecValue<typeof webhookReport>;
 
 /**
  * Applies a front-end's report on its webhook deliveries. The report is ignored if the webhook was removed, has failed

@@ -1,13 +1,13 @@
 /** The table of webhooks, and its limits. */
-import type { Described } from "../../lib/codec.ts";
+import type { CodecValue } from "../../lib/codec.ts";
 import { checked, flag, optional, record, string, varint } from "../../lib/codec.ts";
 import type { Position, Ticks } from "../../lib/units.ts";
-import { ruleSet } from "../../market/rules.ts";
+import { defineRuleSet } from "../../market/rules.ts";
 import { table } from "../../market/tables/table.ts";
 import { commandPosition, text } from "../../market/values/field-codecs.ts";
 import { journalSince } from "../../market/versions.ts";
 
-export const webhookRules = ruleSet(
+export const webhookRules = defineRuleSet(
   {
     webhooksMax: 0,
     /**
@@ -67,7 +67,7 @@ export const webhookRow = record("a webhook", {
     }),
   ),
 });
-export type WebhookRow = Described<typeof webhookRow>;
+export type WebhookRow = CodecValue<typeof webhookRow>;
 
 /**
  * The log position of the command that created the webhook's current secret. The secret is derived from this position.

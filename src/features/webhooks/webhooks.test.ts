@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { at, goods, inSession, openShop, type Shop, tick } from "../../app/fixture.test-support.ts";
+import { at, goods, openShop, requestIdInSession, type Shop, tick } from "../../app/fixture.test-support.ts";
 import type { Command } from "../../app/schema.ts";
 import { requiredRules, restoreMarket } from "../../app/schema.ts";
 import { formatHash } from "../../lib/hash128.ts";
@@ -13,7 +13,7 @@ import { webhooksTable } from "./tables.ts";
 const url = "https://shop.example/changes";
 
 function addWebhook(shop: Shop, sequence: number): WebhookRow {
-  const reply = shop.runOne({ kind: "add-webhook", id: inSession(sequence), url });
+  const reply = shop.runOne({ kind: "add-webhook", id: requestIdInSession(sequence), url });
   assert.ok(reply.kind === "webhook-added");
   return reply.webhook;
 }
@@ -91,7 +91,7 @@ test("a webhook is marked as failed when deliveries have failed for the whole re
   const failed = sendReport(shop, 1, { webhook, error });
   assert.deepEqual([failed?.failure?.isFinal, failed?.claim, failed?.delivered], [true, undefined, 4]);
   assert.deepEqual(sendReport(shop, 1, { webhook, delivered: position(5) }), failed);
-  const resumed = shop.runOne({ kind: "resume-webhook", id: inSession(1), webhook });
+  const resumed = shop.runOne({ kind: "resume-webhook", id: requestIdInSession(1), webhook });
   assert.ok(resumed.kind === "webhook-changed");
   assert.deepEqual(resumed.webhook, { id: webhook, url, at, delivered: position(4) });
   assert.equal(sendReport(shop, 1, { webhook, error, isFinal: true })?.failure?.isFinal, true);
@@ -112,7 +112,7 @@ test("rotating a webhook's secret records the new and the previous secret, and k
   const shop = openShop();
   const webhook = addWebhook(shop, 0).id;
   const rotation = (sequence: number, overlapSeconds: number, id = webhook): Command => {
-    return { kind: "rotate-webhook", id: inSession(sequence), webhook: id, overlapSeconds };
+    return { kind: "rotate-webhook", id: requestIdInSession(sequence), webhook: id, overlapSeconds };
   };
   const failing = sendReport(shop, 1, { webhook, error: "status 401" });
   const first = shop.runOne(rotation(1, 60));
@@ -123,7 +123,7 @@ test("rotating a webhook's secret records the new and the previous secret, and k
   });
   assert.partialDeepStrictEqual(shop.runOne(rotation(1, 60)), { answer: { outcome: { reply: first } } });
   const { position: current } = shop.runOne(rotation(2, 0));
-  shop.runOne({ kind: "resume-webhook", id: inSession(3), webhook });
+  shop.runOne({ kind: "resume-webhook", id: requestIdInSession(3), webhook });
   assert.deepEqual(sendReport(shop, 1, { webhook })?.rotation, { current, previous: 5, overlapEndsAt: at });
   assert.equal(shop.recomputedHash(), formatHash(counters(shop.market).hash));
   assert.partialDeepStrictEqual(shop.runOne(rotation(4, 0, position(99))), {
@@ -135,12 +135,12 @@ test("rotating a webhook's secret records the new and the previous secret, and k
 test("a market accepts at most 20 webhooks, and none under rules version 3", () => {
   const shop = openShop();
   for (let i = 0; i < 20; i++) addWebhook(shop, i);
-  const more: Command = { kind: "add-webhook", id: inSession(20), url };
+  const more: Command = { kind: "add-webhook", id: requestIdInSession(20), url };
   assert.partialDeepStrictEqual(shop.runOne(more), { refusal: { reason: "too-many-webhooks" } });
   const remove = (sequence: number) =>
-    shop.runOne({ kind: "remove-webhook", id: inSession(sequence), webhook: position(3) });
+    shop.runOne({ kind: "remove-webhook", id: requestIdInSession(sequence), webhook: position(3) });
   assert.equal(remove(21).kind, "webhook-changed");
   assert.partialDeepStrictEqual(remove(22), { refusal: { reason: "webhook-not-found" } });
   assert.equal(rowsOf(shop.market, webhooksTable).all().length, 19);
-  assert.equal(openShop(goods, 3).runOne({ ...more, id: inSession(0) }).kind, "refused");
+  assert.equal(openShop(goods, 3).runOne({ ...more, id: requestIdInSession(0) }).kind, "refused");
 });

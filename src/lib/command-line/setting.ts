@@ -64,5 +64,5 @@ export interface EffectiveSetting {
  * Whether an environment variable configures the operator's own market. Temporary markets that tests or subcommands
  * start must not inherit such variables.
  */
-export const isOperatorsVariable = (name: string): boolean =>
+export const isMarketConfigVariable = (name: string): boolean =>
   /^BAZAAR_(?!TEST_|SIM_)|^AWS_\w+_FILE$/.test(name);

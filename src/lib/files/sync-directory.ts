@@ -18,7 +18,7 @@ export function syncDirectory(dir: string): void {
 /**
  * Creates a directory and its missing parents, durably. Returns the parent of each created directory, outermost first.
  */
-export function makeDirectory(dir: string, mode?: number): readonly string[] {
+export function makeDirectoryDurably(dir: string, mode?: number): readonly string[] {
   const missing: string[] = [];
   for (let level = resolve(dir); !existsSync(level); level = dirname(level)) missing.unshift(level);
   // Node's recursive `mkdir` never returns if a file system refuses a new directory with ENOENT, as /proc does.

@@ -1,6 +1,6 @@
-import { internalHost, PortBlocks } from "./port-blocks.ts";
+import { internalHost, PortAllocator } from "./port-blocks.ts";
 
-const portAllocator = new PortBlocks(Math.random);
+const portAllocator = new PortAllocator(Math.random);
 
 /**
  * Returns a free port, for tests that must know the port before they listen on it. The port stays reserved, so no

@@ -1,6 +1,6 @@
 /** Declares the types of the frames (binary messages) that processes send each other, and decodes received frames. */
 import { type ByteReader, DecodeError } from "../bytes.ts";
-import type { Codec, Described } from "../codec.ts";
+import type { Codec, CodecValue } from "../codec.ts";
 
 /** A kind of frame, and the codec of its body. */
 export interface Frame<T> extends Codec<T> {
@@ -33,7 +33,7 @@ type Frames = Readonly<Record<string, Frame<unknown>>>;
  * frame's body.
  */
 export type MessageOf<F extends Frames> = {
-  [Name in keyof F]: { readonly kind: Name } & Described<F[Name]>;
+  [Name in keyof F]: { readonly kind: Name } & CodecValue<F[Name]>;
 }[keyof F];
 
 /** Decodes a received frame with the matching codec in `frames`. Throws `DecodeError` if none has the code `kind`. */

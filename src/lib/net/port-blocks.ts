@@ -62,7 +62,7 @@ function portRange(): readonly [number, number] {
  * first port until it exits. So other markets stay out of the block, even while a process of this market is down and
  * its port looks free.
  */
-export class PortBlocks {
+export class PortAllocator {
   readonly #random: Random;
   /** The ports of the current block that were not tried yet. */
   #untriedPorts: number[] = [];

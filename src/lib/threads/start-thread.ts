@@ -47,13 +47,13 @@ const sourcesByUrl = new Map<string, string>();
  * meantime.
  */
 export function preloadThreadSources(entry: URL): void {
-  addSources(entry.href);
+  cacheModuleSources(entry.href);
 }
 
 /** Run the module at `entry` in a new thread. The module reads `data` from its `workerData` (`ThreadData`). */
 export function startThread<Data>(entry: URL, data: Data, resourceLimits: ResourceLimits): Worker {
   const { href } = entry;
-  addSources(href);
+  cacheModuleSources(href);
   const workerData: ThreadData<Data> = { entry: href, sources: sourcesByUrl, data };
   return new Worker(threadBootstrapCode, { eval: true, workerData, resourceLimits });
 }
@@ -62,7 +62,7 @@ export function startThread<Data>(entry: URL, data: Data, resourceLimits: Resour
  * Reads the module at `url` into `sourcesByUrl`, and then its relative imports, recursively. Type-only imports are not
  * followed, because stripping the types removes them.
  */
-function addSources(url: string): void {
+function cacheModuleSources(url: string): void {
   if (sourcesByUrl.has(url)) return;
   const text = readFileSync(new URL(url), "utf8");
   // Append the same `sourceURL` comment as Node does when it strips types. If the texts differed, worker threads and
@@ -70,6 +70,6 @@ function addSources(url: string): void {
   const source = url.endsWith(".ts") ? `${stripTypes(text)}\n\n//# sourceURL=${url}` : text;
   sourcesByUrl.set(url, source);
   for (const [, path = ""] of source.matchAll(/^\s*(?:import|export)\b[^"]*"(\.[^"]+\.[jt]s)";/gm)) {
-    addSources(new URL(path, url).href);
+    cacheModuleSources(new URL(path, url).href);
   }
 }

@@ -4,7 +4,15 @@
  * of the command's changes.
  */
 import type { ByteWriter } from "../../lib/bytes.ts";
-import { type Codec, type Described, flag, optional, record, type ValueOf, varint } from "../../lib/codec.ts";
+import {
+  type Codec,
+  type CodecValue,
+  flag,
+  optional,
+  record,
+  type ValueOf,
+  varint,
+} from "../../lib/codec.ts";
 import type { Position } from "../../lib/units.ts";
 import { commandPosition, orderFields, text } from "../values/field-codecs.ts";
 import { type ChangeRow, change } from "./change.ts";
@@ -22,7 +30,7 @@ export const actor = record("an actor", {
   note: optional(4, text("a note")),
   carriedFrom,
 });
-export type Actor = Described<typeof actor>;
+export type Actor = CodecValue<typeof actor>;
 
 /** The byte that starts an encoded actor in front of a command. No command uses it as its code. */
 export const actorCode = 0xff;
@@ -82,6 +90,6 @@ export const actorRecorded = change({
   show: () => ({ number: 0 }),
 });
 
-export const carriedFromOf = ({ changes }: ChangeRow): Position | undefined =>
+export const positionBeforeRestore = ({ changes }: ChangeRow): Position | undefined =>
   changes.find((each): each is ValueOf<typeof actorRecorded> => each.kind === actorRecorded.name)
     ?.carriedFrom;

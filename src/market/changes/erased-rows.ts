@@ -81,7 +81,7 @@ export function withErasedEvents<State extends Pick<OrderChanges, "events">>(
 }
 
 /** The part of the schema that tells which field of a change may name a customer. */
-export interface PersonalFields {
+export interface PersonalFieldLookup {
   personalField(change: AnyChange): string | undefined;
 }
 
@@ -94,7 +94,7 @@ export const personalRowAt = <Field extends string>(
   field: Field,
 ): PersonalRow => (of as Record<Field, PersonalRow>)[field];
 
-export function personalRowOf(schema: PersonalFields, of: AnyChange): PersonalRow | undefined {
+export function personalRowOf(schema: PersonalFieldLookup, of: AnyChange): PersonalRow | undefined {
   const field = schema.personalField(of);
   return field === undefined ? undefined : personalRowAt(of, field);
 }
@@ -104,7 +104,7 @@ export function personalRowOf(schema: PersonalFields, of: AnyChange): PersonalRo
  * such as holds; only the copies whose positions are in `erased` are changed.
  */
 export function eraseFromJournalRow(
-  schema: PersonalFields,
+  schema: PersonalFieldLookup,
   row: JournalRow,
   erased: ReadonlySet<Position>,
 ): JournalRow {

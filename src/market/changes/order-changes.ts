@@ -6,10 +6,10 @@ import type { StockMovement } from "../items/item-stock.ts";
 import { orderEvents } from "../tables/order-events.ts";
 import { lineMovements, type OrderLine, withCommittedUnits } from "../tables/order-line.ts";
 import type { OrderChanges, OrderRow, OrderState, ReturnRow } from "../tables/rows.ts";
-import { orderRow, returnedFields, returnRows } from "../tables/rows.ts";
+import { orderReturnFields, orderRow, returnRows } from "../tables/rows.ts";
 import type { JournalRow } from "./change.ts";
 import { change, changesIn } from "./change.ts";
-import { lineOfUnits, remainingCommittedParts, unitsByLine } from "./order-units.ts";
+import { remainingCommittedParts, sliceLineByRanges, unitsByLine } from "./order-units.ts";
 import { returnForApi } from "./shown-order.ts";
 
 /** Returns, for each line of an order, how many units have not been returned. */
@@ -81,7 +81,7 @@ export function remainingLines(
 ): readonly OrderLine[] {
   if (changes.returns === undefined) return order.lines;
   return unitsByLine({ ...changes, order }).map(({ fulfilled, unfulfilled }, line) =>
-    lineOfUnits(order, line, [...fulfilled, ...unfulfilled]),
+    sliceLineByRanges(order, line, [...fulfilled, ...unfulfilled]),
   );
 }
 
@@ -96,7 +96,7 @@ function tradeMovements(
   return lineMovements(lines, side === "buy" ? -sign : sign, 0);
 }
 
-export function returnedMovements(
+export function stockMovementsOfReturn(
   line: ReturnRow["lines"][number],
   restocked: boolean,
 ): readonly StockMovement[] {
@@ -145,9 +145,9 @@ export const orderCancelled = change({
 export const unitsReturned = change({
   kind: "units-returned",
   code: 9,
-  fields: { order: varint<OrderNumber>(), ...returnedFields },
+  fields: { order: varint<OrderNumber>(), ...orderReturnFields },
   personal: undefined,
-  movements: ({ lines, restocked }) => lines.flatMap((line) => returnedMovements(line, restocked)),
+  movements: ({ lines, restocked }) => lines.flatMap((line) => stockMovementsOfReturn(line, restocked)),
   show: (row) => ({
     number: row.order,
     details: `"returned":${JSON.stringify({ number: row.order, ...returnForApi(row) })}`,

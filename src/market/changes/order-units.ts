@@ -5,7 +5,7 @@
  * - A return is either of shipped or of unshipped units, and takes the highest-numbered ones of that kind.
  */
 import { present } from "../../lib/assert.ts";
-import { joinLines, type LinePart, type OrderLine, partsOf, sliceLine } from "../tables/order-line.ts";
+import { joinLines, type LinePart, linePartsOf, type OrderLine, sliceLine } from "../tables/order-line.ts";
 import type { OrderHistory, OrderRow } from "../tables/rows.ts";
 
 /** The units of a line with the numbers [`start`, `end`). */
@@ -53,7 +53,7 @@ const mergeRanges = (first: UnitRanges, second: UnitRanges): UnitRanges =>
  * Returns the range of a line's units that can be shipped entirely from `location`, because the order took them and
  * their components from there. The range may be empty.
  */
-function unitsBookedAt(order: OrderRow, line: number, location: string): UnitRange {
+function unitRangeReservedAt(order: OrderRow, line: number, location: string): UnitRange {
   const whole = present(order.lines[line], "a line of the order");
   const items = order.details?.shipping?.find((each) => each.line === line)?.items;
   let [start, end] = [0, whole.quantity];
@@ -75,7 +75,7 @@ export function unitsToShip(
   location: string | undefined,
 ): readonly [shipped: UnitRanges, rest: UnitRanges] {
   if (location === undefined) return splitUnits(unshipped, quantity);
-  const { start, end } = unitsBookedAt(order, line, location);
+  const { start, end } = unitRangeReservedAt(order, line, location);
   const between = (low: number, high: number): UnitRanges =>
     unshipped
       .map((range) => ({ start: Math.max(range.start, low), end: Math.min(range.end, high) }))
@@ -146,7 +146,7 @@ export function unitsByLine({
 }
 
 /** Returns a copy of an order line that contains only the units in `ranges`, with their components and locations. */
-export function lineOfUnits(order: OrderRow, line: number, ranges: UnitRanges): OrderLine {
+export function sliceLineByRanges(order: OrderRow, line: number, ranges: UnitRanges): OrderLine {
   const whole = present(order.lines[line], "a line of the order");
   return joinLines(ranges.map(({ start, end }) => sliceLine(whole, start, end)))[0] ?? sliceLine(whole, 0, 0);
 }
@@ -158,7 +158,7 @@ export function lineOfUnits(order: OrderRow, line: number, ranges: UnitRanges): 
 export function committedParts(order: OrderRow, line: number, ranges: UnitRanges): readonly LinePart[] {
   const items = order.details?.shipping?.find((each) => each.line === line)?.items;
   if (items === undefined || ranges.length === 0) return [];
-  return partsOf([lineOfUnits(order, line, ranges)])
+  return linePartsOf([sliceLineByRanges(order, line, ranges)])
     .filter(({ id }) => items.includes(id))
     .map(({ id, quantity, location }) => ({ id, quantity, ...(location !== undefined && { location }) }));
 }

@@ -8,16 +8,17 @@ import type { Adjustment } from "../tables/order-details.ts";
 import { lineAmounts, type PricedLines, splitByWeight, sum, sumOfAdjustments } from "./line-shares.ts";
 
 /** Identifies a tax. Two taxes are the same if both fields are equal. */
-export interface TaxName {
+export interface TaxIdentity {
   readonly label?: string;
   readonly included: boolean;
 }
 
-export interface Tax extends TaxName {
+export interface Tax extends TaxIdentity {
   readonly amountMinor: number;
 }
 
-export const taxKey = ({ label = "", included }: Partial<TaxName>): string => `${label} ${included === true}`;
+export const taxKey = ({ label = "", included }: Partial<TaxIdentity>): string =>
+  `${label} ${included === true}`;
 
 const groupTaxes = (adjustments: readonly Adjustment[]): readonly (readonly Adjustment[])[] => [
   ...Map.groupBy(
@@ -69,7 +70,7 @@ export function paymentParts(order: PricedLines): readonly PaymentPart[] {
   const fees = newPart("fee", chargedAs("fee"), 0);
   const parts = [...lines, shipping, fees];
   const unusedDiscount = sum(paidAmounts(parts)) - sum(prices) - sumOfAdjustments(adjustments);
-  deductDiscount(unusedDiscount, [[shipping], [fees], lines]);
+  deductExcessDiscount(unusedDiscount, [[shipping], [fees], lines]);
 
   const includedWeights =
     [paidAmounts(lines), paidAmounts(parts)].find((weights) => sum(weights) > 0) ??
@@ -102,7 +103,7 @@ export const paidAmounts = (parts: readonly PaymentPart[]): readonly number[] =>
  * When a discount exceeds the price of its lines, deducts the excess (`amount`) from other parts of the payment. Each
  * of the `groups` is used up before the next.
  */
-function deductDiscount(amount: number, groups: readonly (readonly PaymentPart[])[]): void {
+function deductExcessDiscount(amount: number, groups: readonly (readonly PaymentPart[])[]): void {
   let left = amount;
   for (const parts of groups) {
     const shares = splitByWeight(Math.min(left, sum(paidAmounts(parts))), paidAmounts(parts));

@@ -82,12 +82,12 @@ function deduct(from: PaymentPart, amounts: PaymentPart, scale: (amount: number)
  * Deducts the fraction `numerator / denominator` from each remaining amount of a payment part, and returns what was
  * deducted. Amounts are rounded half up.
  */
-function takeFraction(part: PaymentPart, numerator: number, denominator: number): RefundedPortion {
+function deductFraction(part: PaymentPart, numerator: number, denominator: number): RefundedPortion {
   const [times, by] = [BigInt(numerator), BigInt(denominator)];
   return deduct(part, part, (amount) => Number((2n * BigInt(amount) * times + by) / (2n * by)));
 }
 
-const allowFullAmounts = (parts: readonly PaymentPart[]): LimitsByPart =>
+const remainingAmountsByPart = (parts: readonly PaymentPart[]): LimitsByPart =>
   new Map(parts.map((part) => [part, part.paid]));
 
 /** Tracks how much of each part of a payment (lines, shipping and fees) has not been refunded yet. */
@@ -105,7 +105,7 @@ class UnrefundedBalance {
    * For each return, the amounts that the buyer had paid for the returned units. Keyed by the id of the return's
    * refund.
    */
-  readonly #returnValues = new Map<number, LimitsByPart>();
+  readonly #paidForReturnedUnits = new Map<number, LimitsByPart>();
   /**
    * Money still owed for returned units because their refund was reversed, for each part of the payment. The next
    * refund is attributed to these amounts first.
@@ -125,7 +125,7 @@ class UnrefundedBalance {
     // Add whatever remains of each part to the order's last refund. Nothing was paid for a fully discounted part, but
     // its price and discount must still appear in some refund.
     if (kind === "cancellation" || (refundMinor > 0 && sum(paidAmounts(this.#parts)) === 0))
-      portions.push(...this.#parts.map((part) => takeFraction(part, 1, 1)));
+      portions.push(...this.#parts.map((part) => deductFraction(part, 1, 1)));
     this.#portionsByRefundId.set(refundId, portions);
     return portions;
   }
@@ -141,22 +141,22 @@ class UnrefundedBalance {
       ];
       this.#returnedUnitsPerLine[line] = before + quantity;
       values.set(part, amountPaidForUnits(this.#paidPerLine[line] ?? 0, ordered, before, quantity));
-      if (part.paid === 0) free.push(takeFraction(part, quantity, ordered - before));
+      if (part.paid === 0) free.push(deductFraction(part, quantity, ordered - before));
     }
-    this.#returnValues.set(refundId, values);
+    this.#paidForReturnedUnits.set(refundId, values);
     return [...free, ...this.#takeFromParts(refundMinor, [values])];
   }
 
   #applyRefund({ refundMinor, of, line }: Step): RefundedPortion[] {
     const meant = this.#parts.filter(({ kind }, i) => i === (line ?? i) && kind === (of ?? kind));
     const owed = new Map(meant.map((part) => [part, this.#owedForReturns.get(part) ?? 0]));
-    const portions = this.#takeFromParts(refundMinor, [owed, allowFullAmounts(meant)]);
+    const portions = this.#takeFromParts(refundMinor, [owed, remainingAmountsByPart(meant)]);
     for (const { from, paid } of portions) this.#addOwed(from, -paid);
     return portions;
   }
 
   #applyReversal(refundId: number): readonly RefundedPortion[] {
-    for (const [part, value] of this.#returnValues.get(refundId) ?? []) this.#addOwed(part, value);
+    for (const [part, value] of this.#paidForReturnedUnits.get(refundId) ?? []) this.#addOwed(part, value);
     const portions = present(this.#portionsByRefundId.get(refundId), "a reversed refund");
     return portions.map((portion) => deduct(portion.from, portion, (amount) => -amount));
   }
@@ -176,12 +176,12 @@ class UnrefundedBalance {
       if (left === 0) break;
       const limits =
         typeof group === "string"
-          ? allowFullAmounts(this.#parts.filter(({ kind }) => kind === group))
+          ? remainingAmountsByPart(this.#parts.filter(({ kind }) => kind === group))
           : group;
       const available = Array.from(limits, ([{ paid }, limit]) => Math.min(paid, limit));
       const shares = splitByWeight(Math.min(left, sum(available)), available);
       for (const [i, part] of [...limits.keys()].entries())
-        if (shares[i]) portions.push(takeFraction(part, shares[i], part.paid));
+        if (shares[i]) portions.push(deductFraction(part, shares[i], part.paid));
       left -= sum(shares);
     }
     return portions;

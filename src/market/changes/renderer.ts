@@ -44,11 +44,11 @@ export interface Renderer {
   for(audience: Audience): Renderer;
 }
 
-const plainText = /^[\x20\x21\x23-\x5b\x5d-\x7e]*$/;
+const noEscapingNeededPattern = /^[\x20\x21\x23-\x5b\x5d-\x7e]*$/;
 
 /** Quotes a text as a JSON string. Most texts need no escaping, and testing for that is faster than the serialiser. */
 function quoteJson(text: string): string {
-  return plainText.test(text) ? `"${text}"` : JSON.stringify(text);
+  return noEscapingNeededPattern.test(text) ? `"${text}"` : JSON.stringify(text);
 }
 
 /** Serialises an object's properties with a leading comma and without braces, for appending to another JSON object. */
@@ -69,7 +69,7 @@ export function termsForApi({ countedSince: _, ...terms }: StoredTerms = {}): ob
   return Object.fromEntries(shown);
 }
 
-function visibleUses<Use extends { readonly hidden?: true }>(
+function visibleComponents<Use extends { readonly hidden?: true }>(
   uses: readonly Use[] | undefined,
   audience: Audience,
 ): readonly Use[] | undefined {
@@ -94,7 +94,7 @@ function itemDetails(item: ItemRow, audience: Audience): object {
     product: product?.name,
     options: product && Object.fromEntries(product.options.map(({ name, value }) => [name, value])),
     productTerms: product?.terms && termsForApi(product.terms),
-    uses: visibleUses(uses, audience)?.map(({ id, name, units }) => ({ id, name, units })),
+    uses: visibleComponents(uses, audience)?.map(({ id, name, units }) => ({ id, name, units })),
     ownQuantity: uses === undefined || hasNoStock ? undefined : ownQuantity(item),
     ...shelf(item),
     locations:
@@ -110,13 +110,13 @@ function itemDetails(item: ItemRow, audience: Audience): object {
 export function createRenderer(currency: string, digits = currencyDecimals(currency)): Renderer {
   const renderers: Partial<Record<Audience, Renderer>> = {};
   const rendererFor = (audience: Audience): Renderer => {
-    renderers[audience] ??= { ...audienceRenderer(currency, digits, audience), for: rendererFor };
+    renderers[audience] ??= { ...createAudienceRenderer(currency, digits, audience), for: rendererFor };
     return renderers[audience];
   };
   return rendererFor("staff");
 }
 
-function audienceRenderer(currency: string, digits: number, audience: Audience): Omit<Renderer, "for"> {
+function createAudienceRenderer(currency: string, digits: number, audience: Audience): Omit<Renderer, "for"> {
   const money = quoteJson(currency);
   let lastAt = Number.NaN;
   let lastIso = "";
@@ -137,7 +137,7 @@ function audienceRenderer(currency: string, digits: number, audience: Audience):
     line.from === undefined ? "" : `,"from":${JSON.stringify(line.from)}`,
     line.uses === undefined
       ? "}"
-      : `${trailingJsonFields({ uses: visibleUses(line.uses, audience)?.map(({ hidden: _, covered: __, ...use }) => use) })}}`,
+      : `${trailingJsonFields({ uses: visibleComponents(line.uses, audience)?.map(({ hidden: _, covered: __, ...use }) => use) })}}`,
   ]);
   const purchase = (order: Purchase, shownLines = lines(order.lines)): string => {
     const line = order.shape === "single" ? order.lines.at(-1) : undefined;

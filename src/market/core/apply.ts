@@ -18,7 +18,7 @@ import { personalRowAt, withoutCustomer } from "../changes/erased-rows.ts";
 import type { StockMovement } from "../items/item-stock.ts";
 import type { Market } from "../state/market.ts";
 import type { AnyReply, Outcome, Refused, StoredReply } from "../state/reply.ts";
-import { findAnswer } from "../state/session-answers.ts";
+import { findSessionReply } from "../state/session-replies.ts";
 import type { RowChanges } from "../state/state.ts";
 import type { StoredRows } from "../state/stored-rows.ts";
 import {
@@ -33,7 +33,7 @@ import {
 } from "../state/transaction.ts";
 import { rebookUnits } from "../stock/rebooking.ts";
 import type { ItemRow, Mutable } from "../tables/rows.ts";
-import type { AnswerId, ClientKeyId, KeyId, SequenceId } from "../values/request-id.ts";
+import type { ClientKeyId, KeyId, SequenceId, StoredReplyId } from "../values/request-id.ts";
 import type { AnyCommand } from "./command.ts";
 import { deduplicate, replayOrRefuse } from "./idempotency-keys.ts";
 import type { Schema } from "./schema.ts";
@@ -97,7 +97,7 @@ function applyInSession(
   if (session === undefined) return { kind: "too-old", position: market.position };
   touchSession(transaction, session);
   const body = schema.bodyHash(command);
-  const held = findAnswer(session.answers, id.sequence);
+  const held = findSessionReply(session.answers, id.sequence);
   if (held !== undefined) return replayOrRefuse(market, held.answer, body);
   if (id.sequence < session.below && !session.open.includes(id.sequence)) {
     return { kind: "too-old", position: market.position };
@@ -215,7 +215,7 @@ function reuseLastActorRow({ market, at, journal }: Transaction, key: NonNullabl
 function makeStoredReply(
   schema: Schema,
   market: Market,
-  id: AnswerId,
+  id: StoredReplyId,
   body: Hash128,
   reply: AnyReply,
 ): StoredReply {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { goods, inSession, named, order, Shop } from "../../app/fixture.test-support.ts";
+import { goods, named, order, requestIdInSession, Shop } from "../../app/fixture.test-support.ts";
 import { decodeCommand, encodeCommand, latestRules, restoreMarket } from "../../app/schema.ts";
 import type { MarketDefinition } from "../definition/definition.ts";
 import { validateDefinition } from "../definition/definition-validation.ts";
@@ -66,6 +66,6 @@ test("a market with few items is created by a single command, and then takes ord
   });
   const shop = new Shop();
   shop.run([bootstrapCommand(latestRules, sevenItemMarket, undefined), { kind: "open-session" }]);
-  const reply = shop.runOne(order(inSession(0), "buy", named("item 6.", 6)));
+  const reply = shop.runOne(order(requestIdInSession(0), "buy", named("item 6.", 6)));
   assert.equal(reply.kind, "placed");
 });

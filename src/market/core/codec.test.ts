@@ -7,10 +7,10 @@ import {
   at,
   goods,
   idempotencyKeyId,
-  inSession,
   named,
   openShop,
   order,
+  requestIdInSession,
 } from "../../app/fixture.test-support.ts";
 import type { Command } from "../../app/schema.ts";
 import {
@@ -76,39 +76,39 @@ test("replies and rows of every kind are the same after encoding and decoding", 
     fc.property(someCommands, (list) => {
       const shop = openShop();
       // Add one cancellation that succeeds. Most randomly generated ones refer to no existing order.
-      const first = order(inSession(40), "buy", named("Rope", 1));
-      const cancel: Command = { kind: "cancel", id: inSession(41), order: orderNumber(0) };
-      const second = order(inSession(48), "buy", named("Rope", 1));
+      const first = order(requestIdInSession(40), "buy", named("Rope", 1));
+      const cancel: Command = { kind: "cancel", id: requestIdInSession(41), order: orderNumber(0) };
+      const second = order(requestIdInSession(48), "buy", named("Rope", 1));
       const giveBack: Command = {
         kind: "return-units",
-        id: inSession(49),
+        id: requestIdInSession(49),
         order: orderNumber(1),
         lines: [{ line: 0, quantity: 1 }],
         restock: true,
       };
       // Add one `add-item` command that succeeds. Most randomly generated ones are refused, because the name is taken.
       const item = { name: "Never drawn", priceMinor: 1, quantity: 1 };
-      const add: Command = { kind: "add-item", id: inSession(42), item };
+      const add: Command = { kind: "add-item", id: requestIdInSession(42), item };
       const change: Command = {
         kind: "change-item",
-        id: inSession(43),
+        id: requestIdInSession(43),
         item: named("Rope", 1).item,
         priceMinor: 7,
       };
       // Add one hold that succeeds. Most randomly generated ones are too large.
       const hold: Command = {
         kind: "hold",
-        id: inSession(44),
+        id: requestIdInSession(44),
         shape: "single",
         lines: [named("Rope", 1)],
         hold: [1, 2, 3, 4],
         ...{ ticks: 1, ticksMax: 1, unitsMax: 1 },
       };
-      const part = stageImportCommand(inSession(45), 0, [{ kind: "add-item", item }]);
+      const part = stageImportCommand(requestIdInSession(45), 0, [{ kind: "add-item", item }]);
       const url = "https://shop.example/";
       const webhooks: readonly Command[] = [
-        { kind: "add-webhook", id: inSession(46), url },
-        { kind: "resume-webhook", id: inSession(47), webhook: position(11) },
+        { kind: "add-webhook", id: requestIdInSession(46), url },
+        { kind: "resume-webhook", id: requestIdInSession(47), webhook: position(11) },
       ];
       const all = [first, second, cancel, giveBack, add, change, hold, part, ...webhooks, ...list, ...list];
       for (const reply of shop.run(all).replies) {
@@ -225,8 +225,8 @@ for (const [what, command] of [
     "an item's name of digits",
     { ...bootstrapGoods, definition: { ...goods, items: [{ name: "12", priceMinor: 1, quantity: 1 }] } },
   ],
-  ["a name of 129 code points", order(inSession(0), "buy", named("x".repeat(129), 1))],
-  ["a quantity beyond the bound", order(inSession(0), "buy", named("Lamp", 1_000_001))],
+  ["a name of 129 code points", order(requestIdInSession(0), "buy", named("x".repeat(129), 1))],
+  ["a quantity beyond the bound", order(requestIdInSession(0), "buy", named("Lamp", 1_000_001))],
   [
     "a restock beyond maxQuantity",
     {
@@ -245,7 +245,7 @@ for (const [what, command] of [
 }
 
 test("an item name of 128 emoji decodes, because the length limit counts code points", () => {
-  const command = order(inSession(0), "buy", named("😀".repeat(128), 1));
+  const command = order(requestIdInSession(0), "buy", named("😀".repeat(128), 1));
   assert.deepEqual(decodeCommand(encodeCommand(command)), command);
 });
 
@@ -280,13 +280,13 @@ test("decoding rejects a replayed reply that contains another replayed reply", (
 });
 
 test("a command's body hash changes with every field except the request id", () => {
-  const command = order(inSession(0), "buy", named("Lamp", 1));
+  const command = order(requestIdInSession(0), "buy", named("Lamp", 1));
   assert.ok(equalHash(schema.bodyHash(command), schema.bodyHash({ ...command, id: idempotencyKeyId(5) })));
   const others = [
-    order(inSession(0), "sell", named("Lamp", 1)),
-    order(inSession(0), "buy", named("lamp", 1)),
-    order(inSession(0), "buy", named("Lamp", 2)),
-    order(inSession(0), "buy", named("Lamp", 1, 0)),
+    order(requestIdInSession(0), "sell", named("Lamp", 1)),
+    order(requestIdInSession(0), "buy", named("lamp", 1)),
+    order(requestIdInSession(0), "buy", named("Lamp", 2)),
+    order(requestIdInSession(0), "buy", named("Lamp", 1, 0)),
     { ...command, shape: "lines" } as const,
     { ...command, reference: "Lamp" },
     { ...command, customer: "Lamp" },

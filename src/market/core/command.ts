@@ -136,7 +136,7 @@ export interface CommandKind<
   readonly from: Sender;
   /**
    * Encodes only the fields that must be the same in a retry. It omits the request id and the other fields marked with
-   * `outsideBody`.
+   * `excludeFromRetryHash`.
    */
   readonly body: Member<C>;
   decide(transaction: Transaction, command: C): AnyDecision | undefined;
@@ -152,13 +152,13 @@ const codecsExcludedFromRetryHash = new WeakSet<Codec<unknown>>();
  * Excludes a command's field from the hash that tells a retry from a different request. Use it for fields that may
  * differ between retries, such as a random id, or a limit that the operator may change.
  */
-export function outsideBody<C extends Codec<unknown>>(codec: C): C {
+export function excludeFromRetryHash<C extends Codec<unknown>>(codec: C): C {
   const marked = { ...codec };
   codecsExcludedFromRetryHash.add(marked);
   return marked;
 }
 
-const idField = { id: outsideBody(requestId) };
+const idField = { id: excludeFromRetryHash(requestId) };
 
 type CommandOf<Kind, From, Fields> = Flat<
   { readonly kind: Kind } & RecordOf<Fields> & (From extends "client" ? { readonly id: RequestId } : unknown)
@@ -191,11 +191,11 @@ export function command<
 const noLoads: RowsToLoad = {};
 
 /** Use this as the `loads` function of a command that needs no stored rows to be loaded. */
-export const nothing = (): RowsToLoad => noLoads;
+export const loadsNothing = (): RowsToLoad => noLoads;
 
 /** Use this as the `affects` function of a command that changes no items. */
-export const noItems = (): void => {};
+export const affectsNoItems = (): void => {};
 
-export function allItemsAffected(_: unknown, writeSet: WriteSet): void {
+export function affectsAllItems(_: unknown, writeSet: WriteSet): void {
   writeSet.all = true;
 }

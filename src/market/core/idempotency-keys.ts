@@ -17,12 +17,12 @@ import type { StoredRows } from "../state/stored-rows.ts";
 import type { Transaction } from "../state/transaction.ts";
 import { findKeyedReply } from "../state/transaction.ts";
 import { hash } from "../values/field-codecs.ts";
-import type { AnswerId, BatchMember, ClientKeyId, KeyId, RequestId } from "../values/request-id.ts";
+import type { BatchMember, ClientKeyId, KeyId, RequestId, StoredReplyId } from "../values/request-id.ts";
 
 /** A request that has no stored reply yet. Its reply must be stored with this id and body hash. */
 export interface NewRequest {
   readonly kind: "fresh";
-  readonly id: AnswerId;
+  readonly id: StoredReplyId;
   readonly body: Hash128;
 }
 
@@ -114,7 +114,7 @@ function deduplicateSingle(
   body: Hash128,
 ): ReplyWithoutDecision | NewRequest {
   if (existing === undefined) return { kind: "fresh", id: { kind: "key", key }, body };
-  return placeInBatch(existing) === undefined
+  return orderIndexInBatch(existing) === undefined
     ? replayOrRefuse(market, existing, body)
     : keyReusedReply(market);
 }
@@ -128,7 +128,7 @@ function deduplicateInBatch(
 ): ReplyWithoutDecision | NewRequest {
   const { market } = transaction;
   if (existing === undefined) return { kind: "fresh", id: { kind: "key", key, place }, body: content };
-  const existingPlace = placeInBatch(existing);
+  const existingPlace = orderIndexInBatch(existing);
   if (existingPlace === undefined) return keyReusedReply(market);
   if (existingPlace === place || !equalHash(existing.body, content))
     return replayOrRefuse(market, existing, content);
@@ -145,7 +145,7 @@ function deduplicateInBatch(
  * If the reply is stored under a batch's own idempotency key, returns the index of its order in that batch. Otherwise
  * returns `undefined`.
  */
-function placeInBatch({ id }: StoredReply): number | undefined {
+function orderIndexInBatch({ id }: StoredReply): number | undefined {
   return id.kind === "key" ? id.place : undefined;
 }
 

@@ -12,8 +12,8 @@ import { createItem } from "../stock/ledger.ts";
 import { createLocation } from "../stock/locations.ts";
 import { openSequences, openSequencesProblem } from "../tables/rows.ts";
 import { rulesVersion } from "../values/field-codecs.ts";
-import { smallWork } from "../values/work.ts";
-import { allItemsAffected, command, noItems, nothing } from "./command.ts";
+import { singleItemWork } from "../values/work.ts";
+import { affectsAllItems, affectsNoItems, command, loadsNothing } from "./command.ts";
 import type { Feature } from "./feature.ts";
 import { acknowledge, closeIdleSessions, openSession } from "./sessions.ts";
 import type { WriteSet } from "./write-set.ts";
@@ -21,10 +21,10 @@ import type { WriteSet } from "./write-set.ts";
 /** The estimated cost of creating one item: decoding its texts, checking its name, and hashing and storing its row. */
 const costPerCreatedItem = 5;
 
-const commandDefaults = { since: 1, loads: nothing, replies: [], refusals: [], changes: [] } as const;
+const commandDefaults = { since: 1, loads: loadsNothing, replies: [], refusals: [], changes: [] } as const;
 
-function markAllAffectedAndItemsAdded(_: unknown, writeSet: WriteSet): void {
-  allItemsAffected(_, writeSet);
+function recordBootstrapEffects(_: unknown, writeSet: WriteSet): void {
+  affectsAllItems(_, writeSet);
   writeSet.forecast.additions++;
 }
 
@@ -36,7 +36,7 @@ export function kernelCommands(features: readonly Feature[], latestRules: number
     code: 10,
     from: "leader",
     body: { rules: rulesVersion(2, latestRules), definition: marketDefinition },
-    affects: markAllAffectedAndItemsAdded,
+    affects: recordBootstrapEffects,
     work: ({ definition }) => costPerCreatedItem * definition.items.length,
     decide(transaction, { rules, definition }) {
       const { market } = transaction;
@@ -69,7 +69,7 @@ export function kernelCommands(features: readonly Feature[], latestRules: number
       code: 11,
       from: "leader",
       body: { after: varint(), items: itemDefinitions },
-      affects: markAllAffectedAndItemsAdded,
+      affects: recordBootstrapEffects,
       work: ({ items }) => costPerCreatedItem * items.length,
       decide(transaction, { after, items }) {
         const isNext = transaction.market.items.length === after && !isBootstrapped(transaction.market);
@@ -87,8 +87,8 @@ export function kernelCommands(features: readonly Feature[], latestRules: number
       code: 9,
       from: "leader",
       body: { version: rulesVersion(1, latestRules) },
-      affects: noItems,
-      work: smallWork,
+      affects: affectsNoItems,
+      work: singleItemWork,
       decide(transaction, { version }) {
         const { market } = transaction;
         const before = market.rules;
@@ -106,8 +106,8 @@ export function kernelCommands(features: readonly Feature[], latestRules: number
       code: 4,
       from: "frontend",
       body: {},
-      affects: noItems,
-      work: smallWork,
+      affects: affectsNoItems,
+      work: singleItemWork,
       replies: [sessionOpened],
       decide: (transaction) => ({ kind: "session-opened", session: openSession(transaction) }) as const,
       describe: () => "open session",
@@ -124,8 +124,8 @@ export function kernelCommands(features: readonly Feature[], latestRules: number
       from: "frontend",
       body: { session: varint<SessionId>(), below: varint(), open: openSequences },
       problem: openSequencesProblem,
-      affects: noItems,
-      work: smallWork,
+      affects: affectsNoItems,
+      work: singleItemWork,
       decide: acknowledge,
       describe: ({ session, below }) => `acknowledge session ${session} below ${below}`,
     }),
@@ -140,7 +140,7 @@ export function kernelCommands(features: readonly Feature[], latestRules: number
         writeSet.forecast.ticks++;
         for (const { tick } of features) tick?.affects(writeSet);
       },
-      work: smallWork,
+      work: singleItemWork,
       decide(transaction) {
         transaction.market.ticks = ticks(transaction.market.ticks + 1);
         closeIdleSessions(transaction);

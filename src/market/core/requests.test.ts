@@ -4,10 +4,10 @@ import {
   acknowledgement,
   goods,
   idempotencyKeyId,
-  inSession,
   named,
   openShop,
   order,
+  requestIdInSession,
   Shop,
   tick,
 } from "../../app/fixture.test-support.ts";
@@ -26,7 +26,7 @@ function shopAfterTicks(shop: Shop, byTicks: number): Shop {
 }
 
 for (const [what, id] of [
-  ["the same session and sequence number", inSession(0)],
+  ["the same session and sequence number", requestIdInSession(0)],
   ["the same idempotency key", idempotencyKeyId(7)],
 ] as const) {
   test(`a request repeated with ${what} and the same body gets the stored reply`, () => {
@@ -62,7 +62,7 @@ for (const [what, id] of [
     const shop = openShop();
     const command = order(id, "buy", named("Lamp", 12));
     const refused = shop.runOne(command);
-    shop.runOne(order(inSession(9), "sell", named("Lamp", 20)));
+    shop.runOne(order(requestIdInSession(9), "sell", named("Lamp", 20)));
     const again = shop.runOne(command);
     assert.ok(again.kind === "replayed");
     assert.deepEqual(again.answer.outcome, { kind: "reply", reply: refused });
@@ -74,7 +74,7 @@ for (const [what, id] of [
     const added = shop.runOne(command);
     assert.ok(added.kind === "item-added");
     assert.equal(added.item.id, 4);
-    shop.runOne(order(inSession(9), "buy", named("Kite", 1)));
+    shop.runOne(order(requestIdInSession(9), "buy", named("Kite", 1)));
     const again = shop.runOne(command);
     assert.deepEqual(again.kind === "replayed" && again.answer.outcome, { kind: "reply", reply: added });
   });
@@ -106,7 +106,7 @@ test("an idempotency key is remembered until the end of its retention time, and 
 
 test("a request in an unknown session is refused as too old", () => {
   const shop = openShop();
-  assert.deepEqual(shop.runOne(order(inSession(0, 77), "buy", named("Lamp", 1))), {
+  assert.deepEqual(shop.runOne(order(requestIdInSession(0, 77), "buy", named("Lamp", 1))), {
     kind: "too-old",
     position: 3,
   });
@@ -114,7 +114,7 @@ test("a request in an unknown session is refused as too old", () => {
 
 test("once a front-end acknowledges a request's reply, the stored reply is deleted, and a repeat is refused as too old", () => {
   const shop = openShop();
-  const command = order(inSession(0), "buy", named("Lamp", 1));
+  const command = order(requestIdInSession(0), "buy", named("Lamp", 1));
   shop.runOne(command);
   assert.equal(shop.runOne(acknowledgement(1)).kind, "done");
   assert.deepEqual(shop.lastRows?.forgotten, [{ session: 2, sequence: 0 }]);
@@ -124,28 +124,28 @@ test("once a front-end acknowledges a request's reply, the stored reply is delet
 
 test("the market keeps a request's stored reply while the front-end's acknowledgements list that request as unanswered", () => {
   const shop = openShop();
-  shop.run([0, 1, 2].map((i) => order(inSession(i), "buy", named("Lamp", 1))));
+  shop.run([0, 1, 2].map((i) => order(requestIdInSession(i), "buy", named("Lamp", 1))));
   shop.runOne(acknowledgement(3, [1]));
   assert.deepEqual(
     shop.lastRows?.forgotten.map((row) => row.sequence),
     [0, 2],
   );
-  assert.equal(shop.runOne(order(inSession(1), "buy", named("Lamp", 1))).kind, "replayed");
+  assert.equal(shop.runOne(order(requestIdInSession(1), "buy", named("Lamp", 1))).kind, "replayed");
   shop.runOne(acknowledgement(3, []));
-  assert.equal(shop.runOne(order(inSession(1), "buy", named("Lamp", 1))).kind, "too-old");
+  assert.equal(shop.runOne(order(requestIdInSession(1), "buy", named("Lamp", 1))).kind, "too-old");
 });
 
 test("a request that arrives late is still applied if the front-end has reported it as unanswered", () => {
   const shop = openShop();
   shop.runOne(acknowledgement(5, [3]));
-  assert.equal(shop.runOne(order(inSession(3), "buy", named("Lamp", 1))).kind, "placed");
-  assert.equal(shop.runOne(order(inSession(3), "buy", named("Lamp", 1))).kind, "replayed");
-  assert.equal(shop.runOne(order(inSession(2), "buy", named("Lamp", 1))).kind, "too-old");
+  assert.equal(shop.runOne(order(requestIdInSession(3), "buy", named("Lamp", 1))).kind, "placed");
+  assert.equal(shop.runOne(order(requestIdInSession(3), "buy", named("Lamp", 1))).kind, "replayed");
+  assert.equal(shop.runOne(order(requestIdInSession(2), "buy", named("Lamp", 1))).kind, "too-old");
 });
 
 test("an outdated acknowledgement from a front-end cannot make a completed request run again", () => {
   const shop = openShop();
-  const command = order(inSession(3), "buy", named("Lamp", 1));
+  const command = order(requestIdInSession(3), "buy", named("Lamp", 1));
   shop.runOne(command);
   shop.runOne(acknowledgement(5, []));
   shop.runOne(acknowledgement(4, [3]));
@@ -157,8 +157,8 @@ test("an outdated acknowledgement from a front-end cannot make a completed reque
 test("an acknowledgement with a lower sequence number does not undo an earlier, higher one", () => {
   const shop = openShop();
   shop.run([acknowledgement(5), acknowledgement(2)]);
-  assert.equal(shop.runOne(order(inSession(4), "buy", named("Lamp", 1))).kind, "too-old");
-  assert.equal(shop.runOne(order(inSession(5), "buy", named("Lamp", 1))).kind, "placed");
+  assert.equal(shop.runOne(order(requestIdInSession(4), "buy", named("Lamp", 1))).kind, "too-old");
+  assert.equal(shop.runOne(order(requestIdInSession(5), "buy", named("Lamp", 1))).kind, "placed");
 });
 
 test("the market answers `done` when a front-end acknowledges replies for a session that does not exist", () => {
@@ -168,7 +168,7 @@ test("the market answers `done` when a front-end acknowledges replies for a sess
 
 test("acknowledging the largest possible sequence number deletes the stored replies without looping over every lower number", () => {
   const shop = openShop();
-  shop.runOne(order(inSession(0), "buy", named("Lamp", 1)));
+  shop.runOne(order(requestIdInSession(0), "buy", named("Lamp", 1)));
   shop.runOne(acknowledgement(Number.MAX_SAFE_INTEGER));
   assert.equal(shop.repliesBySession.size, 0);
 });
@@ -176,8 +176,8 @@ test("acknowledging the largest possible sequence number deletes the stored repl
 test("a stored reply that one log entry both creates and deletes does not appear in that entry's row changes", () => {
   const shop = openShop();
   const { rows } = shop.run([
-    order(inSession(0), "buy", named("Lamp", 1)),
-    order(inSession(1), "buy", named("Lamp", 1)),
+    order(requestIdInSession(0), "buy", named("Lamp", 1)),
+    order(requestIdInSession(1), "buy", named("Lamp", 1)),
     acknowledgement(1),
   ]);
   assert.deepEqual(rows.forgotten, []);
@@ -198,13 +198,13 @@ function formattedStateHash(shop: Shop): string {
 
 test("a front-end's session expires with its stored replies once it has been idle for longer than their retention time", () => {
   const shop = openShop();
-  shop.run([order(inSession(0), "buy", named("Lamp", 1)), { kind: "open-session" }]);
+  shop.run([order(requestIdInSession(0), "buy", named("Lamp", 1)), { kind: "open-session" }]);
   const next = shopAfterTicks(shop, answerLifetimeTicks + 3_600 - (answerLifetimeTicks % 3_600) - 1);
-  next.run([order(inSession(0, 4), "buy", named("Lamp", 1)), tick]);
+  next.run([order(requestIdInSession(0, 4), "buy", named("Lamp", 1)), tick]);
   assert.deepEqual(next.closedSessions, [2]);
   assert.deepEqual(next.lastRows?.forgotten, [{ session: 2, sequence: 0 }]);
-  assert.equal(next.runOne(order(inSession(1), "buy", named("Lamp", 1))).kind, "too-old");
-  assert.equal(next.runOne(order(inSession(1, 4), "buy", named("Lamp", 1))).kind, "placed");
+  assert.equal(next.runOne(order(requestIdInSession(1), "buy", named("Lamp", 1))).kind, "too-old");
+  assert.equal(next.runOne(order(requestIdInSession(1, 4), "buy", named("Lamp", 1))).kind, "placed");
 });
 
 test("a front-end's session does not expire when its idle time exactly equals the retention time of stored replies", () => {

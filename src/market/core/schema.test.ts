@@ -4,10 +4,10 @@ import { ByteReader, ByteWriter, DecodeError } from "../../lib/bytes.ts";
 import { type Codec, optional, string, varint } from "../../lib/codec.ts";
 import { position, ticks } from "../../lib/units.ts";
 import { change } from "../changes/change.ts";
-import { ruleSet } from "../rules.ts";
+import { defineRuleSet } from "../rules.ts";
 import { type Outcome, type ReplyKind, refusal, reply, type StoredReply } from "../state/reply.ts";
 import { cellsTable, valuesTable } from "../tables/sample-tables.test-support.ts";
-import { type CommandKind, command, noItems, nothing, outsideBody } from "./command.ts";
+import { affectsNoItems, type CommandKind, command, excludeFromRetryHash, loadsNothing } from "./command.ts";
 import type { Feature } from "./feature.ts";
 import { query } from "./query.ts";
 import { assembleSchema } from "./schema.ts";
@@ -21,8 +21,8 @@ const makeQuery = (kind: string, code: number) =>
 
 function makeCommand(kind: string, code: number, more: Partial<CommandKind> = {}): CommandKind {
   const described = command({
-    ...{ kind, code, since: 1, from: "frontend", loads: nothing, affects: noItems, work: 1 },
-    body: { text: string, limit: outsideBody(varint()) },
+    ...{ kind, code, since: 1, from: "frontend", loads: loadsNothing, affects: affectsNoItems, work: 1 },
+    body: { text: string, limit: excludeFromRetryHash(varint()) },
     later: { code: code + 100, body: { author: optional(1, string) } },
     ...{ replies: [], refusals: [], changes: [], decide() {}, describe: () => kind },
   });
@@ -38,7 +38,7 @@ const tooLongRefusal = refusal("too-long", 50, { length: varint() }, ({ length }
 const noteAdded = makeChange("note-added", 50);
 const gauge = { help: "", of: () => 0 };
 const notes = makeFeature("notes", {
-  rules: ruleSet({ notesMax: 1 }, { 3: { notesMax: 2 } }),
+  rules: defineRuleSet({ notesMax: 1 }, { 3: { notesMax: 2 } }),
   tables: [{ ...valuesTable, since: 2, later: { column: ["note_columns", "line", "column"] } }],
   commands: [
     makeCommand("note", 50, { replies: [notedReply], refusals: [tooLongRefusal], changes: [noteAdded] }),
@@ -82,7 +82,7 @@ test("the schema rejects command codes, reply codes and table names that no feat
   assert.throws(() => schema.tableNamed("cells"), /cells/);
 });
 
-test("the hash that identifies a repeated command covers its kind and all its fields, except those marked `outsideBody`", () => {
+test("the hash that identifies a repeated command covers its kind and all its fields, except those marked `excludeFromRetryHash`", () => {
   const both = assembleWith(withOneCommand({}));
   const hashWith = (fields: object) => both.bodyHash({ ...note, ...fields });
   assert.deepEqual(hashWith({ limit: 8 }), hashWith({}));
@@ -110,7 +110,7 @@ test("stored replies of every kind survive encoding and decoding, and have disti
 });
 
 test("a journal row can encode changes from both commands and periodic tasks", () => {
-  const tick = { changes: [makeChange("ticked", 51)], affects: noItems, run() {} };
+  const tick = { changes: [makeChange("ticked", 51)], affects: affectsNoItems, run() {} };
   const entries = [{ kind: "note-added" }, { kind: "ticked" }];
   encodeAndVerify(assembleWith({ tick }).journalRow, { position: position(1), at: 0, entries });
 });
@@ -120,7 +120,7 @@ test("the latest rules version is the highest that any table, command or rule se
   const newer = [
     { tables: [{ ...cellsTable, since: next }] },
     withOneCommand({ since: next }),
-    { rules: ruleSet({}, { [next]: {} }) },
+    { rules: defineRuleSet({}, { [next]: {} }) },
   ];
   for (const parts of newer) assert.equal(assembleWith(parts).rulesOf(next).version, next);
   for (const version of [0, next]) assert.throws(() => schema.rulesOf(version), /unknown rules version/);
@@ -159,8 +159,8 @@ const conflicts: readonly (readonly [what: string, parts: Partial<Feature>, mess
     { tables: [{ ...cellsTable, later: { value: ["note_columns", "line", "value"] } }] },
     /table note_columns is taken/,
   ],
-  ["a rule's name", { rules: ruleSet({ notesMax: 5 }) }, /notesMax is taken/],
-  ["a rule named `version`", { rules: ruleSet({ version: 5 }) }, /version is taken/],
+  ["a rule's name", { rules: defineRuleSet({ notesMax: 5 }) }, /notesMax is taken/],
+  ["a rule named `version`", { rules: defineRuleSet({ version: 5 }) }, /version is taken/],
   ["a gauge's name", { gauges: { bazaar_notes: gauge } }, /bazaar_notes is taken/],
   ["a command's code", { commands: [makeCommand("other", 50)] }, /command: the code 50 of other/],
   [

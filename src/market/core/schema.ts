@@ -12,7 +12,7 @@ import type { Actor } from "../changes/actor.ts";
 import { actor, actorCode, actorRecorded, withActors } from "../changes/actor.ts";
 import type { AnyChange, ChangeKind } from "../changes/change.ts";
 import { orderCancelled, orderPlaced } from "../changes/order-changes.ts";
-import { kernelRules, type RuleSet, ruleVersions } from "../rules.ts";
+import { buildRulesPerVersion, kernelRules, type RuleSet } from "../rules.ts";
 import type { Refused } from "../state/reply.ts";
 import {
   type AnyRefusal,
@@ -27,9 +27,9 @@ import {
 import type { MarketState } from "../state/state.ts";
 import type { StateSchema } from "../state/state-schema.ts";
 import { itemsTable, sessionsTable } from "../tables/rows.ts";
-import { rowHash, type Table } from "../tables/table.ts";
+import { createRowHasher, type Table } from "../tables/table.ts";
 import { commandPosition, hash } from "../values/field-codecs.ts";
-import { answerId } from "../values/request-id.ts";
+import { storedReplyId } from "../values/request-id.ts";
 import type { AnyCommand, CommandKind } from "./command.ts";
 import type { AccessControlRules, Feature } from "./feature.ts";
 import { kernelCommands } from "./kernel-commands.ts";
@@ -110,7 +110,7 @@ function storedReplyCodec(replies: readonly ReplyKind[]): Codec<StoredReply> {
     },
   };
   return record("an answer", {
-    id: answerId,
+    id: storedReplyId,
     body: hash,
     tick: varint<Ticks>(),
     position: varint<Position>(),
@@ -148,7 +148,7 @@ function buildReplyCodecs(
     reply.kind === "refused" && refusalNamed((reply as Refused).refusal.reason).isTransient === true;
   return {
     answer,
-    answerHash: rowHash(3, answer),
+    answerHash: createRowHasher(3, answer),
     reply: union("a reply", byKind, replies),
     kindOfReply,
     isTransient,
@@ -168,7 +168,7 @@ function buildChangeCodecs(
   const changeNamed = createLookup(changes);
   return {
     journalRow,
-    journalHash: rowHash(6, journalRow),
+    journalHash: createRowHasher(6, journalRow),
     changeRow: record("a row of the feed", {
       position: varint<Position>(),
       at: varint(),
@@ -184,13 +184,13 @@ function buildChangeCodecs(
  * Table codes reserved for the row hashes of orders, stored replies, cancellations and journal rows. No feature's table
  * may use them.
  */
-const appendOnlyCodes = [2, 3, 4, 6];
+const reservedTableCodes = [2, 3, 4, 6];
 
 /** The fields of a `MarketState` that are not tables. No table may have one of these names. */
 const stateFields = ["definition", "sessionAnswers", "counters"] satisfies (keyof MarketState)[];
 
 /** Asserts that names and codes are unique. Skips those that a `union` codec already checks. */
-function assertDistinct(
+function assertUniqueNamesAndCodes(
   features: readonly Feature[],
   tables: readonly Table[],
   ruleSets: readonly RuleSet[],
@@ -198,7 +198,7 @@ function assertDistinct(
   for (const { name, code = 0 } of tables) assert(code <= 0xff, `the code ${code} of ${name} is above 255`);
   const namesByKind: Readonly<Record<string, readonly (string | number)[]>> = {
     feature: features.map(({ name }) => name),
-    "table code": [...appendOnlyCodes, ...tables.flatMap(({ code }) => code ?? [])],
+    "table code": [...reservedTableCodes, ...tables.flatMap(({ code }) => code ?? [])],
     table: [
       ...stateFields,
       ...tables.flatMap(({ name, later = {} }) => [name, ...Object.values(later).map(([own]) => own)]),
@@ -219,10 +219,10 @@ function assertDistinct(
 export function assembleSchema(features: readonly Feature[], policies: AnyPolicyTable): Schema {
   const latestRules = latestRulesOf(features);
   const ruleSets = [kernelRules, ...features.flatMap(({ rules }) => rules ?? [])];
-  const versions = ruleVersions(ruleSets, latestRules);
+  const versions = buildRulesPerVersion(ruleSets, latestRules);
   const featureTables = features.flatMap((feature) => feature.tables).sort((a, b) => a.since - b.since);
   const tables = [itemsTable, sessionsTable, ...featureTables];
-  assertDistinct(features, tables, ruleSets);
+  assertUniqueNamesAndCodes(features, tables, ruleSets);
   const queries = features.flatMap((each) => each.queries);
   // Called only because it throws if two queries have the same code or name. The codec that is really used is built in
   // protocol/reads/read-request.ts.

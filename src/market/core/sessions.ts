@@ -6,7 +6,7 @@
 import type { SessionId } from "../../lib/units.ts";
 import { sessionId } from "../../lib/units.ts";
 import type { Session } from "../state/market.ts";
-import { allAnswers, emptyAnswers } from "../state/session-answers.ts";
+import { allSessionReplies, emptySessionReplies } from "../state/session-replies.ts";
 import type { Transaction } from "../state/transaction.ts";
 import { closeSession, deleteSessionReply, recordSessionChange } from "../state/transaction.ts";
 import type { SessionRow } from "../tables/rows.ts";
@@ -14,14 +14,14 @@ import type { SessionRow } from "../tables/rows.ts";
 /** Opens a session, and returns its id, which is the command's position. */
 export function openSession(transaction: Transaction): SessionId {
   const { market } = transaction;
-  if (market.sessions.size >= market.rules.sessionsMax) closeLongestIdle(transaction);
+  if (market.sessions.size >= market.rules.sessionsMax) closeLongestIdleSession(transaction);
   const id = sessionId(market.position);
   const session: Session = {
     id,
     below: 0,
     open: [],
     tick: market.ticks,
-    answers: emptyAnswers(),
+    answers: emptySessionReplies(),
     inTransaction: false,
   };
   market.sessions.set(id, session);
@@ -29,7 +29,7 @@ export function openSession(transaction: Transaction): SessionId {
   return id;
 }
 
-function closeLongestIdle(transaction: Transaction): void {
+function closeLongestIdleSession(transaction: Transaction): void {
   let idlest: Session | undefined;
   // Sessions are iterated oldest first, so among equally idle sessions the oldest is closed.
   for (const session of transaction.market.sessions.values()) {
@@ -63,7 +63,7 @@ export function acknowledge(transaction: Transaction, command: Omit<SessionRow, 
 /** If the session has too many stored replies, drops the oldest quarter of them. */
 export function limitStoredReplies(transaction: Transaction, session: Session): void {
   if (session.answers.size <= transaction.market.rules.sessionAnswersMax) return;
-  const held = allAnswers(session.answers);
+  const held = allSessionReplies(session.answers);
   const below = held[Math.floor(held.length / 4)]?.sequence ?? session.below;
   if (below > session.below) acknowledgeBelow(transaction, session, below, session.open);
 }
@@ -92,7 +92,7 @@ function acknowledgeBelow(
     }
   } else {
     // There are fewer stored replies than sequence numbers in the range, so it is faster to iterate over the replies.
-    for (const { sequence } of allAnswers(session.answers)) {
+    for (const { sequence } of allSessionReplies(session.answers)) {
       if (sequence < below && !kept.has(sequence)) deleteSessionReply(transaction, session, sequence);
     }
   }

@@ -40,7 +40,7 @@ export interface UnappliedEntries extends Readonly<PendingEffects> {
   readonly writeSets?: () => readonly WriteSet[];
 }
 
-export function sumForecasts(forecasts: Iterable<Readonly<PendingEffects>>): PendingEffects {
+export function combinePendingEffects(forecasts: Iterable<Readonly<PendingEffects>>): PendingEffects {
   const counts = { ticks: 0, additions: 0, renames: 0, relinks: 0, orders: 0 };
   const sum: PendingEffects = { ...counts, revised: [], shortestTimer: Number.POSITIVE_INFINITY };
   for (const { ticks, additions, renames, relinks, revised, orders, shortestTimer } of forecasts) {
@@ -59,7 +59,7 @@ export class WriteSet {
   /** The market's applied state, without this entry and the other unapplied ones. */
   readonly market: Market;
   /** The possible effects of the commands in this log entry that have been examined so far. */
-  readonly forecast: PendingEffects = sumForecasts([]);
+  readonly forecast: PendingEffects = combinePendingEffects([]);
   readonly items = new Set<ItemId>();
   /**
    * Whether the log entry may change which items exist or appear in a list, so that cached lists must be invalidated.

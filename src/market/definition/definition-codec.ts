@@ -16,7 +16,7 @@ import {
 } from "../../lib/codec.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import { componentsRequest, productRequest } from "../items/item-links.ts";
-import { locationName, perLocation } from "../items/item-stock.ts";
+import { locationName, perLocationListCodec } from "../items/item-stock.ts";
 import { itemTerms } from "../items/item-terms.ts";
 import { itemName, price, text } from "../values/field-codecs.ts";
 import { requestLimits } from "../values/request-limits.ts";
@@ -30,7 +30,7 @@ import type {
 } from "./definition.ts";
 import { type DefinitionProblem, validateDefinition, validateItem } from "./definition-validation.ts";
 
-function firstProblem([first]: readonly DefinitionProblem[]): string | undefined {
+function describeFirstProblem([first]: readonly DefinitionProblem[]): string | undefined {
   return first && `invalid market definition: ${first.path} ${first.problem}`;
 }
 
@@ -38,7 +38,7 @@ const stockQuantity = integer(0, requestLimits.stockMax, "a stock");
 
 export const locationFields = { name: locationName, sells: flag(1) } satisfies Fields<LocationDefinition>;
 
-const uncheckedItem = record("an item", {
+const uncheckedItemCodec = record("an item", {
   name: itemName,
   title: optional(1, text("a title")),
   topic: optional(2, text("a topic")),
@@ -49,11 +49,14 @@ const uncheckedItem = record("an item", {
   product: optional(16, productRequest),
   uses: optional(32, componentsRequest),
   hasNoStock: optional(64, constant(true)),
-  stocks: optional(128, perLocation(record("a stock", { location: locationName, quantity: stockQuantity }))),
+  stocks: optional(
+    128,
+    perLocationListCodec(record("a stock", { location: locationName, quantity: stockQuantity })),
+  ),
 } satisfies Fields<ItemDefinition>);
 
-export const itemDefinition: Codec<ItemDefinition> = checked(uncheckedItem, (item) =>
-  firstProblem(validateItem(item)),
+export const itemDefinition: Codec<ItemDefinition> = checked(uncheckedItemCodec, (item) =>
+  describeFirstProblem(validateItem(item)),
 );
 
 const itemListCodec = (codec: Codec<ItemDefinition>): Codec<readonly ItemDefinition[]> =>
@@ -95,10 +98,10 @@ const definitionWithoutLocations = record("a definition", {
   maxQuantity: optional(16, varint()),
   maxPerOrder: optional(32, varint()),
   itemCount: optional(128, varint()),
-  items: itemListCodec(uncheckedItem),
+  items: itemListCodec(uncheckedItemCodec),
 } satisfies Fields<Omit<MarketDefinition, "locations" | "itemDefaults" | "hideSalesFigures">>);
 
-const locations = perLocation(record("a location", locationFields));
+const locations = perLocationListCodec(record("a location", locationFields));
 
 /**
  * Encodes a definition with its optional locations. The definition's flags have no bit left to announce them, so the
@@ -137,7 +140,7 @@ export const marketDefinition: Codec<MarketDefinition> = checked<MarketDefinitio
     itemDefaults: optional(1, record("the defaults for new items", itemDefaultsFields)),
     hideSalesFigures: optional(2, constant(true)),
   }),
-  (definition) => firstProblem(validateDefinition(definition)),
+  (definition) => describeFirstProblem(validateDefinition(definition)),
 );
 
 /** Hashes a market's definition, so that replicas can check that they were given the same one. */

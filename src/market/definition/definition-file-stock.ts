@@ -32,7 +32,7 @@ export class StockReader {
    * The names of the non-bundle items read so far. Most files have no bundles, so these names are added to
    * `#isBundleByName` only when a bundle appears.
    */
-  readonly #plainItems: string[] = [];
+  readonly #nonBundleNames: string[] = [];
 
   constructor(market: FieldReader) {
     this.#marketFields = market;
@@ -51,10 +51,10 @@ export class StockReader {
   read(item: FieldReader, name: string): ItemStockFields {
     const product = this.#readProduct(item);
     if (!item.has("uses")) {
-      this.#plainItems.push(name);
+      this.#nonBundleNames.push(name);
       return product === undefined ? this.#readStocks(item) : { ...this.#readStocks(item), product };
     }
-    for (const plain of this.#plainItems.splice(0)) this.#isBundleByName.set(foldName(plain), false);
+    for (const plain of this.#nonBundleNames.splice(0)) this.#isBundleByName.set(foldName(plain), false);
     const uses = this.#readComponents(item);
     this.#isBundleByName.set(foldName(name), uses.length > 0);
     const hasNoStock = uses.length > 0 && !item.has("quantity") && !item.has("locations");

@@ -14,7 +14,7 @@ import { StockReader, stockFields } from "./definition-file-stock.ts";
 import type { DefinitionProblem } from "./definition-validation.ts";
 import {
   problemsMax,
-  tooManyItems,
+  tooManyItemsMessage,
   validateDefinition,
   validateNewDefinition,
 } from "./definition-validation.ts";
@@ -130,7 +130,7 @@ function readItems(
 ): readonly ItemDefinition[] {
   const values = fields.list("items", "items");
   if (values.length > requestLimits.itemsMax) {
-    fields.addProblem("items", tooManyItems(values.length));
+    fields.addProblem("items", tooManyItemsMessage(values.length));
     return [];
   }
   const items: ItemDefinition[] = [];

@@ -32,7 +32,7 @@ export interface DefinitionProblem {
 /** Validation stops after this many problems, since a wrong file may have millions. */
 export const problemsMax = 1_000;
 
-export function tooManyItems(count: number): string {
+export function tooManyItemsMessage(count: number): string {
   return `has ${count} items, but a new market may have at most ${requestLimits.itemsMax}; leave some out`;
 }
 
@@ -132,7 +132,7 @@ function checkItem(problems: ProblemList, path: string, item: ItemDefinition): v
 
 function checkItems(problems: ProblemList, definition: MarketDefinition): void {
   if (definition.items.length > requestLimits.itemsMax) {
-    problems.add("items", tooManyItems(definition.items.length));
+    problems.add("items", tooManyItemsMessage(definition.items.length));
     return;
   }
   const firstPaths = new Map<string, string>();

@@ -1,5 +1,5 @@
 /** An item's links to other items: the product of which it is a variant and, for a bundle, its components (`uses`). */
-import type { Described } from "../../lib/codec.ts";
+import type { CodecValue } from "../../lib/codec.ts";
 import { checked, constant, integer, list, optional, record, varint } from "../../lib/codec.ts";
 import { existingItemId, itemName, itemText } from "../values/field-codecs.ts";
 import { foldName } from "../values/names.ts";
@@ -37,7 +37,7 @@ export const productRequest = record("a product", {
    */
   terms: optional(2, itemTerms),
 });
-export type ProductRequest = Described<typeof productRequest>;
+export type ProductRequest = CodecValue<typeof productRequest>;
 
 /** The number of units of a component in one bundle. */
 export const unitsPerBundle = integer(1, quantityMax, "a number of used units");
@@ -48,7 +48,7 @@ export const componentsRequest = list(
   usesPerItem,
   "a number of uses",
 );
-export type ComponentsRequest = Described<typeof componentsRequest>;
+export type ComponentsRequest = CodecValue<typeof componentsRequest>;
 
 /**
  * An item's product and components.
@@ -86,4 +86,4 @@ export const itemLinks = record("an item's links", {
   /** For an item that also uses components: how many units of its own stock are available. */
   own: optional(8, varint()),
 });
-export type ItemLinks = Described<typeof itemLinks>;
+export type ItemLinks = CodecValue<typeof itemLinks>;

@@ -24,11 +24,11 @@ export interface ItemRank {
   readonly id: ItemId;
 }
 
-export type RankedItem = NamedItem & StockedItem & { readonly volume: number };
+export type RankableItem = NamedItem & StockedItem & { readonly volume: number };
 
 export function itemRankOf(
   sort: ItemSortOrder,
-  item: Pick<RankedItem, "id" | "name" | "quantity" | "volume">,
+  item: Pick<RankableItem, "id" | "name" | "quantity" | "volume">,
 ): ItemRank {
   const values = { id: item.id, name: item.name.toLowerCase(), stock: item.quantity, sales: -item.volume };
   return { value: values[sort], id: item.id };
@@ -47,7 +47,7 @@ interface RankedEntry<I> {
 }
 
 /** Computes a sorted page of items in steps, between which the table may change. */
-export class ItemRanking<I extends RankedItem> {
+export class ItemRanking<I extends RankableItem> {
   readonly table: ItemTable<I>;
   readonly #query: ItemRankingQuery;
   readonly #search: ItemSearch<I> | undefined;

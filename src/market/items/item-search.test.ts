@@ -11,7 +11,7 @@ import {
   emptyItemTable,
   type ItemTable,
   type NamedItem,
-  setTexts,
+  setTitleAndTopic,
 } from "./item-table.ts";
 import { itemsPerBlock } from "./text-block.ts";
 
@@ -44,7 +44,7 @@ test("an item search ignores case in any script, and reflects later changes to t
   assert.deepEqual(find({ topic: "напитки" }), ["Чай"]);
   assert.deepEqual(find({ topic: "напит" }), []);
   assert.deepEqual(find({ q: "чайиндийский" }), []);
-  setTexts(table, tea, { title: "Grüner Tee", topic: undefined });
+  setTitleAndTopic(table, tea, { title: "Grüner Tee", topic: undefined });
   assert.deepEqual(find({ q: "ИНДИЙ" }), []);
   assert.deepEqual(find({ topic: "напитки" }), []);
   assert.deepEqual(find({ q: "GRÜN" }), ["Чай"]);
@@ -138,7 +138,7 @@ test("an item search that yields to other work while items change returns the it
             at,
             texts: { title, topic },
           } of changes) {
-            setTexts(table, table.items[at] as NamedItem, { title, topic });
+            setTitleAndTopic(table, table.items[at] as NamedItem, { title, topic });
           }
           addItems(table, some.slice(0, 1));
         }

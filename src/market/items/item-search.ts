@@ -69,9 +69,9 @@ export class ItemSearch<I extends NamedItem> {
     const isListed = (item: NamedItem): boolean => passesVisibilityFilter(this.#filter, item);
     if (product !== undefined) {
       const isFound = (item: I): boolean => item.id > after && isListed(item) && this.#matchesTextQuery(item);
-      return firstWhere(variantsOf(this.table, product), isFound, 0, limit);
+      return firstMatchingItems(variantsOf(this.table, product), isFound, 0, limit);
     }
-    if (topic === undefined && q === undefined) return firstWhere(items, isListed, after, limit);
+    if (topic === undefined && q === undefined) return firstMatchingItems(items, isListed, after, limit);
     const query = this.#query;
     if (query === undefined) return [];
     const found: I[] = [];
@@ -105,7 +105,7 @@ export class ItemSearch<I extends NamedItem> {
   }
 }
 
-function firstWhere<I>(
+function firstMatchingItems<I>(
   items: readonly I[],
   isListed: (item: I) => boolean,
   after: number,

@@ -6,7 +6,16 @@
  * at `default` stores nothing about locations.
  */
 import { present } from "../../lib/assert.ts";
-import { type Codec, type Described, flag, list, optional, record, signed, varint } from "../../lib/codec.ts";
+import {
+  type Codec,
+  type CodecValue,
+  flag,
+  list,
+  optional,
+  record,
+  signed,
+  varint,
+} from "../../lib/codec.ts";
 import type { ItemId, Position } from "../../lib/units.ts";
 import { itemText } from "../values/field-codecs.ts";
 import { requestLimits } from "../values/request-limits.ts";
@@ -20,7 +29,7 @@ export const defaultLocation = "default";
 export const locationName = itemText("a location");
 
 /** Creates a codec for a list with at most one element per location. */
-export const perLocation = <T>(codec: Codec<T>, least = 1): Codec<readonly T[]> =>
+export const perLocationListCodec = <T>(codec: Codec<T>, least = 1): Codec<readonly T[]> =>
   list(codec, least, requestLimits.locationsMax, "a number of locations");
 
 const locationStock = record("an item's units at a location", {
@@ -45,10 +54,10 @@ const locationStock = record("an item's units at a location", {
    */
   displaced: optional(16, signed(32)),
 });
-export type LocationStock = Described<typeof locationStock>;
+export type LocationStock = CodecValue<typeof locationStock>;
 
 /** An item's units at each location other than `default`, in the order in which the locations were created. */
-export const stockPerLocationCodec = perLocation(locationStock);
+export const stockPerLocationCodec = perLocationListCodec(locationStock);
 
 /** A change to an item's stock. The item's current stock is its initial supply plus all its movements. */
 export interface StockMovement {
@@ -130,7 +139,7 @@ export const onHand = ({
   Pick<StockedItem, "held" | "committed">): number => (links?.own ?? quantity) + held + committed + displaced;
 
 /** The net units that restocks, edits and transfers have added to the free stock at the location. */
-export function adjustedUnits(item: StockedItem, location: string = defaultLocation): number {
+export function netStockAdjustment(item: StockedItem, location: string = defaultLocation): number {
   const place = stockAt(item, location);
   return place.supplied + ((location === defaultLocation ? item : place).writtenOff ?? 0);
 }

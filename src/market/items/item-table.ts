@@ -15,7 +15,7 @@ export interface NamedItem {
   readonly id: ItemId;
   /**
    * The item's canonical name. To keep the indexes right, change `name` only with `setName`, `title` and `topic` only
-   * with `setTexts`, and `sku` only with `setSku`.
+   * with `setTitleAndTopic`, and `sku` only with `setSku`.
    */
   name: string;
   title: string | undefined;
@@ -146,7 +146,7 @@ export function setName<I extends NamedItem>(table: ItemTable<I>, item: I, name:
 }
 
 /** Set the item's title and topic. */
-export function setTexts<I extends NamedItem>(
+export function setTitleAndTopic<I extends NamedItem>(
   table: ItemTable<I>,
   item: I,
   { title, topic }: Pick<NamedItem, "title" | "topic">,

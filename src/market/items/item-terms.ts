@@ -1,5 +1,5 @@
 /** An item's terms of sale, such as purchase limits and sale dates: their encoding, and how edits change them. */
-import type { Described, Fields } from "../../lib/codec.ts";
+import type { CodecValue, Fields } from "../../lib/codec.ts";
 import { boolean, checked, constant, integer, nullable, optional, record, varint } from "../../lib/codec.ts";
 import type { Position } from "../../lib/units.ts";
 import { itemText } from "../values/field-codecs.ts";
@@ -51,10 +51,10 @@ const termsFields = {
   coversBundles: optional(1024, boolean),
 } satisfies Fields<ItemTerms>;
 
-const requireSomeField = (terms: object): string | undefined =>
+const emptyTermsProblem = (terms: object): string | undefined =>
   Object.keys(terms).length === 0 ? "an item's terms must have at least one field" : undefined;
 
-export const itemTerms = checked(record("terms", termsFields), requireSomeField);
+export const itemTerms = checked(record("terms", termsFields), emptyTermsProblem);
 
 export const storedTerms = checked(
   record("terms", {
@@ -65,9 +65,9 @@ export const storedTerms = checked(
      */
     countedSince: optional(64, varint<Position>()),
   }),
-  requireSomeField,
+  emptyTermsProblem,
 );
-export type StoredTerms = Described<typeof storedTerms>;
+export type StoredTerms = CodecValue<typeof storedTerms>;
 
 /** An edit of an item's terms of sale. An absent field stays as it is, and `null` removes it. */
 export const termsChange = record("a change of terms", {
@@ -82,7 +82,7 @@ export const termsChange = record("a change of terms", {
   coversBundles: optional(1024, nullable(boolean)),
 });
 
-export type TermsChange = Described<typeof termsChange>;
+export type TermsChange = CodecValue<typeof termsChange>;
 
 /**
  * Returns the lowest rules version that supports the terms of sale in a new item or an edit. Only `hidden`,

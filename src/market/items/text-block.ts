@@ -48,7 +48,7 @@ export interface TextQuery {
 /** Delimits the items of a block, including at both ends. Item texts contain no control characters. */
 const separator = "\0";
 /** Separates an item's name from its title. */
-const lineBreak = "\n";
+const nameTitleSeparator = "\n";
 /** The placeholder in the index for an item that has no topic. */
 const noTopic = "\n";
 const separatorPattern = /[\0\n]/;
@@ -89,7 +89,7 @@ export function makeTextBlock(items: readonly SearchedTexts[]): TextBlock {
   let topics = separator;
   for (const { name, title, topic } of items) {
     texts += normalizeForSearch(name);
-    if (title !== undefined && title !== name) texts += lineBreak + normalizeForSearch(title);
+    if (title !== undefined && title !== name) texts += nameTitleSeparator + normalizeForSearch(title);
     texts += separator;
     topics += (topic === undefined ? noTopic : normalizeForSearch(topic)) + separator;
   }

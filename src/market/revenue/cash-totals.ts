@@ -3,7 +3,7 @@
  * made, so these sums never change for a past period, unlike the revenue. They can therefore be compared with a payment
  * provider's statements.
  */
-import { type Described, record } from "../../lib/codec.ts";
+import { type CodecValue, record } from "../../lib/codec.ts";
 import { grandTotal } from "../changes/order-amounts.ts";
 import type { Mutable, OrderRow } from "../tables/rows.ts";
 import { addExact, exactSum } from "./exact-sum.ts";
@@ -20,7 +20,7 @@ export const cashTotals = record("totals of cash", {
   /** The value of returned units that was credited to a new order in an exchange, instead of being paid back. */
   exchangedMinor: exactSum,
 });
-export type CashTotals = Mutable<Described<typeof cashTotals>>;
+export type CashTotals = Mutable<CodecValue<typeof cashTotals>>;
 
 export const zeroCashTotals = (): CashTotals => ({
   discountMinor: 0,

@@ -5,7 +5,7 @@
 import { ByteReader, ByteWriter, DecodeError } from "../../lib/bytes.ts";
 import { addExact, type ExactSum, exactSum } from "./exact-sum.ts";
 
-export interface ItemSum {
+export interface ItemSales {
   readonly id: number;
   readonly units: ExactSum;
   readonly revenueMinor: ExactSum;
@@ -15,7 +15,7 @@ export interface ItemSum {
  * Encodes one item's units and revenue, and appends them to `piece`, a buffer of such records. The same item may appear
  * more than once. This encoding is stored in databases, so it must never change.
  */
-export function writeItemSum(piece: ByteWriter, id: number, units: ExactSum, revenueMinor: ExactSum): void {
+export function writeItemSales(piece: ByteWriter, id: number, units: ExactSum, revenueMinor: ExactSum): void {
   piece.varint(id);
   exactSum.write(piece, units);
   exactSum.write(piece, revenueMinor);
@@ -28,7 +28,7 @@ const itemIdLimit = 2 ** 24;
  * Adds up units and revenue per item, from their binary encoding. It uses an array indexed by item id, which is several
  * times faster than a `Map` of 100,000 items.
  */
-export class ItemSums {
+export class SalesByItem {
   /** Two elements for each item id: the units and the revenue. */
   #sums = new Float64Array(0);
   /** Holds the excess when a sum would exceed the safe integer range, keyed by that sum's index in `#sums`. */
@@ -37,7 +37,7 @@ export class ItemSums {
   #ids: number[] = [];
 
   /**
-   * Decodes the per-item records in `piece` (see `writeItemSum`), and adds them to the sums. Throws `DecodeError` if
+   * Decodes the per-item records in `piece` (see `writeItemSales`), and adds them to the sums. Throws `DecodeError` if
    * the bytes are damaged.
    */
   add(piece: Uint8Array): void {
@@ -45,16 +45,16 @@ export class ItemSums {
       const id = reader.varint();
       if (2 * id >= this.#sums.length) this.#grow(id);
       if (this.#sums[2 * id] === 0) this.#ids.push(id);
-      this.#addAt(2 * id, exactSum.read(reader));
-      this.#addAt(2 * id + 1, exactSum.read(reader));
+      this.#addToSum(2 * id, exactSum.read(reader));
+      this.#addToSum(2 * id + 1, exactSum.read(reader));
     }
   }
 
   /** Calls `visit` for each item with non-zero units or revenue, and resets all sums. */
   drain(visit: (id: number, units: ExactSum, revenueMinor: ExactSum) => void): void {
     for (const id of this.#ids) {
-      const units = this.#takeAt(2 * id);
-      const revenueMinor = this.#takeAt(2 * id + 1);
+      const units = this.#readAndResetSum(2 * id);
+      const revenueMinor = this.#readAndResetSum(2 * id + 1);
       if (units !== 0 || revenueMinor !== 0) visit(id, units, revenueMinor);
     }
     this.#ids = [];
@@ -67,7 +67,7 @@ export class ItemSums {
   merge(pieces: readonly Uint8Array[]): Uint8Array {
     for (const piece of pieces) this.add(piece);
     const merged = new ByteWriter(8 * this.#ids.length + 8);
-    this.drain((id, units, revenueMinor) => writeItemSum(merged, id, units, revenueMinor));
+    this.drain((id, units, revenueMinor) => writeItemSales(merged, id, units, revenueMinor));
     return merged.finish();
   }
 
@@ -78,13 +78,13 @@ export class ItemSums {
     this.#sums = larger;
   }
 
-  #addAt(place: number, more: ExactSum): void {
+  #addToSum(place: number, more: ExactSum): void {
     const sum = addExact(this.#sums[place] as number, more);
     if (typeof sum === "number") this.#sums[place] = sum;
     else this.#overflowAmounts.set(place, addExact(this.#overflowAmounts.get(place) ?? 0, more));
   }
 
-  #takeAt(place: number): ExactSum {
+  #readAndResetSum(place: number): ExactSum {
     const sum = this.#sums[place] as number;
     this.#sums[place] = 0;
     if (this.#overflowAmounts.size === 0) return sum;

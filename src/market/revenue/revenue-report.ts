@@ -2,11 +2,11 @@
 
 import { present } from "../../lib/assert.ts";
 import { firstIndexWhere } from "../../lib/binary-search.ts";
-import { checked, type Described, list, optionalAtEnd, record, string, varint } from "../../lib/codec.ts";
+import { type CodecValue, checked, list, optionalAtEnd, record, string, varint } from "../../lib/codec.ts";
 import type { Position } from "../../lib/units.ts";
 import { addCash, type CashTotals, cashTotals, zeroCashTotals } from "./cash-totals.ts";
 import { exactSum } from "./exact-sum.ts";
-import { type ItemSum, ItemSums } from "./item-sums.ts";
+import { type ItemSales, SalesByItem } from "./item-sums.ts";
 import {
   addTotals,
   type RevenueSums,
@@ -28,7 +28,7 @@ export const periodBounds = checked(list(varint(), 1, periodsMax + 1, "a number 
     ? undefined
     : "a report's period boundaries must be in ascending order",
 );
-export type PeriodBounds = Described<typeof periodBounds>;
+export type PeriodBounds = CodecValue<typeof periodBounds>;
 
 export const revenueReport = record("a report of sales", {
   /** The position of the last command that the report includes. */
@@ -49,7 +49,7 @@ export const revenueReport = record("a report of sales", {
   /** The tax totals. They are sent only to a front-end that asks for them, and only together with the field `cash`. */
   taxes: optionalAtEnd(list(reportedTax)),
 });
-export type RevenueReport = Described<typeof revenueReport>;
+export type RevenueReport = CodecValue<typeof revenueReport>;
 
 export class RevenueReportBuilder {
   /** The report covers the time from `first` up to, but not including, `end`. Both are counted in quarter-hours. */
@@ -58,7 +58,7 @@ export class RevenueReportBuilder {
   readonly #bounds: PeriodBounds;
   readonly #revenueByPeriod: readonly RevenueTotals[];
   readonly #cashByPeriod: readonly CashTotals[];
-  readonly #salesByItem = new ItemSums();
+  readonly #salesByItem = new SalesByItem();
   readonly #taxes = new TaxSums();
 
   constructor(bounds: PeriodBounds) {
@@ -74,16 +74,16 @@ export class RevenueReportBuilder {
     return firstIndexWhere(0, this.#bounds.length, (i) => (this.#bounds[i] as number) > quarter) - 1;
   }
 
-  #periodOf<T>(periods: readonly T[], quarter: number): T {
+  #periodTotalsFor<T>(periods: readonly T[], quarter: number): T {
     return present(periods[this.#periodIndexOf(quarter)], "a quarter's period");
   }
 
   addTotals(quarter: number, totals: RevenueTotals): void {
-    addTotals(this.#periodOf(this.#revenueByPeriod, quarter), totals);
+    addTotals(this.#periodTotalsFor(this.#revenueByPeriod, quarter), totals);
   }
 
   addCash(quarter: number, cash: CashTotals): void {
-    addCash(this.#periodOf(this.#cashByPeriod, quarter), cash);
+    addCash(this.#periodTotalsFor(this.#cashByPeriod, quarter), cash);
   }
 
   addTaxes(entries: Iterable<TaxEntry>): void {
@@ -109,7 +109,7 @@ export class RevenueReportBuilder {
   }
 
   finish(position: Position, nameOf: (id: number) => string): RevenueReport {
-    const best: ItemSum[] = [];
+    const best: ItemSales[] = [];
     this.#salesByItem.drain((id, units, revenueMinor) => {
       const sum = { id, units, revenueMinor };
       const place = best.findLastIndex((other) => sellsBetter(other, sum)) + 1;
@@ -127,7 +127,7 @@ export class RevenueReportBuilder {
   }
 }
 
-function sellsBetter(a: ItemSum, b: ItemSum): boolean {
+function sellsBetter(a: ItemSales, b: ItemSales): boolean {
   if (a.revenueMinor !== b.revenueMinor) return a.revenueMinor > b.revenueMinor;
   return a.units === b.units ? a.id < b.id : a.units > b.units;
 }

@@ -8,7 +8,7 @@
 
 import { present } from "../../lib/assert.ts";
 import { ByteWriter } from "../../lib/bytes.ts";
-import { type Described, record } from "../../lib/codec.ts";
+import { type CodecValue, record } from "../../lib/codec.ts";
 import { type RefundStep, refundSteps } from "../changes/order-amounts.ts";
 import { remainingUnits } from "../changes/order-changes.ts";
 import { taxesOf } from "../changes/payment-parts.ts";
@@ -16,11 +16,11 @@ import { type RefundBreakdown, withBreakdowns } from "../changes/refund-breakdow
 import type { Mutable, OrderRow, OrderState } from "../tables/rows.ts";
 import { addPayment, type CashTotals, zeroCashTotals } from "./cash-totals.ts";
 import { addExact, exactSum } from "./exact-sum.ts";
-import { writeItemSum } from "./item-sums.ts";
+import { writeItemSales } from "./item-sums.ts";
 import { TaxSums } from "./tax-totals.ts";
 
 /** A quarter-hour in milliseconds. Revenue is summed per quarter-hour, counted from the Unix epoch. */
-export const quarterMs = 15 * 60_000;
+export const quarterHourMs = 15 * 60_000;
 
 export const revenueTotals = record("totals of sales", {
   revenueMinor: exactSum,
@@ -31,7 +31,7 @@ export const revenueTotals = record("totals of sales", {
   returnedMinor: exactSum,
   returnedUnits: exactSum,
 });
-export type RevenueTotals = Mutable<Described<typeof revenueTotals>>;
+export type RevenueTotals = Mutable<CodecValue<typeof revenueTotals>>;
 
 export function zeroRevenueTotals(): RevenueTotals {
   return { revenueMinor: 0, orders: 0, units: 0, returnedMinor: 0, returnedUnits: 0 };
@@ -45,26 +45,26 @@ export function addTotals(to: RevenueTotals, more: RevenueTotals): void {
   to.returnedUnits = addExact(to.returnedUnits, more.returnedUnits);
 }
 
-export interface QuarterSums {
+export interface QuarterHourSums {
   readonly totals: RevenueTotals;
   /** The units and revenue per item, encoded with one entry for each order line (item-sums.ts). */
   readonly items: ByteWriter;
 }
 
-export type SummedOrder = Pick<OrderRow, "side" | "at" | "lines" | "totalMinor" | "details">;
+export type OrderForRevenue = Pick<OrderRow, "side" | "at" | "lines" | "totalMinor" | "details">;
 
-export type SummedRefund = RefundStep & { readonly breakdown?: RefundBreakdown };
+export type RefundForRevenue = RefundStep & { readonly breakdown?: RefundBreakdown };
 
 /**
  * Returns an order's refunds, including reversals of refunds. If the order was taxed, each comes with a breakdown of
  * its amount, which the tax sums need.
  */
-export const refundsForRevenue = (state: OrderState): readonly SummedRefund[] =>
+export const refundsForRevenue = (state: OrderState): readonly RefundForRevenue[] =>
   taxesOf(state.order).length === 0 ? refundSteps(state) : withBreakdowns(state.order, refundSteps(state));
 
 /** Accumulates revenue, cash and tax totals by quarter-hour. Sell orders are ignored. */
 export class RevenueSums {
-  readonly quarters = new Map<number, QuarterSums>();
+  readonly quarters = new Map<number, QuarterHourSums>();
   /**
    * The totals of discounts, shipping, fees, taxes and refunds, keyed by the quarter-hour of the payment or refund. The
    * prices of the goods are summed in `quarters` instead.
@@ -72,7 +72,7 @@ export class RevenueSums {
   readonly cash = new Map<number, CashTotals>();
   readonly taxes = new TaxSums();
 
-  addOrder(order: SummedOrder): void {
+  addOrder(order: OrderForRevenue): void {
     if (order.side !== "buy") return;
     const quarter = this.#sumsForQuarterOf(order);
     quarter.totals.orders = addExact(quarter.totals.orders, 1);
@@ -81,20 +81,23 @@ export class RevenueSums {
     addPayment(this.#cashAt(order.at), order);
     if (order.details.adjustments === undefined) return;
     for (const tax of taxesOf(order))
-      this.taxes.add(Math.floor(order.at / quarterMs), tax, {
+      this.taxes.add(Math.floor(order.at / quarterHourMs), tax, {
         collectedMinor: tax.amountMinor,
         refundedMinor: 0,
       });
   }
 
   /** Records one refund from `refundsForRevenue`, and subtracts the units that were returned or cancelled with it. */
-  addRefund(state: OrderState, { kind, at, refundMinor, lines = [], breakdown }: SummedRefund): void {
+  addRefund(state: OrderState, { kind, at, refundMinor, lines = [], breakdown }: RefundForRevenue): void {
     const { order } = state;
     if (order.side !== "buy") return;
     const cash = this.#cashAt(at);
     cash.refundedMinor = addExact(cash.refundedMinor, refundMinor);
     for (const tax of breakdown?.taxes ?? [])
-      this.taxes.add(Math.floor(at / quarterMs), tax, { collectedMinor: 0, refundedMinor: tax.amountMinor });
+      this.taxes.add(Math.floor(at / quarterHourMs), tax, {
+        collectedMinor: 0,
+        refundedMinor: tax.amountMinor,
+      });
     for (const { line, quantity } of lines)
       subtractReturnedUnits(
         this.#sumsForQuarterOf(order),
@@ -115,14 +118,14 @@ export class RevenueSums {
   }
 
   #cashAt(at: number): CashTotals {
-    const quarter = Math.floor(at / quarterMs);
+    const quarter = Math.floor(at / quarterHourMs);
     const cash = this.cash.get(quarter) ?? zeroCashTotals();
     this.cash.set(quarter, cash);
     return cash;
   }
 
-  #sumsForQuarterOf({ at }: SummedOrder): QuarterSums {
-    const quarter = Math.floor(at / quarterMs);
+  #sumsForQuarterOf({ at }: OrderForRevenue): QuarterHourSums {
+    const quarter = Math.floor(at / quarterHourMs);
     let sums = this.quarters.get(quarter);
     if (sums === undefined) {
       sums = { totals: zeroRevenueTotals(), items: new ByteWriter(32) };
@@ -132,15 +135,15 @@ export class RevenueSums {
   }
 }
 
-type Line = SummedOrder["lines"][number];
+type Line = OrderForRevenue["lines"][number];
 
-function addSoldUnits({ totals, items }: QuarterSums, { id, priceMinor }: Line, units: number): void {
+function addSoldUnits({ totals, items }: QuarterHourSums, { id, priceMinor }: Line, units: number): void {
   totals.units = addExact(totals.units, units);
   totals.revenueMinor = addExact(totals.revenueMinor, units * priceMinor);
-  writeItemSum(items, id, units, units * priceMinor);
+  writeItemSales(items, id, units, units * priceMinor);
 }
 
-function subtractReturnedUnits(quarter: QuarterSums, line: Line, units: number): void {
+function subtractReturnedUnits(quarter: QuarterHourSums, line: Line, units: number): void {
   const { totals } = quarter;
   addSoldUnits(quarter, line, -units);
   totals.returnedUnits = addExact(totals.returnedUnits, units);

@@ -1,15 +1,15 @@
 /** Totals the collected and refunded taxes, per tax and per period of time. */
 import {
   boolean,
+  type CodecValue,
   constant,
-  type Described,
   list,
   optional,
   record,
   string,
   varint,
 } from "../../lib/codec.ts";
-import { type TaxName, taxKey } from "../changes/payment-parts.ts";
+import { type TaxIdentity, taxKey } from "../changes/payment-parts.ts";
 import { addExact, type ExactSum, exactSum } from "./exact-sum.ts";
 
 export interface TaxTotals {
@@ -40,18 +40,21 @@ export const reportedTax = record("a tax of a report", {
     record("a period's tax", { period: varint(), collectedMinor: exactSum, refundedMinor: exactSum }),
   ),
 });
-export type ReportedTax = Described<typeof reportedTax>;
+export type ReportedTax = CodecValue<typeof reportedTax>;
 
 /**
  * One tax's totals in one period. `period` counts quarter-hours since the Unix epoch or, in a report, is the index of
  * the report's period.
  */
-export type TaxEntry = readonly [period: number, name: TaxName, totals: TaxTotals];
+export type TaxEntry = readonly [period: number, name: TaxIdentity, totals: TaxTotals];
 
 export class TaxSums {
-  readonly #taxes = new Map<string, { readonly name: TaxName; readonly periods: Map<number, TaxTotals> }>();
+  readonly #taxes = new Map<
+    string,
+    { readonly name: TaxIdentity; readonly periods: Map<number, TaxTotals> }
+  >();
 
-  add(period: number, { label, included }: TaxName, more: TaxTotals): void {
+  add(period: number, { label, included }: TaxIdentity, more: TaxTotals): void {
     const name = { ...(label && { label }), included };
     const key = taxKey(name);
     const tax = this.#taxes.get(key) ?? { name, periods: new Map<number, TaxTotals>() };

@@ -53,7 +53,7 @@ export interface ChangeSources {
 }
 
 /** Returns the source rows for a single order's change feed, limited to positions greater than `after`. */
-export function sourcesOfOrder(
+export function changeSourcesForOrder(
   state: OrderState,
   after: Position,
   journalAt: (position: Position) => JournalRow | undefined,
@@ -101,15 +101,15 @@ export function buildChangesPage(
     const ofItem =
       item === undefined
         ? row
-        : keepActor(
+        : withActorRecord(
             row,
-            filterRow(row, (change) => schema.movements(change).some(({ id }) => id === item)),
+            filterChangesInRow(row, (change) => schema.movements(change).some(({ id }) => id === item)),
           );
-    const shown = (customer ?? key) === undefined ? ofItem : filterRow(ofItem, matches);
+    const shown = (customer ?? key) === undefined ? ofItem : filterChangesInRow(ofItem, matches);
     if (shown.changes.length > 0) {
       schema.changeRow.write(body, shown);
       rows++;
-      changes += Math.max(1, shown.changes.filter((change) => !isActor(change)).length);
+      changes += Math.max(1, shown.changes.filter((change) => !isActorRecord(change)).length);
     }
     if (changes >= limit || body.length >= pageBytesMax || isTimeUp()) return finish(last);
   }
@@ -121,17 +121,17 @@ export function changeHasKey(schema: StateSchema, change: AnyChange, key: Hash12
   return own !== undefined && equalHash(own, key);
 }
 
-function filterRow(row: ChangeRow, matches: (change: AnyChange) => boolean): ChangeRow {
+function filterChangesInRow(row: ChangeRow, matches: (change: AnyChange) => boolean): ChangeRow {
   return { ...row, changes: row.changes.filter(matches) };
 }
 
-const isActor = ({ kind }: AnyChange): boolean => kind === actorRecorded.name;
+const isActorRecord = ({ kind }: AnyChange): boolean => kind === actorRecorded.name;
 
 /** `part` is a filtered copy of `row`. Adds back the record of who made the changes, unless `part` is empty. */
-function keepActor(row: ChangeRow, part: ChangeRow): ChangeRow {
+function withActorRecord(row: ChangeRow, part: ChangeRow): ChangeRow {
   return part.changes.length === 0
     ? part
-    : { ...part, changes: [...part.changes, ...row.changes.filter(isActor)] };
+    : { ...part, changes: [...part.changes, ...row.changes.filter(isActorRecord)] };
 }
 
 /**

@@ -8,10 +8,10 @@ import {
   changedItems,
   findItem,
   goods,
-  inSession,
   named,
   openShop,
   order,
+  requestIdInSession,
   Shop,
   tick,
 } from "../../app/fixture.test-support.ts";
@@ -30,7 +30,7 @@ import { present } from "../../lib/assert.ts";
 import { formatHash } from "../../lib/hash128.ts";
 import { itemId } from "../../lib/units.ts";
 import { itemsTable } from "../tables/rows.ts";
-import { listItems, marketState, replaceMarket } from "./market.ts";
+import { listItems, marketState, replaceMarketState } from "./market.ts";
 import { hasOrder } from "./order-numbers.ts";
 import { noStoredRows } from "./stored-rows.ts";
 
@@ -57,7 +57,7 @@ test("a market whose state was replaced by another market's state then behaves e
       replaced.run(own);
       const other = openShop();
       other.run(others);
-      replaceMarket(replaced.market, marketState(other.market));
+      replaceMarketState(replaced.market, marketState(other.market));
       assert.deepEqual(marketState(replaced.market), marketState(other.market));
       const goesOn = new Shop(replaced.market, other);
       assert.deepEqual(goesOn.run(further), other.run(further));
@@ -187,7 +187,9 @@ test("state hashes are published at regular positions, and the last few are kept
   const seen = new Map<number, string>();
   for (let i = 0; shop.market.position < count; i++) {
     shop.runOne(
-      i % 2 === 0 ? order(inSession(i), i % 4 === 0 ? "buy" : "sell", named("Rope", 1)) : acknowledgement(i),
+      i % 2 === 0
+        ? order(requestIdInSession(i), i % 4 === 0 ? "buy" : "sell", named("Rope", 1))
+        : acknowledgement(i),
     );
     if (shop.market.position % hashEveryCommands === 0) {
       seen.set(shop.market.position, formatHash(marketState(shop.market).counters.hash));
@@ -205,7 +207,7 @@ test("a state hash published in the middle of a log entry includes that entry's 
   for (const shop of [whole, parts]) {
     shop.run(Array.from({ length: hashEveryCommands - 4 }, () => acknowledgement(0)));
   }
-  const orders = [0, 1, 2, 3].map((i) => order(inSession(i), "buy", named("Lamp", 1)));
+  const orders = [0, 1, 2, 3].map((i) => order(requestIdInSession(i), "buy", named("Lamp", 1)));
   whole.run(orders);
   for (const command of orders) parts.runOne(command);
   const { hashes } = marketState(whole.market).counters;
@@ -239,7 +241,7 @@ test("the market's definition is written to the store only by the log entry that
 
 test("automatic restocking refills low stocks only at the scheduled times, and counts the new units as supplied", () => {
   const shop = openShop();
-  shop.runOne(order(inSession(0), "buy", named("Lamp", 8)));
+  shop.runOne(order(requestIdInSession(0), "buy", named("Lamp", 8)));
   shop.run([tick, tick]);
   assert.equal(shop.lastItems.length, 0);
   const { rows } = shop.run([tick]);

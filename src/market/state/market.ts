@@ -33,8 +33,8 @@ import type { Table } from "../tables/table.ts";
 import { rowsByTableName, rowsIn } from "../tables/table.ts";
 import type { Counters, PublishedHash } from "../values/counters.ts";
 import type { StoredReply } from "./reply.ts";
-import type { SessionAnswers } from "./session-answers.ts";
-import { addAnswer, allAnswers, emptyAnswers } from "./session-answers.ts";
+import type { SessionReplies } from "./session-replies.ts";
+import { addSessionReply, allSessionReplies, emptySessionReplies } from "./session-replies.ts";
 import type { MarketState } from "./state.ts";
 import { heldUnitsProblem } from "./state-checks.ts";
 import type { StateSchema } from "./state-schema.ts";
@@ -80,7 +80,7 @@ export interface Session {
   below: number;
   open: readonly number[];
   tick: Ticks;
-  readonly answers: SessionAnswers;
+  readonly answers: SessionReplies;
   /** Whether the current transaction already lists this session as changed. */
   inTransaction: boolean;
 }
@@ -162,7 +162,7 @@ export function memoryTable<Row, Index>(
 
 export const rowsOf = <Row>(market: Market, table: Table<Row>): ReadableRows<Row> =>
   memoryTable(market, table).rows;
-export const indexOf = <Row, Index>(market: Market, table: Table<Row, Index>): Index =>
+export const tableIndexOf = <Row, Index>(market: Market, table: Table<Row, Index>): Index =>
   memoryTable(market, table).index;
 
 /** Returns the item with this id, which must exist because a stored row refers to it. */
@@ -271,7 +271,7 @@ export function counters(market: Market): Counters {
 }
 
 /**
- * Returns the market's whole in-memory state as rows, which `replaceMarket` can load. The market must be bootstrapped.
+ * Returns the market's whole in-memory state as rows, which `replaceMarketState` can load. The market must be bootstrapped.
  */
 export function marketState(market: Market): MarketState {
   const sessions = [...market.sessions.values()];
@@ -279,7 +279,9 @@ export function marketState(market: Market): MarketState {
     definition: present(market.definition, "a bootstrapped market's definition"),
     items: allItems(market),
     sessions: sessions.map(sessionRow),
-    sessionAnswers: sessions.flatMap((session) => allAnswers(session.answers).map((held) => held.answer)),
+    sessionAnswers: sessions.flatMap((session) =>
+      allSessionReplies(session.answers).map((held) => held.answer),
+    ),
     ...rowsByTableName(market.schema.featureTables, (table) => rowsOf(market, table).all()),
     counters: counters(market),
   };
@@ -289,7 +291,7 @@ export function marketState(market: Market): MarketState {
  * Replaces the state of `market` in place, so that existing references to it see the new state. It then behaves exactly
  * like the market that `state` came from. Rows may be in any order.
  */
-export function replaceMarket(market: Market, state: MarketState): Market {
+export function replaceMarketState(market: Market, state: MarketState): Market {
   const { schema } = market;
   const problem = heldUnitsProblem(schema, state);
   assert(problem === undefined, () => `${problem}`);
@@ -311,7 +313,7 @@ export function replaceMarket(market: Market, state: MarketState): Market {
   assert(market.items.length + 1 === state.counters.nextItem, "a restored market has all of its items");
   for (const row of [...state.sessions].sort((a, b) => a.session - b.session)) {
     const { session: id, below, open, tick } = row;
-    market.sessions.set(id, { id, below, open, tick, answers: emptyAnswers(), inTransaction: false });
+    market.sessions.set(id, { id, below, open, tick, answers: emptySessionReplies(), inTransaction: false });
   }
   for (const answer of state.sessionAnswers) restoreSessionReply(market, answer);
   for (const table of schema.featureTables)
@@ -323,7 +325,7 @@ function restoreSessionReply(market: Market, answer: StoredReply): void {
   const { id } = answer;
   assert(id.kind === "session", "a session's answer has a session's id");
   const session = present(market.sessions.get(id.session), `session ${id.session} of an answer`);
-  addAnswer(session.answers, { sequence: id.sequence, answer, hash: market.schema.answerHash(answer) });
+  addSessionReply(session.answers, { sequence: id.sequence, answer, hash: market.schema.answerHash(answer) });
 }
 
 /** Every item, retired ones included, ascending by id. */

@@ -12,19 +12,21 @@ export const isStoredUnderKey = ({ id }: StoredReply, key: Hash128): boolean =>
   id.kind === "key" && equalHash(id.key, key);
 
 export class RepliesByKey {
-  readonly #byFirstWord = new Map<number, StoredReply[]>();
+  readonly #repliesByKeyPrefix = new Map<number, StoredReply[]>();
 
   /** Returns the reply that was stored last under this idempotency key. */
   get(key: Hash128): StoredReply | undefined {
-    return this.#byFirstWord.get(first32BitsOfKey(key))?.findLast((answer) => isStoredUnderKey(answer, key));
+    return this.#repliesByKeyPrefix
+      .get(first32BitsOfKey(key))
+      ?.findLast((answer) => isStoredUnderKey(answer, key));
   }
 
   /** Stores a reply under its idempotency key. Replies that belong to a session are ignored. */
   add(answer: StoredReply): void {
     if (answer.id.kind !== "key") return;
     const word = first32BitsOfKey(answer.id.key);
-    const others = this.#byFirstWord.get(word);
-    if (others === undefined) this.#byFirstWord.set(word, [answer]);
+    const others = this.#repliesByKeyPrefix.get(word);
+    if (others === undefined) this.#repliesByKeyPrefix.set(word, [answer]);
     else others.push(answer);
   }
 }

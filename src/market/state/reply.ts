@@ -16,7 +16,7 @@ import {
 } from "../../lib/codec.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import type { OrderNumber, Position, SessionId, Ticks } from "../../lib/units.ts";
-import type { AnswerId } from "../values/request-id.ts";
+import type { StoredReplyId } from "../values/request-id.ts";
 
 export interface AnyReply {
   readonly kind: string;
@@ -96,7 +96,7 @@ export function extendedRefusal<
   return extendedMember(kind, code, fields);
 }
 
-export const transient = <T>(kind: RefusalKind<T>): RefusalKind<T> => ({ ...kind, isTransient: true });
+export const asTransient = <T>(kind: RefusalKind<T>): RefusalKind<T> => ({ ...kind, isTransient: true });
 
 /** The union of the value types of a list of declarations, such as refusals or replies. */
 export type OneOf<Kinds extends readonly unknown[]> = ValueOf<Kinds[number]>;
@@ -107,7 +107,7 @@ export type Outcome<Reply = AnyReply> =
 
 /** The remembered outcome of a request, which a retry gets again. */
 export interface StoredReply<Reply = AnyReply> {
-  readonly id: AnswerId;
+  readonly id: StoredReplyId;
   /**
    * The hash of the command's body, or of the whole batch if this reply is stored under a batch's idempotency key. A
    * request with the same id and another body is refused.

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { someCommand } from "../../../lab/features/commands.test-support.ts";
-import { inSession, named, openShop, order, Shop, tick } from "../../app/fixture.test-support.ts";
+import { named, openShop, order, requestIdInSession, Shop, tick } from "../../app/fixture.test-support.ts";
 import type { Command } from "../../app/schema.ts";
 import { latestRules, restoreMarket, rulesOf, schema } from "../../app/schema.ts";
 import { ByteReader, ByteWriter, DecodeError } from "../../lib/bytes.ts";
@@ -53,7 +53,7 @@ test("a market's state is the same after encoding and decoding", () => {
 
 test("a state encodes to the same bytes for any requested chunk size, and no chunk is much larger than requested", () => {
   const state = stateAfter(
-    Array.from({ length: 50 }, (_, i) => order(inSession(i), "buy", named("Rope", 1))),
+    Array.from({ length: 50 }, (_, i) => order(requestIdInSession(i), "buy", named("Rope", 1))),
   );
   const whole = encodeWholeState(state);
   for (const partBytes of [1, 50, 500]) {
@@ -107,8 +107,8 @@ test("an encoded state that is truncated or has a flipped bit either throws Deco
 });
 
 const validState = stateAfter([
-  order(inSession(0), "buy", named("Lamp", 1)),
-  order(inSession(1), "buy", named("Rope", 1)),
+  order(requestIdInSession(0), "buy", named("Lamp", 1)),
+  order(requestIdInSession(1), "buy", named("Rope", 1)),
 ]);
 const [lamp, rope] = validState.items;
 const [session] = validState.sessions;

@@ -5,13 +5,13 @@
 import type { Codec } from "../../lib/codec.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import type { AnyChange, ChangeKind, ChangeRow, JournalRow } from "../changes/change.ts";
-import type { PersonalFields } from "../changes/erased-rows.ts";
+import type { PersonalFieldLookup } from "../changes/erased-rows.ts";
 import type { StockMovement } from "../items/item-stock.ts";
 import type { Rules } from "../rules.ts";
 import type { Table } from "../tables/table.ts";
 import type { StoredReply } from "./reply.ts";
 
-export interface StateSchema extends PersonalFields {
+export interface StateSchema extends PersonalFieldLookup {
   /** The newest version of the rules that this program knows. */
   readonly latestRules: number;
   /** Returns the values of all rules under this version. Throws for an unknown version. */

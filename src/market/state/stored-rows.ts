@@ -6,7 +6,7 @@
 import type { Hash128 } from "../../lib/hash128.ts";
 import type { OrderNumber, Position } from "../../lib/units.ts";
 import type { JournalRow } from "../changes/change.ts";
-import type { PersonalFields } from "../changes/erased-rows.ts";
+import type { PersonalFieldLookup } from "../changes/erased-rows.ts";
 import {
   eraseFromJournalRow,
   erasuresIn,
@@ -62,7 +62,7 @@ export const noStoredRows: StoredRows = {
 
 /** An in-memory copy of stored rows, for applying several entries without asking the store in between. */
 export class StoredRowCache implements StoredRows {
-  readonly #schema: PersonalFields;
+  readonly #schema: PersonalFieldLookup;
   readonly #neededOrderNumbers: ReadonlySet<OrderNumber> | undefined;
   readonly #neededPositions: ReadonlySet<Position> | undefined;
   readonly #repliesByKey = new RepliesByKey();
@@ -70,7 +70,7 @@ export class StoredRowCache implements StoredRows {
   readonly #journal = new Map<Position, JournalRow>();
 
   /** If `needed` is given, the cache keeps only the orders and journal rows that it lists. Otherwise it keeps all. */
-  constructor(schema: PersonalFields, needed?: NeededRows) {
+  constructor(schema: PersonalFieldLookup, needed?: NeededRows) {
     this.#schema = schema;
     this.#neededOrderNumbers = needed?.orders;
     this.#neededPositions = needed?.journal;

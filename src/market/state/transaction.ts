@@ -24,7 +24,7 @@ import { counters, itemRow, memoryTable, sessionRow } from "./market.ts";
 import { findOrder, hasOrder } from "./order-numbers.ts";
 import { RepliesByKey } from "./replies-by-key.ts";
 import type { StoredReply } from "./reply.ts";
-import { addAnswer, allAnswers, removeAnswer } from "./session-answers.ts";
+import { addSessionReply, allSessionReplies, removeSessionReply } from "./session-replies.ts";
 import type { RowChanges } from "./state.ts";
 import type { StoredRows } from "./stored-rows.ts";
 
@@ -240,14 +240,14 @@ export function storeSessionReply(
   answer: StoredReply,
 ): void {
   const hash = transaction.market.schema.answerHash(answer);
-  addAnswer(session.answers, { sequence, answer, hash });
+  addSessionReply(session.answers, { sequence, answer, hash });
   transaction.answers.push(answer);
   transaction.market.stateHash.add(hash);
 }
 
 /** Deletes the stored reply for a sequence number, if there is one, from the session and from the state hash. */
 export function deleteSessionReply(transaction: Transaction, session: Session, sequence: number): void {
-  const held = removeAnswer(session.answers, sequence);
+  const held = removeSessionReply(session.answers, sequence);
   if (held === undefined) return;
   transaction.market.stateHash.subtract(held.hash);
   if (held.answer.position > transaction.positionBefore) transaction.shortLived.add(held.answer);
@@ -271,7 +271,8 @@ export function findKeyedReply(transaction: Transaction, key: Hash128): StoredRe
 
 /** Removes a session and all its stored replies. */
 export function closeSession(transaction: Transaction, session: Session): void {
-  for (const { sequence } of allAnswers(session.answers)) deleteSessionReply(transaction, session, sequence);
+  for (const { sequence } of allSessionReplies(session.answers))
+    deleteSessionReply(transaction, session, sequence);
   transaction.market.sessions.delete(session.id);
   transaction.tables.remove(sessionsTable, [session.id]);
 }

@@ -13,7 +13,7 @@ import { insertItem, itemWithId } from "../state/market.ts";
 import type { OneOf } from "../state/reply.ts";
 import type { Transaction } from "../state/transaction.ts";
 import { recordItemChange } from "../state/transaction.ts";
-import { isPlainLine, type LinePart, type OrderLine, partsOf } from "../tables/order-line.ts";
+import { isPlainLine, type LinePart, linePartsOf, type OrderLine } from "../tables/order-line.ts";
 import type { Mutable } from "../tables/rows.ts";
 import { changeLinks, joinProduct, setComponents } from "./link-items.ts";
 import { findLocation, type Location } from "./locations.ts";
@@ -90,7 +90,11 @@ export function countWriteOff(
  * Marks sold units as awaiting shipment (`sign` 1), or removes that mark (-1). Either way they stay in the account
  * `customers`.
  */
-export function commitUnits(transaction: Transaction, parts: readonly LinePart[], sign: 1 | -1): void {
+export function changeCommittedUnits(
+  transaction: Transaction,
+  parts: readonly LinePart[],
+  sign: 1 | -1,
+): void {
   for (const part of parts) {
     const { id, location } = part;
     const item: Mutable<Item> = itemWithId(transaction.market, id);
@@ -178,7 +182,7 @@ function changeLocationStock(
 export function moveLine(transaction: Transaction, line: OrderLine, from: Account, to: Account): void {
   const { market } = transaction;
   if (isPlainLine(line)) return moveUnits(transaction, itemWithId(market, line.id), from, to, line.quantity);
-  for (const { id, quantity, location, isUnstocked } of partsOf([line])) {
+  for (const { id, quantity, location, isUnstocked } of linePartsOf([line])) {
     const actual = (account: Account): Account => (isUnstocked && account === "free" ? "supply" : account);
     moveUnits(transaction, itemWithId(market, id), actual(from), actual(to), quantity, location);
   }
@@ -189,7 +193,12 @@ export function moveLine(transaction: Transaction, line: OrderLine, from: Accoun
  * Moves an order line's units like `moveLine`, and adds them to the item's traded volume. Cancellations and returns do
  * not lower the volume.
  */
-export function tradeLine(transaction: Transaction, line: OrderLine, from: Account, to: Account): void {
+export function moveLineAndAddVolume(
+  transaction: Transaction,
+  line: OrderLine,
+  from: Account,
+  to: Account,
+): void {
   (itemWithId(transaction.market, line.id) as Mutable<Item>).volume += line.quantity;
   moveLine(transaction, line, from, to);
 }

@@ -1,10 +1,10 @@
 /**
  * The market's stock locations. Their table is here and not in a feature, because the ledger moves units between them.
  */
-import { type Described, flag, integer, record } from "../../lib/codec.ts";
+import { type CodecValue, flag, integer, record } from "../../lib/codec.ts";
 import type { ItemId } from "../../lib/units.ts";
 import { defaultLocation, locationName, type StockMovement } from "../items/item-stock.ts";
-import { indexOf, type Market, rowsOf } from "../state/market.ts";
+import { type Market, rowsOf, tableIndexOf } from "../state/market.ts";
 import { putRow, type Transaction } from "../state/transaction.ts";
 import { type TableIndex, table } from "../tables/table.ts";
 import { foldName } from "../values/names.ts";
@@ -17,7 +17,7 @@ export const locationRow = record("a location", {
   name: locationName,
   sells: flag(1),
 });
-export type Location = Described<typeof locationRow>;
+export type Location = CodecValue<typeof locationRow>;
 
 /** Indexes the locations. They are never changed or removed, because orders refer to them by name. */
 class LocationIndex implements TableIndex<Location> {
@@ -52,16 +52,16 @@ export const locationsTable = table({
 });
 
 export const allLocations = (market: Market): readonly Location[] => [
-  ...indexOf(market, locationsTable).byName.values(),
+  ...tableIndexOf(market, locationsTable).byName.values(),
 ];
 
 /** Finds a location by name, ignoring the case of A–Z. */
 export const findLocation = (market: Market, name: string): Location | undefined =>
-  indexOf(market, locationsTable).byName.get(foldName(name));
+  tableIndexOf(market, locationsTable).byName.get(foldName(name));
 
 /** Adds a location. The caller must ensure that its name is free, and that the limit on locations is not reached. */
 export function createLocation(transaction: Transaction, { name, sells }: Omit<Location, "id">): Location {
-  const row = { id: indexOf(transaction.market, locationsTable).byName.size, name, sells };
+  const row = { id: tableIndexOf(transaction.market, locationsTable).byName.size, name, sells };
   putRow(transaction, locationsTable, row);
   return row;
 }

@@ -1,6 +1,6 @@
 /** The refusals about items and stock that several features share. */
 import { type Codec, constant, integer, type OptionalCodec, optional, varint } from "../../lib/codec.ts";
-import { locationName, perLocation } from "../items/item-stock.ts";
+import { locationName, perLocationListCodec } from "../items/item-stock.ts";
 import { extendedRefusal, refusal } from "../state/reply.ts";
 import { existingItemId, itemName, text } from "../values/field-codecs.ts";
 import { requestLimits } from "../values/request-limits.ts";
@@ -47,7 +47,7 @@ const insufficientStock = extendedRefusal(
     /** The ordered bundle, if the item that ran out is one of its components. */
     usedBy: optional(2, itemName),
     /** The locations to which the request was restricted. */
-    locations: optional(4, perLocation(locationName)),
+    locations: optional(4, perLocationListCodec(locationName)),
     /** Set if the request required all units to come from one location. */
     isWhole: optional(8, constant(true)),
   },

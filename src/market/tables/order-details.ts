@@ -1,9 +1,9 @@
 /** The optional details of an order. An order without details needs no storage for them. */
 import {
+  type CodecValue,
   checked,
   choice,
   constant,
-  type Described,
   list,
   optional,
   record,
@@ -31,7 +31,7 @@ const adjustment = record("an adjustment", {
   /** Set for a discount or tax that applies to the shipping charge. */
   of: optional(16, choice(["shipping"])),
 });
-export type Adjustment = Described<typeof adjustment>;
+export type Adjustment = CodecValue<typeof adjustment>;
 
 /**
  * Validates an adjustment, such as a fee or a discount. Returns the problem as the rest of a sentence about the
@@ -84,4 +84,4 @@ export const orderDetails = checked(
   (details) =>
     Object.keys(details).length === 0 ? "an order's details must have at least one field" : undefined,
 );
-export type OrderDetails = Described<typeof orderDetails>;
+export type OrderDetails = CodecValue<typeof orderDetails>;

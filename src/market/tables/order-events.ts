@@ -3,9 +3,9 @@
  * cancellation are not events. A command records at most one event in the journal.
  */
 import {
+  type CodecValue,
   choice,
   constant,
-  type Described,
   list,
   member,
   optional,
@@ -34,7 +34,7 @@ export const lineQuantities = list(
   requestLimits.linesPerOrder,
   "a number of lines",
 );
-export type LineQuantities = Described<typeof lineQuantities>;
+export type LineQuantities = CodecValue<typeof lineQuantities>;
 
 /** The personal data of an order event. Erasing the customer removes every field except the position. */
 const personalEventFields = record("an event's texts", {
@@ -48,13 +48,13 @@ const personalEventFields = record("an event's texts", {
 
 const orderNumberField = varint<OrderNumber>();
 
-export const refundedParts = ["goods", "shipping", "fee"] as const;
+export const refundableParts = ["goods", "shipping", "fee"] as const;
 
 /**
  * The part of an order that is refunded when no goods are returned. `of` selects the goods, the shipping charge or a
  * fee, and `line` selects one order line. The default is the whole order.
  */
-export const refundTarget = { of: optional(16, choice(refundedParts)), line: optional(32, lineIndex) };
+export const refundTarget = { of: optional(16, choice(refundableParts)), line: optional(32, lineIndex) };
 export type RefundTarget = RecordOf<typeof refundTarget>;
 
 /**
@@ -105,7 +105,7 @@ const orderEvent = union("an order's event", ({ kind }) => kind, [
   member("kind", "refund-reversed", 5, { ...eventFields.reversed, ...positionAndTime }),
   member("kind", "tracking-changed", 6, { ...eventFields.tracked, ...positionAndTime }),
 ]);
-export type OrderEvent = Described<typeof orderEvent>;
+export type OrderEvent = CodecValue<typeof orderEvent>;
 export const orderEvents = list(orderEvent, 1);
 
 type EventOf<Kind> = Extract<OrderEvent, { readonly kind: Kind }>;

@@ -2,11 +2,16 @@
  * A line of an order or of a hold. It stores which components it took and from which locations, so that exactly those
  * units are given back, even if the item has changed since.
  */
-import type { Described } from "../../lib/codec.ts";
+import type { CodecValue } from "../../lib/codec.ts";
 import { constant, extendedList, integer, list, optional, record } from "../../lib/codec.ts";
 import type { ItemId } from "../../lib/units.ts";
 import { unitsPerBundle } from "../items/item-links.ts";
-import { defaultLocation, locationName, perLocation, type StockMovement } from "../items/item-stock.ts";
+import {
+  defaultLocation,
+  locationName,
+  perLocationListCodec,
+  type StockMovement,
+} from "../items/item-stock.ts";
 import { existingItemId, itemName, price, quantity } from "../values/field-codecs.ts";
 import { requestLimits } from "../values/request-limits.ts";
 
@@ -16,13 +21,13 @@ const unitsFromLocation = record("a source", {
   location: locationName,
   quantity: integer(1, stockMax, "a number of units"),
 });
-export type UnitsFromLocation = Described<typeof unitsFromLocation>;
+export type UnitsFromLocation = CodecValue<typeof unitsFromLocation>;
 
 /**
  * A codec for the locations that supplied the units, in the order in which they were used. If the list is absent, all
  * units came from the location `default`.
  */
-const sourceLocationsField = (least: number) => optional(1, perLocation(unitsFromLocation, least));
+const sourceLocationsField = (least: number) => optional(1, perLocationListCodec(unitsFromLocation, least));
 
 const plainLineFields = {
   id: existingItemId,
@@ -62,7 +67,7 @@ const orderLine = record("an order's line", {
     ),
   ),
 });
-export type OrderLine = Described<typeof orderLine>;
+export type OrderLine = CodecValue<typeof orderLine>;
 
 export const isPlainLine = (line: OrderLine): boolean => line.from === undefined && line.uses === undefined;
 
@@ -97,7 +102,7 @@ function addParts(
 }
 
 /** Splits lines into "parts": the units taken from each item or component at each location. */
-export function partsOf(lines: readonly OrderLine[]): readonly LinePart[] {
+export function linePartsOf(lines: readonly OrderLine[]): readonly LinePart[] {
   if (lines.every(isPlainLine)) return lines;
   const parts: LinePart[] = [];
   for (const line of lines) {
@@ -107,7 +112,7 @@ export function partsOf(lines: readonly OrderLine[]): readonly LinePart[] {
   return parts;
 }
 
-/** Returns the length of `partsOf(lines)` without building the list. */
+/** Returns the length of `linePartsOf(lines)` without building the list. */
 export function countParts(lines: readonly OrderLine[]): number {
   let count = 0;
   for (const { from, uses } of lines) {
@@ -126,7 +131,7 @@ export function lineMovements(
   free: number,
   held: number,
 ): readonly StockMovement[] {
-  return partsOf(lines).map(({ id, quantity, location, isUnstocked }) => ({
+  return linePartsOf(lines).map(({ id, quantity, location, isUnstocked }) => ({
     id,
     quantity: isUnstocked ? 0 : free * quantity,
     held: held * quantity,

@@ -2,9 +2,9 @@
 import type { ByteReader, ByteWriter } from "../../lib/bytes.ts";
 import {
   type Codec,
+  type CodecValue,
   checked,
   constant,
-  type Described,
   extendedList,
   extendedRecord,
   flag,
@@ -33,13 +33,13 @@ import { requestLimits } from "../values/request-limits.ts";
 import { orderDetails } from "./order-details.ts";
 import { committedUnits, type OrderEvent, orderEvents } from "./order-events.ts";
 import { orderLines } from "./order-line.ts";
-import { rowHash, table } from "./table.ts";
+import { createRowHasher, table } from "./table.ts";
 
 /** Removes `readonly`, so that a row can be built step by step and absent properties stay absent. */
 export type Mutable<T> = { -readonly [Name in keyof T]: T[Name] };
 
 /** The type of a table's rows. */
-export type RowOf<T extends { readonly row: unknown }> = Described<T["row"]>;
+export type RowOf<T extends { readonly row: unknown }> = CodecValue<T["row"]>;
 
 export const itemsTable = table({
   name: "items",
@@ -110,8 +110,8 @@ export const orderRow = record("an order", {
   details: optional(16, orderDetails),
 });
 /** An order as it was placed. Later changes, such as a cancellation, are separate rows. */
-export type OrderRow = Described<typeof orderRow>;
-export const orderHash = rowHash(2, orderRow);
+export type OrderRow = CodecValue<typeof orderRow>;
+export const orderHash = createRowHasher(2, orderRow);
 
 export const cancellationRow = record("a cancellation", {
   order: varint<OrderNumber>(),
@@ -119,8 +119,8 @@ export const cancellationRow = record("a cancellation", {
   at: varint(),
 });
 /** The record of an order's cancellation. An order has at most one. */
-export type CancellationRow = Described<typeof cancellationRow>;
-export const cancellationHash = rowHash(4, cancellationRow);
+export type CancellationRow = CodecValue<typeof cancellationRow>;
+export const cancellationHash = createRowHasher(4, cancellationRow);
 
 const returnedLine = { line: lineIndex, id: existingItemId, quantity };
 
@@ -135,7 +135,7 @@ const restockedUnits = record("restocked units", {
   aside: optional(2, varint()),
 });
 
-export const returnedFields = {
+export const orderReturnFields = {
   lines: extendedList(
     record("a returned line", returnedLine),
     record("a returned line", {
@@ -169,13 +169,13 @@ const returnRow = record("a return", {
   order: varint<OrderNumber>(),
   position: varint<Position>(),
   at: varint(),
-  ...returnedFields,
+  ...orderReturnFields,
 });
 /**
  * A buyer's return of some of an order's units. An order may have several returns. They are stored in the `journal`
  * table.
  */
-export type ReturnRow = Described<typeof returnRow>;
+export type ReturnRow = CodecValue<typeof returnRow>;
 export const returnRows = list(returnRow, 1);
 
 /** What has happened to an order since it was placed, as of some log position. */
@@ -202,23 +202,23 @@ export type OrderHistory = Pick<OrderState, "order"> & Partial<OrderChanges>;
  * In an encoded order, this value marks that returns or events follow. It stands where a cancellation's position would
  * be. It cannot be mistaken for one, because position 1 belongs to the command that creates the market.
  */
-const returnsMarker = 1;
+const returnsOrEventsMarker = 1;
 
 /**
  * Encodes an order's later changes, which follow the order itself:
- * 1. its events, if any, announced by `returnsMarker` and a 0 byte;
- * 2. its returns, if any, announced by `returnsMarker`;
+ * 1. its events, if any, announced by `returnsOrEventsMarker` and a 0 byte;
+ * 2. its returns, if any, announced by `returnsOrEventsMarker`;
  * 3. the position and time of its cancellation, or 0 if there is none.
  */
 export const orderChangesCodec = {
   write(writer: ByteWriter, { cancellation, returns, events }: OrderChanges): void {
     if (events !== undefined) {
-      writer.varint(returnsMarker);
+      writer.varint(returnsOrEventsMarker);
       writer.u8(0);
       orderEvents.write(writer, events);
     }
     if (returns !== undefined) {
-      writer.varint(returnsMarker);
+      writer.varint(returnsOrEventsMarker);
       returnRows.write(writer, returns);
     }
     writer.varint(cancellation?.position ?? 0);
@@ -226,9 +226,9 @@ export const orderChangesCodec = {
   },
   read(reader: ByteReader, order: OrderNumber): OrderChanges {
     let at = reader.varint();
-    const events = at === returnsMarker && reader.skipIf(0) ? orderEvents.read(reader) : undefined;
+    const events = at === returnsOrEventsMarker && reader.skipIf(0) ? orderEvents.read(reader) : undefined;
     if (events !== undefined) at = reader.varint();
-    const returns = at === returnsMarker ? returnRows.read(reader) : undefined;
+    const returns = at === returnsOrEventsMarker ? returnRows.read(reader) : undefined;
     if (returns !== undefined) at = reader.varint();
     const cancellation = at === 0 ? undefined : { order, position: position(at), at: reader.varint() };
     const changes = returns === undefined ? { cancellation } : { cancellation, returns };

@@ -1,11 +1,11 @@
 /** Two small tables, random edits of them, and a plain model of the resulting rows. */
 import fc from "fast-check";
-import { type Described, record, string, varint } from "../../lib/codec.ts";
+import { type CodecValue, record, string, varint } from "../../lib/codec.ts";
 import type { KeyPrefix } from "./keyed-rows.ts";
 import { type Table, table } from "./table.ts";
 
 const cellRow = record("a cell", { line: varint(), column: string, value: varint() });
-export type Cell = Described<typeof cellRow>;
+export type Cell = CodecValue<typeof cellRow>;
 
 export const cell = (line: number, column: string, value = 0): Cell => ({ line, column, value });
 

@@ -5,7 +5,7 @@
  * The numbering jumps over a skipped range only when the next order is placed. So the market's `nextOrder` is always
  * one more than the number of its last order.
  */
-import { checked, type Described, record, varint } from "../../lib/codec.ts";
+import { type CodecValue, checked, record, varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
 import { integritySince } from "../versions.ts";
 import { table } from "./table.ts";
@@ -15,7 +15,7 @@ const skippedRange = checked(
   record("skipped order numbers", { first: varint<OrderNumber>(), next: varint<OrderNumber>() }),
   ({ first, next }) => (first < next ? undefined : "a range of skipped order numbers is empty"),
 );
-export type SkippedRange = Described<typeof skippedRange>;
+export type SkippedRange = CodecValue<typeof skippedRange>;
 
 /** The ranges of skipped order numbers. Each restore adds at most one. */
 export const skippedOrdersTable = table({

@@ -73,7 +73,7 @@ const scratchWriter = new ByteWriter(4_096);
  * Creates the hash function for a table's rows. The state hash is the sum of all row hashes modulo 2^128, so anyone who
  * has the rows can recompute it.
  */
-export function rowHash<Row>(code: number, codec: Codec<Row>): (row: Row) => Hash128 {
+export function createRowHasher<Row>(code: number, codec: Codec<Row>): (row: Row) => Hash128 {
   return (row) => {
     scratchWriter.reset();
     scratchWriter.u8(code);
@@ -84,7 +84,7 @@ export function rowHash<Row>(code: number, codec: Codec<Row>): (row: Row) => Has
 
 export function table<Row, Index = undefined>(description: TableDescription<Row, Index>): Table<Row, Index> {
   const { code, row } = description;
-  return { ...description, hash: code === undefined ? () => [0, 0, 0, 0] : rowHash(code, row) };
+  return { ...description, hash: code === undefined ? () => [0, 0, 0, 0] : createRowHasher(code, row) };
 }
 
 /** Returns the values of the one or two fields that form the row's key. */

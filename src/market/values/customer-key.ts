@@ -30,7 +30,7 @@ const stableScriptsPattern = patternForRunOf(
 
 /** Printable ASCII without spaces and capitals. Most customer names match, and need no normalisation. */
 const plainAsciiPattern = /^[!-@[-~]+$/;
-const emailAddress = /^[^ @]+@[^ @]+\.[^ @]+$/;
+const emailAddressPattern = /^[^ @]+@[^ @]+\.[^ @]+$/;
 
 function patternForRunOf(characters: string): RegExp {
   return new RegExp(`[${characters}]+`, "gu");
@@ -49,7 +49,7 @@ const lowerCase = (text: string): string => text.replaceAll("İ", "i").toLowerCa
 export function customerKey(customer: string): string {
   if (plainAsciiPattern.test(customer)) return customer;
   const cleaned = cleanName(customer.replace(invisiblePattern, ""));
-  const ignoresCase = emailAddress.test(cleaned);
+  const ignoresCase = emailAddressPattern.test(cleaned);
   const key = cleaned.replace(stableScriptsPattern, (run) => {
     const composed = run.normalize("NFC");
     return ignoresCase ? lowerCase(composed).normalize("NFC") : composed;

@@ -43,7 +43,7 @@ export function itemText(
  * A codec for byte strings. Decoding copies the bytes, so that they can outlive the frame or log entry that carried
  * them.
  */
-export const ownBytes: Codec<Uint8Array> = { ...bytes, read: (reader) => new Uint8Array(reader.bytes()) };
+export const copiedBytes: Codec<Uint8Array> = { ...bytes, read: (reader) => new Uint8Array(reader.bytes()) };
 
 export const hash: Codec<Hash128> = {
   type: "hash",

@@ -2,12 +2,12 @@
  * Metadata: key-value strings that the shop attaches to a hold or an order. The pairs are sorted by key, so that equal
  * metadata has one encoding.
  */
-import { checked, type Described, list, nullable, record, string } from "../../lib/codec.ts";
+import { type CodecValue, checked, list, nullable, record, string } from "../../lib/codec.ts";
 
 export const metadataLimits = { keys: 20, keyCodePoints: 40, valueCodePoints: 500, bytes: 2_048 } as const;
 
 const metadataPair = record("a pair of metadata", { key: string, value: string });
-export type Metadata = readonly Described<typeof metadataPair>[];
+export type Metadata = readonly CodecValue<typeof metadataPair>[];
 
 /** A patch for `Metadata`, in which `null` removes a key. */
 export type MetadataChange = readonly { readonly key: string; readonly value: string | null }[];
@@ -17,12 +17,13 @@ const printableAscii = /^[ -~]*$/;
 
 // Returns the text's length in UTF-8 bytes. This function and `exceedsCodePoints` avoid copying typical strings,
 // because metadata is validated every time it is decoded.
-const utf8Bytes = (text: string): number => (printableAscii.test(text) ? text : utf8.encode(text)).length;
+const utf8ByteLength = (text: string): number =>
+  (printableAscii.test(text) ? text : utf8.encode(text)).length;
 const exceedsCodePoints = (text: string, max: number): boolean => text.length > max && [...text].length > max;
 
 /** The size of all keys and values in UTF-8. */
 export const metadataBytes = (pairs: MetadataChange = []): number =>
-  pairs.reduce((sum, { key, value }) => sum + utf8Bytes(key + (value ?? "")), 0);
+  pairs.reduce((sum, { key, value }) => sum + utf8ByteLength(key + (value ?? "")), 0);
 
 /** Validates metadata. The returned text completes a sentence that begins with "metadata". */
 export function metadataProblem(pairs: MetadataChange): string | undefined {

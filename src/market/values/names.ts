@@ -13,20 +13,20 @@
 import { findInvisibleCharacter } from "./invisible-characters.ts";
 import { requestLimits } from "./request-limits.ts";
 
-const upperCase = /[A-Z]/g;
+const upperCasePattern = /[A-Z]/g;
 
 /** Converts A–Z to lower case, which gives the form in which names are compared. */
 export function foldName(name: string): string {
-  return name.replace(upperCase, (letter) => letter.toLowerCase());
+  return name.replace(upperCasePattern, (letter) => letter.toLowerCase());
 }
 
 /** Unicode white space, listed explicitly because `\s` and `trim` have changed between versions. */
-const outerSpace = /[\t-\r \u0085\u00A0\u1680\u2000-\u200A\u2028\u2029\u202F\u205F\u3000]/;
+const trimmableSpacePattern = /[\t-\r \u0085\u00A0\u1680\u2000-\u200A\u2028\u2029\u202F\u205F\u3000]/;
 /**
  * Runs of spaces inside a name. Tabs and line breaks are not included, so that validation rejects them as control
  * characters.
  */
-const innerSpaces = /[ \u00A0\u1680\u2000-\u200A\u2028\u2029\u202F\u205F\u3000]+/g;
+const innerSpacesPattern = /[ \u00A0\u1680\u2000-\u200A\u2028\u2029\u202F\u205F\u3000]+/g;
 
 /** Printable ASCII without superfluous spaces. Most names match, and need no cleaning. */
 const alreadyCleanNamePattern = /^[!-~]+(?: [!-~]+)*$/;
@@ -36,9 +36,9 @@ export function cleanName(text: string): string {
   if (alreadyCleanNamePattern.test(text)) return text;
   let start = 0;
   let end = text.length;
-  while (start < end && outerSpace.test(text.charAt(start))) start++;
-  while (start < end && outerSpace.test(text.charAt(end - 1))) end--;
-  return text.slice(start, end).replace(innerSpaces, " ");
+  while (start < end && trimmableSpacePattern.test(text.charAt(start))) start++;
+  while (start < end && trimmableSpacePattern.test(text.charAt(end - 1))) end--;
+  return text.slice(start, end).replace(innerSpacesPattern, " ");
 }
 
 /**

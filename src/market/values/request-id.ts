@@ -1,8 +1,8 @@
 /** The ids by which the market recognises a repeated request. */
 import {
   type Codec,
+  type CodecValue,
   constant,
-  type Described,
   integer,
   list,
   record,
@@ -23,7 +23,7 @@ const sequenceId = record("a request id", {
  * Identifies a request by its front-end's session and a sequence number, which ascends within the session. The market
  * keeps each reply in memory until the front-end acknowledges it.
  */
-export type SequenceId = Described<typeof sequenceId>;
+export type SequenceId = CodecValue<typeof sequenceId>;
 
 const keyFields = { kind: constant("key"), key: hash };
 const keyId = record("a request id", keyFields);
@@ -31,7 +31,7 @@ const keyId = record("a request id", keyFields);
  * A request id made from a client's idempotency key, in the form of rules version 1. For order `i` of a batch, `key` is
  * the hash of `<key>/<i>`.
  */
-export type KeyId = Described<typeof keyId>;
+export type KeyId = CodecValue<typeof keyId>;
 
 const indexInBatch = integer(0, requestLimits.ordersPerBatch - 1, "a place in a batch");
 const batchMember = record("a place in a batch", {
@@ -40,7 +40,7 @@ const batchMember = record("a place in a batch", {
   /** The hash of the whole batch: its number of orders and their contents. */
   content: hash,
 });
-export type BatchMember = Described<typeof batchMember>;
+export type BatchMember = CodecValue<typeof batchMember>;
 
 /**
  * The hashes of an idempotency key as rules version 1 computed them, so that replies stored by that version are still
@@ -57,7 +57,7 @@ const singleRequestId = record("a request id", {
  * 30 days, counted in ticks. Each order of a batch carries the batch's key, its own index, and a hash of the whole
  * batch, so that a different batch under the same key is detected.
  */
-export type ClientKeyId = Described<typeof singleRequestId> & { readonly batch?: BatchMember };
+export type ClientKeyId = CodecValue<typeof singleRequestId> & { readonly batch?: BatchMember };
 
 export type RequestId = SequenceId | ClientKeyId | KeyId;
 
@@ -66,7 +66,7 @@ export type RequestId = SequenceId | ClientKeyId | KeyId;
  * stored under the batch's idempotency key, and `place` is that order's index. The others are stored under keys derived
  * from it (`batchOrderKey`).
  */
-export type AnswerId = SequenceId | (KeyId & { readonly place?: number });
+export type StoredReplyId = SequenceId | (KeyId & { readonly place?: number });
 
 const requestIdCodes = { session: 0, key: 1, single: 2, inBatch: 3, placed: 4 } as const;
 
@@ -86,7 +86,7 @@ export const requestId: Codec<RequestId> = variants<RequestId>(
   },
 );
 
-export const answerId: Codec<AnswerId> = variants<AnswerId>(
+export const storedReplyId: Codec<StoredReplyId> = variants<StoredReplyId>(
   "an answer's id",
   (id) => requestIdCodes[id.kind === "key" && id.place !== undefined ? "placed" : id.kind],
   {

@@ -14,7 +14,7 @@ export const workPerTurn = 5_000;
  * Adds up the estimated processing cost of the steps done in the current turn of the event loop, and says when to
  * yield.
  */
-export class EventLoopTurn {
+export class TurnWorkBudget {
   #workDone = 0;
 
   /**
@@ -33,7 +33,7 @@ export class EventLoopTurn {
 const baseWork = 4;
 
 /** The estimated processing cost of a command that changes the stock of at most one item. */
-export const smallWork = baseWork + 1;
+export const singleItemWork = baseWork + 1;
 /**
  * The assumed processing cost of a command that changes all lines of an order or hold. The real number of lines is not
  * known in advance.

@@ -13,7 +13,7 @@ import {
   setLinks,
   setName,
   setSku,
-  setTexts,
+  setTitleAndTopic,
 } from "../../market/items/item-table.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
 import { foldName } from "../../market/values/names.ts";
@@ -83,7 +83,7 @@ export function upsertRows(table: CatalogItems, rows: readonly ItemRow[]): void 
       continue;
     }
     setName(table, existing, name);
-    setTexts(table, existing, { title, topic });
+    setTitleAndTopic(table, existing, { title, topic });
     setSku(table, existing, sku);
     setLinks(table, existing, links);
     existing.places = places;

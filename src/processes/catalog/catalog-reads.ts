@@ -8,7 +8,7 @@ import { OperatingFailure } from "../../lib/failure.ts";
 import { listQueryTimeSlices } from "../../lib/pacing.ts";
 import { position } from "../../lib/units.ts";
 import { emptyItemTable } from "../../market/items/item-table.ts";
-import type { ReadHost } from "../../protocol/reads/answer-reads.ts";
+import type { ReadContext } from "../../protocol/reads/answer-reads.ts";
 import { queryItems } from "../../protocol/reads/item-queries.ts";
 import { ListQueue, type ListTask } from "../../protocol/reads/list-queue.ts";
 import type { Page } from "../../protocol/reads/pages.ts";
@@ -17,14 +17,14 @@ import type { Query } from "../../protocol/reads/read-request.ts";
 import { isItemQuery } from "../../protocol/reads/read-request.ts";
 import { type CatalogItems, catalogRow } from "./catalog-items.ts";
 
-export interface CatalogReadHost extends ReadHost {
+export interface CatalogReadContext extends ReadContext {
   readonly applied: PositionWaiters;
   /** The catalog's items, as of the last applied log position (`applied.position`). */
   items: CatalogItems;
 }
 
 /** Creates the state from which a catalog answers reads. It starts empty, at log position 0. */
-export function createReadHost(): CatalogReadHost {
+export function createReadContext(): CatalogReadContext {
   return {
     applied: new PositionWaiters(position(0)),
     items: emptyItemTable(),
@@ -46,7 +46,7 @@ const neverMatchingSearchText = "\uffff";
  * Builds the search index in advance. Otherwise the first search would have to build it, which takes seconds with
  * 1,000,000 items.
  */
-export function buildSearchIndex(host: CatalogReadHost): void {
+export function buildSearchIndex(host: CatalogReadContext): void {
   const task = runQuery(host, { kind: "items", q: neverMatchingSearchText, after: 0, limit: 1 });
   if (typeof task !== "function") return;
   const nullRequester = { reply: () => {}, isDisconnected: false, isBacklogged: false };
@@ -60,7 +60,7 @@ export function buildSearchIndex(host: CatalogReadHost): void {
   });
 }
 
-export function runQuery(host: CatalogReadHost, query: Query): Page | Promise<Page> | ListTask {
+export function runQuery(host: CatalogReadContext, query: Query): Page | Promise<Page> | ListTask {
   if (isItemQuery(query)) return queryItems(() => host.items, catalogRow, query);
   return Promise.reject(new OperatingFailure("not-leader", "A catalog answers only queries about items."));
 }

@@ -41,7 +41,7 @@ export class FakeFeed {
     feed.#listener = await Listener.open({ host: "127.0.0.1", port: 0 }, (connection) => ({
       frame: (kind, body) => {
         if (kind === helloFrame.kind) feed.hellos.push(readHello(body, feed.#cluster));
-        else if (kind === serviceFrames.follow.kind) feed.#follow(connection);
+        else if (kind === serviceFrames.follow.kind) feed.#acceptFollower(connection);
         else if (kind === serviceFrames.awaited.kind)
           feed.awaited.push(serviceFrames.awaited.read(body).position);
       },
@@ -72,7 +72,7 @@ export class FakeFeed {
     this.#listener = undefined;
   }
 
-  #follow(connection: Connection): void {
+  #acceptFollower(connection: Connection): void {
     this.#followers.add(connection);
     if (this.silent) return;
     const notice = { term: term(1), leader: undefined, leading: false };

@@ -38,7 +38,7 @@ export interface FeedClientOptions {
 }
 
 /** The number of times per `silenceMs` that the client checks whether the replica has fallen silent. */
-const checksPerSilence = 4;
+const checksPerSilenceTimeout = 4;
 
 export class FeedClient {
   /**
@@ -56,7 +56,7 @@ export class FeedClient {
   /** The highest position that a reader has waited for. */
   #highestAwaitedPosition = position(0);
   /** Whether the connected replica has asked for reports of `#highestAwaitedPosition`. */
-  #reportsAwaited = false;
+  #shouldReportAwaitedPosition = false;
 
   constructor(options: FeedClientOptions) {
     const { orders, first, silenceMs } = options;
@@ -71,7 +71,7 @@ export class FeedClient {
         this.#dialer?.reset();
       },
     );
-    const everyMs = silenceMs / checksPerSilence;
+    const everyMs = silenceMs / checksPerSilenceTimeout;
     let checkedMs = performance.now();
     this.#silenceTimer = setInterval(() => {
       const now = performance.now();
@@ -111,11 +111,11 @@ export class FeedClient {
   waitFor(awaited: Position): void {
     if (awaited <= this.#highestAwaitedPosition) return;
     this.#highestAwaitedPosition = awaited;
-    this.#reportAwaited();
+    this.#reportAwaitedPosition();
   }
 
-  #reportAwaited(): void {
-    if (this.#reportsAwaited)
+  #reportAwaitedPosition(): void {
+    if (this.#shouldReportAwaitedPosition)
       this.#dialer?.send(serviceFrames.awaited, { position: this.#highestAwaitedPosition });
   }
 
@@ -123,7 +123,7 @@ export class FeedClient {
     this.#dialer = new Dialer(this.#replica, {
       connected: (connection) => {
         connection.send(helloFrame, this.#options.hello);
-        this.#reportsAwaited = false;
+        this.#shouldReportAwaitedPosition = false;
         connection.send(serviceFrames.follow, { knownRules: latestRules, canReportAwaited: true });
       },
       frame: (kind, body) => this.#receive(kind, body),
@@ -139,8 +139,8 @@ export class FeedClient {
       case serviceFrames.change.kind:
         return this.#decoder.add({ kind: "change", change: serviceFrames.change.read(body) });
       case serviceFrames.reportAwaited.kind:
-        this.#reportsAwaited = true;
-        return this.#reportAwaited();
+        this.#shouldReportAwaitedPosition = true;
+        return this.#reportAwaitedPosition();
       case serviceFrames.leadership.kind:
         this.gate = newerAccessNotice(this.gate, serviceFrames.leadership.read(body).gate);
         return;

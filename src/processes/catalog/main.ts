@@ -13,7 +13,7 @@ import { answerReads, refuseReads } from "../../protocol/reads/answer-reads.ts";
 import { createRequester } from "../../protocol/reads/frame-batcher.ts";
 import { acceptAfterHello } from "../../protocol/reads/handshake.ts";
 import { readRequests } from "../../protocol/reads/read-request.ts";
-import { buildSearchIndex, type CatalogReadHost, createReadHost, runQuery } from "./catalog-reads.ts";
+import { buildSearchIndex, type CatalogReadContext, createReadContext, runQuery } from "./catalog-reads.ts";
 import { FeedClient } from "./feed-client.ts";
 
 /**
@@ -37,7 +37,7 @@ export async function startCatalog(
     orders.length > 0 && id > 0,
     "a catalog needs an id of at least 1, and at least one replica to follow",
   );
-  const readHost = createReadHost();
+  const readHost = createReadContext();
   const ready = Promise.withResolvers<void>();
   const feed = new FeedClient({
     orders,
@@ -82,7 +82,7 @@ export async function startCatalog(
 function acceptFrontend(
   connection: Connection,
   cluster: string,
-  readHost: CatalogReadHost,
+  readHost: CatalogReadContext,
   feed: FeedClient,
 ): ConnectionHandler {
   return acceptAfterHello(connection, cluster, ({ role, id }) => {

@@ -8,7 +8,7 @@ export interface CommitTime {
   readonly at: number;
 }
 
-interface Report extends CommitTime {
+interface CommitReport extends CommitTime {
   readonly position: number;
 }
 
@@ -18,7 +18,7 @@ interface Report extends CommitTime {
 const reportsMax = 12_000;
 
 export class CommitTimes {
-  #reports: Report[] = [];
+  #reports: CommitReport[] = [];
 
   add(process: string, position: number, at: number): void {
     this.#reports.push({ process, position, at });
@@ -30,7 +30,7 @@ export class CommitTimes {
    * it in their oldest kept report.
    */
   timesOf(position: number): readonly CommitTime[] {
-    const first = new Map<string, Report>();
+    const first = new Map<string, CommitReport>();
     const wasBelow = new Set<string>();
     for (const report of this.#reports) {
       const { process } = report;

@@ -20,7 +20,7 @@ export interface ConsoleProgram {
   readonly environment: Readonly<Record<string, string>>;
 }
 
-const host = "127.0.0.1";
+const loopbackAddress = "127.0.0.1";
 const waitingConnectionsMax = 64;
 
 export class ConsolePort {
@@ -39,17 +39,17 @@ export class ConsolePort {
   /** Listens on `port`, or on any free port if `port` is in use. */
   static async open(port: number, program: ConsoleProgram): Promise<ConsolePort> {
     const server = createServer({ pauseOnConnect: true });
-    await listen(server, { host, port })
-      .catch(() => listen(server, { host, port: 0 }))
+    await listen(server, { host: loopbackAddress, port })
+      .catch(() => listen(server, { host: loopbackAddress, port: 0 }))
       .catch(() => {
-        throw new Error(`No port of ${host} is free.`);
+        throw new Error(`No port of ${loopbackAddress} is free.`);
       });
     return new ConsolePort(server, program);
   }
 
   /** The console's URL, with a trailing slash. */
   get url(): string {
-    return `http://${host}:${portOf(this.#server)}/`;
+    return `http://${loopbackAddress}:${portOf(this.#server)}/`;
   }
 
   #accept(socket: Socket): void {

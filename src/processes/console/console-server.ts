@@ -5,7 +5,7 @@
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { ConsolePermissions, Frame } from "../../ui/model/frames.ts";
-import type { MarketRequest } from "../supervisor/control/running-market.ts";
+import type { OperatorClient } from "../supervisor/control/running-market.ts";
 import { hasLoopbackHostAndOrigin, hasToken } from "./access.ts";
 import type { LiveMarket } from "./live-market.ts";
 import { BodyTooLarge, isAllowedConsoleCall, proxyToMarket, readBody } from "./market-proxy.ts";
@@ -15,7 +15,7 @@ import { buildRecordingPage, readConsolePage, readPlaygroundPage } from "./pages
  * Handles a fault-injection request (`--lab` only), and returns its JSON reply. On failure it throws an `Error`, whose
  * message the page shows.
  */
-export type LabRequest = (path: string, body: unknown) => Promise<unknown>;
+export type LabRequestHandler = (path: string, body: unknown) => Promise<unknown>;
 
 export interface ConsoleServerOptions {
   readonly token: string;
@@ -23,11 +23,11 @@ export interface ConsoleServerOptions {
   /** The path segment under which the API serves the market's items, such as `stocks`. */
   readonly resource: string;
   readonly live: LiveMarket;
-  readonly market: MarketRequest;
+  readonly market: OperatorClient;
   /** Traces an order's path through the system. */
   readonly trace: (order: number) => Promise<unknown>;
   /** Handles fault-injection requests. It is absent unless the console runs with `--lab`. */
-  readonly lab?: LabRequest | undefined;
+  readonly lab?: LabRequestHandler | undefined;
 }
 
 /**
@@ -37,12 +37,12 @@ const unsentBytesMax = 8 * 1024 * 1024;
 const heartbeatIntervalMs = 10_000;
 
 /** Matches the URL paths of the console's screens. All of them are served by the same single-page app. */
-const screenPath = /^(\/sell)?\/[a-z-]*(\/\d+)?$/;
+const screenPathPattern = /^(\/sell)?\/[a-z-]*(\/\d+)?$/;
 /**
  * The content security policy header for the HTML page. The page adds a policy of its own, which allows only its own
  * script and style.
  */
-const pagePolicy = "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+const contentSecurityPolicy = "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
 function sendJson(response: ServerResponse, status: number, body: unknown): void {
   response.setHeader("content-type", "application/json");
@@ -120,7 +120,7 @@ async function serve(
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
-  response.setHeader("content-security-policy", `default-src 'none'; ${pagePolicy}`);
+  response.setHeader("content-security-policy", `default-src 'none'; ${contentSecurityPolicy}`);
   response.setHeader("x-content-type-options", "nosniff");
   response.setHeader("referrer-policy", "no-referrer");
   response.setHeader("cross-origin-resource-policy", "same-origin");
@@ -142,10 +142,10 @@ async function serve(
     const subpath = path.slice("/api/".length);
     return await serveApi(options, query === undefined ? subpath : `${subpath}?${query}`, request, response);
   }
-  if (request.method !== "GET" || !screenPath.test(path))
+  if (request.method !== "GET" || !screenPathPattern.test(path))
     return sendError(response, 404, "There is no such page.");
   const html = await (path === "/playground" ? readPlaygroundPage() : readConsolePage());
-  response.setHeader("content-security-policy", pagePolicy);
+  response.setHeader("content-security-policy", contentSecurityPolicy);
   response.setHeader("content-type", "text/html; charset=utf-8");
   response.end(html);
 }

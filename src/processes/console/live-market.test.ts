@@ -21,7 +21,7 @@ async function startSupervisor(directory: string): Promise<ControlServer> {
 }
 
 /** Subscribes to `live`, and returns a function that waits for the next frame of a given kind. */
-function watch(t: TestContext, live: LiveMarket): (kind: Frame["kind"]) => Promise<void> {
+function createFrameWaiter(t: TestContext, live: LiveMarket): (kind: Frame["kind"]) => Promise<void> {
   let wanted: { readonly kind: Frame["kind"]; readonly seen: () => void } | undefined;
   const leave = live.subscribe(({ kind }) => kind === wanted?.kind && wanted.seen());
   t.after(leave);
@@ -47,7 +47,7 @@ test("an open console page is notified when the market stops, and again when it 
     metrics: async () => "",
   });
   const first = await startSupervisor(directory);
-  const next = watch(t, live);
+  const next = createFrameWaiter(t, live);
   await next("status");
   await first.close();
   await next("ended");

@@ -18,7 +18,7 @@ import { OrderLatencyMeter, OrderRateMeter } from "./samples.ts";
  * Formats events for display. Call `take` regularly, because frequent events are held back and returned later as a
  * summary.
  */
-export interface EventReader {
+export interface EventFormatter {
   add(event: TimelineEvent, nowMs: number): void;
   take(nowMs: number): readonly FormattedEvent[];
 }
@@ -28,15 +28,15 @@ export interface LiveMarketOptions {
   readonly directory: string;
   readonly first: Extract<Frame, { readonly kind: "market" }>;
   /** Creates an event reader. `cluster` is `undefined` when the reader is for past events. */
-  readonly readEvents: (cluster: ClusterStatus | undefined) => EventReader;
+  readonly readEvents: (cluster: ClusterStatus | undefined) => EventFormatter;
   /** Fetches the market's `/metrics` page. Rejects if the market does not answer. */
   readonly metrics: () => Promise<string>;
 }
 
 type Listener = (frame: Frame) => void;
 
-const eventsEveryMs = 200;
-const statusEveryMs = 1_000;
+const publishEventsEveryMs = 200;
+const pollStatusEveryMs = 1_000;
 /**
  * `/metrics` is fetched only once per this many chart samples, because latencies change slowly, and each fetch queries
  * every process.
@@ -70,7 +70,7 @@ export class LiveMarket {
   readonly #latestFrameByKind = new Map<Frame["kind"], Frame>();
   #retainedFrames: Frame[] = [];
   /** Aborting this stops watching the market. It is `undefined` while the market is not being watched. */
-  #stop: AbortController | undefined;
+  #watchAbortController: AbortController | undefined;
   #stopWatchingTimer: NodeJS.Timeout | undefined;
 
   constructor(options: LiveMarketOptions) {
@@ -82,7 +82,7 @@ export class LiveMarket {
     listener({ ...this.#options.first, at: Date.now() });
     for (const frame of [...this.#latestFrameByKind.values(), ...this.#retainedFrames]) listener(frame);
     this.#listeners.add(listener);
-    if (this.#stop === undefined) void this.#watchAndReconnect();
+    if (this.#watchAbortController === undefined) void this.#watchAndReconnect();
     return () => {
       this.#listeners.delete(listener);
       if (this.#listeners.size === 0) this.#scheduleStopWatching();
@@ -97,8 +97,8 @@ export class LiveMarket {
     clearTimeout(this.#stopWatchingTimer);
     this.#stopWatchingTimer = setTimeout(() => {
       if (this.#listeners.size > 0) return;
-      this.#stop?.abort();
-      this.#stop = undefined;
+      this.#watchAbortController?.abort();
+      this.#watchAbortController = undefined;
     }, stopWatchingAfterMs).unref();
   }
 
@@ -136,7 +136,7 @@ export class LiveMarket {
 
   /** Whether a browser page is subscribed to the market's updates, or was a moment ago. */
   get isWatched(): boolean {
-    return this.#stop !== undefined;
+    return this.#watchAbortController !== undefined;
   }
 
   publish(frame: Frame): void {
@@ -168,8 +168,8 @@ export class LiveMarket {
     const known = this.#retainedFrames.findLast(({ kind }) => kind === "sample")?.at ?? 0;
     const now = Date.now();
     const times = evenlySpacedTimes(
-      Math.max(known, now - retainedSamplesMax * statusEveryMs),
-      now - 2 * statusEveryMs,
+      Math.max(known, now - retainedSamplesMax * pollStatusEveryMs),
+      now - 2 * pollStatusEveryMs,
     );
     const [counts = []] = countOrders(this.#options.directory, [times]) ?? [];
     for (const [i, { at, orders }] of counts.slice(1).entries()) {
@@ -185,7 +185,7 @@ export class LiveMarket {
   /** Follows the market while there is a subscriber, even across restarts of the market. */
   async #watchAndReconnect(): Promise<void> {
     const stop = new AbortController();
-    this.#stop = stop;
+    this.#watchAbortController = stop;
     for (let isFirst = true; !stop.signal.aborted; isFirst = false) {
       await this.#watch(stop.signal, isFirst);
       if (stop.signal.aborted) return;
@@ -213,9 +213,12 @@ export class LiveMarket {
       const flow = new OrderRateMeter();
       const pollStatus = this.#createStatusPoller(flow);
       await pollStatus();
-      timers.push(setInterval(() => void pollStatus(), statusEveryMs));
+      timers.push(setInterval(() => void pollStatus(), pollStatusEveryMs));
       timers.push(
-        setInterval(() => this.#publishEvents(reader.take(performance.now()), pollStatus), eventsEveryMs),
+        setInterval(
+          () => this.#publishEvents(reader.take(performance.now()), pollStatus),
+          publishEventsEveryMs,
+        ),
       );
       await watchSupervisor(
         directory,
@@ -265,7 +268,7 @@ export class LiveMarket {
           ({ role, up, silent }) => role === "order" && up && !silent,
         );
         for (const { orders } of replicas) if (orders !== undefined) flow.recordTotal(orders, at);
-        if (at - sampledAt < statusEveryMs * 0.9) return;
+        if (at - sampledAt < pollStatusEveryMs * 0.9) return;
         sampledAt = at;
         if (samples++ % samplesPerMetricsFetch === 0) {
           latencies = latency.take(await this.#options.metrics().catch(() => undefined));

@@ -6,7 +6,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { pipeline } from "node:stream/promises";
 import type { TimedOrder } from "../../ui/model/frames.ts";
-import type { MarketRequest } from "../supervisor/control/running-market.ts";
+import type { OperatorClient } from "../supervisor/control/running-market.ts";
 
 /** The maximum size of a request body. It equals the largest import file that the market accepts. */
 const bodyBytesMax = 64 * 1024 * 1024;
@@ -60,7 +60,7 @@ function parseTimedOrder(text: string, sentAt: number, tookMs: number): TimedOrd
  * Truncates the hold ids in `text`. Anyone who knows a hold's full id can confirm the hold, so a read-only console must
  * not reveal it.
  */
-const withoutHoldIds = (text: string): string => text.replaceAll(/"([0-9a-f]{8})[0-9a-f]{24}"/g, '"$1…"');
+const truncateHoldIds = (text: string): string => text.replaceAll(/"([0-9a-f]{8})[0-9a-f]{24}"/g, '"$1…"');
 
 /**
  * Whether the console may forward this API call to the market. An allowlist is needed for two reasons:
@@ -104,7 +104,7 @@ export interface ProxyOptions {
 
 /** Forwards a request to the market. `path` is the API path, including the query string. */
 export async function proxyToMarket(
-  market: MarketRequest,
+  market: OperatorClient,
   path: string,
   request: IncomingMessage,
   response: ServerResponse,
@@ -136,7 +136,7 @@ export async function proxyToMarket(
     throw signal?.aborted ? new Error(`The market did not answer within ${readTimeoutMs / 1_000} s.`) : error;
   });
   // Unlike `reply.text()`, this keeps the byte order mark, by which spreadsheets recognise UTF-8.
-  const text = hideHolds ? withoutHoldIds(content.toString()) : content.toString();
+  const text = hideHolds ? truncateHoldIds(content.toString()) : content.toString();
   const tookMs = performance.now() - started;
   if (method === "POST" && path === "orders" && reply.ok) {
     const order = parseTimedOrder(text, sentAt, tookMs);

@@ -6,7 +6,7 @@ import { replayLog } from "../inspection/replayed-log.ts";
 import { replicaFilesOf } from "../inspection/replica-files.ts";
 import { readLoggedEvents } from "../supervisor/children/logged-events.ts";
 import { askStatus } from "../supervisor/control/control-client.ts";
-import type { MarketRequest } from "../supervisor/control/running-market.ts";
+import type { OperatorClient } from "../supervisor/control/running-market.ts";
 import type { LiveMarket } from "./live-market.ts";
 
 /**
@@ -73,7 +73,7 @@ async function searchLog(directory: string, number: number): Promise<LogSearchRe
  */
 export async function traceOrder(
   directory: string,
-  market: MarketRequest,
+  market: OperatorClient,
   live: LiveMarket,
   number: number,
 ): Promise<OrderTrace> {

@@ -15,8 +15,8 @@ const steadyOrdersPerSecondMin = 5;
 
 export class OrderRateMeter {
   /** The total number of orders in the market, as last reported by a replica. */
-  #total: number | undefined;
-  #totalBefore: number | undefined;
+  #totalOrders: number | undefined;
+  #totalAtLastSample: number | undefined;
   #lastIncreaseAt: number | undefined;
   #gapMs = 0;
   #sampledAt: number | undefined;
@@ -24,9 +24,9 @@ export class OrderRateMeter {
 
   /** Records the total number of orders that a replica reported at `at`, in Unix milliseconds. */
   recordTotal(orders: number, at: number): void {
-    if (this.#total !== undefined && orders <= this.#total) return;
+    if (this.#totalOrders !== undefined && orders <= this.#totalOrders) return;
     if (this.#lastIncreaseAt !== undefined) this.#gapMs = Math.max(this.#gapMs, at - this.#lastIncreaseAt);
-    this.#total = orders;
+    this.#totalOrders = orders;
     this.#lastIncreaseAt = at;
   }
 
@@ -35,9 +35,9 @@ export class OrderRateMeter {
    * replica reported during the period.
    */
   take(at: number, isKnown: boolean): Pick<Sample, "at" | "ordersPerSecond" | "gapMs"> {
-    const [total, before, since] = [this.#total, this.#totalBefore, this.#sampledAt];
+    const [total, before, since] = [this.#totalOrders, this.#totalAtLastSample, this.#sampledAt];
     const gapMs = this.#gapMs;
-    this.#totalBefore = total;
+    this.#totalAtLastSample = total;
     this.#sampledAt = at;
     this.#gapMs = 0;
     if (!isKnown || total === undefined || before === undefined || since === undefined) {

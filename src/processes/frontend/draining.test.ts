@@ -5,14 +5,14 @@ import { describe, test } from "node:test";
 import { changeFeedLimits } from "../../api/http/request/limits.ts";
 import { liveLimits } from "../../api/routes/live/limits.ts";
 import { openLiveStream } from "../../api/routes/live/page.test-support.ts";
-import { until, worldFor } from "./testing/fake-world.test-support.ts";
+import { startWorldForTest, until } from "./testing/fake-world.test-support.ts";
 
 Object.assign(liveLimits, { checkMs: 20 });
 Object.assign(changeFeedLimits, { drainingWaitMs: 20 });
 
 describe("a draining front-end", { concurrency: true, timeout: 25_000 }, () => {
   test("a draining front-end reports not ready and closes each connection after its reply, until draining is cancelled", async (t) => {
-    const { url, setDraining } = await worldFor(t);
+    const { url, setDraining } = await startWorldForTest(t);
     const replies = async (): Promise<readonly string[]> => {
       const body = '{"name":"FishCo","quantity":1}';
       const order = { method: "POST", body, headers: { "content-type": "application/json" } };
@@ -27,7 +27,7 @@ describe("a draining front-end", { concurrency: true, timeout: 25_000 }, () => {
   });
 
   test("a draining front-end counts a request as in progress until its reply, and does not count unused connections", async (t) => {
-    const { port, frontend, setDraining } = await worldFor(t);
+    const { port, frontend, setDraining } = await startWorldForTest(t);
     const unused = connect(port, "127.0.0.1");
     t.after(() => unused.destroy());
     await once(unused, "connect");
@@ -45,7 +45,7 @@ describe("a draining front-end", { concurrency: true, timeout: 25_000 }, () => {
   });
 
   test("a draining front-end closes its open live-stock streams, and closes each new one after its first event", async (t) => {
-    const { url, setDraining } = await worldFor(t);
+    const { url, setDraining } = await startWorldForTest(t);
     const earlier = await openLiveStream(`${url}/live?name=FishCo`);
     const event = await earlier.next();
     setDraining(true);
@@ -55,7 +55,7 @@ describe("a draining front-end", { concurrency: true, timeout: 25_000 }, () => {
   });
 
   test("a draining front-end answers a long poll of the change feed without waiting", async (t) => {
-    const { url, setDraining } = await worldFor(t);
+    const { url, setDraining } = await startWorldForTest(t);
     const { next } = (await (await fetch(`${url}/changes`)).json()) as { next: string };
     setDraining(true);
     const reply = await fetch(`${url}/changes?after=${next}&wait=30`);

@@ -25,10 +25,10 @@ import { type MarketServices, startMarketServices } from "./market-services.ts";
 import { PageRenderer } from "./pages/page-renderer.ts";
 import { openHttpServer } from "./server/http-server.ts";
 import { metricSamples } from "./server/metric-samples.ts";
-import { answerUnknownPath, type Operations, operationRoutes } from "./server/operations.ts";
+import { answerUnknownPath, type OperationalRouteServices, operationalRoutes } from "./server/operations.ts";
 import { bindRoute } from "./server/router.ts";
 
-const apis = [...featureApis, { routes: operationRoutes }];
+const apis = [...featureApis, { routes: operationalRoutes }];
 
 const now = (): number => performance.now();
 
@@ -165,10 +165,13 @@ function createRouteContext(frontend: Frontend): RouteContext {
  * Returns the dependencies of the operational routes, such as `/readyz`. The OpenAPI document and the manual are loaded
  * on first use.
  */
-function createOperationalRouteServices(frontend: Frontend, dialect: Dialect | undefined): Operations {
+function createOperationalRouteServices(
+  frontend: Frontend,
+  dialect: Dialect | undefined,
+): OperationalRouteServices {
   const { resource } = frontend.market;
   let description: Promise<string> | undefined;
-  let htmlPages: ReturnType<Operations["htmlPages"]> | undefined;
+  let htmlPages: ReturnType<OperationalRouteServices["htmlPages"]> | undefined;
   return {
     supervisor: frontend.host,
     resource,
@@ -198,7 +201,7 @@ function serveHttp(
   const { leased } = frontend.items;
   const { renderer, metrics } = routeContext;
   const operations = createOperationalRouteServices(frontend, dialect);
-  const routes = [...features, { routes: operationRoutes, part: operations }].flatMap(({ routes, part }) =>
+  const routes = [...features, { routes: operationalRoutes, part: operations }].flatMap(({ routes, part }) =>
     routes.map((route) => bindRoute(route, resource, routeContext, part)),
   );
   return openHttpServer({

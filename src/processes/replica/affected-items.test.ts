@@ -6,10 +6,10 @@ import {
   acknowledgement,
   changedItems,
   goods,
-  inSession,
   named,
   openShop,
   order,
+  requestIdInSession,
   tick,
 } from "../../app/fixture.test-support.ts";
 import type { Command } from "../../app/schema.ts";
@@ -18,7 +18,7 @@ import { OperatingFailure } from "../../lib/failure.ts";
 import { itemId, logIndex, orderNumber, term } from "../../lib/units.ts";
 import type { WriteSet } from "../../market/core/write-set.ts";
 import { allItems } from "../../market/state/market.ts";
-import { partsOf } from "../../market/tables/order-line.ts";
+import { linePartsOf } from "../../market/tables/order-line.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
 import type { InvalidationScope } from "../../protocol/lease.ts";
 import { sampleStoreWith } from "../../storage/state-copy/copy.test-support.ts";
@@ -40,7 +40,7 @@ const invalidationScope = (...given: Parameters<typeof computeWriteSet<Command>>
 const { market } = openShop();
 const addItemCommand: Command = {
   kind: "add-item",
-  id: inSession(9),
+  id: requestIdInSession(9),
   item: { name: "New", priceMinor: 1, quantity: 1 },
 };
 
@@ -86,7 +86,7 @@ function assertInvalidationsAreComplete(definition: typeof goods, command: fc.Ar
       for (const commands of list) {
         const writeSet = computeWriteSet(shop.market, commands, leaderTerm.unapplied, (command) =>
           "order" in command && shop.orders.some(({ number }) => number === command.order)
-            ? partsOf(shop.orderState(command.order).order.lines).map(({ id }) => id)
+            ? linePartsOf(shop.orderState(command.order).order.lines).map(({ id }) => id)
             : undefined,
         );
         leaderTerm.appended(logIndex(appended.length + 1), commands.length, writeSet);
@@ -108,7 +108,7 @@ test("invalidations also include the items that an automatic restock changes aft
   const items = goods.items.map((item) => ({ ...item, quantity: 20 }));
   const purchase = fc
     .tuple(fc.integer({ min: 1, max: 1_000 }), fc.constantFrom(...items))
-    .map(([number, { name }]) => order(inSession(number), "buy", named(name, 1)));
+    .map(([number, { name }]) => order(requestIdInSession(number), "buy", named(name, 1)));
   const command = fc.oneof(
     someCommand,
     { arbitrary: purchase, weight: 2 },
@@ -119,9 +119,9 @@ test("invalidations also include the items that an automatic restock changes aft
 
 test("an entry's invalidation lists each ordered item once, even if the orders use its id and different spellings of its name", () => {
   const commands = [
-    order(inSession(1), "buy", named("rope", 1), named("Lamp", 1)),
-    order(inSession(2), "sell", named("ROPE", 1)),
-    order(inSession(3), "buy", { item: { kind: "id", id: 1 as never }, quantity: 1 }),
+    order(requestIdInSession(1), "buy", named("rope", 1), named("Lamp", 1)),
+    order(requestIdInSession(2), "sell", named("ROPE", 1)),
+    order(requestIdInSession(3), "buy", { item: { kind: "id", id: 1 as never }, quantity: 1 }),
   ];
   assert.deepEqual(invalidationScope(market, commands, nothingUnapplied, noOrderItems), {
     kind: "items",
@@ -133,7 +133,7 @@ test("opening a session, acknowledging replies and ordering an unknown item inva
   const commands: Command[] = [
     { kind: "open-session" },
     acknowledgement(3),
-    order(inSession(1), "buy", named("Unknown", 1)),
+    order(requestIdInSession(1), "buy", named("Unknown", 1)),
   ];
   assert.deepEqual(invalidationScope(market, commands, nothingUnapplied, noOrderItems), {
     kind: "items",
@@ -142,7 +142,7 @@ test("opening a session, acknowledging replies and ordering an unknown item inva
 });
 
 test("an order for an unknown item invalidates all cached items if a pending command adds an item", () => {
-  const buysNew = order(inSession(1), "buy", named("New", 1));
+  const buysNew = order(requestIdInSession(1), "buy", named("New", 1));
   assert.deepEqual(
     invalidationScope(market, [buysNew], { ...nothingUnapplied, additions: 1 }, noOrderItems),
     {
@@ -152,7 +152,7 @@ test("an order for an unknown item invalidates all cached items if a pending com
   assert.deepEqual(invalidationScope(market, [addItemCommand, buysNew], nothingUnapplied, noOrderItems), {
     kind: "all",
   });
-  const known = order(inSession(1), "buy", named("Lamp", 1));
+  const known = order(requestIdInSession(1), "buy", named("Lamp", 1));
   assert.deepEqual(
     invalidationScope(market, [addItemCommand, known], { ...nothingUnapplied, additions: 1 }, noOrderItems),
     {
@@ -174,7 +174,7 @@ test("an automatic restock invalidates only those cached items that are low on s
       computeWriteSet(toys, [command], leaderTerm.unapplied, noOrderItems),
     );
   assert.deepEqual(restock(), { kind: "items", items: [2] });
-  append(1, order(inSession(1), "buy", named("Toy 3", 5)));
+  append(1, order(requestIdInSession(1), "buy", named("Toy 3", 5)));
   assert.deepEqual(restock(), { kind: "items", items: [3, 2] });
   append(2, addItemCommand);
   assert.equal(restock().kind, "all");
@@ -191,7 +191,7 @@ test("when the changes of pending entries are unknown, a tick invalidates all ca
 });
 
 test("a cancellation invalidates the order's items, or all items if the leader does not know the order's items yet", () => {
-  const cancel: Command = { kind: "cancel", id: inSession(1), order: orderNumber(3) };
+  const cancel: Command = { kind: "cancel", id: requestIdInSession(1), order: orderNumber(3) };
   const itemsOf = (command: Command) => ("order" in command && command.order === 3 ? [itemId(2)] : undefined);
   const unapplied = { ...nothingUnapplied, orders: 5 };
   assert.deepEqual(invalidationScope(market, [cancel], unapplied, itemsOf), { kind: "items", items: [2] });
@@ -200,8 +200,8 @@ test("a cancellation invalidates the order's items, or all items if the leader d
 });
 
 test("cancelling an order number that cannot exist yet invalidates no item", () => {
-  const cancel: Command = { kind: "cancel", id: inSession(1), order: orderNumber(1) };
-  const place = order(inSession(2), "buy", named("Lamp", 1));
+  const cancel: Command = { kind: "cancel", id: requestIdInSession(1), order: orderNumber(1) };
+  const place = order(requestIdInSession(2), "buy", named("Lamp", 1));
   const one = { ...nothingUnapplied, orders: 1 };
   assert.deepEqual(invalidationScope(market, [cancel], one, noOrderItems), { kind: "items", items: [] });
   assert.deepEqual(invalidationScope(market, [cancel, place], one, noOrderItems), {
@@ -213,7 +213,7 @@ test("cancelling an order number that cannot exist yet invalidates no item", () 
 
 test("an item update invalidates that item in the cache, and also all cached lists if it sets the item's topic", () => {
   const item = { kind: "name", name: "rope" } as const;
-  const reprice: Command = { kind: "change-item", id: inSession(1), item, priceMinor: 3 };
+  const reprice: Command = { kind: "change-item", id: requestIdInSession(1), item, priceMinor: 3 };
   assert.deepEqual(invalidationScope(market, [reprice], nothingUnapplied, noOrderItems), {
     kind: "items",
     items: [2],
@@ -239,7 +239,7 @@ test("the command that creates a market invalidates all items", () => {
 
 const cancelCommand = (number: number): Command => ({
   kind: "cancel",
-  id: inSession(1),
+  id: requestIdInSession(1),
   order: orderNumber(number),
 });
 

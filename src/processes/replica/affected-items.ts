@@ -12,7 +12,7 @@ import type { UnappliedEntries } from "../../market/core/write-set.ts";
 import { WriteSet } from "../../market/core/write-set.ts";
 import type { ClaimableItem } from "../../market/items/claimed-items.ts";
 import type { Market } from "../../market/state/market.ts";
-import { partsOf } from "../../market/tables/order-line.ts";
+import { linePartsOf } from "../../market/tables/order-line.ts";
 import type { InvalidationScope } from "../../protocol/lease.ts";
 import type { Store } from "../../storage/store/port.ts";
 
@@ -37,7 +37,7 @@ export class OrderItemLookup {
         if (state !== undefined)
           this.#itemsOfOrder.set(
             command,
-            partsOf(state.order.lines).map(({ id }) => id),
+            linePartsOf(state.order.lines).map(({ id }) => id),
           );
       },
       (error) => {

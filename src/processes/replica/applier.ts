@@ -6,23 +6,23 @@
 
 import { setImmediate } from "node:timers/promises";
 import type { Command, Reply } from "../../app/schema.ts";
-import { apply, commandWork } from "../../app/schema.ts";
+import { apply, estimateCommandWork } from "../../app/schema.ts";
 import { assert } from "../../lib/assert.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
 import { type LogIndex, logIndex, type Term } from "../../lib/units.ts";
 import type { JournalRow } from "../../market/changes/change.ts";
 import type { ApplyResult, Batch } from "../../market/core/apply.ts";
-import { type Market, replaceMarket } from "../../market/state/market.ts";
+import { type Market, replaceMarketState } from "../../market/state/market.ts";
 import type { StoredRowCache } from "../../market/state/stored-rows.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
-import { EventLoopTurn, workPerExtraStockSource } from "../../market/values/work.ts";
+import { TurnWorkBudget, workPerExtraStockSource } from "../../market/values/work.ts";
 import { EntryError } from "../../protocol/crash.ts";
 import type { CommittedEntry, ReplicatedLog } from "../../replication/log/port.ts";
 import type { CopiedState } from "../../storage/state-copy/copy-state.ts";
 import { decodeLogEntry, loadRowsForEntries } from "../../storage/store/entry-input.ts";
 import type { Store } from "../../storage/store/port.ts";
 import type { AppliedProgress } from "./applied-progress.ts";
-import type { ApplyPace } from "./apply-pace.ts";
+import type { ApplyPacer } from "./apply-pace.ts";
 import type { ProposedEntry } from "./proposals.ts";
 
 /**
@@ -47,12 +47,12 @@ export interface AppliedEntry {
   readonly journal: readonly JournalRow[];
 }
 
-export interface ApplierHost {
+export interface ApplierOwner {
   readonly log: ReplicatedLog;
   readonly store: Store;
   readonly market: Market;
   readonly applied: AppliedProgress;
-  readonly pace: ApplyPace;
+  readonly pace: ApplyPacer;
   /** Whether the database had an unfinished copy of another replica's state at startup. See `ReplicaOptions`. */
   readonly copying: boolean;
   copyState(atLeast: LogIndex, signal: AbortSignal): Promise<CopiedState>;
@@ -87,14 +87,14 @@ interface DecodedEntry {
 const emptyList: readonly never[] = [];
 
 export class Applier {
-  readonly #host: ApplierHost;
+  readonly #owner: ApplierOwner;
   readonly #closeController = new AbortController();
   #copying = false;
   /** The index up to which the log was last compacted. */
   #compactedIndex = logIndex(0);
 
-  constructor(host: ApplierHost) {
-    this.#host = host;
+  constructor(host: ApplierOwner) {
+    this.#owner = host;
   }
 
   /**
@@ -102,7 +102,7 @@ export class Applier {
    * updated.
    */
   async run(): Promise<void> {
-    const { log, applied, copying } = this.#host;
+    const { log, applied, copying } = this.#owner;
     if (copying) await this.#installCopiedState(applied.index);
     while (!this.#closed) {
       await this.#applyCommitted();
@@ -119,7 +119,7 @@ export class Applier {
   /** Stops applying entries, and aborts a running state copy. `run` resolves once the log is closed too. */
   close(): void {
     this.#closeController.abort();
-    this.#host.pace.endPause();
+    this.#owner.pace.endPause();
   }
 
   get #closed(): boolean {
@@ -127,7 +127,7 @@ export class Applier {
   }
 
   async #installCopiedState(atLeast: LogIndex): Promise<void> {
-    const { log, market, applied, onCopied } = this.#host;
+    const { log, market, applied, onCopied } = this.#owner;
     this.#copying = true;
     const copied = await this.#fetchState(atLeast);
     if (copied === undefined) return;
@@ -137,7 +137,7 @@ export class Applier {
       () =>
         `copied the state at ${index}, which is older than ${atLeast} or the applied index ${applied.index}`,
     );
-    replaceMarket(market, state);
+    replaceMarketState(market, state);
     // Never move the applied index back. If it is already beyond the copied state's index, the entries in between were
     // Raft's own, which do not change the market.
     applied.advance(index > applied.index ? index : applied.index, market.position);
@@ -149,7 +149,7 @@ export class Applier {
   /** Copies another replica's state. Returns `undefined` if the applier is closing; the next start resumes the copy. */
   async #fetchState(atLeast: LogIndex): Promise<CopiedState | undefined> {
     try {
-      const copied = await this.#host.copyState(atLeast, this.#closeController.signal);
+      const copied = await this.#owner.copyState(atLeast, this.#closeController.signal);
       return this.#closed ? undefined : copied;
     } catch (error) {
       if (this.#closed) return undefined;
@@ -158,9 +158,9 @@ export class Applier {
   }
 
   async #applyCommitted(): Promise<void> {
-    const { log, store, applied, pace, onBatch, stopsBefore } = this.#host;
-    const decoding = new EventLoopTurn();
-    const applying = new EventLoopTurn();
+    const { log, store, applied, pace, onBatch, stopsBefore } = this.#owner;
+    const decoding = new TurnWorkBudget();
+    const applying = new TurnWorkBudget();
     for await (const entries of log.committed(applied.index)) {
       // Yield to the event loop between entries: a follower that is catching up must still answer heartbeats, and a
       // leader must still answer its followers.
@@ -170,7 +170,7 @@ export class Applier {
         decoded.push(one);
         if (one.proposed === undefined && decoding.shouldYieldAfter(one.work)) await setImmediate();
       }
-      const known = await loadRowsForEntries(this.#host, decoded);
+      const known = await loadRowsForEntries(this.#owner, decoded);
       let batchWork = 0;
       for (const entry of decoded) {
         if (stopsBefore?.(entry.index)) return this.close();
@@ -194,11 +194,11 @@ export class Applier {
   }
 
   #decodeEntry({ index, term, payload, token }: CommittedEntry): DecodedEntry {
-    const proposed = token === undefined ? undefined : this.#host.take(token);
+    const proposed = token === undefined ? undefined : this.#owner.take(token);
     // An entry that this replica proposed need not be decoded, because its commands are still in memory.
     const batch = payload.length === 0 ? undefined : (proposed ?? decodeLogEntry(payload, index));
     let work = 0;
-    for (const command of batch?.commands ?? []) work += commandWork(command);
+    for (const command of batch?.commands ?? []) work += estimateCommandWork(command);
     return { index, term, batch, proposed, work };
   }
 
@@ -207,7 +207,7 @@ export class Applier {
    * commands do not list, such as those of a bundle's components.
    */
   #applyEntry({ index, term, batch, proposed, work }: DecodedEntry, known: StoredRowCache): number {
-    const { market, store, applied, onEntry } = this.#host;
+    const { market, store, applied, onEntry } = this.#owner;
     if (batch === undefined) {
       applied.advance(index, market.position);
       onEntry({
@@ -244,9 +244,9 @@ export class Applier {
   }
 
   #compactLogIfDue(): void {
-    const { log, store } = this.#host;
+    const { log, store } = this.#owner;
     if (store.flushed < this.#compactedIndex + compactEveryEntries) return;
     this.#compactedIndex = store.flushed;
-    log.compact(this.#host.compactable(store.flushed));
+    log.compact(this.#owner.compactable(store.flushed));
   }
 }

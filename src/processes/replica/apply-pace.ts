@@ -15,9 +15,9 @@ export const applyPauseMs = 20;
  * A follower pauses in order to apply entries in larger batches. It skips the pause after a batch with at least this
  * estimated cost (market/values/work.ts), because still larger batches would save nothing.
  */
-const workWithoutPause = workPerTurn / 2;
+const minWorkToSkipPause = workPerTurn / 2;
 
-export class ApplyPace {
+export class ApplyPacer {
   readonly #isAwaited: () => boolean;
   #pause: { readonly timer: NodeJS.Timeout; readonly end: () => void } | undefined;
 
@@ -31,7 +31,7 @@ export class ApplyPace {
    * the estimated cost of the entries just applied.
    */
   pauseAfter(work: number): Promise<void> | undefined {
-    if (work >= workWithoutPause || this.#isAwaited()) return undefined;
+    if (work >= minWorkToSkipPause || this.#isAwaited()) return undefined;
     return new Promise((end) => {
       this.#pause = { timer: setTimeout(() => this.endPause(), applyPauseMs), end };
     });

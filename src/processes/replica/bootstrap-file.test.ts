@@ -7,7 +7,7 @@ import { latestRules } from "../../app/schema.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
 import { bootstrapCommand } from "../../market/core/bootstrap.ts";
 import type { MarketDefinition } from "../../market/definition/definition.ts";
-import { encodeBootstrapFile, readBootstrapFile } from "./bootstrap-file.ts";
+import { createBootstrapFileReader, encodeBootstrapFile } from "./bootstrap-file.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "bazaar-founding-"));
 after(() => rmSync(directory, { recursive: true }));
@@ -23,7 +23,7 @@ const definition: MarketDefinition = {
 
 test("the bootstrap file yields the command that loads the next initial items, however many are already loaded", async () => {
   writeFileSync(path, encodeBootstrapFile(definition));
-  const read = readBootstrapFile(path);
+  const read = createBootstrapFileReader(path);
   for (const there of [undefined, 2_000, 1_000]) {
     assert.deepEqual(await read(there), bootstrapCommand(latestRules, definition, there));
   }
@@ -31,15 +31,15 @@ test("the bootstrap file yields the command that loads the next initial items, h
 
 test("reading a missing, truncated or corrupted bootstrap file fails with `wrong-data`", async () => {
   const refused = (error: unknown) => error instanceof OperatingFailure && error.code === "wrong-data";
-  await assert.rejects(readBootstrapFile(join(directory, "none"))(undefined), refused);
+  await assert.rejects(createBootstrapFileReader(join(directory, "none"))(undefined), refused);
   writeFileSync(path, encodeBootstrapFile(definition));
   const bytes = readFileSync(path);
   writeFileSync(path, bytes.subarray(0, -1));
-  await assert.rejects(readBootstrapFile(path)(undefined), refused);
+  await assert.rejects(createBootstrapFileReader(path)(undefined), refused);
   bytes.writeUInt8(bytes.readUInt8(bytes.length - 1) ^ 1, bytes.length - 1);
   writeFileSync(path, bytes);
-  await assert.rejects(readBootstrapFile(path)(2_000), refused);
-  const read = readBootstrapFile(path);
+  await assert.rejects(createBootstrapFileReader(path)(2_000), refused);
+  const read = createBootstrapFileReader(path);
   assert.ok(await read(1_000));
   await assert.rejects(read(2_000), refused);
   writeFileSync(path, encodeBootstrapFile(definition));

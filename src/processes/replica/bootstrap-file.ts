@@ -18,7 +18,7 @@ import { hash128 } from "../../lib/hash128.ts";
 import { bootstrapCommand } from "../../market/core/bootstrap.ts";
 import type { MarketDefinition } from "../../market/definition/definition.ts";
 import { itemsPerBootstrapCommand } from "../../market/definition/definition-head.ts";
-import type { BootstrapCommands } from "./bootstrapper.ts";
+import type { BootstrapCommandSource } from "./bootstrapper.ts";
 
 const formatVersion = 1;
 const headerBytes = 12;
@@ -48,7 +48,7 @@ export function encodeBootstrapFile(definition: MarketDefinition): Uint8Array {
  * Returns a function that reads the next bootstrap command from the file. Only the leader calls that function, and only
  * while the market lacks some of its initial items.
  */
-export function readBootstrapFile(path: string): BootstrapCommands {
+export function createBootstrapFileReader(path: string): BootstrapCommandSource {
   return async (existingItems) => {
     try {
       const file = await open(path);

@@ -19,11 +19,11 @@ const unappliedCommandsMax = 4;
  * number of items so far, or `undefined` if the market does not exist yet. Rejects with `OperatingFailure` if the
  * command cannot be read.
  */
-export type BootstrapCommands = (existingItems: number | undefined) => Promise<Command>;
+export type BootstrapCommandSource = (existingItems: number | undefined) => Promise<Command>;
 
-export interface BootstrapperHost {
+export interface BootstrapperOwner {
   readonly market: Market;
-  readonly commands: BootstrapCommands;
+  readonly commands: BootstrapCommandSource;
   /** Whether this replica is still the leader in the term for which the bootstrapper was created. */
   leads(): boolean;
   /** Appends the command to the log. Throws `OperatingFailure` if the log cannot accept it now. */
@@ -37,7 +37,7 @@ export interface BootstrapperHost {
 }
 
 export class Bootstrapper {
-  readonly #host: BootstrapperHost;
+  readonly #owner: BootstrapperOwner;
   /**
    * The number of items that the market will have once all commands appended so far are applied. It is `undefined`
    * until the first command is appended.
@@ -53,8 +53,8 @@ export class Bootstrapper {
    */
   #lastReportedReadError: string | undefined;
 
-  constructor(host: BootstrapperHost) {
-    this.#host = host;
+  constructor(host: BootstrapperOwner) {
+    this.#owner = host;
     const { definition, items } = host.market;
     if (definition === undefined) return;
     this.#appendedItemCount = items.length;
@@ -66,18 +66,18 @@ export class Bootstrapper {
    * it when the term begins, after each applied entry, and periodically.
    */
   proceed(): void {
-    if (this.#isAppendingCommands || isBootstrapped(this.#host.market)) return;
+    if (this.#isAppendingCommands || isBootstrapped(this.#owner.market)) return;
     this.#isAppendingCommands = true;
     this.#appendCommands().then(
       () => {
         this.#isAppendingCommands = false;
       },
-      (error) => this.#host.onFatal(error),
+      (error) => this.#owner.onFatal(error),
     );
   }
 
   get #mayAppend(): boolean {
-    const { market } = this.#host;
+    const { market } = this.#owner;
     if (this.#appendedItemCount !== undefined && this.#appendedItemCount >= this.#totalItemCount)
       return false;
     const existingItems = market.definition === undefined ? -1 : market.items.length;
@@ -86,7 +86,7 @@ export class Bootstrapper {
   }
 
   async #appendCommands(): Promise<void> {
-    const { leads, append } = this.#host;
+    const { leads, append } = this.#owner;
     while (leads() && this.#mayAppend) {
       const command = await this.#nextCommand();
       if (command === undefined || !leads()) return;
@@ -102,7 +102,7 @@ export class Bootstrapper {
   }
 
   async #nextCommand(): Promise<Command | undefined> {
-    const { commands, onProblem } = this.#host;
+    const { commands, onProblem } = this.#owner;
     try {
       return await commands(this.#appendedItemCount);
     } catch (error) {

@@ -17,7 +17,7 @@ import type { LeadershipNotice } from "../../protocol/service.ts";
 import { serviceFrames } from "../../protocol/service.ts";
 import { applyPauseMs } from "./apply-pace.ts";
 
-const encodedChange = preEncodedFrame(serviceFrames.change);
+const preEncodedChangeFrame = preEncodedFrame(serviceFrames.change);
 
 const catalogLinkLimits = {
   /** The number of item rows in one frame of a snapshot. Sending this many takes a few milliseconds. */
@@ -166,7 +166,7 @@ export class CatalogLink {
   }
 
   #sendChangeFrame(body: Uint8Array): void {
-    this.#send(encodedChange, body);
+    this.#send(preEncodedChangeFrame, body);
   }
 
   #send<T>(frame: OutgoingFrame<T>, value: T): void {

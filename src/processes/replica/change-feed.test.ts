@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import {
   changedItems,
-  inSession,
   named,
   openShop,
   order,
+  requestIdInSession,
   type Shop,
 } from "../../app/fixture.test-support.ts";
 import { emptyMarket, latestRules } from "../../app/schema.ts";
@@ -72,7 +72,7 @@ function createFeed(t: TestContext, items = 3, leads = false) {
     applied.index = logIndex(applied.index + 1);
     if (names.length === 0) return feed.publish(applied.index, []);
     const lines = names.map((n) => named(`item ${n} ${"x".repeat(100)}`, 1));
-    const { rows } = shop.run([order(inSession(++sequence), "buy", ...lines)]);
+    const { rows } = shop.run([order(requestIdInSession(++sequence), "buy", ...lines)]);
     feed.publish(applied.index, changedItems(rows));
   };
   return { shop, feed, holders, catalog, run };

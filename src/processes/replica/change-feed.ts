@@ -17,7 +17,7 @@ import type { AppliedProgress } from "./applied-progress.ts";
 import type { CatalogLink } from "./catalog-link.ts";
 import type { LeaseTable } from "./lease-table.ts";
 
-const encodedChange = preEncodedFrame(serviceFrames.change);
+const preEncodedChangeFrame = preEncodedFrame(serviceFrames.change);
 
 /**
  * The maximum size of the rows in one change frame: about 100,000 items of ordinary size. See `publish` for what
@@ -25,7 +25,7 @@ const encodedChange = preEncodedFrame(serviceFrames.change);
  */
 const changeBytesMax = 8 * 1024 * 1024;
 
-export interface ChangeFeedHost {
+export interface ChangeFeedOwner {
   readonly market: Market;
   readonly applied: Pick<AppliedProgress, "index">;
   readonly leases: Pick<LeaseTable, "held" | "broadcast">;
@@ -34,15 +34,15 @@ export interface ChangeFeedHost {
 }
 
 export class ChangeFeed {
-  readonly #host: ChangeFeedHost;
+  readonly #owner: ChangeFeedOwner;
   readonly #catalogs = new Set<CatalogLink>();
   /** Catalogs that wait until the market has all of its initial items. */
   readonly #waitingCatalogs = new Set<CatalogLink>();
   /** The buffer in which every change is encoded. */
   readonly #encodeBuffer = new ByteWriter(4_096);
 
-  constructor(host: ChangeFeedHost) {
-    this.#host = host;
+  constructor(host: ChangeFeedOwner) {
+    this.#owner = host;
   }
 
   /**
@@ -50,12 +50,12 @@ export class ChangeFeed {
    * initial items, sending begins once it has them all.
    */
   follow(link: CatalogLink): void {
-    const { market, applied } = this.#host;
+    const { market, applied } = this.#owner;
     if (!isBootstrapped(market)) {
       this.#waitingCatalogs.add(link);
       return;
     }
-    if (!this.#sendAccessSettings(link, this.#host.notice())) return;
+    if (!this.#sendAccessSettings(link, this.#owner.notice())) return;
     const rows = allItems(market);
     this.#catalogs.add(link);
     link.sendItems({ index: applied.index, position: market.position, rows });
@@ -79,7 +79,7 @@ export class ChangeFeed {
 
   /** Starts the feed for the catalogs that were waiting for the market to have all its initial items. */
   #startWaitingCatalogs(): void {
-    if (this.#waitingCatalogs.size === 0 || !isBootstrapped(this.#host.market)) return;
+    if (this.#waitingCatalogs.size === 0 || !isBootstrapped(this.#owner.market)) return;
     const waiting = [...this.#waitingCatalogs];
     this.#waitingCatalogs.clear();
     for (const link of waiting) this.follow(link);
@@ -96,7 +96,7 @@ export class ChangeFeed {
 
   /** Whether a read at any catalog is waiting for this replica to reach a later log position. */
   get isAwaited(): boolean {
-    for (const { awaited } of this.#catalogs) if (awaited > this.#host.market.position) return true;
+    for (const { awaited } of this.#catalogs) if (awaited > this.#owner.market.position) return true;
     return false;
   }
 
@@ -112,7 +112,7 @@ export class ChangeFeed {
    * items that they need.
    */
   publish(index: LogIndex, items: readonly ItemRow[]): void {
-    const { market, leases, leads } = this.#host;
+    const { market, leases, leads } = this.#owner;
     if (this.#waitingCatalogs.size > 0) {
       this.#startWaitingCatalogs();
       return;
@@ -125,7 +125,7 @@ export class ChangeFeed {
     serviceFrames.change.write(this.#encodeBuffer, { index, position: market.position, rows });
     const body = this.#encodeBuffer.peek();
     for (const link of this.#catalogs) link.sendChange(body, market.position, leads());
-    leases.broadcast(encodedChange, body);
+    leases.broadcast(preEncodedChangeFrame, body);
   }
 
   /**

@@ -5,7 +5,7 @@ import { someCommand } from "../../../lab/features/commands.test-support.ts";
 import { openShop } from "../../app/fixture.test-support.ts";
 import { logIndex, term } from "../../lib/units.ts";
 import type { ProcessEvent } from "../../protocol/process.ts";
-import { EntryTracer, type EntryTracerHost } from "./entry-tracer.ts";
+import { EntryTracer, type EntryTracerOwner } from "./entry-tracer.ts";
 
 function collectStrings(value: unknown): readonly string[] {
   if (typeof value === "string") return [value];
@@ -19,7 +19,7 @@ test("the trace of any command contains no client-supplied text, only kinds, ref
       const { market } = shop;
       const events: ProcessEvent[] = [];
       const process = { emit: (event: ProcessEvent) => events.push(event) };
-      const tracer = new EntryTracer({ process, log: {} as EntryTracerHost["log"], market, now: () => 0 });
+      const tracer = new EntryTracer({ process, log: {} as EntryTracerOwner["log"], market, now: () => 0 });
       for (const [i, command] of all.entries()) {
         const entry = { index: logIndex(i + 1), term: term(1), commands: [command] };
         const names = market.items.map(({ name }) => name);

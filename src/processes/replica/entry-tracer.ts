@@ -23,7 +23,7 @@ interface TracedCommand {
   untilMs: number;
 }
 
-export interface EntryTracerHost {
+export interface EntryTracerOwner {
   readonly process: Pick<ProcessHost, "emit" | "tracesRequests">;
   readonly log: Pick<ReplicatedLog, "leadership" | "onStored">;
   readonly market: Market;
@@ -57,12 +57,12 @@ const isRestock = (change: { kind: string }): change is { kind: string; item: It
   change.kind === "item-restocked";
 
 export class EntryTracer {
-  readonly #host: EntryTracerHost;
+  readonly #owner: EntryTracerOwner;
   /** The commands being traced. This map stays small, because front-ends trace only a sample of their requests. */
   readonly #tracedCommands = new Map<Command, TracedCommand>();
 
-  constructor(host: EntryTracerHost) {
-    this.#host = host;
+  constructor(host: EntryTracerOwner) {
+    this.#owner = host;
     host.log.onStored?.((replica, through) => this.#reportStored(replica, through));
   }
 
@@ -71,7 +71,7 @@ export class EntryTracer {
     this.#tracedCommands.set(command, {
       request,
       storedBy: new Set(),
-      untilMs: this.#host.now() + traceDurationMs,
+      untilMs: this.#owner.now() + traceDurationMs,
     });
   }
 
@@ -83,7 +83,7 @@ export class EntryTracer {
   /** Records that an entry was appended. `position` is that of its last command. */
   appended(entry: LogIndex, position: Position, commands: readonly Command[]): void {
     if (this.#tracedCommands.size === 0) return;
-    const { process, market } = this.#host;
+    const { process, market } = this.#owner;
     for (const [command, traced] of this.#tracedCommands) {
       if (traced.entry !== undefined || !commands.includes(command)) continue;
       traced.entry = entry;
@@ -94,7 +94,7 @@ export class EntryTracer {
 
   #reportStored(replica: ReplicaId, through: LogIndex): void {
     if (this.#tracedCommands.size === 0) return;
-    const { process, log } = this.#host;
+    const { process, log } = this.#owner;
     for (const { request, entry, storedBy } of this.#tracedCommands.values()) {
       if (entry === undefined || entry > through || storedBy.has(replica)) continue;
       storedBy.add(replica);
@@ -108,7 +108,7 @@ export class EntryTracer {
    * proposed.
    */
   applied({ index: entry, commands, replies, journal }: AppliedEntry): void {
-    const { process, now } = this.#host;
+    const { process, now } = this.#owner;
     if (process.tracesRequests === true) this.#reportRestocks(journal);
     if (this.#tracedCommands.size === 0) return;
     for (const [command, traced] of this.#tracedCommands) {
@@ -121,7 +121,7 @@ export class EntryTracer {
   }
 
   #reportRestocks(journal: AppliedEntry["journal"]): void {
-    const { process, market } = this.#host;
+    const { process, market } = this.#owner;
     const restocks = journal.flatMap(({ entries }) => entries.filter(isRestock));
     if (restocks.length === 0) return;
     const items = takeExcerpt(restocks, ({ item: id, units }) => {
@@ -131,7 +131,7 @@ export class EntryTracer {
   }
 
   #forgetExpired(): void {
-    const nowMs = this.#host.now();
+    const nowMs = this.#owner.now();
     for (const [command, { untilMs }] of this.#tracedCommands)
       if (untilMs < nowMs) this.#tracedCommands.delete(command);
   }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { goods, inSession, named, openShop, order } from "../../app/fixture.test-support.ts";
+import { goods, named, openShop, order, requestIdInSession } from "../../app/fixture.test-support.ts";
 import type { Command } from "../../app/schema.ts";
 import { logIndex, position, term } from "../../lib/units.ts";
 import { allItems } from "../../market/state/market.ts";
@@ -18,7 +18,7 @@ function append(leaderTerm: LeaderTerm, index: number, commands: readonly Comman
 
 test("the leader's safety check throws if an applied entry changed an item that was not invalidated", () => {
   const leaderTerm = new LeaderTerm(term(1), position(0));
-  append(leaderTerm, 1, [order(inSession(0), "buy", named("Lamp", 1))]);
+  append(leaderTerm, 1, [order(requestIdInSession(0), "buy", named("Lamp", 1))]);
   assert.throws(
     () => leaderTerm.applied(logIndex(1), position(1), allItems(market)),
     /changed item 2 outside its write set/,

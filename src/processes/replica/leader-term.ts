@@ -7,7 +7,7 @@
 import { assert } from "../../lib/assert.ts";
 import { type LogIndex, type Position, position, type Term } from "../../lib/units.ts";
 import type { UnappliedEntries } from "../../market/core/write-set.ts";
-import { sumForecasts, type WriteSet } from "../../market/core/write-set.ts";
+import { combinePendingEffects, type WriteSet } from "../../market/core/write-set.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
 
 /** An entry of this term that is appended and not yet applied. */
@@ -41,7 +41,7 @@ export class LeaderTerm {
 
   /** The predicted effects of the commands that are appended but not yet applied. */
   get unapplied(): UnappliedEntries {
-    const forecast = sumForecasts(this.#unappliedEntries.map(({ writeSet }) => writeSet.forecast));
+    const forecast = combinePendingEffects(this.#unappliedEntries.map(({ writeSet }) => writeSet.forecast));
     return Object.assign(forecast, { writeSets: this.writeSets });
   }
 

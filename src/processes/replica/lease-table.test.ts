@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { emptyMarket } from "../../app/schema.ts";
 import { itemId, type LogIndex, logIndex, position, term } from "../../lib/units.ts";
-import { sumForecasts } from "../../market/core/write-set.ts";
+import { combinePendingEffects } from "../../market/core/write-set.ts";
 import type { InvalidationScope, LeaseGrant } from "../../protocol/lease.ts";
 import { claimLimits } from "../../protocol/lease.ts";
 import { serviceFrames } from "../../protocol/service.ts";
@@ -75,14 +75,14 @@ test("a lease session starts at the latest appended log position, and renewing t
   state.leaderTerm?.appended(
     logIndex(9),
     1,
-    computeWriteSet(emptyMarket(), [], sumForecasts([]), () => undefined),
+    computeWriteSet(emptyMarket(), [], combinePendingEffects([]), () => undefined),
   );
   const one = frontend("frontend-1");
   assert.deepEqual(one.ask(0), { request: 1, term: 3, session: 1, remainingMs: leaseMs, start: 41 });
   state.leaderTerm?.appended(
     logIndex(10),
     1,
-    computeWriteSet(emptyMarket(), [], sumForecasts([]), () => undefined),
+    computeWriteSet(emptyMarket(), [], combinePendingEffects([]), () => undefined),
   );
   assert.deepEqual(one.ask(1), { request: 2, term: 3, session: 1, remainingMs: leaseMs, start: 41 });
   assert.deepEqual(events, ["lease-granted frontend-1 1"]);

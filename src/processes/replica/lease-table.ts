@@ -33,7 +33,7 @@ import type { FrontendLink } from "./frontend-link.ts";
 import type { LeaderTerm } from "./leader-term.ts";
 import { LeasePenalties, penaltyLimits } from "./lease-penalties.ts";
 
-export interface LeaseTableHost {
+export interface LeaseTableOwner {
   readonly leases: Leases;
   /**
    * Resolves when a majority has confirmed that this replica still leads. Rejects with `OperatingFailure` otherwise.
@@ -88,7 +88,7 @@ interface LeaseSession {
 export class LeaseTable {
   /** How many log entries so far have invalidated at least one cached item or list. */
   invalidations = 0;
-  readonly #host: LeaseTableHost;
+  readonly #owner: LeaseTableOwner;
   readonly #sessions = new Map<LeaseLink, LeaseSession>();
   /** Lease requests that will be retried once a majority has confirmed this leader; at most one per front-end. */
   readonly #deferredRequests = new Map<LeaseLink, LeaseRequest>();
@@ -101,8 +101,8 @@ export class LeaseTable {
   /** The buffer in which every invalidation is encoded. */
   readonly #encodeBuffer = new ByteWriter(1_024);
 
-  constructor(host: LeaseTableHost) {
-    this.#host = host;
+  constructor(host: LeaseTableOwner) {
+    this.#owner = host;
     host.leases.onRecall(() => this.#recallLeases());
   }
 
@@ -128,9 +128,9 @@ export class LeaseTable {
     const { request, session } = leaseRequest;
     const isRetry = this.#deferredRequests.get(link) === leaseRequest;
     this.#deferredRequests.delete(link);
-    const leaderTerm = this.#host.leaderTerm();
+    const leaderTerm = this.#owner.leaderTerm();
     if (leaderTerm === undefined) return;
-    const now = this.#host.now();
+    const now = this.#owner.now();
     const previous = this.#sessions.get(link);
     if (previous !== undefined && previous.expiresAtMs <= now) this.#expireSession(link);
     else if (previous !== undefined) this.#penalizeIfSlow(link, previous);
@@ -138,7 +138,7 @@ export class LeaseTable {
     const held = this.#sessions.get(link);
     if (held?.number === session) {
       held.confirmed = true;
-      const remainingMs = this.#host.leases.grant(session, false);
+      const remainingMs = this.#owner.leases.grant(session, false);
       if (remainingMs !== undefined) {
         this.#sendGrant(link, request, held, remainingMs, leaderTerm);
         return;
@@ -149,7 +149,7 @@ export class LeaseTable {
       return;
     }
     const number = ++this.#lastSessionNumber;
-    const remainingMs = this.#host.leases.grant(number, true);
+    const remainingMs = this.#owner.leases.grant(number, true);
     if (remainingMs === undefined) {
       // No lease can be granted at the moment. If the front-end already has one, keep its session, because the
       // front-end relies on that lease until it expires.
@@ -169,7 +169,7 @@ export class LeaseTable {
     };
     this.#sessions.set(link, created);
     this.#sendGrant(link, request, created, remainingMs, leaderTerm);
-    this.#host.onEvent({ kind: "lease-granted", holder: link.name, session: number });
+    this.#owner.onEvent({ kind: "lease-granted", holder: link.name, session: number });
   }
 
   /**
@@ -178,11 +178,11 @@ export class LeaseTable {
    */
   #retryAfterBarrier(link: LeaseLink, request: LeaseRequest): void {
     this.#deferredRequests.set(link, request);
-    const receivedMs = this.#host.now();
-    this.#host.barrier().then(() => {
+    const receivedMs = this.#owner.now();
+    this.#owner.barrier().then(() => {
       // A front-end counts its lease's duration from when it sent the request. So a late grant would be useless to the
       // front-end, and would only delay writes.
-      const isRecent = this.#host.now() - receivedMs < leaseTimes.renewEveryMs;
+      const isRecent = this.#owner.now() - receivedMs < leaseTimes.renewEveryMs;
       if (isRecent && this.#deferredRequests.get(link) === request) this.request(link, request);
     }, ignoreOperatingFailure);
   }
@@ -198,7 +198,7 @@ export class LeaseTable {
     // Invalidations after `index` may have been sent too. If none of them awaits an acknowledgement, the front-end's
     // claims cover them all, so acknowledge them as well.
     const includesCovered = held.unacknowledged === undefined && held.lastSent > index;
-    this.#host.leases.acknowledge(session, includesCovered ? held.lastSent : index);
+    this.#owner.leases.acknowledge(session, includesCovered ? held.lastSent : index);
   }
 
   claim(link: LeaseLink, { session, number, keys }: Claim): void {
@@ -227,7 +227,7 @@ export class LeaseTable {
 
   /** Penalizes the front-end if it delays writes: it gets no lease for a while. */
   #penalizeIfSlow(link: LeaseLink, { unacknowledged, confirmed, expiresAtMs }: LeaseSession): void {
-    const now = this.#host.now();
+    const now = this.#owner.now();
     const slow = unacknowledged !== undefined && now - unacknowledged.at > penaltyLimits.slowMs;
     // Also penalize the front-end if its lease expired before it ever used it. Such a lease delayed writes without any
     // benefit.
@@ -237,7 +237,7 @@ export class LeaseTable {
   /** Handles a front-end's notice that it has given up its lease, so that commits no longer wait for it. */
   end(link: LeaseLink, { session }: LeaseEnd): void {
     if (this.#sessions.get(link)?.number !== session) return;
-    this.#host.leases.end(session);
+    this.#owner.leases.end(session);
     this.leave(link);
   }
 
@@ -250,7 +250,7 @@ export class LeaseTable {
     const held = this.#sessions.get(link);
     if (held === undefined) return;
     this.#sessions.delete(link);
-    this.#host.onEvent({ kind: "lease-ended", holder: link.name, session: held.number });
+    this.#owner.onEvent({ kind: "lease-ended", holder: link.name, session: held.number });
   }
 
   /** Removes all lease sessions. Call this when the leader's term ends. */
@@ -275,7 +275,7 @@ export class LeaseTable {
     this.#encodeBuffer.reset();
     serviceFrames.invalidation.write(this.#encodeBuffer, { index, position, scope });
     const body = this.#encodeBuffer.peek();
-    const sent = { index, at: this.#host.now() };
+    const sent = { index, at: this.#owner.now() };
     const acknowledging: number[] = [];
     for (const [link, session] of this.#sessions) {
       const { claims, expiresAtMs } = session;
@@ -294,12 +294,12 @@ export class LeaseTable {
     }
     // Acknowledge only after the invalidation has been sent to all front-ends, because `acknowledge` may commit the
     // entry synchronously.
-    for (const holder of acknowledging) this.#host.leases.acknowledge(holder, index);
+    for (const holder of acknowledging) this.#owner.leases.acknowledge(holder, index);
   }
 
   /** Sends a frame with this encoded body to every front-end whose lease may still be valid. */
   broadcast(frame: OutgoingFrame<Uint8Array>, body: Uint8Array): void {
-    const now = this.#host.now();
+    const now = this.#owner.now();
     for (const [link, { expiresAtMs }] of this.#sessions) {
       // The front-end may be paused. After its lease has expired it needs no further messages.
       if (expiresAtMs <= now) this.#expireSession(link);
@@ -320,7 +320,7 @@ export class LeaseTable {
     remainingMs: number,
     { term }: LeaderTerm,
   ): void {
-    session.expiresAtMs = this.#host.now() + remainingMs * leaseTimes.driftMargin;
+    session.expiresAtMs = this.#owner.now() + remainingMs * leaseTimes.driftMargin;
     const { number, start } = session;
     const grant = { request, term, session: number, remainingMs, start };
     // A front-end claims the items that it is about to write, and its reads of them wait until the claim ends. End all

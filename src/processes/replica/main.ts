@@ -36,17 +36,23 @@ import { CopySource } from "../../storage/state-copy/copy-source.ts";
 import { type CopiedState, copyState } from "../../storage/state-copy/copy-state.ts";
 import type { Digest } from "../../storage/store/port.ts";
 import { createAcceptor } from "./acceptor.ts";
-import type { BootstrapCommands } from "./bootstrapper.ts";
+import type { BootstrapCommandSource } from "./bootstrapper.ts";
 import {
   createCommitReporter,
   createDiskSpaceReporter,
   type StoreRecovery,
   trackStoreRecovery,
 } from "./events.ts";
+import {
+  crashAdvice,
+  damagedDatabaseAdvice,
+  describeDeployment,
+  isOnlyCopy,
+  lostLogAdvice,
+} from "./lost-log-advice.ts";
 import { type OpenedLog, openLog } from "./open-log.ts";
 import { Replica } from "./replica.ts";
-import { crashAdvice, damageAdvice, describeDeployment, isOnlyCopy, rescueAdvice } from "./rescue-advice.ts";
-import { findDivergencePosition, isPublishedByAll } from "./state-comparison.ts";
+import { findDivergencePosition, isHashPublishedByAll } from "./state-comparison.ts";
 import { replicaMetricSamples, replicaStatus } from "./status.ts";
 
 const divergenceCheckMs = 5_000;
@@ -156,7 +162,7 @@ async function openStorage(config: OrderConfig, host: ProcessHost, random: Rando
     // Report the position of this replica's database to the supervisor. This prevents a replica with a shorter log from
     // leading.
     host.reached?.(market.position, true);
-    return new OperatingFailure("wrong-data", rescueAdvice(message, config, market));
+    return new OperatingFailure("wrong-data", lostLogAdvice(message, config, market));
   };
   /** Flushes the store before exiting, because it may hold the only remaining copy of the newest orders. */
   const flushThen = (exit: () => void): void => {
@@ -223,15 +229,16 @@ async function openStore(
     onFatal: (error) => {
       // In a standalone market, no supervisor restarts the replica, so tell the operator what to do. In other markets
       // the supervisor restarts it at once, and the new process deals with the damaged database.
-      if (config.isStandalone && error instanceof StoreDamage) host.fatal(damageAdvice(error, config));
+      if (config.isStandalone && error instanceof StoreDamage)
+        host.fatal(damagedDatabaseAdvice(error, config));
       else host.fatal(error);
     },
     onFull,
     checkpointPages: Math.min(max, Math.max(min, Math.floor(config.segmentBytes / bytes))),
   }).catch(async (error: unknown) => {
     if (!(error instanceof StoreDamage)) throw error;
-    const { lossAdvice } = await importLostDatabaseModule();
-    const advice = lossAdvice(
+    const { formatRecoveryAdvice } = await importLostDatabaseModule();
+    const advice = formatRecoveryAdvice(
       [{ directory, cause: error.message, isDamaged: true }],
       describeDeployment(config),
     );
@@ -287,7 +294,7 @@ async function startArchiving(
  */
 function createReplica(
   context: ReplicaContext,
-  bootstrapCommands: BootstrapCommands,
+  bootstrapCommands: BootstrapCommandSource,
   archiver: RunningArchiver | undefined,
   onRepeatedCrash: (crash: Crash) => void,
 ): Replica {
@@ -340,8 +347,10 @@ async function copyStateFromPeer(
   const { config, host, store, stored, openedLog, random } = context;
   const { directory } = config;
   if (isOnlyCopy({ ...config, orders: context.members })) {
-    const { lossAdvice, outdatedDatabaseLoss: shortDatabase } = await importLostDatabaseModule();
-    host.fail?.(lossAdvice([shortDatabase(directory, stored.index)], describeDeployment(config)));
+    const { formatRecoveryAdvice, outdatedDatabaseLoss } = await importLostDatabaseModule();
+    host.fail?.(
+      formatRecoveryAdvice([outdatedDatabaseLoss(directory, stored.index)], describeDeployment(config)),
+    );
   }
   try {
     const copied = await copyState({
@@ -438,8 +447,9 @@ async function loadBootstrapCommands({
   founding,
   market,
   foundingItems,
-}: OrderConfig): Promise<BootstrapCommands> {
-  if (founding !== undefined) return (await import("./bootstrap-file.ts")).readBootstrapFile(founding);
+}: OrderConfig): Promise<BootstrapCommandSource> {
+  if (founding !== undefined)
+    return (await import("./bootstrap-file.ts")).createBootstrapFileReader(founding);
   // The cast is safe, because the supervisor has validated the market definition.
   const definition = market as MarketDefinition;
   return (existingItems) =>
@@ -468,7 +478,7 @@ function watchDivergence(
     if (published === confirmed) return;
     // Ignore a failure: if the supervisor does not respond, this process is about to end anyway.
     const cluster = await host.cluster().catch(() => undefined);
-    if (cluster !== undefined && isPublishedByAll(published, cluster)) confirmed = published;
+    if (cluster !== undefined && isHashPublishedByAll(published, cluster)) confirmed = published;
     const position = cluster === undefined ? undefined : findDivergencePosition(name, cluster);
     if (position === undefined) return;
     const message = `the state at position ${position} differs from that of the majority`;

@@ -12,7 +12,7 @@ import type { OrderFilter } from "../../storage/store/port.ts";
  * Builds the store's filter for a query. Returns `undefined` if the query names an item that does not exist, so that no
  * order can match.
  */
-export function orderFilter(
+export function buildOrderFilter(
   market: Market,
   { item, uses, customer, reference, after, before, time, search, limit }: Extract<Query, { kind: "orders" }>,
 ): OrderFilter | undefined {

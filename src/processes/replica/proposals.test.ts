@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Command } from "../../app/schema.ts";
-import { commandWork, decodeBatch, encodeCommand } from "../../app/schema.ts";
+import { decodeBatch, encodeCommand, estimateCommandWork } from "../../app/schema.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
 import { itemId, sessionId, type Term, term } from "../../lib/units.ts";
 import { workPerTurn } from "../../market/values/work.ts";
@@ -133,7 +133,7 @@ test("many large orders are split, in sequence, over several log entries, so tha
     await nextTurn();
     const { payload, token } = appended[taken] ?? assert.fail("no further entry");
     const entry = decodeBatch(payload).commands;
-    assert.ok(entry.reduce((sum, command) => sum + commandWork(command), 0) <= workPerTurn);
+    assert.ok(entry.reduce((sum, command) => sum + estimateCommandWork(command), 0) <= workPerTurn);
     commands.push(...entry);
     proposals.take(token);
   }

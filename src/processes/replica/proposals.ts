@@ -5,7 +5,7 @@
  */
 
 import type { Command } from "../../app/schema.ts";
-import { commandWork, encodeBatch, schema } from "../../app/schema.ts";
+import { encodeBatch, estimateCommandWork, schema } from "../../app/schema.ts";
 import { DurationHistogram } from "../../lib/duration-histogram.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
 import type { Term } from "../../lib/units.ts";
@@ -65,7 +65,7 @@ export interface ProposedEntry {
   readonly submitters: readonly (Submitter | undefined)[];
 }
 
-export interface ProposalsHost {
+export interface ProposalsOwner {
   readonly market?: Market;
   /** The term in which this replica may append; `undefined` if it may not. */
   fence(): Term | undefined;
@@ -89,7 +89,7 @@ export interface ProposalsHost {
 export class Proposals {
   /** A histogram of commit latency: the time from appending an entry until the log delivers it as committed. */
   readonly durations = new DurationHistogram();
-  readonly #host: ProposalsHost;
+  readonly #owner: ProposalsOwner;
   #waiting: Proposal[] = [];
   #waitingBytes = 0;
   /** The total work (estimated cost to apply) of the queued commands that came from front-ends. */
@@ -98,8 +98,8 @@ export class Proposals {
   #lastToken = 0;
   #isProposalScheduled = false;
 
-  constructor(host: ProposalsHost) {
-    this.#host = host;
+  constructor(host: ProposalsOwner) {
+    this.#owner = host;
   }
 
   /** The number of queued commands that are not in an entry yet. */
@@ -181,13 +181,13 @@ export class Proposals {
 
   #propose(): void {
     while (this.#waiting.length > 0 && this.#entriesInFlight.size < proposalLimits.entriesInFlight) {
-      const fence = this.#host.fence();
+      const fence = this.#owner.fence();
       if (fence === undefined) {
         this.#refuseWaiting("not-leader");
         return;
       }
       const entry = this.#takeNextEntry();
-      const at = this.#host.wallClock();
+      const at = this.#owner.wallClock();
       const token = ++this.#lastToken;
       const payload = encodeBatch(
         at,
@@ -197,7 +197,7 @@ export class Proposals {
       const submitters = entry.map((proposal) => proposal.submitter);
       this.#entriesInFlight.set(token, { at, appendedMs: performance.now(), commands, submitters });
       try {
-        this.#host.append(payload, commands, fence, token);
+        this.#owner.append(payload, commands, fence, token);
       } catch (error) {
         if (!(error instanceof OperatingFailure)) throw error;
         this.#entriesInFlight.delete(token);
@@ -208,14 +208,14 @@ export class Proposals {
 
   #estimateWork(command: Command): number {
     return (
-      commandWork(command, this.#host.market) +
-      workPerExtraStockSource * (this.#host.partsOfOrder?.(command) ?? 0)
+      estimateCommandWork(command, this.#owner.market) +
+      workPerExtraStockSource * (this.#owner.partsOfOrder?.(command) ?? 0)
     );
   }
 
   #takeNextEntry(): readonly Proposal[] {
     const waiting = this.#waiting;
-    const { entryWork = proposalLimits.workPerEntry } = this.#host;
+    const { entryWork = proposalLimits.workPerEntry } = this.#owner;
     let count = 0;
     let bytes = 0;
     let work = 0;

@@ -11,7 +11,7 @@ import { holdRow, holdsTable } from "../../features/holds/tables.ts";
 import { ByteReader } from "../../lib/bytes.ts";
 import { listQueryTimeSlices } from "../../lib/pacing.ts";
 import { itemId, logIndex, orderNumber, position, sessionId, term } from "../../lib/units.ts";
-import { indexOf } from "../../market/state/market.ts";
+import { tableIndexOf } from "../../market/state/market.ts";
 import { noStoredRows } from "../../market/state/stored-rows.ts";
 import { itemsTable, orderStateRow } from "../../market/tables/rows.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
@@ -22,7 +22,7 @@ import type { ReadReply } from "../../protocol/service.ts";
 import { openMemoryStore } from "../../storage/store/memory-store.ts";
 import type { OrdersPage } from "../../storage/store/port.ts";
 import { AppliedProgress } from "./applied-progress.ts";
-import { type ReplicaReadHost, runQuery } from "./replica-reads.ts";
+import { type ReplicaReadContext, runQuery } from "./replica-reads.ts";
 
 const listQueue = new ListQueue(listQueryTimeSlices.replica);
 const pageBytesMax = 256 * 1024;
@@ -36,7 +36,7 @@ function largeName(n: number): string {
 }
 
 /** A market of many items with long names, and orders with the maximum number of lines. */
-function largeMarket(): ReplicaReadHost {
+function largeMarket(): ReplicaReadContext {
   const market = emptyMarket();
   const store = openMemoryStore();
   let index = 0;
@@ -75,7 +75,7 @@ function largeMarket(): ReplicaReadHost {
 
 type Page = Extract<ReadReply, { kind: "rows" }>;
 
-function readWithFreshness(host: ReplicaReadHost, freshness: Freshness, query: Query): Promise<ReadReply> {
+function readWithFreshness(host: ReplicaReadContext, freshness: Freshness, query: Query): Promise<ReadReply> {
   const { promise, resolve } = Promise.withResolvers<ReadReply>();
   answerReads(host, runQuery, { reply: resolve, isDisconnected: false, isBacklogged: false }, [
     { correlationId: 1, freshness, query },
@@ -83,7 +83,7 @@ function readWithFreshness(host: ReplicaReadHost, freshness: Freshness, query: Q
   return promise;
 }
 
-async function readStalePage(host: ReplicaReadHost, query: Query): Promise<Page> {
+async function readStalePage(host: ReplicaReadContext, query: Query): Promise<Page> {
   const answered = await readWithFreshness(host, { kind: "stale" }, query);
   assert.ok(answered.kind === "rows");
   return answered;
@@ -168,7 +168,7 @@ test("a hold past its deadline is shown as expired, even before a command has en
   assert.deepEqual(await howEnded(), [undefined]);
   market.rules = { ...market.rules, ...{ expiredLinesPerCommand: 0 } };
   run({ kind: "tick" });
-  assert.equal(indexOf(market, holdsTable).active.byId.size, 1);
+  assert.equal(tableIndexOf(market, holdsTable).active.byId.size, 1);
   assert.deepEqual(await howEnded(), ["expired"]);
   assert.deepEqual(
     decodeRows(await readStalePage(host, { kind: "hold", hold: [9, 9, 9, 9] }), holdRow.read),
@@ -211,7 +211,7 @@ test("an order search that times out with no match returns a cursor; an older fr
     deadlines.push(deadlineMs - performance.now());
     return Promise.resolve(page);
   };
-  const busy: ReplicaReadHost = { ...host, store: { ...host.store, orders } };
+  const busy: ReplicaReadContext = { ...host, store: { ...host.store, orders } };
   const query = { kind: "orders", customer: "guest", limit: 1 } as const;
   const answered = await readStalePage(busy, { ...query, withinMs: 70 });
   assert.deepEqual([answered.more, answered.next, decodeRows(answered, orderStateRow.read)], [true, 17, []]);

@@ -29,9 +29,9 @@ import { isItemQuery } from "../../protocol/reads/read-request.ts";
 import { requestTimeouts } from "../../protocol/request-deadlines.ts";
 import type { OrdersPage, Store } from "../../storage/store/port.ts";
 import type { AppliedProgress } from "./applied-progress.ts";
-import { orderFilter } from "./order-filter.ts";
+import { buildOrderFilter } from "./order-filter.ts";
 
-export interface ReplicaReadHost {
+export interface ReplicaReadContext {
   readonly market: Market;
   readonly store: Store;
   readonly applied: AppliedProgress;
@@ -49,7 +49,10 @@ function orderAsOf(position: Position, state: OrderState): OrderState {
 }
 
 /** Runs a front-end's query against this replica's state. See the type `RunQuery` for the possible results. */
-export function runQuery({ market, store }: ReplicaReadHost, query: Query): Page | Promise<Page> | ListTask {
+export function runQuery(
+  { market, store }: ReplicaReadContext,
+  query: Query,
+): Page | Promise<Page> | ListTask {
   const { position } = market;
   // Refuse reads until the market has all its initial items, because "not found" could be wrong before then.
   if (!isBootstrapped(market))
@@ -66,7 +69,7 @@ export function runQuery({ market, store }: ReplicaReadHost, query: Query): Page
           state === undefined ? emptyPage : encodeRow(orderAsOf(position, state), orderStateRow.write),
         );
     case "orders": {
-      const filter = orderFilter(market, query);
+      const filter = buildOrderFilter(market, query);
       if (filter === undefined) return emptyPage;
       const { withinMs } = query;
       const deadlineMs = performance.now() + (withinMs ?? requestTimeouts.readDeadlineMs);

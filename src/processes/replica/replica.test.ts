@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { setTimeout, setImmediate as turn } from "node:timers/promises";
-import { goods, idempotencyKeyId, inSession, named, order } from "../../app/fixture.test-support.ts";
+import { goods, idempotencyKeyId, named, order, requestIdInSession } from "../../app/fixture.test-support.ts";
 import type { Command, Reply } from "../../app/schema.ts";
 import { decodeReply, emptyMarket, encodeBatch, encodeCommand, latestRules } from "../../app/schema.ts";
 import { EncodedOrders } from "../../features/orders/encoded-orders.ts";
@@ -446,7 +446,7 @@ test("a new leader places an order at the next position, in a session that was o
   logs.elect(two.id);
   const second = connectFrontend(two);
   await second.leading();
-  const reply = await second.submit(order(inSession(1), "buy", named("rope", 2)));
+  const reply = await second.submit(order(requestIdInSession(1), "buy", named("rope", 2)));
   assert.ok(typeof reply !== "string" && reply.kind === "placed");
   assert.equal(reply.position, 3);
 });
@@ -456,7 +456,7 @@ test("a new leader places an order at the next position, in a session that was o
  * pauses never end by themselves. The returned `order` places an order, and resolves to how many log positions the
  * follower then lags behind.
  */
-async function pausingFollower(t: TestContext) {
+async function startLeaderAndFollower(t: TestContext) {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const { logs, start } = createReplicaGroup(t);
   const [leader, follower] = [start(replicaId(1)), start(replicaId(2))];
@@ -480,7 +480,7 @@ async function pausingFollower(t: TestContext) {
 }
 
 test("a follower delays entries to apply them in bulk, but applies them at once if a read waits for them", async (t) => {
-  const { leader, follower, order, settle } = await pausingFollower(t);
+  const { leader, follower, order, settle } = await startLeaderAndFollower(t);
   const behind = await order();
   assert.ok(behind > 0);
   assert.equal(await order(), behind + 1);
@@ -495,7 +495,7 @@ test("a follower delays entries to apply them in bulk, but applies them at once 
 });
 
 test("a follower applies entries at once if a catalog waits for them, or if the catalog does not report what it waits for", async (t) => {
-  const { leader, follower, order } = await pausingFollower(t);
+  const { leader, follower, order } = await startLeaderAndFollower(t);
   const catalog = new CatalogLink(new FakeConnection());
   follower.replica.feed.follow(catalog);
   t.mock.timers.tick(20);
@@ -506,7 +506,7 @@ test("a follower applies entries at once if a catalog waits for them, or if the 
 });
 
 test("a follower applies a backlog without pausing, even if the log delivers it one entry at a time", async (t) => {
-  const { follower, order, settle } = await pausingFollower(t);
+  const { follower, order, settle } = await startLeaderAndFollower(t);
   follower.log.entriesPerBatch = 1;
   await order();
   await order();

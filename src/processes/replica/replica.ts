@@ -44,16 +44,16 @@ import type { Shipper } from "../../storage/archive/shipping/shipper.ts";
 import type { Store } from "../../storage/store/port.ts";
 import { computeWriteSet, itemsToClaim, OrderItemLookup, toInvalidationScope } from "./affected-items.ts";
 import { AppliedProgress } from "./applied-progress.ts";
-import { type AppliedEntry, Applier, type ApplierHost } from "./applier.ts";
-import { ApplyPace } from "./apply-pace.ts";
-import { type BootstrapCommands, Bootstrapper } from "./bootstrapper.ts";
+import { type AppliedEntry, Applier, type ApplierOwner } from "./applier.ts";
+import { ApplyPacer } from "./apply-pace.ts";
+import { type BootstrapCommandSource, Bootstrapper } from "./bootstrapper.ts";
 import { ChangeFeed } from "./change-feed.ts";
-import { EntryTracer, type EntryTracerHost } from "./entry-tracer.ts";
+import { EntryTracer, type EntryTracerOwner } from "./entry-tracer.ts";
 import type { FrontendLink } from "./frontend-link.ts";
 import { LeaderTerm } from "./leader-term.ts";
-import { LeaseTable, type LeaseTableHost } from "./lease-table.ts";
+import { LeaseTable, type LeaseTableOwner } from "./lease-table.ts";
 import { Proposals } from "./proposals.ts";
-import { type ReplicaReadHost, runQuery } from "./replica-reads.ts";
+import { type ReplicaReadContext, runQuery } from "./replica-reads.ts";
 import { RulesUpgrade } from "./rules-upgrade.ts";
 
 /** The leader appends a tick command at this interval, by its monotonic clock. */
@@ -78,11 +78,11 @@ export interface ReplicaOptions {
    * Copies another replica's state, which must include the entry with index `atLeast`. When the promise resolves, the
    * store holds that state durably. When it rejects, for example because `signal` was aborted, all copying has stopped.
    */
-  readonly copyState: ApplierHost["copyState"];
+  readonly copyState: ApplierOwner["copyState"];
   /** Returns the newest rules version supported by all other replicas and by the processes connected to them. */
   readonly rulesKnownByPeers: () => Promise<number>;
   /** The commands that create the market in an empty log. */
-  readonly bootstrapCommands: BootstrapCommands;
+  readonly bootstrapCommands: BootstrapCommandSource;
   /** Overrides the limit on the work (estimated cost to apply) of one log entry, for tests. */
   readonly entryWork?: number | undefined;
   readonly wallClock: () => number;
@@ -95,13 +95,13 @@ export interface ReplicaOptions {
   readonly onLostLog?: (found: LostLog) => void;
   /** Ships the log to the market's archive, if there is one. */
   readonly shipper?: Pick<Shipper, "add" | "compactable"> | undefined;
-  readonly stopsBefore?: ApplierHost["stopsBefore"];
+  readonly stopsBefore?: ApplierOwner["stopsBefore"];
   /** Receives the events of the requests that `bazaar watch --requests` traces. */
-  readonly traceHost?: EntryTracerHost["process"];
+  readonly traceHost?: EntryTracerOwner["process"];
   readonly onFatal: (error: unknown) => void;
   readonly onApplied: (from: LogIndex, to: LogIndex) => void;
   readonly onEvent?: (
-    event: Parameters<LeaseTableHost["onEvent"]>[0] | Extract<ProcessEvent, { kind: "warning" }>,
+    event: Parameters<LeaseTableOwner["onEvent"]>[0] | Extract<ProcessEvent, { kind: "warning" }>,
   ) => void;
 }
 
@@ -131,22 +131,22 @@ const idleTicksPerPositionRecord = 10;
  * The token that marks a log entry for which no submitter awaits a reply, such as a bootstrap command. Such entries do
  * not go through `Proposals`.
  */
-const noToken = 0;
+const noReplyToken = 0;
 
 export class Replica {
   readonly leases: LeaseTable;
   readonly feed: ChangeFeed;
-  readonly pace: ApplyPace = new ApplyPace(
-    () => this.#leaderTerm !== undefined || this.#applied.isAwaited || this.feed.isAwaited,
+  readonly pace: ApplyPacer = new ApplyPacer(
+    () => this.#leaderTerm !== undefined || this.#appliedProgress.isAwaited || this.feed.isAwaited,
   );
   readonly #options: ReplicaOptions;
   readonly #log: ReplicatedLog;
   readonly #market: Market;
-  readonly #applied: AppliedProgress;
+  readonly #appliedProgress: AppliedProgress;
   readonly #proposals: Proposals;
-  readonly #orderItems: OrderItemLookup;
+  readonly #orderItemLookup: OrderItemLookup;
   readonly #applier: Applier;
-  readonly #readHost: ReplicaReadHost;
+  readonly #readContext: ReplicaReadContext;
   readonly #frontendLinks = new Set<FrontendLink>();
   readonly #rulesUpgrade: RulesUpgrade;
   readonly #tracer: EntryTracer | undefined;
@@ -177,7 +177,7 @@ export class Replica {
     this.#options = options;
     this.#log = log;
     this.#market = market;
-    this.#applied = new AppliedProgress(options.applied, market.position, () => this.pace.endPause());
+    this.#appliedProgress = new AppliedProgress(options.applied, market.position, () => this.pace.endPause());
     this.#lastAnnouncement = this.#currentAnnouncement();
     this.leases = new LeaseTable({
       leases: log.leases,
@@ -188,7 +188,7 @@ export class Replica {
     });
     this.feed = new ChangeFeed({
       market,
-      applied: this.#applied,
+      applied: this.#appliedProgress,
       leases: this.leases,
       notice: () => this.#leadershipNotice(),
       leads: () => this.#leaderTerm !== undefined,
@@ -198,23 +198,23 @@ export class Replica {
       fence: () => this.#appendableTerm(),
       append: (payload, commands, fence, token) => this.#append(payload, commands, fence, token),
       wallClock,
-      partsOfOrder: (command) => this.#orderItems.itemsOfOrder(command)?.length,
+      partsOfOrder: (command) => this.#orderItemLookup.itemsOfOrder(command)?.length,
       entryWork: options.entryWork,
     });
     this.#tracer =
       options.traceHost &&
       new EntryTracer({ process: options.traceHost, log, market, now: () => performance.now() });
-    this.#orderItems = new OrderItemLookup(store);
+    this.#orderItemLookup = new OrderItemLookup(store);
     this.#rulesUpgrade = new RulesUpgrade({
       market,
       knownLocally: () => this.knownRules,
       knownByPeers: options.rulesKnownByPeers,
       propose: (command) => this.#propose(command),
     });
-    this.#readHost = {
+    this.#readContext = {
       market,
       store,
-      applied: this.#applied,
+      applied: this.#appliedProgress,
       readPoint: () => this.#catchUpWithBarrier(),
       lists: new ListQueue(listQueryTimeSlices.replica),
     };
@@ -222,21 +222,21 @@ export class Replica {
       log,
       store,
       market,
-      applied: this.#applied,
+      applied: this.#appliedProgress,
       pace: this.pace,
       copying: options.copying,
       copyState: options.copyState,
       take: (token) => this.#proposals.take(token),
       stopsBefore: options.stopsBefore,
-      onEntry: (entry) => this.#entryApplied(entry),
-      onCopied: () => this.#stateCopied(),
+      onEntry: (entry) => this.#onEntryApplied(entry),
+      onCopied: () => this.#onStateCopied(),
       compactable: (flushed) => options.shipper?.compactable(flushed) ?? flushed,
       onBatch: options.onApplied,
     });
-    log.onLeadership(() => this.#leadershipChanged());
+    log.onLeadership(() => this.#onLeadershipChanged());
     this.#tickTimer = setInterval(() => this.#tick(), tickMs);
     this.#applierRun = this.#applier.run().catch(options.onFatal);
-    this.#leadershipChanged();
+    this.#onLeadershipChanged();
   }
 
   get market(): Market {
@@ -249,7 +249,7 @@ export class Replica {
   }
 
   get appliedIndex(): LogIndex {
-    return this.#applied.index;
+    return this.#appliedProgress.index;
   }
 
   /** Statistics of this replica's proposals as leader. */
@@ -259,7 +259,7 @@ export class Replica {
 
   /** Statistics of the queue of list queries. */
   get lists(): Pick<ListQueue, "samples"> {
-    return this.#readHost.lists;
+    return this.#readContext.lists;
   }
 
   /** The newest rules version supported by this replica and by every process connected to it. */
@@ -313,14 +313,14 @@ export class Replica {
           this.#tracer?.follow(command, traceId(link.name, mark.request));
       const add = (): void => this.#proposals.add(command, bytes, { link, correlationId });
       const loading =
-        this.leases.held || this.#lastAnnouncement.hasParts ? this.#orderItems.load(command) : undefined;
+        this.leases.held || this.#lastAnnouncement.hasParts ? this.#orderItemLookup.load(command) : undefined;
       if (loading === undefined) add();
       else void loading.then(add);
     });
   }
 
   read(link: FrontendLink, requests: readonly ReadRequest[]): void {
-    if (this.serves(link)) answerReads(this.#readHost, runQuery, link.requester, requests);
+    if (this.serves(link)) answerReads(this.#readContext, runQuery, link.requester, requests);
     else refuseReads(link.requester, requests);
   }
 
@@ -334,7 +334,9 @@ export class Replica {
    */
   announceCommitOf(awaited: Position): void {
     if (this.#leaderTerm === undefined || awaited > this.#leaderTerm.position) return;
-    this.#applied.whenPosition(awaited).then(() => this.#log.announceCommit?.(), ignoreOperatingFailure);
+    this.#appliedProgress
+      .whenPosition(awaited)
+      .then(() => this.#log.announceCommit?.(), ignoreOperatingFailure);
   }
 
   /**
@@ -352,7 +354,7 @@ export class Replica {
       for (const kind of schema.commands) this.#proposeDueCommands(kind);
       const last = this.#leaderTerm.position + this.#proposals.waiting;
       while (this.#market.position < last)
-        await this.#applied.whenIndex((this.#applied.index + 1) as LogIndex);
+        await this.#appliedProgress.whenIndex((this.#appliedProgress.index + 1) as LogIndex);
     } while (schema.commands.some(({ due }) => due?.(this.#market)));
   }
 
@@ -370,8 +372,8 @@ export class Replica {
     this.#proposals.abandon();
     this.#applier.close();
     await this.#log.close();
-    this.#applied.close();
-    this.#readHost.lists.close();
+    this.#appliedProgress.close();
+    this.#readContext.lists.close();
     await this.#applierRun;
     await this.#options.store.close();
   }
@@ -411,7 +413,7 @@ export class Replica {
     this.feed.announce(notice);
   }
 
-  #leadershipChanged(): void {
+  #onLeadershipChanged(): void {
     const { leading, term } = this.#log.leadership;
     if (this.#leaderTerm !== undefined && this.#leaderTerm.term !== term) {
       this.#leaderTerm = undefined;
@@ -492,7 +494,7 @@ export class Replica {
       leads: () => this.#leaderTerm === leaderTerm && this.#log.leadership.leading,
       append: (command) => {
         const payload = encodeBatch(wallClock(), [encodeCommand(command)]);
-        this.#append(payload, [command], leaderTerm.term, noToken);
+        this.#append(payload, [command], leaderTerm.term, noReplyToken);
       },
       onProblem: (message) => onEvent?.({ kind: "warning", message }),
       onFatal,
@@ -559,7 +561,7 @@ export class Replica {
       this.#market,
       commands,
       leaderTerm.unapplied,
-      this.#orderItems.itemsOfOrder,
+      this.#orderItemLookup.itemsOfOrder,
     );
     leaderTerm.appended(index, commands.length, writeSet);
     this.#tracer?.appended(index, leaderTerm.position, commands);
@@ -570,10 +572,10 @@ export class Replica {
   }
 
   async #catchUpWithBarrier(): Promise<void> {
-    await this.#applied.whenIndex(await this.#log.barrier());
+    await this.#appliedProgress.whenIndex(await this.#log.barrier());
   }
 
-  #entryApplied(entry: AppliedEntry): void {
+  #onEntryApplied(entry: AppliedEntry): void {
     const { index, term, commands, replies, proposed, items, journal } = entry;
     const hasRequests = !commands.every(isRoutineCommand);
     this.#options.shipper?.add(index, hasRequests);
@@ -600,7 +602,7 @@ export class Replica {
     this.#announceIfChanged();
   }
 
-  #stateCopied(): void {
+  #onStateCopied(): void {
     this.feed.restart();
     this.#announceIfChanged();
   }

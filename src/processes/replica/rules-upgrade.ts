@@ -10,7 +10,7 @@ import type { Command } from "../../app/schema.ts";
 import { latestRules } from "../../app/schema.ts";
 import type { Market } from "../../market/state/market.ts";
 
-export interface RulesUpgradeHost {
+export interface RulesUpgradeOwner {
   readonly market: Pick<Market, "rules">;
   /** Returns the newest rules version supported by this replica and by every process connected to it. */
   knownLocally(): number;
@@ -21,16 +21,16 @@ export interface RulesUpgradeHost {
 }
 
 export class RulesUpgrade {
-  readonly #host: RulesUpgradeHost;
+  readonly #owner: RulesUpgradeOwner;
   #isCheckingPeers = false;
 
-  constructor(host: RulesUpgradeHost) {
-    this.#host = host;
+  constructor(host: RulesUpgradeOwner) {
+    this.#owner = host;
   }
 
   /** Proposes to adopt a newer rules version if all processes support it. The leader calls this periodically. */
   async proposeIfSupported(): Promise<void> {
-    const { market, knownLocally, knownByPeers, propose } = this.#host;
+    const { market, knownLocally, knownByPeers, propose } = this.#owner;
     const isNewer = (known: number): boolean => known > market.rules.version;
     if (this.#isCheckingPeers || !isNewer(latestRules) || !isNewer(knownLocally())) return;
     this.#isCheckingPeers = true;

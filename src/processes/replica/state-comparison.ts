@@ -104,7 +104,7 @@ export function findDivergencePosition(name: string, { processes }: ClusterStatu
  * Whether every replica has published its state hash for position `at`. If so, comparing that position again could find
  * nothing new.
  */
-export const isPublishedByAll = (at: number, { processes }: ClusterStatus): boolean =>
+export const isHashPublishedByAll = (at: number, { processes }: ClusterStatus): boolean =>
   processes.every(
     ({ role, hashes = [] }) => role !== "order" || hashes.some(({ position }) => position === at),
   );

@@ -10,7 +10,7 @@ import { CommandFailure } from "../../lib/command-line/command-failure.ts";
 import type { SendOutcome } from "./children/connection-target.ts";
 import { ProcessLog } from "./children/process-log.ts";
 import { SupervisedProcess } from "./children/supervised-process.ts";
-import { PublicPort, type Target } from "./public-port.ts";
+import { type FrontendTarget, PublicPort } from "./public-port.ts";
 
 /**
  * The script of a fake front-end. On each connection it sends its own name, and then echoes all data. If its name is
@@ -114,7 +114,7 @@ function connectClient(port: number): Client {
  * A fake front-end that takes `turns` turns of the event loop to accept each connection. It never reports having been
  * busy for long, so the supervisor never skips it as unresponsive.
  */
-class FakeTarget implements Target {
+class FakeTarget implements FrontendTarget {
   readonly isFull = false;
   readonly #turns: number;
   #isBusy = false;

@@ -54,7 +54,7 @@ export function limitsWithinOpenFileLimit(openFilesMax: number | undefined): Pub
 }
 
 /** What the public port needs of a front-end in order to hand connections to it. */
-export type Target = Pick<
+export type FrontendTarget = Pick<
   ConnectionTarget,
   "onResponse" | "ping" | "isResponsive" | "isFull" | "busySinceMs" | "send"
 >;
@@ -67,7 +67,7 @@ interface WaitingConnection {
 export class PublicPort {
   readonly #servers: Server[] = [];
   readonly #limits: PublicPortLimits;
-  #targets: readonly Target[] = [];
+  #targets: readonly FrontendTarget[] = [];
   /** The index of the front-end whose turn is next in the round robin. */
   #nextTargetIndex = 0;
   /** The connections that wait for a front-end, oldest first. */
@@ -110,7 +110,7 @@ export class PublicPort {
    * Starts handing connections to these front-ends. Until this is called, accepted connections wait in the queue. Call
    * it only once.
    */
-  serve(targets: readonly Target[]): void {
+  serve(targets: readonly FrontendTarget[]): void {
     this.#targets = targets;
     for (const target of targets) target.onResponse(() => this.#dispatch());
     this.#pingTimer = setInterval(() => this.#tick(), pingEveryMs);
@@ -160,7 +160,7 @@ export class PublicPort {
    * Picks the front-end for the next connection, round robin. Returns `undefined` if no front-end responds. Also
    * returns `undefined` while it waits for the next front-end in line to accept its previous connection.
    */
-  #pickNextFrontend(): Target | undefined {
+  #pickNextFrontend(): FrontendTarget | undefined {
     const now = performance.now();
     // Skip front-ends that are at their connection limit. If all are, hand the connection to one anyway, so that the
     // client gets a 503.
@@ -190,7 +190,7 @@ export class PublicPort {
     }, afterMs);
   }
 
-  async #send(connection: WaitingConnection, target: Target): Promise<void> {
+  async #send(connection: WaitingConnection, target: FrontendTarget): Promise<void> {
     const outcome = await target.send(connection.socket);
     if (outcome === "not-taken" && !this.#isClosed) this.#waitingConnections.unshift(connection);
     else if (outcome !== "moved") connection.socket.destroy();

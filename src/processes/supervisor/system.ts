@@ -13,7 +13,7 @@ import type { MarketDefinition } from "../../market/definition/definition.ts";
 import type { Sample } from "../../protocol/metrics.ts";
 import { isRequestEvent } from "../../protocol/request-events.ts";
 import type { TimelineEvent } from "../../protocol/timeline.ts";
-import { setStoreAside } from "../../storage/sqlite/file/damage.ts";
+import { quarantineStore } from "../../storage/sqlite/file/damage.ts";
 import type { DirectoryLock } from "../../storage/sqlite/file/directory-lock.ts";
 import {
   buildProcessConfigs,
@@ -30,9 +30,9 @@ import { ControlServer } from "./control/control-server.ts";
 import { resolveTokens, storedTokenHash, storeTokenHash } from "./data-directory/access-token.ts";
 import { type HostIdentity, replicasOf } from "./data-directory/cluster-file.ts";
 import {
-  bootstrapFileOf,
   containsCluster,
   createCluster,
+  ensureBootstrapFile,
   type FileWriters,
   isBeingRestored,
   joinCluster,
@@ -170,7 +170,7 @@ class SystemResources {
 }
 
 /** The values that the remaining startup steps share, once the cluster and the ports have been chosen. */
-interface Startup {
+interface StartupContext {
   readonly options: SystemOptions;
   readonly plan: ClusterPlan;
   readonly layout: Layout;
@@ -233,12 +233,12 @@ async function planCluster(options: SystemOptions): Promise<ClusterPlan> {
 }
 
 /** Starts the processes, opens the cluster while they load, and then sends them their configuration. */
-async function launchMarket(startup: Startup, down: () => Promise<void>): Promise<RunningSystem> {
+async function launchMarket(startup: StartupContext, down: () => Promise<void>): Promise<RunningSystem> {
   const { options, layout, resources } = startup;
   const { directory } = options;
   resources.publicPort = await openPublicPort(layout);
   const supervisor = startSupervisor(startup);
-  const repairs = new StoreRepair(supervisor, (name) => setStoreAside(join(directory, name))?.file);
+  const repairs = new StoreRepair(supervisor, (name) => quarantineStore(join(directory, name))?.file);
   const controlledMarket = (): ControlledMarket => ({
     supervisor,
     repairs,
@@ -250,20 +250,20 @@ async function launchMarket(startup: Startup, down: () => Promise<void>): Promis
 
   const url = urlOf(layout.publicAddress, options.certificates === undefined ? "http" : "https");
   const localToken = randomBytes(24).toString("base64url");
-  recordSupervisor(startup, control, url, localToken);
+  saveSupervisorFile(startup, control, url, localToken);
 
   const opened = await openCluster(startup, supervisor);
   resources.group = await joinHostGroup(startup, opened, controlledMarket);
   const cluster = {
     ...opened,
-    bootstrapFile: bootstrapFileOf(directory, opened.file, options.writeBootstrapFile),
+    bootstrapFile: ensureBootstrapFile(directory, opened.file, options.writeBootstrapFile),
     localToken,
     ...resolveTokens(directory, options.host, options.forgetsToken),
   };
   // Subcommands normally authenticate with `localToken`, which older front-ends do not accept. So if the market has a
   // generated token, let the subcommands use that instead.
   if (cluster.tokenFile !== undefined && cluster.token !== undefined)
-    recordSupervisor(startup, control, url, cluster.token);
+    saveSupervisorFile(startup, control, url, cluster.token);
   const tokenHash = storedTokenHash(directory);
   if (tokenHash !== undefined || options.forgetsToken) await options.hosts?.shareToken(tokenHash);
 
@@ -291,7 +291,7 @@ async function openPublicPort({
 }
 
 /** Spawns the processes, which then wait for their configuration. */
-function startSupervisor({ options, plan, layout, resources }: Startup): Supervisor {
+function startSupervisor({ options, plan, layout, resources }: StartupContext): Supervisor {
   const { directory, engine, certificates } = options;
   const { market, host } = plan;
   const { disk, publicPort } = resources;
@@ -328,7 +328,7 @@ function startSupervisor({ options, plan, layout, resources }: Startup): Supervi
 
 /** Opens the socket through which the subcommands control the market. */
 function openControlServer(
-  { options, resources }: Startup,
+  { options, resources }: StartupContext,
   market: () => ControlledMarket,
 ): Promise<ControlServer> {
   return ControlServer.open(chooseSocketPath(options.directory), {
@@ -346,8 +346,8 @@ function urlOf({ host, port }: Address, scheme: "http" | "https"): string {
 }
 
 /** Writes the file that tells the subcommands how to reach this market. */
-function recordSupervisor(
-  { options, layout }: Startup,
+function saveSupervisorFile(
+  { options, layout }: StartupContext,
   control: ControlServer,
   url: string,
   localToken: string,
@@ -364,7 +364,10 @@ function recordSupervisor(
 }
 
 /** Returns the existing cluster. If the data directory has none, joins the cluster of other hosts or creates a new one. */
-async function openCluster({ options, plan }: Startup, supervisor: Supervisor): Promise<OpenedCluster> {
+async function openCluster(
+  { options, plan }: StartupContext,
+  supervisor: Supervisor,
+): Promise<OpenedCluster> {
   const { directory, engine, hosts } = options;
   const { existing, firstStart, market, host, ids, secret } = plan;
   const shared = firstStart?.shared;
@@ -385,7 +388,7 @@ async function openCluster({ options, plan }: Startup, supervisor: Supervisor): 
  * or PostgreSQL.
  */
 async function joinHostGroup(
-  { options, plan, layout, resources }: Startup,
+  { options, plan, layout, resources }: StartupContext,
   opened: OpenedCluster,
   market: () => ControlledMarket,
 ): Promise<HostGroup | undefined> {
@@ -411,7 +414,7 @@ async function joinHostGroup(
  * it.
  */
 function resumeReplicaChanges(
-  { options, layout, resources }: Startup,
+  { options, layout, resources }: StartupContext,
   supervisor: Supervisor,
   cluster: ConfiguredCluster,
 ): void {

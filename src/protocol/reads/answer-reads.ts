@@ -10,7 +10,7 @@ import type { ListQueue, ListTask } from "./list-queue.ts";
 import type { Page } from "./pages.ts";
 import type { Query, ReadRequest } from "./read-request.ts";
 
-export interface ReadHost {
+export interface ReadContext {
   readonly applied: {
     /** The log position of the state that queries read. */
     readonly position: Position;
@@ -36,7 +36,7 @@ export type RunQuery<Host> = (host: Host, query: Query) => Page | Promise<Page> 
  * While this process has no market yet (it has just started, or is copying a state), every request fails, because an
  * empty result would be wrong.
  */
-export function answerReads<Host extends ReadHost>(
+export function answerReads<Host extends ReadContext>(
   host: Host,
   runQuery: RunQuery<Host>,
   requester: Requester,
@@ -57,7 +57,7 @@ export function answerReads<Host extends ReadHost>(
         else {
           host.applied
             .whenPosition(freshness.position)
-            .then(() => answerNow(request), failureReporter(requester, [request]));
+            .then(() => answerNow(request), createFailureHandler(requester, [request]));
         }
         break;
       case "latest":
@@ -72,7 +72,7 @@ export function answerReads<Host extends ReadHost>(
     () => {
       for (const request of latest) answerNow(request);
     },
-    failureReporter(requester, latest),
+    createFailureHandler(requester, latest),
   );
 }
 
@@ -85,7 +85,10 @@ export function refuseReads(requester: Requester, requests: readonly ReadRequest
  * Returns an error handler that fails these requests if the error is an `OperatingFailure`. Any other error is a broken
  * invariant, and is rethrown to end the process.
  */
-function failureReporter(requester: Requester, requests: readonly ReadRequest[]): (error: unknown) => void {
+function createFailureHandler(
+  requester: Requester,
+  requests: readonly ReadRequest[],
+): (error: unknown) => void {
   return (error) => {
     if (!(error instanceof OperatingFailure)) throw error;
     for (const { correlationId } of requests)
@@ -93,7 +96,7 @@ function failureReporter(requester: Requester, requests: readonly ReadRequest[])
   };
 }
 
-function answerRead<Host extends ReadHost>(
+function answerRead<Host extends ReadContext>(
   host: Host,
   runQuery: RunQuery<Host>,
   requester: Requester,
@@ -117,6 +120,6 @@ function answerRead<Host extends ReadHost>(
       task: found,
       position: () => host.applied.position,
     });
-  } else if (found instanceof Promise) found.then(send, failureReporter(requester, [request]));
+  } else if (found instanceof Promise) found.then(send, createFailureHandler(requester, [request]));
   else send(found);
 }

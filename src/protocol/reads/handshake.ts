@@ -8,7 +8,7 @@ import { type Hello, helloFrame, readHello } from "../hello.ts";
  * A peer sends its handshake frame (hello) immediately after connecting. A connection without one is closed after this
  * time.
  */
-const helloWithinMs = 5_000;
+const helloTimeoutMs = 5_000;
 
 /**
  * Waits for the peer's handshake frame (hello), then passes all further frames to the handler that `accept` returns.
@@ -22,7 +22,7 @@ export function acceptAfterHello(
   let acceptor: ConnectionHandler | undefined;
   const deadline = setTimeout(
     () => connection.close(new Error("the peer sent no hello")),
-    helloWithinMs,
+    helloTimeoutMs,
   ).unref();
   return {
     frame: (kind, body) => {

@@ -2,7 +2,7 @@
 
 import { unreachable } from "../../lib/assert.ts";
 import { itemId } from "../../lib/units.ts";
-import { ItemRanking, type RankedItem } from "../../market/items/item-ranking.ts";
+import { ItemRanking, type RankableItem } from "../../market/items/item-ranking.ts";
 import type { ItemReference } from "../../market/items/item-reference.ts";
 import { ItemSearch } from "../../market/items/item-search.ts";
 import { withComponentStock } from "../../market/items/item-stock.ts";
@@ -21,7 +21,7 @@ import type { ItemQuery } from "./read-request.ts";
  * Runs an item query. Returns the page of results, or for a list, a task that computes the page in steps. `current`
  * returns the current item table, and `rowOf` returns an item's stored row.
  */
-export function queryItems<I extends RankedItem>(
+export function queryItems<I extends RankableItem>(
   current: () => ItemTable<I>,
   rowOf: (item: I) => ItemRow,
   query: ItemQuery,
@@ -80,7 +80,7 @@ function createItemListTask<I extends NamedItem>(
  * Creates a task that lists items sorted by name, stock or units sold. The resulting page is not a consistent snapshot:
  * its items may have been read at different moments.
  */
-function createRankingTask<I extends RankedItem>(
+function createRankingTask<I extends RankableItem>(
   current: () => ItemTable<I>,
   write: WriteRow<I>,
   { afterValue, afterId, ...query }: Extract<ItemQuery, { kind: "ranked-items" }>,

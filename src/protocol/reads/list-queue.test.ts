@@ -3,9 +3,9 @@ import { type TestContext, test } from "node:test";
 import { type Position, position } from "../../lib/units.ts";
 import { requestTimeouts } from "../request-deadlines.ts";
 import type { ReadReply } from "../service.ts";
-import { answerReads, type ReadHost } from "./answer-reads.ts";
+import { answerReads, type ReadContext } from "./answer-reads.ts";
 import type { Requester } from "./frame-batcher.ts";
-import { ListQueue, type ListTask, queuedListsMax } from "./list-queue.ts";
+import { ListQueue, type ListTask, queuedQueriesMax } from "./list-queue.ts";
 import { emptyPage, encodeRow } from "./pages.ts";
 import type { Query } from "./read-request.ts";
 
@@ -82,16 +82,16 @@ test("a full queue refuses a list query at once, and closing the queue refuses a
   const requester = new FakeRequester();
   const add = (correlationId: number): void =>
     lists.add({ requester, correlationId, receivedMs: 0, task: takes("one", 1), position: currentPosition });
-  for (let correlationId = 1; correlationId <= queuedListsMax; correlationId++) add(correlationId);
+  for (let correlationId = 1; correlationId <= queuedQueriesMax; correlationId++) add(correlationId);
   assert.deepEqual(requester.answers, []);
   add(0);
   assert.deepEqual(requester.answers, ["0 unavailable"]);
   assert.deepEqual(
     lists.samples.map(({ value }) => value),
-    [queuedListsMax, 1],
+    [queuedQueriesMax, 1],
   );
   lists.close();
-  assert.equal(requester.answers.length, queuedListsMax + 1);
+  assert.equal(requester.answers.length, queuedQueriesMax + 1);
   add(-1);
   assert.equal(requester.answers.at(-1), "-1 unavailable");
   pass(pauseMs);
@@ -160,12 +160,12 @@ test("the list queries of a requester with unread replies are postponed, while o
 test("item lookups and position queries are answered at once, without waiting behind queued list queries", (t) => {
   const { lists, takes, pass } = createTestQueue(t);
   const requester = new FakeRequester();
-  const host: ReadHost = {
+  const host: ReadContext = {
     applied: { position: position(3), whenPosition: () => Promise.resolve() },
     readPoint: () => Promise.resolve(),
     lists,
   };
-  const find = (_host: ReadHost, { kind }: Query) =>
+  const find = (_host: ReadContext, { kind }: Query) =>
     kind === "items" ? takes("list", 1) : kind === "position" ? emptyPage : encodeRow(1, () => {});
   const queries: Query[] = [
     { kind: "items", after: 0, limit: 1 },

@@ -16,7 +16,7 @@ import type { Page } from "./pages.ts";
  */
 export type ListTask = (isTimeUp: () => boolean) => Page | undefined;
 
-export interface QueuedList {
+export interface QueuedListQuery {
   readonly requester: Requester;
   readonly correlationId: number;
   /** When the request arrived (monotonic milliseconds). */
@@ -35,14 +35,14 @@ export interface ListQueueOptions {
 }
 
 /** Maximum number of queued list queries. Further ones are refused. */
-export const queuedListsMax = 1_000;
+export const queuedQueriesMax = 1_000;
 /** How soon the queue checks again if all queued queries belong to requesters with a backlog of unread replies. */
 const backlogRetryMs = 10;
 
 export class ListQueue {
   readonly #options: ListQueueOptions;
   readonly #now: () => number;
-  #queue: QueuedList[] = [];
+  #queue: QueuedListQuery[] = [];
   #refusedCount = 0;
   #isSliceScheduled = false;
   #isClosed = false;
@@ -62,8 +62,8 @@ export class ListQueue {
   /**
    * Queues a list query, to be answered in a later turn of the event loop. A full queue answers `unavailable` at once.
    */
-  add(list: QueuedList): void {
-    if (this.#isClosed || this.#queue.length >= queuedListsMax) {
+  add(list: QueuedListQuery): void {
+    if (this.#isClosed || this.#queue.length >= queuedQueriesMax) {
       this.#refuse(list);
       return;
     }
@@ -125,7 +125,7 @@ export class ListQueue {
     });
   }
 
-  #refuse({ requester, correlationId }: QueuedList): void {
+  #refuse({ requester, correlationId }: QueuedListQuery): void {
     this.#refusedCount++;
     requester.reply({ kind: "failed", correlationId, code: "unavailable" });
   }

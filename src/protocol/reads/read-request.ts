@@ -2,7 +2,7 @@
 
 import type { FeatureQuery } from "../../app/schema.ts";
 import { schema } from "../../app/schema.ts";
-import type { Described, Member, ValueOf } from "../../lib/codec.ts";
+import type { CodecValue, Member, ValueOf } from "../../lib/codec.ts";
 import {
   boolean,
   choice,
@@ -24,7 +24,7 @@ import { fulfillmentStates } from "../../market/changes/order-units.ts";
 import { periodBounds } from "../../market/revenue/revenue-report.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import { hash } from "../../market/values/field-codecs.ts";
-import { protocolSince } from "../service.ts";
+import { minProtocolFor } from "../service.ts";
 
 /**
  * How recent the state that answers a read must be:
@@ -106,7 +106,7 @@ const orderFilterFields = {
  */
 const withinMs = varint();
 /** Filters orders by time, in Unix milliseconds, and by status. Needs rules version 4. */
-const timeFilter = record("conditions", {
+const timeAndStatusFilter = record("conditions", {
   since: optionalCount,
   until: optionalCount,
   status: optionalWithMarker(choice(["filled", "cancelled"])),
@@ -124,9 +124,9 @@ const usedItemFilter = record("a used item", { item: string, shippingMissed: opt
 const originalOrdersQuery = member("kind", "orders", 4, orderFilterFields);
 type OrdersQuery = ValueOf<typeof originalOrdersQuery> & {
   readonly withinMs?: number;
-  readonly time?: Described<typeof timeFilter>;
-  readonly search?: Described<typeof searchFilter>;
-  readonly uses?: Described<typeof usedItemFilter>;
+  readonly time?: CodecValue<typeof timeAndStatusFilter>;
+  readonly search?: CodecValue<typeof searchFilter>;
+  readonly uses?: CodecValue<typeof usedItemFilter>;
 };
 
 /**
@@ -136,17 +136,17 @@ type OrdersQuery = ValueOf<typeof originalOrdersQuery> & {
 const orderListEncodings = [
   originalOrdersQuery,
   member("kind", "orders", 7, { withinMs, ...orderFilterFields }),
-  member("kind", "orders", 13, { time: timeFilter, withinMs, ...orderFilterFields }),
+  member("kind", "orders", 13, { time: timeAndStatusFilter, withinMs, ...orderFilterFields }),
   member("kind", "orders", 240, {
     search: searchFilter,
-    time: optionalWithMarker(timeFilter),
+    time: optionalWithMarker(timeAndStatusFilter),
     withinMs,
     ...orderFilterFields,
   }),
   member("kind", "orders", 251, {
     uses: usedItemFilter,
     search: optionalWithMarker(searchFilter),
-    time: optionalWithMarker(timeFilter),
+    time: optionalWithMarker(timeAndStatusFilter),
     withinMs,
     ...orderFilterFields,
   }),
@@ -210,15 +210,15 @@ const readRequest = record("a read request", {
  * A read request from a front-end to a replica or a catalog. Only the leader can answer with the freshness `latest`,
  * and catalogs answer only queries about items.
  */
-export type ReadRequest = Described<typeof readRequest>;
+export type ReadRequest = CodecValue<typeof readRequest>;
 
 export const readRequests = frame(17, listUntilEnd(readRequest));
 
 /** Whether a replica with this protocol version can decode the request, if necessary after `downgradeToVersion1`. */
 export function isSupportedByProtocol({ query }: ReadRequest, protocol: number): boolean {
-  if (query.kind === "stock-work" || query.kind === "answered-at") return protocol >= protocolSince.parts;
+  if (query.kind === "stock-work" || query.kind === "answered-at") return protocol >= minProtocolFor.parts;
   const isReport = query.kind === "sales-report" || (query.kind === "changes" && query.order !== undefined);
-  return !isReport || protocol >= protocolSince.reports;
+  return !isReport || protocol >= minProtocolFor.reports;
 }
 
 /** Converts a request for a replica that understands only version 1 of the protocol. */

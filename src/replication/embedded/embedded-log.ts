@@ -32,7 +32,7 @@ import { type WalStats, WriteAheadLog } from "../wal/write-ahead-log.ts";
 import type { EmbeddedEvent, EmbeddedLogOptions, MemberChange } from "./embedded-log-options.ts";
 import { formatAddress, Peers, peersToDial, type ReplicaAddress } from "./peers.ts";
 import { RaftStorage } from "./raft-storage.ts";
-import { Reader } from "./reader.ts";
+import { CommittedEntryReader } from "./reader.ts";
 import { SpareFollowers } from "./spare-followers.ts";
 import { type StartedLog, startLog } from "./start.ts";
 
@@ -53,7 +53,7 @@ export class EmbeddedLog implements ReplicatedLog {
 
   readonly #storage: RaftStorage;
   readonly #pendingAppends = new PendingAppends();
-  readonly #reader: Reader;
+  readonly #reader: CommittedEntryReader;
   readonly #pendingBarriers = new Map<number, PromiseWithResolvers<LogIndex>>();
   #lastBarrierId = 0;
   /** The commit index in the latest message sent to each follower, keyed by replica id. */
@@ -112,7 +112,7 @@ export class EmbeddedLog implements ReplicatedLog {
     const restored = { hardState, log, commit, doubtful, recovering, stateMachineReady };
     this.#raft = createRaft({ ...config, isCommonStart: options.isCommonStart }, restored, this.#now());
     const reader = { raft: this.#raft, wal, pendingAppends: this.#pendingAppends, directory };
-    this.#reader = new Reader(reader, logIndex(options.applied.index + 1));
+    this.#reader = new CommittedEntryReader(reader, logIndex(options.applied.index + 1));
     this.#leadership = this.#currentLeadership();
     const hello: Hello = { cluster: options.cluster, role: "order", name: options.name, id, incarnation };
     this.#knownReplicas = members;

@@ -21,7 +21,7 @@ export type StorageEffect = EffectOfKind<
   "persist" | "reset" | "fetch" | "recovered" | "doubt-cleared" | "stale-incarnation"
 >;
 
-export interface StorageHost {
+export interface RaftStorageOwner {
   readonly random: Random;
   /** The incarnation number of this process. */
   readonly incarnation: number;
@@ -34,7 +34,7 @@ export interface StorageHost {
 export class RaftStorage {
   readonly #wal: WriteAheadLog;
   readonly #directory: LogDirectory;
-  readonly #host: StorageHost;
+  readonly #owner: RaftStorageOwner;
   /** The ticket (sequence number) of the last write that the write-ahead log has completed. */
   #lastWrittenTicket = 0;
   #lastReportedTicket = 0;
@@ -51,11 +51,11 @@ export class RaftStorage {
   /** The term and vote as of the newest write. */
   #hardState: HardState;
 
-  constructor(wal: WriteAheadLog, hardState: HardState, directory: LogDirectory, host: StorageHost) {
+  constructor(wal: WriteAheadLog, hardState: HardState, directory: LogDirectory, host: RaftStorageOwner) {
     this.#wal = wal;
     this.#hardState = hardState;
     this.#directory = directory;
-    this.#host = host;
+    this.#owner = host;
   }
 
   perform(effect: StorageEffect): void {
@@ -79,7 +79,7 @@ export class RaftStorage {
   }
 
   #exitOnFailure(task: Promise<unknown>): void {
-    task.catch((error: unknown) => this.#host.onFatal(error));
+    task.catch((error: unknown) => this.#owner.onFatal(error));
   }
 
   #persist({ ticket, hardState, entries }: EffectOfKind<"persist">): void {
@@ -92,7 +92,7 @@ export class RaftStorage {
     const vote = this.#hardState;
     this.#ticketsAwaitingVoteFile.add(ticket);
     this.#wal.write(hardState === undefined ? { entries } : { hardState, entries }, () => {
-      this.#recordVote(ticket, vote, members);
+      this.#writeVoteFile(ticket, vote, members);
       this.#onWriteCompleted(ticket);
     });
   }
@@ -104,7 +104,7 @@ export class RaftStorage {
     await this.#wal.reset(base, hardState);
     // The vote file also names the log's newest membership entry. Use `base` for that, because the reset has discarded
     // all earlier entries.
-    this.#recordVote(ticket, hardState, base);
+    this.#writeVoteFile(ticket, hardState, base);
     this.#onWriteCompleted(ticket);
   }
 
@@ -113,7 +113,7 @@ export class RaftStorage {
     return this.#pendingReset;
   }
 
-  #recordVote(ticket: number, hardState: HardState, members: EntryId | undefined): void {
+  #writeVoteFile(ticket: number, hardState: HardState, members: EntryId | undefined): void {
     this.#pendingVoteWrites = this.#pendingVoteWrites
       .then(() => this.#wal.diskSpaceWaiter.retry(() => writeVote(this.#directory, hardState, members)))
       .then((recorded) => {
@@ -136,20 +136,20 @@ export class RaftStorage {
       );
       if (through <= this.#lastReportedTicket) return;
       this.#lastReportedTicket = through;
-      this.#host.step({ kind: "persisted", ticket: through });
+      this.#owner.step({ kind: "persisted", ticket: through });
     });
   }
 
   async #fetchEntries({ peer, from }: EffectOfKind<"fetch">): Promise<void> {
     // Report no entries if they were compacted meanwhile. The Raft core notices the compaction by itself.
     const entries = (await this.#wal.read(from, logLimits.appendBytes)) ?? [];
-    this.#host.step({ kind: "fetched", peer, from, entries });
+    this.#owner.step({ kind: "fetched", peer, from, entries });
   }
 
   async #endRecovery(): Promise<void> {
     if (!(await this.#wal.diskSpaceWaiter.retry(() => this.#wal.clearRecovering()))) return;
-    this.#host.step({ kind: "recovered" });
-    this.#host.onEvent({ kind: "recovered" });
+    this.#owner.step({ kind: "recovered" });
+    this.#owner.onEvent({ kind: "recovered" });
   }
 
   /**
@@ -159,10 +159,10 @@ export class RaftStorage {
   async #restartWithNewerIncarnation(newestKnown: number): Promise<void> {
     if (this.#restarting) return;
     this.#restarting = true;
-    const { random, incarnation } = this.#host;
+    const { random, incarnation } = this.#owner;
     const skip = (): Promise<void> => skipPastIncarnation(this.#directory, newestKnown, random);
     if (!(await this.#wal.diskSpaceWaiter.retry(skip))) return;
-    this.#host.onEvent({ kind: "life-outlived" });
+    this.#owner.onEvent({ kind: "life-outlived" });
     throw new IncarnationOutdated(incarnation, newestKnown);
   }
 

@@ -27,15 +27,15 @@ const emptyPayload = new Uint8Array(0);
 const commandPayload = ({ kind, payload }: Entry): Uint8Array =>
   kind === "command" ? payload : emptyPayload;
 
-export interface ReaderHost {
+export interface ReaderOwner {
   readonly raft: Raft;
   readonly wal: WriteAheadLog;
   readonly pendingAppends: PendingAppends;
   readonly directory: LogDirectory;
 }
 
-export class Reader {
-  readonly #host: ReaderHost;
+export class CommittedEntryReader {
+  readonly #owner: ReaderOwner;
   #nextIndex: LogIndex;
   #snapshotNeededThrough: LogIndex | undefined;
   #behindMarkWrite: Promise<boolean> | undefined;
@@ -44,8 +44,8 @@ export class Reader {
   #closed = false;
 
   /** `next` is the index of the first entry that the store has not applied. */
-  constructor(host: ReaderHost, next: LogIndex) {
-    this.#host = host;
+  constructor(host: ReaderOwner, next: LogIndex) {
+    this.#owner = host;
     this.#nextIndex = next;
   }
 
@@ -62,7 +62,7 @@ export class Reader {
    * delay all clients.
    */
   get keepsUp(): boolean {
-    const { delivered, stateMachineReady } = this.#host.raft;
+    const { delivered, stateMachineReady } = this.#owner.raft;
     const lag = delivered + 1 - this.#nextIndex;
     return (
       this.#snapshotNeededThrough === undefined &&
@@ -73,7 +73,7 @@ export class Reader {
   async *committed(after: LogIndex): AsyncGenerator<readonly CommittedEntry[], void, undefined> {
     assert(!this.#reading, "a member has one reader at a time");
     this.#reading = true;
-    const { raft, wal } = this.#host;
+    const { raft, wal } = this.#owner;
     try {
       let next = logIndex(after + 1);
       this.#nextIndex = next;
@@ -110,7 +110,7 @@ export class Reader {
     const {
       raft: { delivered, log },
       wal,
-    } = this.#host;
+    } = this.#owner;
     if (from <= log.base.index) return undefined;
     const entries = log.slice(from, maxBytes) ?? (await wal.read(from, maxBytes));
     return entries
@@ -120,7 +120,12 @@ export class Reader {
 
   #committedEntry(entry: Entry): CommittedEntry {
     const { index, term } = entry;
-    return { index, term, payload: commandPayload(entry), token: this.#host.pendingAppends.takeToken(entry) };
+    return {
+      index,
+      term,
+      payload: commandPayload(entry),
+      token: this.#owner.pendingAppends.takeToken(entry),
+    };
   }
 
   /** Signals that more entries can be delivered. */
@@ -136,7 +141,7 @@ export class Reader {
    */
   async markSnapshotNeeded(through: LogIndex): Promise<void> {
     if (this.#snapshotNeededThrough !== undefined) return;
-    const { directory, wal } = this.#host;
+    const { directory, wal } = this.#owner;
     this.#behindMarkWrite ??= wal.diskSpaceWaiter.retry(() => writeBehindMark(directory, through));
     const marked = await this.#behindMarkWrite;
     this.#behindMarkWrite = undefined;
@@ -154,7 +159,7 @@ export class Reader {
 
   /** Records that the store has installed a snapshot that includes the entry at `index`. */
   recordSnapshotInstalled(index: LogIndex): void {
-    this.#host.pendingAppends.forgetThrough(index);
+    this.#owner.pendingAppends.forgetThrough(index);
     this.#nextIndex = logIndex(index + 1);
   }
 
@@ -163,7 +168,7 @@ export class Reader {
    * reset to continue after that snapshot.
    */
   async resumeAfterSnapshot(): Promise<void> {
-    const { directory, wal } = this.#host;
+    const { directory, wal } = this.#owner;
     if (await wal.diskSpaceWaiter.retry(() => clearBehindMark(directory)))
       this.#snapshotNeededThrough = undefined;
   }

@@ -24,18 +24,18 @@ interface FollowerState {
   matchedMs: number;
 }
 
-export interface SpareFollowersHost {
+export interface SpareFollowersOwner {
   /** The replication progress of each follower, or `undefined` if this replica is not the leader. */
   progress(): ReadonlyMap<ReplicaId, Progress> | undefined;
   send(message: Message): void;
 }
 
 export class SpareFollowers {
-  readonly #host: SpareFollowersHost;
+  readonly #owner: SpareFollowersOwner;
   readonly #followers = new Map<ReplicaId, FollowerState>();
 
-  constructor(host: SpareFollowersHost) {
-    this.#host = host;
+  constructor(host: SpareFollowersOwner) {
+    this.#owner = host;
   }
 
   send(message: Message): void {
@@ -63,7 +63,7 @@ export class SpareFollowers {
     clearTimeout(follower.timer);
     follower.timer = undefined;
     for (const message of follower.held.splice(0)) {
-      this.#host.send(message);
+      this.#owner.send(message);
       if (message.kind !== "append") continue;
       follower.round = message.round;
       if (message.entries.length > 0) follower.sentMs = performance.now();
@@ -78,7 +78,7 @@ export class SpareFollowers {
     const { match, matchedMs } = this.#getOrCreateFollower(id);
     let voters = 1;
     let ahead = 1;
-    for (const [otherId, progress] of this.#host.progress() ?? []) {
+    for (const [otherId, progress] of this.#owner.progress() ?? []) {
       if (progress.voter) voters++;
       const other = this.#getOrCreateFollower(otherId);
       const isAhead = other.match > match || (other.match === match && other.matchedMs < matchedMs);

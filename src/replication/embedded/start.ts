@@ -23,7 +23,7 @@ import type { EmbeddedLogOptions } from "./embedded-log-options.ts";
 import {
   isOlderEntry,
   isVoteMissingFromLog,
-  readMembershipEntry,
+  readMembershipEntryId,
   readVote,
   writeVote,
 } from "./vote-record.ts";
@@ -148,7 +148,7 @@ async function reconcileLog(
   const { directory, applied, copying } = options;
   const { hardState, newestMembership, lastIndex } = recovered;
   const voted = await readVote(directory);
-  const mark = await readMembershipEntry(directory);
+  const mark = await readMembershipEntryId(directory);
   // `mark` is the newest membership entry that was written to this log, as recorded in the vote file. If the log ends
   // before that entry and has no record of it, the log's end was lost.
   if (

@@ -10,7 +10,7 @@ import { diskFullError } from "../wal/disk-full.ts";
 import type { WalFiles } from "../wal/files.ts";
 import { LogDirectory } from "../wal/log-directory.ts";
 import { nodeFiles } from "../wal/node-files.ts";
-import { isOlderEntry, readMembershipEntry, readVote, writeVote } from "./vote-record.ts";
+import { isOlderEntry, readMembershipEntryId, readVote, writeVote } from "./vote-record.ts";
 
 let directory: LogDirectory;
 
@@ -87,11 +87,11 @@ test("`readVote` throws WalDamaged if both slots of the vote file are corrupt", 
 
 test("the vote file keeps the membership entry's index and term when a new vote is written", async () => {
   const mark = { index: logIndex(7), term: term(2) };
-  assert.equal(await readMembershipEntry(directory), undefined);
+  assert.equal(await readMembershipEntryId(directory), undefined);
   await writeVote(directory, { term: term(2), votedFor: replicaId(1) }, mark);
   for (let later = 3; later < 6; later++)
     await writeVote(directory, { term: term(later), votedFor: undefined });
-  assert.deepEqual(await readMembershipEntry(directory), mark);
+  assert.deepEqual(await readMembershipEntryId(directory), mark);
 });
 
 test("`isOlder` compares log entries by term first, and by index only within a term", () => {

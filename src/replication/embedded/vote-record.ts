@@ -96,7 +96,7 @@ export async function readVote(directory: LogDirectory): Promise<HardState | und
  * Reads the index and term of the newest membership entry from the vote file. Returns `undefined` if none is recorded,
  * or if the file is damaged.
  */
-export async function readMembershipEntry(directory: LogDirectory): Promise<EntryId | undefined> {
+export async function readMembershipEntryId(directory: LogDirectory): Promise<EntryId | undefined> {
   if (!(await directory.has(voteFileName))) return undefined;
   const vote = newestVote(await directory.withFile(voteFileName, readSlots));
   return vote === undefined || vote.members.index === 0 ? undefined : vote.members;

@@ -15,7 +15,7 @@ import { engineLimits, engineTimes } from "./port/engine-times.ts";
 import type { RecordWriter } from "./record-writer.ts";
 import type { TrimPoint } from "./trim-point.ts";
 
-export interface EngineLeaderHost {
+export interface EngineLeaderOwner {
   readonly writer: RecordWriter;
   /** Called when the entries up to the index `through` are committed, so that replicas may apply them. */
   onReleased(through: LogIndex): void;
@@ -30,7 +30,7 @@ export class EngineLeader {
   readonly term: Term;
   /** The index of the last entry that earlier leaders wrote. */
   readonly inheritedIndex: LogIndex;
-  readonly #host: EngineLeaderHost;
+  readonly #owner: EngineLeaderOwner;
   readonly #leases = new LeaseBook();
   readonly #formerLeasesExpireAt: number;
   readonly #heartbeatTimer: NodeJS.Timeout;
@@ -39,7 +39,7 @@ export class EngineLeader {
    * A new commit index is normally written together with the next entries. If no entries come in time, this timer
    * writes the commit index alone.
    */
-  #publishTimer: NodeJS.Timeout | undefined;
+  #commitIndexWriteTimer: NodeJS.Timeout | undefined;
   /** Payloads that were appended but are not yet written to etcd or PostgreSQL. */
   #unwrittenPayloads: Uint8Array[] = [];
   #lastIndex: LogIndex;
@@ -47,7 +47,7 @@ export class EngineLeader {
   #durableIndex: LogIndex;
   #releasedIndex: LogIndex;
   /** The send time of the newest write that etcd or PostgreSQL has confirmed. */
-  #confirmedAt: number;
+  #lastConfirmedWriteSentAt: number;
   #isWriteScheduled = false;
   /** Resolves when the current write has ended. */
   #writeInProgress: Promise<unknown> | undefined;
@@ -57,14 +57,14 @@ export class EngineLeader {
    * `record` is the log's control record, which this replica has just written to etcd or PostgreSQL to become leader.
    * `sentAt` is when it sent that write. `leasesEnded` says that all leases of former leaders have expired.
    */
-  constructor(host: EngineLeaderHost, record: LogRecord, sentAt: number, leasesEnded: boolean) {
-    this.#host = host;
+  constructor(host: EngineLeaderOwner, record: LogRecord, sentAt: number, leasesEnded: boolean) {
+    this.#owner = host;
     this.term = record.term;
     this.inheritedIndex = record.last;
     this.#lastIndex = record.last;
     this.#durableIndex = record.last;
     this.#releasedIndex = record.released;
-    this.#confirmedAt = sentAt;
+    this.#lastConfirmedWriteSentAt = sentAt;
     const waitMs = leasesEnded ? 0 : engineTimes.leaseMs * leaseTimes.driftMargin;
     this.#formerLeasesExpireAt = performance.now() + waitMs;
     this.#heartbeatTimer = setInterval(() => this.#tick(), engineTimes.heartbeatMs / 2);
@@ -78,7 +78,7 @@ export class EngineLeader {
 
   /** How long this leader has gone without a successful write to etcd or PostgreSQL. */
   get unconfirmedMs(): number {
-    return performance.now() - this.#confirmedAt;
+    return performance.now() - this.#lastConfirmedWriteSentAt;
   }
 
   append(payload: Uint8Array): LogIndex {
@@ -93,7 +93,7 @@ export class EngineLeader {
     // Grant no lease until this leader has committed all entries of former leaders. Otherwise the lease holder could
     // cache a state that lacks an entry which a former leader had already committed.
     if (this.#ended || this.#releasedIndex < this.inheritedIndex) return undefined;
-    const remainingMs = this.#confirmedAt + engineTimes.leaseMs - now;
+    const remainingMs = this.#lastConfirmedWriteSentAt + engineTimes.leaseMs - now;
     return this.#leases.grant(holder, fresh, remainingMs, now, this.#lastIndex) ? remainingMs : undefined;
   }
 
@@ -123,7 +123,7 @@ export class EngineLeader {
     this.#ended = true;
     clearInterval(this.#heartbeatTimer);
     clearTimeout(this.#leaseExpiryTimer);
-    clearTimeout(this.#publishTimer);
+    clearTimeout(this.#commitIndexWriteTimer);
   }
 
   /**
@@ -137,7 +137,7 @@ export class EngineLeader {
     if (!this.#ownsNewestRecord) return;
     const now = performance.now();
     const leasesEnded = now >= this.#formerLeasesExpireAt && this.#leases.nextExpiry(now) === undefined;
-    await this.#host.writer.write(
+    await this.#owner.writer.write(
       this.#buildNextRecord({ leader: undefined, leasesEnded }),
       undefined,
       () => true,
@@ -149,7 +149,7 @@ export class EngineLeader {
    * may write only while this is true. It becomes false if an abandoned write took effect after all.
    */
   get #ownsNewestRecord(): boolean {
-    const { newest } = this.#host.writer;
+    const { newest } = this.#owner.writer;
     return newest.term === this.term && newest.last === this.#durableIndex;
   }
 
@@ -169,8 +169,8 @@ export class EngineLeader {
       if (this.#writeInProgress !== undefined || this.#ended) return;
       if (this.#unwrittenPayloads.length > 0 || this.unconfirmedMs >= engineTimes.heartbeatMs)
         this.#writeNext();
-      else if (this.#releasedIndex > this.#host.writer.newest.released)
-        this.#publishTimer ??= setTimeout(() => this.#writeNext(), engineTimes.publishMs);
+      else if (this.#releasedIndex > this.#owner.writer.newest.released)
+        this.#commitIndexWriteTimer ??= setTimeout(() => this.#writeNext(), engineTimes.publishMs);
     });
   }
 
@@ -189,15 +189,15 @@ export class EngineLeader {
     if (count === 0) return undefined;
     const payloads = this.#unwrittenPayloads.slice(0, count);
     this.#unwrittenPayloads = this.#unwrittenPayloads.slice(count);
-    const bytesBefore = this.#host.writer.newest.bytes;
+    const bytesBefore = this.#owner.writer.newest.bytes;
     return { first: logIndex(this.#durableIndex + 1), term: this.term, payloads, bytesBefore };
   }
 
   async #write(chunk: Chunk | undefined, changes: Partial<LogRecord>): Promise<boolean> {
-    const { writer } = this.#host;
+    const { writer } = this.#owner;
     assert(this.#writeInProgress === undefined, "the leader writes one record at a time");
-    clearTimeout(this.#publishTimer);
-    this.#publishTimer = undefined;
+    clearTimeout(this.#commitIndexWriteTimer);
+    this.#commitIndexWriteTimer = undefined;
     const sentAt = performance.now();
     const size = chunk?.payloads.reduce((sum, { length }) => sum + length, 0) ?? 0;
     const last = logIndex(this.#durableIndex + (chunk?.payloads.length ?? 0));
@@ -209,13 +209,13 @@ export class EngineLeader {
     const done = await writing;
     this.#writeInProgress = undefined;
     if (done) {
-      this.#confirmedAt = sentAt;
+      this.#lastConfirmedWriteSentAt = sentAt;
       this.#durableIndex = last;
       this.#releaseEntries();
       this.#scheduleWrite();
     } else if (!this.#ended) {
       this.end();
-      this.#host.onDeposed();
+      this.#owner.onDeposed();
     }
     return done;
   }
@@ -229,7 +229,7 @@ export class EngineLeader {
    * commit index and the byte count, and then applies `changes`.
    */
   #buildNextRecord(changes: Partial<LogRecord>, last = this.#durableIndex, size = 0): LogRecord {
-    const before = this.#host.writer.newest;
+    const before = this.#owner.writer.newest;
     return {
       ...before,
       sequence: before.sequence + 1,
@@ -251,7 +251,7 @@ export class EngineLeader {
     const limit = isWaiting ? this.#releasedIndex : this.#leases.acknowledgedThrough(this.#durableIndex, now);
     if (limit > this.#releasedIndex) {
       this.#releasedIndex = limit;
-      this.#host.onReleased(limit);
+      this.#owner.onReleased(limit);
       this.#scheduleWrite();
     }
     clearTimeout(this.#leaseExpiryTimer);

@@ -15,7 +15,6 @@ import { LostLog } from "../log/lost-log.ts";
 import type { OperatedLog } from "../log/operated-log.ts";
 import { PendingAppends } from "../log/pending-appends.ts";
 import type { CommittedEntry, EntryId, Leadership, Leases, LogEntry } from "../log/port.ts";
-import { checkHistory, isOtherMarketsLog } from "./check-history.ts";
 import { EngineLeader } from "./engine-leader.ts";
 import { EngineReader } from "./engine-reader.ts";
 import { type ObservedEngine, observeEngine } from "./observed-engine.ts";
@@ -23,6 +22,7 @@ import type { Engine, LogRecord } from "./port/engine.ts";
 import { engineLimits, engineTimes } from "./port/engine-times.ts";
 import { RecordWriter } from "./record-writer.ts";
 import { findTrimPoint } from "./trim-point.ts";
+import { isOtherMarketsLog, verifyLogHistory } from "./verify-log-history.ts";
 
 export interface EngineLogOptions {
   /** The driver for etcd or PostgreSQL. Closing the log also closes the driver. */
@@ -58,7 +58,7 @@ export interface EngineLogOptions {
   readonly onWentBack: () => void;
 }
 
-type OpenedOptions = EngineLogOptions & { readonly engine: ObservedEngine };
+type OptionsWithObservedEngine = EngineLogOptions & { readonly engine: ObservedEngine };
 
 export type EngineLogEvent =
   | {
@@ -76,7 +76,7 @@ const tickMs = 50;
 const progressKeyPrefix = "progress/";
 
 export class EngineLog implements OperatedLog {
-  readonly #options: OpenedOptions;
+  readonly #options: OptionsWithObservedEngine;
   readonly #writer: RecordWriter;
   readonly #pendingAppends = new PendingAppends();
   readonly #reader: EngineReader;
@@ -107,7 +107,7 @@ export class EngineLog implements OperatedLog {
   #engineProblem: string | undefined;
   #closed = false;
 
-  private constructor(options: OpenedOptions, newest: LogRecord) {
+  private constructor(options: OptionsWithObservedEngine, newest: LogRecord) {
     this.#options = options;
     const { engine, applied, members, onEvent } = options;
     this.#members = members;
@@ -134,7 +134,7 @@ export class EngineLog implements OperatedLog {
     const began = performance.now();
     for (let isReported = false; ; ) {
       try {
-        const newest = await checkHistory(engine, cluster, applied);
+        const newest = await verifyLogHistory(engine, cluster, applied);
         if (isReported) onEvent({ kind: "engine-found" });
         return new EngineLog({ ...options, engine }, newest);
       } catch (error) {
@@ -269,7 +269,7 @@ export class EngineLog implements OperatedLog {
     const { engine, cluster } = this.#options;
     while (!this.#closed) {
       try {
-        await checkHistory(engine, cluster, entry);
+        await verifyLogHistory(engine, cluster, entry);
         return;
       } catch (error) {
         if (error instanceof LostLog) this.#onEngineDataLoss();

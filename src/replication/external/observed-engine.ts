@@ -17,7 +17,7 @@ const persistentFailureMs = 2_000;
  * Failures further apart than this belong to separate streaks. The value must exceed the interval at which the log is
  * trimmed, because trimming is the least frequent request.
  */
-const streakGapMsMax = 15_000;
+const failureStreakTimeoutMs = 15_000;
 
 /** The failures of one method since its last success. */
 interface FailureStreak {
@@ -51,7 +51,7 @@ export function observeEngine(engine: Engine, report: (message: string) => void)
     const now = performance.now();
     const before = streaks.get(method);
     const { firstAt, lastAt, gapMs } =
-      before === undefined || now - before.lastAt > streakGapMsMax
+      before === undefined || now - before.lastAt > failureStreakTimeoutMs
         ? { firstAt: now, lastAt: now, gapMs: 0 }
         : before;
     streaks.set(method, { message, firstAt, lastAt: now, gapMs: Math.max(gapMs, now - lastAt) });

@@ -17,7 +17,7 @@ function isSameWrite(a: LogRecord, b: LogRecord): boolean {
   );
 }
 
-export interface RecordEvents {
+export interface RecordWriterEvents {
   /** Called when another replica has written a new version of the log's control record. */
   news(record: LogRecord): void;
   /** Called when etcd or PostgreSQL becomes reachable or unreachable. */
@@ -33,7 +33,7 @@ export class RecordWriter {
   /** The latencies of successful writes, including retries. */
   readonly writeDurations = new DurationHistogram();
   readonly #engine: Engine;
-  readonly #events: RecordEvents;
+  readonly #events: RecordWriterEvents;
   #newest: LogRecord;
   /** When this replica first saw the newest version of the log's control record. */
   #newestSeenAt = performance.now();
@@ -46,7 +46,7 @@ export class RecordWriter {
   #isReachable = true;
   #closed = false;
 
-  constructor(engine: Engine, newest: LogRecord, events: RecordEvents) {
+  constructor(engine: Engine, newest: LogRecord, events: RecordWriterEvents) {
     this.#newest = newest;
     this.#engine = engine;
     this.#events = events;

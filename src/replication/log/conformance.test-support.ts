@@ -9,7 +9,7 @@ import { type LogIndex, logIndex, type Term, term } from "../../lib/units.ts";
 import { bytes, type LogGroup, readCommittedEntries, text } from "./group.test-support.ts";
 import { defineLeaseTests } from "./leases.test-support.ts";
 import type { ReplicatedLog } from "./port.ts";
-import { type ConformanceTest, runUntilLeaderIsStable } from "./trial.test-support.ts";
+import { type ConformanceTest, runWithStableLeader } from "./trial.test-support.ts";
 
 /**
  * The time limit of each test, in milliseconds. Without it, a bug could make a test wait forever instead of failing.
@@ -26,7 +26,7 @@ export function describeLogConformance(name: string, open: () => Promise<LogGrou
   // The tests mostly wait for elections and leases, so several run at once.
   describe(`${name} fulfils the contract of the ReplicatedLog interface`, { concurrency: 6 }, () => {
     const contractTest = (what: string, rule: ConformanceTest): void => {
-      it(what, { timeout }, ({ signal }) => runUntilLeaderIsStable(open, rule, signal));
+      it(what, { timeout }, ({ signal }) => runWithStableLeader(open, rule, signal));
     };
 
     contractTest(

@@ -74,7 +74,7 @@ export type ConformanceTest = (trial: Trial) => Promise<void>;
  * Runs a conformance test on a new group of replicas. If the leader changes unexpectedly, the test is started again on
  * another new group, until it completes or `signal` is aborted.
  */
-export async function runUntilLeaderIsStable(
+export async function runWithStableLeader(
   open: () => Promise<LogGroup>,
   rule: ConformanceTest,
   signal: AbortSignal,

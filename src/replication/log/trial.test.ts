@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { replicaId } from "../../lib/units.ts";
 import { bytes, type LogGroup, readCommittedEntries } from "./group.test-support.ts";
 import { MemoryLogGroup } from "./memory-log.test-support.ts";
-import { runUntilLeaderIsStable, type Trial } from "./trial.test-support.ts";
+import { runWithStableLeader, type Trial } from "./trial.test-support.ts";
 
 /** Creates log groups with one member each, whose leader the test can depose. `closed` counts how many were closed. */
 class SingleMemberGroups {
@@ -45,20 +45,20 @@ test("a conformance test is rerun with new replicas if the leader is deposed une
     else leader.append(bytes("a"), leader.leadership.term, 1);
     await readCommittedEntries(leader, 1);
   };
-  await runUntilLeaderIsStable(groups.open, rule, signal);
+  await runWithStableLeader(groups.open, rule, signal);
   assert.deepEqual([groups.opened.length, groups.closed], [3, 3]);
 });
 
 test("a conformance test is not rerun if it crashes the leader on purpose", async ({ signal }) => {
   const groups = new SingleMemberGroups();
-  await runUntilLeaderIsStable(groups.open, async (trial) => trial.crash(await trial.leader()), signal);
+  await runWithStableLeader(groups.open, async (trial) => trial.crash(await trial.leader()), signal);
   assert.deepEqual([groups.opened.length, groups.closed], [1, 1]);
 });
 
 test("a failing conformance test is not rerun, and its replicas are shut down", async ({ signal }) => {
   const groups = new SingleMemberGroups();
   const rule = async (): Promise<void> => assert.fail("broken");
-  await assert.rejects(runUntilLeaderIsStable(groups.open, rule, signal), /broken/);
+  await assert.rejects(runWithStableLeader(groups.open, rule, signal), /broken/);
   assert.deepEqual([groups.opened.length, groups.closed], [1, 1]);
 });
 
@@ -71,7 +71,7 @@ test("aborting a conformance test stops it from waiting, and shuts down its repl
     begun.resolve();
     await trial.until(() => undefined).catch(() => stopped.resolve());
   };
-  const tried = runUntilLeaderIsStable(groups.open, rule, outer.signal);
+  const tried = runWithStableLeader(groups.open, rule, outer.signal);
   await begun.promise;
   outer.abort();
   await tried;

@@ -168,7 +168,7 @@ export function extendElectionTimeout(raft: Raft, tookMs: number): void {
 }
 
 /** Counts the votes again after a candidate's own vote has become durable. If it is the only voter, it wins now. */
-export function decideIfCandidate(raft: Raft): void {
+export function recountVotesIfCandidate(raft: Raft): void {
   if (raft.role === "candidate") decideElection(raft);
 }
 

@@ -40,7 +40,7 @@ const targetElectionTimeoutMs = raftTimes.electionTimeoutMinMs;
 /**
  * The delay before a failed transfer is retried, if the leader is unfit to lead (for example because its disk is full).
  */
-const retryTransferMs = 1_000;
+const transferRetryDelayMs = 1_000;
 
 /** Begin, continue or abort a transfer. Called at every tick of a leader. */
 export function updateTransfer(raft: Raft, leaderState: LeaderState): void {
@@ -198,6 +198,6 @@ export function advanceTransfer(raft: Raft, leaderState: LeaderState): void {
 function abortTransfer(raft: Raft, leaderState: LeaderState): void {
   leaderState.transfer = undefined;
   leaderState.nextTransferAt = raft.now + raftTimes.transferCooldownMs;
-  leaderState.nextForcedTransferAt = raft.now + retryTransferMs;
+  leaderState.nextForcedTransferAt = raft.now + transferRetryDelayMs;
   raft.effects.push({ kind: "leadership" });
 }

@@ -83,7 +83,7 @@ export function restoreLog(raft: Raft, base: LogBase): void {
     // Drop pending writes and held acknowledgements, because they refer to entries that no longer exist.
     raft.pendingWrites.length = 0;
     raft.heldMessages = raft.heldMessages.filter(({ message }) => message.kind !== "accepted");
-    const ticket = nextWriteNumber(raft);
+    const ticket = issueWriteTicket(raft);
     raft.hardStateTicket = ticket;
     raft.hardStateAt = raft.now;
     raft.hardStateChanged = false;
@@ -100,7 +100,7 @@ export function writeChanges(raft: Raft): void {
   const entries = log.slice(raft.firstUnwritten, Number.MAX_SAFE_INTEGER);
   assert(entries !== undefined, "unwritten entries are in memory");
   if (!raft.hardStateChanged && entries.length === 0) return;
-  const ticket = nextWriteNumber(raft);
+  const ticket = issueWriteTicket(raft);
   const hardState = raft.hardStateChanged ? { term: raft.term, votedFor: raft.votedFor } : undefined;
   if (hardState !== undefined) {
     raft.hardStateTicket = ticket;
@@ -112,7 +112,7 @@ export function writeChanges(raft: Raft): void {
   raft.effects.push({ kind: "persist", ticket, hardState, entries });
 }
 
-function nextWriteNumber(raft: Raft): number {
+function issueWriteTicket(raft: Raft): number {
   if (raft.lastTicket === raft.persistedTicket) raft.disk.busySince = raft.now;
   return ++raft.lastTicket;
 }

@@ -117,7 +117,7 @@ export function handleRecoverGrant(raft: Raft, message: RecoverGrant): void {
  * It emits the `recovered` effect. When the recovery is recorded on disk, the replica votes and counts towards
  * majorities again. Called at the end of each step of the Raft state machine.
  */
-export function checkRecovered(raft: Raft): void {
+export function finishRecoveryIfCaughtUp(raft: Raft): void {
   const { recovery, leader } = raft;
   if (recovery?.barrier === undefined || recovery.caughtUp || leader === undefined) return;
   const { index } = recovery.barrier;

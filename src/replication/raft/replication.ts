@@ -71,7 +71,7 @@ export function handleAppend(raft: Raft, message: Append): void {
   const match = logIndex(message.prevIndex + entries.length);
   commitTo(raft, message.commit < match ? message.commit : match);
   if (message.caughtUpIncarnation === raft.config.incarnation) clearDoubt(raft);
-  if (match > raft.durable && isNewRound(raft, message)) {
+  if (match > raft.durable && recordRoundIfNew(raft, message)) {
     // Answer the leader's heartbeat now, without waiting for the new entries to be durable. That way a slow follower
     // disk neither makes the leader step down nor delays reads.
     sendAfterHardState(raft, { ...reply, kind: "received" });
@@ -86,7 +86,7 @@ export function handleAppend(raft: Raft, message: Append): void {
  * Whether this is the first append that arrives in its heartbeat round. If so, records the round as answered, because
  * the leader needs only one immediate reply per round.
  */
-function isNewRound(raft: Raft, { term, round }: Append): boolean {
+function recordRoundIfNew(raft: Raft, { term, round }: Append): boolean {
   if (raft.confirmed.term === term && raft.confirmed.round >= round) return false;
   raft.confirmed = { term, round };
   return true;

@@ -10,12 +10,12 @@ import { checkForHungDisk, isDiskHung } from "./disk-health.ts";
 import type { Effect, Input } from "./effect.ts";
 import {
   becomeFollower,
-  decideIfCandidate,
   extendElectionTimeout,
   handlePeerGone,
   handleVoteReply,
   handleVoteRequest,
   recordLeaderContact,
+  recountVotesIfCandidate,
   startElection,
   startPreVote,
 } from "./election.ts";
@@ -39,7 +39,7 @@ import {
 import { raftTimes } from "./raft-times.ts";
 import { confirmRounds, requestReadIndex } from "./read-index.ts";
 import {
-  checkRecovered,
+  finishRecoveryIfCaughtUp,
   handleRecoverGrant,
   handleRecoverRequest,
   requestRecoveryBarrier,
@@ -60,7 +60,7 @@ export function step(raft: Raft, now: number, input: Input): readonly Effect[] {
   raft.effects = [];
   if (raft.leaderState !== undefined && input.kind !== "tick") endQuiescence(raft);
   dispatchInput(raft, input);
-  checkRecovered(raft);
+  finishRecoveryIfCaughtUp(raft);
   reportMembershipChange(raft);
   writeChanges(raft);
   deliverCommittedEntries(raft);
@@ -90,7 +90,7 @@ function dispatchInput(raft: Raft, input: Input): void {
       const wasDurable = isHardStateDurable(raft);
       handlePersisted(raft, input.ticket);
       if (!wasDurable && isHardStateDurable(raft)) extendElectionTimeout(raft, raft.now - raft.hardStateAt);
-      return decideIfCandidate(raft);
+      return recountVotesIfCandidate(raft);
     }
     case "fetched":
       return sendFetchedEntries(raft, input.peer, input.from, input.entries);

@@ -10,7 +10,7 @@ import { OperatingFailure } from "../../lib/failure.ts";
 import { baseFileName } from "./base-record.ts";
 import { readRecord, writeRecord } from "./checked-record.ts";
 import type { LogDirectory } from "./log-directory.ts";
-import { cutFileName } from "./recover.ts";
+import { tailCutFileName } from "./recover.ts";
 import { formatVersion, segmentHeaderBytes, segmentName, type WalIdentity } from "./segment-format.ts";
 import { inspectTail } from "./segment-tail.ts";
 import { createFirstSegment, firstSegmentBytes, listSegments } from "./segments.ts";
@@ -93,7 +93,7 @@ async function removeLeftovers(directory: LogDirectory): Promise<void> {
     );
   }
   const segments = (await listSegments(directory)).map(segmentName);
-  for (const name of [...segments, baseFileName, cutFileName, recoveredFileName])
+  for (const name of [...segments, baseFileName, tailCutFileName, recoveredFileName])
     await directory.remove(name);
   await directory.sync();
 }

@@ -26,16 +26,16 @@ import { listSegments } from "./segments.ts";
  */
 const openAttemptsMax = 20;
 
-interface OpenLog {
+interface OpenedLogFiles {
   readonly base: BaseRecord;
   readonly segments: { readonly number: number; readonly file: WalFile }[];
 }
 
-type LogSuffix = OpenLog & { readonly skippedThrough: number };
+type LogSuffix = OpenedLogFiles & { readonly skippedThrough: number };
 
 /** Opens all segment files of the log. Returns `undefined` if a concurrent compaction has deleted one. */
-async function tryOpenSegments(directory: LogDirectory): Promise<OpenLog | undefined> {
-  const log: OpenLog = { base: await readBase(directory), segments: [] };
+async function tryOpenSegments(directory: LogDirectory): Promise<OpenedLogFiles | undefined> {
+  const log: OpenedLogFiles = { base: await readBase(directory), segments: [] };
   const numbers = (await listSegments(directory)).filter((number) => number >= log.base.segment);
   if (numbers[0] !== log.base.segment) return undefined;
   try {
@@ -49,7 +49,7 @@ async function tryOpenSegments(directory: LogDirectory): Promise<OpenLog | undef
   return log;
 }
 
-async function openLog(directory: LogDirectory): Promise<OpenLog> {
+async function openLog(directory: LogDirectory): Promise<OpenedLogFiles> {
   for (let i = 0; i < openAttemptsMax; i++) {
     const log = await tryOpenSegments(directory);
     if (log !== undefined) return log;
@@ -58,7 +58,7 @@ async function openLog(directory: LogDirectory): Promise<OpenLog> {
   throw new WalDamaged(segmentName(segment), 0, "the segment is missing");
 }
 
-async function closeLog(log: OpenLog): Promise<void> {
+async function closeLog(log: OpenedLogFiles): Promise<void> {
   for (const { file } of log.segments) await file.close();
 }
 
@@ -67,7 +67,7 @@ async function closeLog(log: OpenLog): Promise<void> {
  * of checksums ends.
  */
 async function scanAllGroups(
-  log: OpenLog,
+  log: OpenedLogFiles,
   identity: WalIdentity,
   each: (group: ScannedGroup) => boolean,
 ): Promise<void> {
@@ -91,7 +91,7 @@ async function scanAllGroups(
 }
 
 /** Returns the log without those leading segments that contain only entries before the index `from`. */
-async function skipSegments(log: OpenLog, identity: WalIdentity, from: number): Promise<LogSuffix> {
+async function skipSegments(log: OpenedLogFiles, identity: WalIdentity, from: number): Promise<LogSuffix> {
   for (let i = log.segments.length - 1; i > 0 && from > log.base.index; i--) {
     const rest = { ...log, segments: log.segments.slice(i) };
     let first: number | undefined;

@@ -23,7 +23,7 @@ export async function readEntries(
 ): Promise<readonly Entry[] | undefined> {
   while (from >= index.firstIndex) {
     const truncations = index.truncations;
-    const entries = await readOnce(directory, index, from, maxBytes).catch((error: unknown) => {
+    const entries = await readEntriesOnce(directory, index, from, maxBytes).catch((error: unknown) => {
       // If a compaction has removed the entry `from` during this read, the error is expected. Rethrow it otherwise.
       if (from >= index.firstIndex) throw error;
       return [];
@@ -34,7 +34,7 @@ export async function readEntries(
   return undefined;
 }
 
-async function readOnce(
+async function readEntriesOnce(
   directory: LogDirectory,
   index: EntryIndex,
   from: LogIndex,

@@ -30,7 +30,7 @@ import { inspectTail } from "./segment-tail.ts";
 import { listSegments, writeZeros } from "./segments.ts";
 import type { TailCut } from "./wal-types.ts";
 
-export const cutFileName = "cut.json";
+export const tailCutFileName = "cut.json";
 
 /**
  * Reads the log, cuts a torn tail, and makes the rest durable. If it throws `WalDamaged`, it has changed
@@ -39,9 +39,9 @@ export const cutFileName = "cut.json";
 export async function recoverLog(directory: LogDirectory, identity: WalIdentity): Promise<LogState> {
   const state = await scanLog(directory, identity);
   const { cut } = state;
-  const earlier = (await readRecord(directory, cutFileName)) as TailCut | undefined;
+  const earlier = (await readRecord(directory, tailCutFileName)) as TailCut | undefined;
   if (cut !== undefined) {
-    await writeRecord(directory, cutFileName, cut);
+    await writeRecord(directory, tailCutFileName, cut);
     await directory.withFile(cut.segment, async (file) => {
       await writeZeros(file, cut.offset, cut.offset + cut.bytes);
       await file.fdatasync();

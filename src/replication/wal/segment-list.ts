@@ -16,7 +16,7 @@ export interface SegmentUsage {
 }
 
 /** A byte position in the log's segment files. */
-export interface LogPosition {
+export interface SegmentFilePosition {
   readonly segment: number;
   readonly offset: number;
 }
@@ -42,7 +42,7 @@ export function chooseFirstSegment(
   segments: readonly SegmentUsage[],
   lastIndex: LogIndex,
   through: LogIndex,
-  mark: LogPosition,
+  mark: SegmentFilePosition,
   keptBytes: number,
 ): { readonly segment: number; readonly index: LogIndex } | undefined {
   let lowest = lastIndex + 1;

@@ -33,7 +33,7 @@ import { initializeIncarnation } from "./incarnation.ts";
 import type { LogDirectory } from "./log-directory.ts";
 import type { LogState } from "./log-state.ts";
 import { readEntries, readTail } from "./read-entries.ts";
-import { cutFileName, recoverLog } from "./recover.ts";
+import { recoverLog, tailCutFileName } from "./recover.ts";
 import type { GroupPosition } from "./scan.ts";
 import { segmentName, type WalIdentity } from "./segment-format.ts";
 import { defaultSegmentBytes, type Segment } from "./segments.ts";
@@ -282,7 +282,7 @@ export class WriteAheadLog {
    */
   async recordCut(): Promise<TailCut> {
     const cut: TailCut = { ...this.#writer.end, bytes: 0 };
-    await writeRecord(this.#directory, cutFileName, cut);
+    await writeRecord(this.#directory, tailCutFileName, cut);
     return cut;
   }
 
@@ -291,7 +291,7 @@ export class WriteAheadLog {
    * up.
    */
   async clearCut(): Promise<void> {
-    await removeRecord(this.#directory, cutFileName);
+    await removeRecord(this.#directory, tailCutFileName);
   }
 
   /** Durably removes the "recovering" mark, once the replica has recovered from the loss of its previous log. */

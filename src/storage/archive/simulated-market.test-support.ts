@@ -29,7 +29,7 @@ import { maintainArchive } from "./maintenance/maintain-archive.ts";
 import { MemoryObjects } from "./objects/objects.test-support.ts";
 import type { MarketObjects } from "./objects/objects.ts";
 import { findIntactCopy, replayArchive } from "./restore/replay.ts";
-import { Archiver, type ArchiverHost } from "./shipping/archiver.ts";
+import { Archiver, type ArchiverOwner } from "./shipping/archiver.ts";
 
 const stepMs = 200;
 
@@ -107,7 +107,7 @@ export class SimulatedMarket {
         origin: sampleOrigin,
         takeBackup: this.#backUp,
       };
-      this.archivers[replica] = new Archiver(config, this.#createHost(replica), {
+      this.archivers[replica] = new Archiver(config, this.#createArchiverOwner(replica), {
         ...ports,
         runMaintenance: (run) => maintainArchive({ ...maintenance, ...run }),
       });
@@ -127,8 +127,8 @@ export class SimulatedMarket {
       this.#commit(this.isIdle ? { kind: "tick" } : this.#nextOrder());
       for (const archiver of this.archivers) {
         await archiver.syncNotes();
-        await this.#unlessBusy(archiver.shipper, () => archiver.shipper.poll());
-        await this.#unlessBusy(archiver, () => archiver.maintain());
+        await this.#runUnlessBusy(archiver.shipper, () => archiver.shipper.poll());
+        await this.#runUnlessBusy(archiver, () => archiver.maintain());
       }
     }
   }
@@ -142,7 +142,7 @@ export class SimulatedMarket {
     await this.run(5);
   }
 
-  async #unlessBusy(worker: unknown, work: () => Promise<void>): Promise<void> {
+  async #runUnlessBusy(worker: unknown, work: () => Promise<void>): Promise<void> {
     if (this.#busyWorkers.has(worker)) return;
     this.#busyWorkers.add(worker);
     await work();
@@ -173,7 +173,7 @@ export class SimulatedMarket {
     }
   };
 
-  #createHost(replica: number): ArchiverHost {
+  #createArchiverOwner(replica: number): ArchiverOwner {
     const entries = this.#entries;
     const leadership = () => ({ term: this.#term, leading: this.#term % 3 === replica });
     const log = {
@@ -184,7 +184,7 @@ export class SimulatedMarket {
         return entries.length;
       },
       read: async (from: number) => (from <= this.#compactedThrough ? undefined : entries.slice(from - 1)),
-    } as unknown as ArchiverHost["log"];
+    } as unknown as ArchiverOwner["log"];
     return {
       ...{
         name: `order-${replica}`,

@@ -12,7 +12,7 @@ import { WalDamaged } from "../../replication/wal/damage.ts";
 import { LogDirectory } from "../../replication/wal/log-directory.ts";
 import {
   damageFoundEarlier,
-  markFile,
+  damageMarkPath,
   readRefillNote,
   StoreDamage,
   storeFile,
@@ -97,9 +97,9 @@ export const formatLossCauses = (losses: readonly DatabaseLoss[]): string =>
  * Builds the message that tells the operator why the databases are lost, and which commands recover the market. Use it
  * only if the market has stopped or is stopping.
  */
-export function lossAdvice(losses: readonly DatabaseLoss[], market: Deployment): string {
+export function formatRecoveryAdvice(losses: readonly DatabaseLoss[], market: Deployment): string {
   const damaged = losses.find(({ isDamaged }) => isDamaged)?.directory;
-  const marks = losses.map(({ directory }) => markFile(directory)).filter((mark) => existsSync(mark));
+  const marks = losses.map(({ directory }) => damageMarkPath(directory)).filter((mark) => existsSync(mark));
   return [
     "The market has no usable database, and its log does not reach back far enough to rebuild one.",
     formatLossCauses(losses),

@@ -71,8 +71,10 @@ export function encodeMetadata(value: MarketOrigin | BackupContents): Uint8Array
   return Buffer.from(JSON.stringify(value));
 }
 
-export const readOrigin = (bytes: Uint8Array): MarketOrigin => decodeMetadata(bytes, originFieldTypes);
-export const readContents = (bytes: Uint8Array): BackupContents => decodeMetadata(bytes, contentsFieldTypes);
+export const decodeMarketOrigin = (bytes: Uint8Array): MarketOrigin =>
+  decodeMetadata(bytes, originFieldTypes);
+export const decodeBackupContents = (bytes: Uint8Array): BackupContents =>
+  decodeMetadata(bytes, contentsFieldTypes);
 
 /**
  * Parses a metadata chunk, and checks the types of its required fields. Unknown fields are ignored. The bytes have

@@ -9,7 +9,12 @@ import { readState } from "../../market/state/state-codec.ts";
 import type { Restoration } from "../../protocol/restoration.ts";
 import type { Store } from "../store/port.ts";
 import { BackupDamaged, type BackupFile, readChunks } from "./chunks.ts";
-import { type BackupContents, type MarketOrigin, readContents, readOrigin } from "./metadata.ts";
+import {
+  type BackupContents,
+  decodeBackupContents,
+  decodeMarketOrigin,
+  type MarketOrigin,
+} from "./metadata.ts";
 import { restoredState } from "./restored-state.ts";
 
 export interface CheckedBackup {
@@ -27,10 +32,10 @@ export async function checkBackup(file: BackupFile): Promise<CheckedBackup> {
   let origin: MarketOrigin | undefined;
   const parts: Uint8Array[] = [];
   for await (const { kind, bytes } of readChunks(file)) {
-    if (kind === "description") origin = readOrigin(bytes);
+    if (kind === "description") origin = decodeMarketOrigin(bytes);
     if (kind === "state") parts.push(bytes);
     if (kind !== "end") continue;
-    const contents = readContents(bytes);
+    const contents = decodeBackupContents(bytes);
     if (origin === undefined) break;
     if (!supportsRulesVersion(contents.rules)) {
       throw new OperatingFailure(

@@ -7,7 +7,7 @@ import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/
 import type { ServiceAddress } from "../../lib/net/address.ts";
 import { logIndex } from "../../lib/units.ts";
 import type { ClusterStatus } from "../../protocol/process.ts";
-import { sourceFailures } from "../../protocol/recovery-advice.ts";
+import { backupSourceFailureMessages } from "../../protocol/recovery-advice.ts";
 import type { BackupSources } from "./take-backup.ts";
 
 type ProcessStatus = ClusterStatus["processes"][number];
@@ -20,7 +20,7 @@ function serviceAddress({ id, name, address, port }: ProcessStatus): ServiceAddr
   return { id, name, host: address, port };
 }
 
-const isCopyable = (row: ProcessStatus): boolean => row.up && row.state !== "recovering";
+const canBeBackupSource = (row: ProcessStatus): boolean => row.up && row.state !== "recovering";
 
 /**
  * Returns an upper bound on the index of any acknowledged entry. It takes the highest last index among the replicas
@@ -31,7 +31,7 @@ const isCopyable = (row: ProcessStatus): boolean => row.up && row.state !== "rec
 export function maxPossiblyAcknowledgedIndex(replicas: readonly ProcessStatus[]): number | undefined {
   const voters = replicas.filter(({ membership = "voter" }) => membership === "voter");
   const ends = voters
-    .filter((row) => isCopyable(row) && row.silent !== true && row.inDoubt !== true)
+    .filter((row) => canBeBackupSource(row) && row.silent !== true && row.inDoubt !== true)
     .map(({ lastIndex }) => lastIndex)
     .filter((index) => index !== undefined);
   return ends.length * 2 > voters.length ? Math.max(...ends) : undefined;
@@ -68,11 +68,11 @@ export async function chooseBackupSources(status: () => Promise<ClusterStatus>):
         : // Only the leader knows at once what the external engine has.
           replicas.find(({ name, silent }) => name === leader && silent !== true)?.lastIndex;
     // Only local replicas can be sources: other hosts do not accept this host's internal connections.
-    const sources = replicas.filter((row) => isCopyable(row) && row.host === undefined);
+    const sources = replicas.filter((row) => canBeBackupSource(row) && row.host === undefined);
     if (sources.length > 0 && sources.every(({ diskFull }) => diskFull)) {
       throw new CommandFailure(
         exitCodes.failure,
-        `${sourceFailures.unavailable}, because the disk is full.`,
+        `${backupSourceFailureMessages.unavailable}, because the disk is full.`,
         ["Free some space, or back up a single replica with --from NAME."],
       );
     }
@@ -87,7 +87,7 @@ export async function chooseBackupSources(status: () => Promise<ClusterStatus>):
     if (performance.now() >= untilMs) {
       throw new CommandFailure(
         exitCodes.failure,
-        `${sourceFailures.unavailable}. A backup needs a running replica on this host, and answers from a majority of the order replicas to know which orders were acknowledged.`,
+        `${backupSourceFailureMessages.unavailable}. A backup needs a running replica on this host, and answers from a majority of the order replicas to know which orders were acknowledged.`,
         [
           "Start the replicas that are down. If they are lost for good, back up a single replica with --from NAME.",
         ],

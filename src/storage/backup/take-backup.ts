@@ -7,7 +7,7 @@ import type { ServiceAddress } from "../../lib/net/address.ts";
 import type { Random } from "../../lib/random.ts";
 import { type LogIndex, logIndex } from "../../lib/units.ts";
 import type { Hello } from "../../protocol/hello.ts";
-import { sourceFailures } from "../../protocol/recovery-advice.ts";
+import { backupSourceFailureMessages } from "../../protocol/recovery-advice.ts";
 import { type CopyEvent, copyState } from "../state-copy/copy-state.ts";
 import { type BackupOutput, BackupWriter, RowsFromOtherSnapshot } from "./backup-writer.ts";
 import type { BackupContents, MarketOrigin } from "./metadata.ts";
@@ -75,7 +75,7 @@ export async function takeBackup(options: TakeBackupOptions): Promise<BackupCont
     if (silentMs() >= times.allSourcesMs) {
       throw new OperatingFailure(
         "unavailable",
-        `${sourceFailures.unavailable}. \`status\` shows the state of each replica.`,
+        `${backupSourceFailureMessages.unavailable}. \`status\` shows the state of each replica.`,
       );
     }
     const sources = followersDamaged ? [] : followers;
@@ -88,7 +88,7 @@ export async function takeBackup(options: TakeBackupOptions): Promise<BackupCont
       const isWrongData = error instanceof OperatingFailure && error.code === "wrong-data";
       if (!isWrongData) throw error;
       if (includesLeader) {
-        const message = `${sourceFailures.damaged}. \`bazaar check --deep\` says how to rebuild it.`;
+        const message = `${backupSourceFailureMessages.damaged}. \`bazaar check --deep\` says how to rebuild it.`;
         throw new OperatingFailure("wrong-data", message, { cause: error });
       }
       followersDamaged = true;

@@ -12,11 +12,11 @@ import {
   type ChangeSources,
   type ChangesFilter,
   type ChangesPage,
-  sourcesOfOrder,
+  changeSourcesForOrder,
 } from "../../market/state/changes-page.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { orderFinder } from "./indexes/order-finder.ts";
-import { journalFinder } from "./search/search-finder.ts";
+import { customerJournalFinder } from "./search/search-finder.ts";
 import { type JournalColumns, journalFromColumns } from "./tables/columns.ts";
 import { readRowsFrom, type StateBounds } from "./tables/tables.ts";
 
@@ -46,7 +46,7 @@ export function prepareChangeQuery(
     .prepare("SELECT position FROM journal WHERE position > +? ORDER BY position LIMIT 1")
     .pluck();
   const { ofCustomer } = orderFinder(database);
-  const journalOf = journalFinder(database);
+  const journalOf = customerJournalFinder(database);
   const nextOrderNumber = (): number => (orderCount.get() as number | undefined) ?? 0;
 
   /**
@@ -78,7 +78,7 @@ export function prepareChangeQuery(
   }
 
   function sourcesOf({ order, key, customer, after, through }: ChangesFilter): ChangeSources {
-    if (order !== undefined) return sourcesOfOrder(stateOf(order), after, journalAt);
+    if (order !== undefined) return changeSourcesForOrder(stateOf(order), after, journalAt);
     const orderOf: ChangeSources["orderOf"] = (cancellation) => stateOf(cancellation.order);
     if (key !== undefined) return { orders: [], cancellations: [], journal: withKey(key, after), orderOf };
     const nextOrder = nextOrderNumber();

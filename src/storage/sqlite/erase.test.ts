@@ -5,10 +5,10 @@ import { afterEach, beforeEach, test } from "node:test";
 import {
   goods,
   idempotencyKeyId,
-  inSession,
   named,
   openShop,
   order,
+  requestIdInSession,
   Shop,
 } from "../../app/fixture.test-support.ts";
 import type { Command } from "../../app/schema.ts";
@@ -31,7 +31,11 @@ test("after a customer is erased, their name appears nowhere in the SQLite files
   };
   const orders = Array.from({ length: 300 }, (_, i): Command => {
     const customer = i % 3 === 0 ? "Ann Example" : "Bob Example";
-    return { ...order(inSession(i), "sell", named("Lamp", 1)), customer, reference: `parcel of ${customer}` };
+    return {
+      ...order(requestIdInSession(i), "sell", named("Lamp", 1)),
+      customer,
+      reference: `parcel of ${customer}`,
+    };
   });
   append(...orders);
   await store.flush();

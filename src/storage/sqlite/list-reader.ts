@@ -10,8 +10,8 @@ import { OperatingFailure } from "../../lib/failure.ts";
 import type { PeriodBounds, RevenueReport } from "../../market/revenue/revenue-report.ts";
 import type { ChangesFilter, ChangesPage } from "../../market/state/changes-page.ts";
 import type { OrderFilter, OrdersPage } from "../store/port.ts";
+import { AsyncMutex } from "./async-mutex.ts";
 import type { ReadThread } from "./store-thread.ts";
-import { Turns } from "./turns.ts";
 
 /**
  * How many list requests may wait. Each takes up to 60 ms, so the last one waits about as long as a front-end's
@@ -35,7 +35,7 @@ export class ListReader {
   #dedicatedThread: ReadThread | undefined;
   #isThreadReady = false;
   #sharedThreadMs = 0;
-  readonly #turns = new Turns();
+  readonly #turns = new AsyncMutex();
   /** The number of list requests that are running or waiting. */
   #pendingRequests = 0;
   #closed = false;

@@ -22,7 +22,7 @@ import { SqliteStore, type SqliteStoreOptions as StoreOptions } from "./sqlite-s
 import { type ReadThread, startReaderThread, startWriterThread } from "./store-thread.ts";
 import type { WriterOptions } from "./writer-worker.ts";
 
-export { endRefilling, setStoreAside } from "./file/damage.ts";
+export { endRefilling, quarantineStore } from "./file/damage.ts";
 
 export interface SqliteStoreOptions extends StoreOptions, Pick<WriterOptions, "pagesMax"> {
   readonly identity: ReplicaIdentity;

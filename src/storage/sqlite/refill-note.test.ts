@@ -4,7 +4,7 @@ import { syncBuiltinESMExports } from "node:module";
 import { afterEach, beforeEach, describe, it, mock } from "node:test";
 import { longTest } from "../../lib/depth.test-support.ts";
 import { readRefillNote } from "./file/damage.ts";
-import { endRefilling, setStoreAside } from "./open-sqlite-store.ts";
+import { endRefilling, quarantineStore } from "./open-sqlite-store.ts";
 import { createFilledDatabase, Scratch } from "./scratch.test-support.ts";
 
 /**
@@ -58,7 +58,7 @@ describe("an SQLite store that was quarantined and is not refilled yet", () => {
       const lying = { "": "not a database", "-wal": "frames", "-shm": "an index" };
       for (let calls = 0; ; calls++) {
         for (const [suffix, content] of Object.entries(lying)) writeFileSync(scratch.file + suffix, content);
-        const ended = runKilledAfter(calls, () => setStoreAside(scratch.dir));
+        const ended = runKilledAfter(calls, () => quarantineStore(scratch.dir));
         const { store, setAside } = await scratch.openWithDetails();
         const what = `${calls} calls`;
         // If the process is killed before its first file operation, nothing records that a quarantine was requested.

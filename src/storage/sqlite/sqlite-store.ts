@@ -41,6 +41,7 @@ import type {
   Store,
 } from "../store/port.ts";
 import { encodeRange } from "../store/row-ranges.ts";
+import { AsyncMutex } from "./async-mutex.ts";
 import { markDamaged, StoreDamage, storeFile } from "./file/damage.ts";
 import type { DirectoryLock } from "./file/directory-lock.ts";
 import type { StateSize } from "./file/thread-messages.ts";
@@ -50,7 +51,6 @@ import { readOrders, readOrdersByNumber } from "./order-reads.ts";
 import { SnapshotPool } from "./snapshots.ts";
 import { type ReadThread, startReaderThread, type WriteThread } from "./store-thread.ts";
 import { putHash } from "./tables/columns.ts";
-import { Turns } from "./turns.ts";
 import { WriteBuffer } from "./write-buffer.ts";
 import type { CopyStep, WriterCalls } from "./writer-worker.ts";
 
@@ -78,13 +78,13 @@ const changesOnlyCounters = ({ counters: _, ...rows }: RowChanges): boolean =>
  * A search of a large write buffer is followed by a pause before the next search. The pause is the search's duration
  * multiplied by this ratio.
  */
-const searchPauseFactor = 2;
+const pauseToSearchTimeRatio = 2;
 
 /**
  * How many rows are encoded per turn of the event loop when a copied state is installed. Encoding that many takes a few
  * milliseconds.
  */
-const rowsPerTurn = 2_000;
+const rowsEncodedPerTurn = 2_000;
 
 export interface SqliteStoreOptions {
   /** The replica's own directory. It is locked while the store is open. */
@@ -130,18 +130,18 @@ export class SqliteStore implements Store {
    * delay them.
    */
   #applyReader: ReadThread | undefined;
-  readonly #listReads: ListReader;
+  readonly #listReader: ListReader;
   /**
    * Reads revenue reports. They have their own queue, because a report may take long and must not delay order lists or
    * the change feed.
    */
-  readonly #reportReads: ListReader;
+  readonly #reportReader: ListReader;
   readonly #snapshots: SnapshotPool;
   /** Serialises the searches of a large write buffer. */
-  readonly #bufferSearchTurns = new Turns();
+  readonly #bufferSearchTurns = new AsyncMutex();
 
   readonly #buffer = new WriteBuffer();
-  #storedKeys = this.#createKeyTracker();
+  #storedKeyFilter = this.#createKeyFilter();
   #writing = false;
   #appendedIndex: LogIndex;
   #flushedIndex: LogIndex;
@@ -149,9 +149,9 @@ export class SqliteStore implements Store {
    * The index of the newest log entry that must be written to the database. An entry that changes only the market's
    * counters does not raise it, because such an entry can wait for a later write.
    */
-  #dueIndex = 0;
+  #writeDueIndex = 0;
   #stateSize: StateSize;
-  #copying: boolean;
+  #isReceivingCopy: boolean;
   #isDiskFull = false;
 
   /** Callers that wait for a flush, in ascending order of log index. */
@@ -167,12 +167,12 @@ export class SqliteStore implements Store {
     this.#lock = lock;
     this.#writer = writer;
     this.#reader = reader;
-    this.#listReads = this.#createListReader();
-    this.#reportReads = this.#createListReader();
+    this.#listReader = this.#createListReader();
+    this.#reportReader = this.#createListReader();
     this.#appendedIndex = extent.index;
     this.#flushedIndex = extent.index;
     this.#stateSize = extent.size;
-    this.#copying = extent.copying;
+    this.#isReceivingCopy = extent.copying;
     this.#snapshots = new SnapshotPool(
       () => this.#startReader((failure) => this.#failIfDamaged(failure), false, this.#stateSize),
       options.snapshotIdleMs ?? 30_000,
@@ -185,7 +185,7 @@ export class SqliteStore implements Store {
 
   /** The number of appended log entries that are due to be written to the database. */
   get behind(): number {
-    return Math.max(0, this.#dueIndex - this.#flushedIndex);
+    return Math.max(0, this.#writeDueIndex - this.#flushedIndex);
   }
 
   /** Whether the disk is full. While it is, appended rows wait in the write buffer. */
@@ -203,7 +203,7 @@ export class SqliteStore implements Store {
       index > this.#appendedIndex,
       () => `cannot append entry ${index}: the store is at index ${this.#appendedIndex}`,
     );
-    assert(!this.#copying, "nothing is appended while a copy is under way");
+    assert(!this.#isReceivingCopy, "nothing is appended while a copy is under way");
     if (this.#failure !== undefined) throw this.#failure;
     this.#appendedIndex = index;
     this.#stateSize = {
@@ -214,9 +214,9 @@ export class SqliteStore implements Store {
       ),
     };
     if (index - this.#flushedIndex >= counterOnlyEntriesMax || !changesOnlyCounters(rows))
-      this.#dueIndex = index;
+      this.#writeDueIndex = index;
     this.#buffer.add(index, term, rows);
-    for (const { id } of rows.answers) if (id.kind === "key") this.#storedKeys.add(id.key);
+    for (const { id } of rows.answers) if (id.kind === "key") this.#storedKeyFilter.add(id.key);
     this.#startNextTransaction();
   }
 
@@ -330,10 +330,10 @@ export class SqliteStore implements Store {
       // database's indexes can find that order only once the change is written.
       if (this.#isDiskFull) throw unavailableFailure("the disk is full");
       await this.flush();
-      return this.#listReads.orders(filter, deadlineMs);
+      return this.#listReader.orders(filter, deadlineMs);
     }
     const search = (): Promise<OrdersPage> =>
-      readOrders(this.#buffer, (rest) => this.#listReads.orders(rest, deadlineMs), filter);
+      readOrders(this.#buffer, (rest) => this.#listReader.orders(rest, deadlineMs), filter);
     if (needsNoOrderContent(filter) || this.#buffer.isSmallEnoughToSearch) return search();
     const endTurn = await this.#bufferSearchTurns.next();
     const beganMs = performance.now();
@@ -346,7 +346,7 @@ export class SqliteStore implements Store {
     const page = search();
     // The pause throttles only the search of the write buffer, which `search()` has already done synchronously. So
     // start the pause now, without waiting for the rows from the reader thread.
-    setTimeout(endTurn, searchPauseFactor * (performance.now() - beganMs));
+    setTimeout(endTurn, pauseToSearchTimeRatio * (performance.now() - beganMs));
     return page;
   }
 
@@ -354,14 +354,14 @@ export class SqliteStore implements Store {
   async changes(filter: ChangesFilter, deadlineMs = Number.POSITIVE_INFINITY): Promise<ChangesPage> {
     if (this.#isDiskFull) throw unavailableFailure("the disk is full");
     await this.flush();
-    return this.#listReads.changes(filter, deadlineMs);
+    return this.#listReader.changes(filter, deadlineMs);
   }
 
   /** Reads a revenue report. The query sees only the database, so the write buffer is flushed first. */
   async revenue(bounds: PeriodBounds, deadlineMs = Number.POSITIVE_INFINITY): Promise<RevenueReport> {
     if (this.#isDiskFull) throw unavailableFailure("the disk is full");
     await this.flush();
-    return this.#reportReads.revenue(bounds, deadlineMs);
+    return this.#reportReader.revenue(bounds, deadlineMs);
   }
 
   ordersNumbered(numbers: readonly OrderNumber[]): Promise<readonly (OrderState | undefined)[]> {
@@ -381,7 +381,7 @@ export class SqliteStore implements Store {
     /** The indexes in `keys` of the idempotency keys that must be looked up in the database. */
     const missing: number[] = [];
     const answers = keys.map((key, place) => {
-      if (!this.#copying && !this.#storedKeys.mayHave(key)) return undefined;
+      if (!this.#isReceivingCopy && !this.#storedKeyFilter.mayHave(key)) return undefined;
       const answer = this.#buffer.answer(key);
       if (answer === undefined) missing.push(place);
       return answer;
@@ -399,10 +399,10 @@ export class SqliteStore implements Store {
    * each key must be looked up by a reader thread, and the first orders of a sale would wait for that thread to start.
    */
   loadKeys(): void {
-    if (!this.#copying) this.#storedKeys.load();
+    if (!this.#isReceivingCopy) this.#storedKeyFilter.load();
   }
 
-  #createKeyTracker(): KnownIdempotencyKeys {
+  #createKeyFilter(): KnownIdempotencyKeys {
     return new KnownIdempotencyKeys((after) => this.#reader.call("keysAfter", after));
   }
 
@@ -442,7 +442,7 @@ export class SqliteStore implements Store {
    * thread.
    */
   async beginCopy(): Promise<IncomingCopy> {
-    this.#copying = true;
+    this.#isReceivingCopy = true;
     await this.flush();
     let { progress } = await this.#writer.call("beginCopy");
     const finish = async (step: Promise<CopyStep>): Promise<void> => {
@@ -470,8 +470,8 @@ export class SqliteStore implements Store {
         );
         const otherRows = schema.featureTables.reduce((sum, table) => sum + rowsIn(whole, table).length, 0);
         this.#stateSize = { items: items.length, otherRows };
-        this.#storedKeys = this.#createKeyTracker();
-        this.#copying = false;
+        this.#storedKeyFilter = this.#createKeyFilter();
+        this.#isReceivingCopy = false;
         this.#appendedIndex = index;
         this.#flushedIndex = index;
       },
@@ -505,8 +505,8 @@ export class SqliteStore implements Store {
       this.#failure ??= unavailableFailure("the store is closed");
       // Close the readers first, so that the writer's connection is the last. It then merges the write-ahead log
       // into the database file.
-      const others = [this.#applyReader, this.#listReads, this.#reportReads, this.#snapshots].map((reader) =>
-        reader?.close(),
+      const others = [this.#applyReader, this.#listReader, this.#reportReader, this.#snapshots].map(
+        (reader) => reader?.close(),
       );
       await Promise.all([this.#reader.close(), ...others]);
       await this.#writer.close();
@@ -533,9 +533,9 @@ async function encodeRows<Row>(
   write: (writer: ByteWriter, row: Row) => void,
 ): Promise<readonly Uint8Array[]> {
   const ranges: Uint8Array[] = [];
-  for (let from = 0; from < rows.length; from += rowsPerTurn) {
+  for (let from = 0; from < rows.length; from += rowsEncodedPerTurn) {
     if (from > 0) await setImmediate();
-    ranges.push(encodeRange(rows.slice(from, from + rowsPerTurn), write, Number.POSITIVE_INFINITY));
+    ranges.push(encodeRange(rows.slice(from, from + rowsEncodedPerTurn), write, Number.POSITIVE_INFINITY));
   }
   return ranges;
 }

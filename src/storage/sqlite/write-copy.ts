@@ -83,7 +83,7 @@ export function copyWriter(database: Database.Database, orderIndex: OrderIndexWr
   return {
     begin: inTransaction(() => {
       if (readUnfinishedCopyHash(database) !== undefined) return;
-      writeCopyMark(database, ownRowsHashSum(database));
+      writeUnfinishedCopyHash(database, appendOnlyHashBeforeCopy(database));
       // Upgrade the file format before copying, so that the copied orders do not go into the old format's indexes. If
       // the copy fails, they then need not be removed from those indexes.
       const state = readState(database);
@@ -92,14 +92,14 @@ export function copyWriter(database: Database.Database, orderIndex: OrderIndexWr
     }),
     add: inTransaction(<Table extends AppendOnlyTable>(table: Table, range: Uint8Array) => {
       const { hash } = rowFormats[table];
-      const sum = copyMarkHashSum(database);
+      const sum = unfinishedCopyHashSum(database);
       const writer = tables[table];
       readRange(table, range, readCopyProgress(database)[table], (row) => {
         writer.add(row);
         sum.add(hash(row));
       });
       writer.end();
-      writeCopyMark(database, sum.value());
+      writeUnfinishedCopyHash(database, sum.value());
     }),
     install(installed) {
       buildAnswersIndex(database);
@@ -168,7 +168,7 @@ function readOwnStateBounds(database: Database.Database): StateBounds {
  * Returns the sum of the row hashes of the append-only tables, as they were before the copy began. The state hash is
  * the sum of all row hashes, so this subtracts the hashes of all other rows from it.
  */
-function ownRowsHashSum(database: Database.Database): Hash128 {
+function appendOnlyHashBeforeCopy(database: Database.Database): Hash128 {
   const state = readState(database);
   if (state === undefined) return new HashSum().value();
   const sum = new HashSum(countersFromColumns(state).hash);
@@ -178,11 +178,11 @@ function ownRowsHashSum(database: Database.Database): Hash128 {
   return sum.value();
 }
 
-function writeCopyMark(database: Database.Database, sum: Hash128): void {
+function writeUnfinishedCopyHash(database: Database.Database, sum: Hash128): void {
   database.prepare("INSERT OR REPLACE INTO copying VALUES (1, ?)").run(formatHash(sum));
 }
 
-const copyMarkHashSum = (database: Database.Database): HashSum =>
+const unfinishedCopyHashSum = (database: Database.Database): HashSum =>
   new HashSum(present(readUnfinishedCopyHash(database), "the row in `copying`"));
 
 function stateInstaller(
@@ -199,12 +199,12 @@ function stateInstaller(
    * until then, the store's own state still includes those customers' data.
    */
   const eraseNewly = (): void => {
-    const sum = copyMarkHashSum(database);
+    const sum = unfinishedCopyHashSum(database);
     erase([...readErasuresAfter(database, readOwnStateBounds(database).position)], (before, after) => {
       sum.subtract(before);
       sum.add(after);
     });
-    writeCopyMark(database, sum.value());
+    writeUnfinishedCopyHash(database, sum.value());
   };
   return (installed) => {
     const { index, term, state } = installed;
@@ -216,7 +216,7 @@ function stateInstaller(
     if (orders !== counters.nextOrder) {
       throw new DecodeError(`the copy has ${orders} orders, but the state has ${counters.nextOrder}`);
     }
-    verifyHash(copyMarkHashSum(database), installed);
+    verifyHash(unfinishedCopyHashSum(database), installed);
     for (const [table, writer] of described) {
       writer.clear();
       writer.put(decodeTableRows(installed, table));
@@ -262,7 +262,7 @@ const tablesKeyedByPosition = ["cancellations", "journal", "answers"] as const;
 function removeRowsBeyond(database: Database.Database, { nextOrder: orders, position }: StateBounds): void {
   const through = Math.max(...tablesKeyedByPosition.map((table) => readLastPosition(database, table)));
   if (readNextOrderNumber(database) <= orders && through <= position) return;
-  const sum = copyMarkHashSum(database);
+  const sum = unfinishedCopyHashSum(database);
   const subtract = <Table extends AppendOnlyTable>(table: Table, cursor: number): void => {
     for (const row of readRowsFrom(database, table, cursor)) sum.subtract(rowFormats[table].hash(row));
   };
@@ -285,5 +285,5 @@ function removeRowsBeyond(database: Database.Database, { nextOrder: orders, posi
   trimFulfillments(database, { nextOrder: orders, position });
   if (isNewestFormat(database)) trimRuns(database, orders);
   else itemOrdersTrimmer(database)(orders);
-  writeCopyMark(database, sum.value());
+  writeUnfinishedCopyHash(database, sum.value());
 }

@@ -51,7 +51,7 @@ export interface CopySourceOptions {
 /** Serves copies of one replica's state. */
 export class CopySource {
   readonly #options: Required<CopySourceOptions>;
-  readonly #links = new Set<CopierLink>();
+  readonly #links = new Set<CopyClientHandler>();
   #activeCopies = 0;
 
   constructor(options: CopySourceOptions) {
@@ -61,14 +61,14 @@ export class CopySource {
 
   /** Takes over a new connection whose first message has identified the peer as a client that copies state. */
   accept(connection: Connection): ConnectionHandler {
-    const link = new CopierLink(connection, this.#options, () => this.#admit(link));
+    const link = new CopyClientHandler(connection, this.#options, () => this.#admit(link));
     this.#links.add(link);
     void link.released.then(() => this.#links.delete(link));
     return link;
   }
 
   /** Takes one of the limited slots for concurrent copies, until `link` is released. Returns false if none is free. */
-  #admit(link: CopierLink): boolean {
+  #admit(link: CopyClientHandler): boolean {
     if (this.#activeCopies >= copySourceLimits.copies) return false;
     this.#activeCopies++;
     void link.released.then(() => this.#activeCopies--);
@@ -82,7 +82,7 @@ export class CopySource {
 }
 
 /** The connection to one copying client, together with the snapshot of the store that this client is copying. */
-class CopierLink implements ConnectionHandler {
+class CopyClientHandler implements ConnectionHandler {
   readonly #connection: Connection;
   readonly #options: Required<CopySourceOptions>;
   readonly #admit: () => boolean;
@@ -91,7 +91,7 @@ class CopierLink implements ConnectionHandler {
   #phase: "new" | "copying" | "over" = "new";
   #answering = false;
   #closed = false;
-  #openSnapshot: Snapshot | undefined;
+  #snapshot: Snapshot | undefined;
   #stateParts: Generator<Uint8Array, void> | undefined;
   /** The next part of the state to send; `undefined` once all are sent. */
   #nextPart: Uint8Array | undefined;
@@ -174,8 +174,8 @@ class CopierLink implements ConnectionHandler {
     await store.flush();
     if (store.flushed < atLeast) return refused;
     // This call rejects if the store is empty, or is itself receiving a copy from another replica.
-    this.#openSnapshot = await store.openSnapshot();
-    this.#stateParts = encodeState(schema, this.#openSnapshot.state, this.#options.partBytes);
+    this.#snapshot = await store.openSnapshot();
+    this.#stateParts = encodeState(schema, this.#snapshot.state, this.#options.partBytes);
     this.#nextPart = this.#stateParts.next().value ?? undefined;
     this.#phase = "copying";
     return this.#nextStateReply();
@@ -196,7 +196,7 @@ class CopierLink implements ConnectionHandler {
   }
 
   #requireSnapshot(): Snapshot {
-    return present(this.#openSnapshot, "the snapshot of a running copy");
+    return present(this.#snapshot, "the snapshot of a running copy");
   }
 
   #sendAnswer(answer: CopyReply): void {
@@ -214,8 +214,8 @@ class CopierLink implements ConnectionHandler {
 
   #releaseSnapshot(): void {
     this.#phase = "over";
-    const closing = this.#openSnapshot === undefined ? Promise.resolve() : this.#openSnapshot.close();
-    this.#openSnapshot = undefined;
+    const closing = this.#snapshot === undefined ? Promise.resolve() : this.#snapshot.close();
+    this.#snapshot = undefined;
     this.#stateParts = undefined;
     this.#nextPart = undefined;
     void closing.then(this.#released.resolve);

@@ -111,10 +111,10 @@ export async function openSource(
   return { address: { id, name: `order-${id}`, host: loopbackHost, port: listener.port }, close };
 }
 
-type CopierStore = CopyStateOptions["store"];
+type DestinationStore = CopyStateOptions["store"];
 
 /** A store that counts the orders and ranges that copies add to it. */
-export function countingStore(store: Store): CopierStore & { orders: number; ranges: number } {
+export function countingStore(store: Store): DestinationStore & { orders: number; ranges: number } {
   const counts = {
     orders: 0,
     ranges: 0,
@@ -142,7 +142,7 @@ export function countingStore(store: Store): CopierStore & { orders: number; ran
 
 /** Options for a copy into `store` from these sources, in this order. */
 export function copyOptions(
-  store: CopierStore,
+  store: DestinationStore,
   sources: readonly TestSource[],
   options: Partial<CopyStateOptions> = {},
 ): CopyStateOptions & { readonly events: CopyEvent[] } {

@@ -34,7 +34,7 @@ import {
   buildChangesPage,
   type ChangesFilter,
   type ChangesPage,
-  sourcesOfOrder,
+  changeSourcesForOrder,
 } from "../../market/state/changes-page.ts";
 import { findOrder, orderIndex } from "../../market/state/order-numbers.ts";
 import type { StoredReply } from "../../market/state/reply.ts";
@@ -246,7 +246,7 @@ export class MemoryStore implements Store {
       schema,
       filter,
       filter.order !== undefined
-        ? sourcesOfOrder(stateOf(filter.order), filter.after, (at) =>
+        ? changeSourcesForOrder(stateOf(filter.order), filter.after, (at) =>
             journal.find((row) => row.position === at),
           )
         : {
@@ -349,7 +349,7 @@ export class MemoryStore implements Store {
         cancelled.set(row.order, row);
       });
     } catch (error) {
-      throw error instanceof DecodeError ? copyRefusal(error.message) : error;
+      throw error instanceof DecodeError ? copyRefusedError(error.message) : error;
     }
     const own: AppendOnlyRows[Table][] = this.#rows[table];
     own.push(...rows);
@@ -360,10 +360,10 @@ export class MemoryStore implements Store {
   #install(index: LogIndex, of: Term, state: MarketState, own: StateExtent): void {
     const { counters } = state;
     if (counters.position < own.position)
-      throw copyRefusal("the copied state is older than the state that this store already has");
+      throw copyRefusedError("the copied state is older than the state that this store already has");
     this.#removeRowsBeyond(counters);
     if (nextOrderNumberOf(this.#rows.orders) < counters.nextOrder)
-      throw copyRefusal("the copy has fewer orders than its state counts");
+      throw copyRefusedError("the copy has fewer orders than its state counts");
     const copied = { orders: [...this.#rows.orders], journal: [...this.#rows.journal] };
     applyErasures(
       copied,
@@ -375,7 +375,7 @@ export class MemoryStore implements Store {
     const { computed, stored } = recomputeStoreDigest({ state, orders, journal, answers });
     if (!equalHash(computed, stored)) {
       this.#removeRowsBeyond(own);
-      throw copyRefusal("the rows do not match the state hash");
+      throw copyRefusedError("the rows do not match the state hash");
     }
     assert(index >= this.#index, "a store never goes back");
     for (const [i, order] of copied.orders.entries()) this.#rows.orders[i] = order;
@@ -441,5 +441,5 @@ function applyErasures(
   }
 }
 
-const copyRefusal = (why: string): OperatingFailure =>
+const copyRefusedError = (why: string): OperatingFailure =>
   new OperatingFailure("wrong-data", `the copy is refused: ${why}`);

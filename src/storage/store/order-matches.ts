@@ -4,7 +4,7 @@
  */
 import { fulfillmentStateOf, unitsByLine } from "../../market/changes/order-units.ts";
 import { currentMetadata, currentTracking } from "../../market/changes/shown-order.ts";
-import { partsOf } from "../../market/tables/order-line.ts";
+import { linePartsOf } from "../../market/tables/order-line.ts";
 import type { OrderHistory, OrderRow } from "../../market/tables/rows.ts";
 import { isSameCustomer } from "../../market/values/customer-key.ts";
 import type { OrderFilter } from "./port.ts";
@@ -25,7 +25,7 @@ export function matchesFilter(order: OrderRow, filter: OrderFilter): boolean {
       order.reference === reference ||
       order.details?.holdReference === reference) &&
     (item === undefined || order.lines.some(({ id }) => id === item)) &&
-    (uses === undefined || partsOf(order.lines).some(({ id }) => id === uses))
+    (uses === undefined || linePartsOf(order.lines).some(({ id }) => id === uses))
   );
 }
 
@@ -65,7 +65,7 @@ function hasUnitsSoldWithoutShipping(history: OrderHistory, item: number): boole
   const isKept = unitsByLine(history).map((units) => units.unfulfilled.length + units.fulfilled.length > 0);
   return order.lines.some((line, i) => {
     const committed = order.details?.shipping?.find((each) => each.line === i)?.items ?? [];
-    const parts = partsOf([line]).filter(({ id }) => line.id === item || id === item);
+    const parts = linePartsOf([line]).filter(({ id }) => line.id === item || id === item);
     return isKept[i] && parts.some(({ id, isUnstocked }) => !isUnstocked && !committed.includes(id));
   });
 }

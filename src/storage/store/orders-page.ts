@@ -41,7 +41,10 @@ export class OrdersPageBuilder {
    */
   add(order: OrderRow, changes: OrderChanges): void {
     const visible = changesAsOf(changes, this.#filter.asOf);
-    if (!this.#hasStatus(order.number, visible) || !matchesHistory({ ...visible, order }, this.#filter))
+    if (
+      !this.#matchesStatusFilter(order.number, visible) ||
+      !matchesHistory({ ...visible, order }, this.#filter)
+    )
       return;
     orderRow.write(this.#rows, order);
     this.#finishOrder(order.number, visible);
@@ -50,12 +53,12 @@ export class OrdersPageBuilder {
   /** Adds an order that `orderRow.write` has already encoded. Of the filter's conditions, only `status` is checked. */
   addEncoded(number: OrderNumber, order: Uint8Array, changes: OrderChanges): void {
     const visible = changesAsOf(changes, this.#filter.asOf);
-    if (!this.#hasStatus(number, visible)) return;
+    if (!this.#matchesStatusFilter(number, visible)) return;
     this.#rows.raw(order);
     this.#finishOrder(number, visible);
   }
 
-  #hasStatus(number: OrderNumber, { cancellation }: OrderChanges): boolean {
+  #matchesStatusFilter(number: OrderNumber, { cancellation }: OrderChanges): boolean {
     const { status, alsoCancelled } = this.#filter;
     const own = cancellation === undefined ? "filled" : "cancelled";
     return status === undefined || status === own || alsoCancelled?.has(number) === true;

@@ -15,7 +15,7 @@ import { onHand, stockAt } from "../../market/items/item-stock.ts";
 import type { StoredReply } from "../../market/state/reply.ts";
 import type { MarketState } from "../../market/state/state.ts";
 import { hashOfRows, reservedUnits } from "../../market/state/state-checks.ts";
-import { partsOf } from "../../market/tables/order-line.ts";
+import { linePartsOf } from "../../market/tables/order-line.ts";
 import type { ItemRow, OrderState } from "../../market/tables/rows.ts";
 import { cancellationHash, orderHash } from "../../market/tables/rows.ts";
 import { nextUnskippedNumber, skippedOrdersTable } from "../../market/tables/skipped-orders.ts";
@@ -103,7 +103,7 @@ function addOrderToTotals(state: OrderState, traded: UnitTotals, report: (proble
   const { order, cancellation } = state;
   traded.volume.add(order.lines);
   if (cancellation === undefined)
-    (order.side === "buy" ? traded.bought : traded.sold).add(partsOf(remainingLines(order, state)));
+    (order.side === "buy" ? traded.bought : traded.sold).add(linePartsOf(remainingLines(order, state)));
   if (cancellation === undefined) traded.committed.add(remainingCommittedParts(state));
   const total = order.lines.reduce((sum, line) => sum + line.quantity * line.priceMinor, 0);
   if (total !== order.totalMinor) {

@@ -19,7 +19,7 @@ import { type Hash128, hash128 } from "../../lib/hash128.ts";
 import { integerBetween, seededRandom } from "../../lib/random.ts";
 import { itemId, logIndex, orderNumber, position, sessionId, term } from "../../lib/units.ts";
 import type { MarketDefinition } from "../../market/definition/definition.ts";
-import { indexOf, rowsOf } from "../../market/state/market.ts";
+import { rowsOf, tableIndexOf } from "../../market/state/market.ts";
 import type { RowChanges } from "../../market/state/state.ts";
 import { StoredRowCache } from "../../market/state/stored-rows.ts";
 import type { RequestId } from "../../market/values/request-id.ts";
@@ -111,8 +111,8 @@ export function* sampleEntries({
    * abandoned after the first chunk.
    */
   const importCommands = (): Command[] => {
-    const { parts } = indexOf(market, stagedPartsTable);
-    if (indexOf(market, stagedPartsTable).isAccepted) return [{ kind: "apply-import" }];
+    const { parts } = tableIndexOf(market, stagedPartsTable);
+    if (tableIndexOf(market, stagedPartsTable).isAccepted) return [{ kind: "apply-import" }];
     if (ownRandom() < 0.5 || !market.rules.keepsJournal) return [];
     const id: RequestId = { kind: "client", key: sampleKey(-1_000_000 - market.position), earlier: [] };
     const [first] = parts;
@@ -142,7 +142,7 @@ export function* sampleEntries({
       const terms = { maxPerCustomer: random() < 0.5 ? 1_000_000 : null, unit: "piece" };
       commands.push({ kind: "edit-item", id: nextId(), item: { kind: "id", id: itemId(2) }, terms });
     }
-    const held = [...indexOf(market, holdsTable).active.byId.values()];
+    const held = [...tableIndexOf(market, holdsTable).active.byId.values()];
     if (random() < 0.4) {
       const { kind: _, side: __, id, ...terms } = order();
       commands.push({

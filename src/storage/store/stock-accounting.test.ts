@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { generators } from "../../../lab/features/commands.test-support.ts";
-import { goods, inSession, openShop, Shop } from "../../app/fixture.test-support.ts";
+import { goods, openShop, requestIdInSession, Shop } from "../../app/fixture.test-support.ts";
 import { type Command, decodeReply, encodeReply, restoreMarket, schema } from "../../app/schema.ts";
 import { ByteReader, ByteWriter } from "../../lib/bytes.ts";
 import { byDepth } from "../../lib/depth.test-support.ts";
@@ -69,7 +69,7 @@ function makeLikelyToSucceed(command: Command, sequence: number): Command {
       quantity: 1 + (line.quantity % 5),
     })),
   };
-  return { ...command, ...lines, ...("id" in command && { id: inSession(sequence) }) } as Command;
+  return { ...command, ...lines, ...("id" in command && { id: requestIdInSession(sequence) }) } as Command;
 }
 
 function netMovements(movements: readonly StockMovement[]): readonly string[] {

@@ -11,7 +11,7 @@ import { lexer, type MarkedToken } from "marked";
  */
 export const contentsPath = "docs/README.md";
 
-export interface Entry {
+export interface ContentsEntry {
   readonly path: string;
   readonly title: string;
   /** The page's description in the table of contents. */
@@ -20,7 +20,7 @@ export interface Entry {
 
 export interface Section {
   readonly title: string;
-  readonly entries: readonly Entry[];
+  readonly entries: readonly ContentsEntry[];
 }
 
 /** Resolves the relative link `target` in the page at path `from`. */
@@ -32,7 +32,7 @@ export const resolveLinkPath = (from: string, target: string): string =>
  * lists a page.
  */
 export function parseContents(markdown: string): readonly Section[] {
-  const sections: { readonly title: string; readonly entries: Entry[] }[] = [];
+  const sections: { readonly title: string; readonly entries: ContentsEntry[] }[] = [];
   for (const token of lexer(markdown) as MarkedToken[]) {
     if (token.type === "heading" && token.depth === 2) sections.push({ title: token.text, entries: [] });
     if (token.type !== "table") continue;

@@ -9,13 +9,13 @@ import { escapeHtml } from "../../lib/escape-html.ts";
 const style = readFileSync(new URL("./manual.css", import.meta.url), "utf8");
 
 /** Returns the `Content-Security-Policy` hash source that allows an inline style or script with exactly this text. */
-export const hashSource = (text: string): string => `'sha256-${hash("sha256", text, "base64")}'`;
+export const cspHashSource = (text: string): string => `'sha256-${hash("sha256", text, "base64")}'`;
 
 /**
  * The `Content-Security-Policy` of the manual's pages. It forbids scripts and external resources, as a second defence
  * besides HTML escaping.
  */
-export const pagePolicy = `default-src 'none'; style-src ${hashSource(style)}; img-src data:; base-uri 'none'; form-action 'self'; frame-ancestors 'none'`;
+export const pagePolicy = `default-src 'none'; style-src ${cspHashSource(style)}; img-src data:; base-uri 'none'; form-action 'self'; frame-ancestors 'none'`;
 
 export function renderLink(target: string, text: string, isCurrent = false): string {
   return `<a href="${escapeHtml(target)}"${isCurrent ? ' aria-current="page"' : ""}>${escapeHtml(text)}</a>`;
@@ -35,7 +35,7 @@ interface FrameOptions {
   readonly body: string;
 }
 
-export function frame({ title, root, area, body }: FrameOptions): string {
+export function renderPageFrame({ title, root, area, body }: FrameOptions): string {
   const tabs = Object.entries(topBarLinks).map(([name, path]) =>
     renderLink(root + path, name, name === area),
   );

@@ -3,13 +3,16 @@ import assert from "node:assert/strict";
 import { hash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { shareWorld, worldFor } from "../../processes/frontend/testing/fake-world.test-support.ts";
+import {
+  setUpSharedWorld,
+  startWorldForTest,
+} from "../../processes/frontend/testing/fake-world.test-support.ts";
 import { createHtmlPages } from "./html-pages.ts";
 
 /** The start of the `Accept` header that Firefox and Chrome send. */
 const browserAcceptHeader = "text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8";
 
-const world = shareWorld();
+const world = setUpSharedWorld();
 
 const { pageAt } = createHtmlPages(async () => ({ sections: [], pages: new Map() }));
 
@@ -157,7 +160,7 @@ test("every CSS variable of the manual has the same value as in the console's st
 });
 
 test("a visitor without an API key sees the manual but no processes with `--access shop`, and gets 401 with `--access private`", async (t) => {
-  const closed = (access: "shop" | "private") => worldFor(t, { config: { access, run: 1 } });
+  const closed = (access: "shop" | "private") => startWorldForTest(t, { config: { access, run: 1 } });
   const [shop, hidden] = await Promise.all([closed("shop"), closed("private")]);
   const start = await (await fetchAsBrowser(shop.url)).text();
   assert.match(start, /A market runs here.*href="office\/"/s);

@@ -9,7 +9,7 @@ import { moduleUrl } from "../../lib/module-url.ts";
 import { startThread } from "../../lib/threads/start-thread.ts";
 import type { ClusterStatus, ProcessHost } from "../../protocol/process.ts";
 import type { Section } from "./contents.ts";
-import { frame, pagePolicy, renderLink } from "./frame.ts";
+import { pagePolicy, renderLink, renderPageFrame } from "./frame.ts";
 import type { Manual } from "./render-manual.ts";
 
 export interface Page {
@@ -19,7 +19,7 @@ export interface Page {
 }
 
 /** The market that the start page shows. */
-export interface ShownMarket {
+export interface StartPageData {
   readonly resource: string;
   /** The source of the process list, or `undefined` if the caller is not allowed to see the processes. */
   readonly supervisor: Pick<ProcessHost, "cluster"> | undefined;
@@ -51,7 +51,7 @@ async function renderInThread(): Promise<Manual> {
 
 export interface HtmlPages {
   /** The page at this path, if there is one. Rejects if the manual cannot be rendered. */
-  pageAt(path: string, market: ShownMarket): Promise<Page | undefined>;
+  pageAt(path: string, market: StartPageData): Promise<Page | undefined>;
   /** Renders the API reference for `GET /openapi.html`. `root` is the relative URL from that page to the start page. */
   referencePage(root: string): Promise<Page>;
 }
@@ -96,7 +96,7 @@ function renderProcessTable(cluster: ClusterStatus | undefined): string {
 }
 
 async function renderStartPage(
-  { supervisor, resource }: ShownMarket,
+  { supervisor, resource }: StartPageData,
   sections: readonly Section[],
   root: string,
 ): Promise<string> {
@@ -121,7 +121,7 @@ ${renderProcessTable(cluster)}
 ${supervisor === undefined ? "" : processes}
 ${lists.length === 0 ? "" : `<section class="card"><h2>In the manual</h2><div class="columns lists">\n${lists.join("")}</div></section>`}
 </main>`;
-  return frame({ title: "Bazaar", root, body });
+  return renderPageFrame({ title: "Bazaar", root, body });
 }
 
 /**
@@ -131,7 +131,7 @@ ${lists.length === 0 ? "" : `<section class="card"><h2>In the manual</h2><div cl
 async function referencePage(root: string): Promise<Page> {
   const body = await readFile(new URL("./reference.html", import.meta.url), "utf8");
   return {
-    html: frame({ title: "API · Bazaar", root, area: "API", body }),
+    html: renderPageFrame({ title: "API · Bazaar", root, area: "API", body }),
     policy: `${pagePolicy}; script-src 'unsafe-inline'; connect-src 'self'`,
   };
 }

@@ -38,7 +38,7 @@ function headingAnchor(heading: string): string {
  * Renders raw HTML found in Markdown. `<details>` and `<summary>` are kept, because the lessons hide their answers with
  * them. Comments are removed, and all other HTML is escaped.
  */
-function renderHtml(source: string): string {
+function sanitizeRawHtml(source: string): string {
   if (/^<!--(?:(?!-->).)*-->\s*$/s.test(source)) return "";
   return escapeHtml(source).replace(/&lt;(\/?(?:details|summary))&gt;/g, "<$1>");
 }
@@ -47,12 +47,12 @@ function renderHtml(source: string): string {
  * A table with a cell longer than this is treated as prose rather than numbers. On a phone, its cells are then stacked
  * vertically.
  */
-const figureCharactersMax = 80;
+const proseCellLengthThreshold = 80;
 
 function renderTable({ header, rows }: Tokens.Table, parser: Parser): string {
   const cell = (tag: string, { tokens, align }: Tokens.TableCell, more = ""): string =>
     `<${tag}${align === null ? "" : ` align="${align}"`}${more}>${parser.parseInline(tokens)}</${tag}>`;
-  const isText = rows.flat().some(({ text }) => text.length > figureCharactersMax);
+  const isText = rows.flat().some(({ text }) => text.length > proseCellLengthThreshold);
   const labels = header.map(({ tokens }, column) => {
     const label = parser.parseInline(tokens, parser.textRenderer);
     return isText && header.length > 2 && column > 0 && label ? ` data-label="${escapeHtml(label)}"` : "";
@@ -109,7 +109,7 @@ export function renderMarkdown(markdown: string, { isPage, picture }: LinkResolv
       const source = picture(href);
       return source === undefined ? escapeHtml(text) : `<img src="${source}" alt="${escapeHtml(text)}">`;
     },
-    html: ({ text }) => renderHtml(text),
+    html: ({ text }) => sanitizeRawHtml(text),
     // After an inline tag such as `<code>`, Marked assumes that the text is already escaped, and would output it raw.
     // Escape it here.
     text: (token) => "escaped" in token && token.escaped === true && escapeHtml(token.text),

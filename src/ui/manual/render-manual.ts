@@ -4,8 +4,14 @@
  */
 import { existsSync, readFileSync } from "node:fs";
 import { escapeHtml } from "../../lib/escape-html.ts";
-import { contentsPath, type Entry, parseContents, resolveLinkPath, type Section } from "./contents.ts";
-import { frame, pagePolicy, renderLink } from "./frame.ts";
+import {
+  type ContentsEntry,
+  contentsPath,
+  parseContents,
+  resolveLinkPath,
+  type Section,
+} from "./contents.ts";
+import { pagePolicy, renderLink, renderPageFrame } from "./frame.ts";
 import { type Heading, renderMarkdown } from "./markdown.ts";
 import type { Passage } from "./search.ts";
 import { renderSearchPage } from "./search-page.ts";
@@ -25,7 +31,7 @@ function readPicture(folder: URL, path: string): string | undefined {
 }
 
 /** Reads a page of the manual. A file that is not Markdown is wrapped as a code block. */
-function readMarkdown(folder: URL, { path, title }: Entry): string {
+function readMarkdown(folder: URL, { path, title }: ContentsEntry): string {
   const text = readFileSync(new URL(path, folder), "utf8");
   return path.endsWith(".md") ? text : `# ${title}\n\n\`${path}\`\n\n${text.replace(/^/gm, "    ")}`;
 }
@@ -42,7 +48,7 @@ function renderSidebar(
   const own = headings.flatMap(({ depth, anchor, text }) =>
     depth === 2 ? `<li>${renderLink(`#${anchor}`, text)}</li>` : [],
   );
-  const item = ({ path, title }: Entry): string => {
+  const item = ({ path, title }: ContentsEntry): string => {
     const inner = path === current && own.length > 0 ? `<ul>${own.join("")}</ul>` : "";
     return `<li>${renderLink(root + path, title, path === current)}${inner}</li>\n`;
   };
@@ -61,7 +67,7 @@ function renderSidebar(
 function renderPreviousNextLinks(sections: readonly Section[], current: string, root: string): string {
   const { entries = [] } = sections.find(({ entries }) => entries.some(({ path }) => path === current)) ?? {};
   const place = entries.findIndex(({ path }) => path === current);
-  const to = (label: string, entry: Entry | undefined): string =>
+  const to = (label: string, entry: ContentsEntry | undefined): string =>
     `<span>${entry === undefined ? "" : `${label}: ${renderLink(root + entry.path, entry.title)}`}</span>`;
   return place === -1
     ? ""
@@ -73,7 +79,7 @@ function renderPreviousNextLinks(sections: readonly Section[], current: string, 
  * left out.
  */
 export function renderManual(folder: URL): Manual {
-  const isInstalled = ({ path }: Entry): boolean => existsSync(new URL(path, folder));
+  const isInstalled = ({ path }: ContentsEntry): boolean => existsSync(new URL(path, folder));
   const contents = { path: contentsPath, title: "Manual" };
   if (!isInstalled(contents)) return { sections: [], pages: new Map() };
   const sections = parseContents(readMarkdown(folder, contents)).map(({ title, entries }) => {
@@ -81,7 +87,7 @@ export function renderManual(folder: URL): Manual {
   });
   const all = [contents, ...sections.flatMap(({ entries }) => entries)];
   const passages: Passage[] = [];
-  const render = (entry: Entry): string => {
+  const render = (entry: ContentsEntry): string => {
     const { path, title, topics = "" } = entry;
     const root = "../".repeat(path.split("/").length - 1);
     const { html, headings, texts } = renderMarkdown(readMarkdown(folder, entry), {
@@ -98,7 +104,7 @@ export function renderManual(folder: URL): Manual {
       });
     const main = `<main id="_main" class="card">\n${html}${renderPreviousNextLinks(sections, path, root)}</main>`;
     const body = `${renderSidebar(sections, path, root, headings)}\n${main}`;
-    return frame({ title: `${title} · Bazaar`, root, area: "Manual", body });
+    return renderPageFrame({ title: `${title} · Bazaar`, root, area: "Manual", body });
   };
   const encoder = new TextEncoder();
   const pages = new Map(

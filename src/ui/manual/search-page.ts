@@ -3,7 +3,7 @@
  * library. The search runs in the browser, so a query costs the market no more than any other page.
  */
 import { readFileSync } from "node:fs";
-import { frame, hashSource, pagePolicy } from "./frame.ts";
+import { cspHashSource, pagePolicy, renderPageFrame } from "./frame.ts";
 import { createSearch, type Passage } from "./search.ts";
 
 /** Returns the page with its `Content-Security-Policy`, which allows only the page's own scripts. */
@@ -17,10 +17,10 @@ export function renderSearchPage(passages: readonly Passage[]): { html: string; 
 <script>${read("../umd/index.js", library).replace(/^\/\/# sourceMappingURL=.*/m, "")}</script>
 <script>const search = (${createSearch})(MiniSearch, ${json});</script>`;
   const scripts = Array.from(body.matchAll(/<script.*?>(.*?)<\/script>/gs), ([, code = ""]) =>
-    hashSource(code),
+    cspHashSource(code),
   );
   return {
-    html: frame({ title: "Search · Bazaar", root: "", body }),
+    html: renderPageFrame({ title: "Search · Bazaar", root: "", body }),
     policy: `${pagePolicy}; script-src ${scripts.join(" ")}`,
   };
 }

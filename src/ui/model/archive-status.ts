@@ -5,7 +5,7 @@
 import { isoTime } from "../../lib/iso-time.ts";
 import { type ArchiveStatus, archiveLagMaxMs, mergeArchiveStatuses } from "../../protocol/archive.ts";
 import type { ClusterStatus } from "../../protocol/process.ts";
-import { isSourceFailure } from "../../protocol/recovery-advice.ts";
+import { isBackupSourceFailure } from "../../protocol/recovery-advice.ts";
 
 export interface ArchiveNote {
   readonly title: string;
@@ -43,14 +43,14 @@ function missingDataText({ isRestorable, fullCopyAtMs, lagMs, problem }: Archive
       ? "It has no full copy, so nothing can be restored from it."
       : "The newest state cannot be restored from it.";
   const seconds = Math.round(lagMs / 1_000);
-  if (isRestorable && (problem === undefined || isSourceFailure(problem)))
+  if (isRestorable && (problem === undefined || isBackupSourceFailure(problem)))
     return seconds === 0 ? "Its log is up to date." : `It lacks the last ${seconds} s.`;
   return `What can be restored from it is unknown${seconds === 0 ? "" : `; commands have waited ${seconds} s for it`}.`;
 }
 
 function lagText({ isRestorable, lagMs, problem }: ArchiveStatus): string {
   if (isRestorable === false) return "not restorable";
-  if (problem !== undefined && !isSourceFailure(problem)) return "not written";
+  if (problem !== undefined && !isBackupSourceFailure(problem)) return "not written";
   return isRestorable ? `${(lagMs / 1_000).toFixed(1)} s behind` : "not examined yet";
 }
 
@@ -83,7 +83,7 @@ function archiveNotes(name: string, status: ArchiveStatus): ArchiveNote[] {
     });
   }
   const lack = `${missingDataText(status)} Orders do not wait for it.`;
-  if (problem !== undefined && isSourceFailure(problem)) {
+  if (problem !== undefined && isBackupSourceFailure(problem)) {
     notes.push({
       topic: "processes",
       title: "No database can be copied",

@@ -35,7 +35,7 @@ export function chartMarks(events: readonly FormattedEvent[]): readonly ChartMar
 export const width = 1_000;
 export const height = 100;
 /** Two samples are not joined by a line if they are more than this many sampling periods apart. */
-const joinedGapPeriodsMax = 2.5;
+const gapThresholdPeriods = 2.5;
 export const secondMs = 1_000;
 
 export const timeToX = (at: number, { from, to }: TimeWindow): number => ((at - from) * width) / (to - from);
@@ -65,7 +65,7 @@ export function svgLinePath(
       lastAt = Number.NEGATIVE_INFINITY;
       continue;
     }
-    const isJoined = sample.at - lastAt <= joinedGapPeriodsMax * everyMs;
+    const isJoined = sample.at - lastAt <= gapThresholdPeriods * everyMs;
     const point = `${timeToX(sample.at, window).toFixed(1)},${(height - (y * height) / max).toFixed(1)}`;
     // Start a new line with a tiny horizontal dash (`h0.1` in SVG path syntax), so that an isolated sample is still
     // visible.
@@ -78,5 +78,5 @@ export function svgLinePath(
 /** The latest sample up to time `at` (plus half a period). Undefined if `at` falls in a gap between samples. */
 export const sampleAt = (samples: readonly Sample[], at: number, everyMs: number): Sample | undefined =>
   samples.findLast(
-    (sample) => sample.at <= at + everyMs / 2 && sample.at > at - joinedGapPeriodsMax * everyMs,
+    (sample) => sample.at <= at + everyMs / 2 && sample.at > at - gapThresholdPeriods * everyMs,
   );

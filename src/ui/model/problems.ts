@@ -49,7 +49,7 @@ const areLogsIntact = ({ processes }: ClusterStatus): boolean =>
     .every(({ state, inDoubt }) => state !== undefined && state !== "recovering" && !inDoubt);
 
 /** Whether fewer than a majority of the replicas still have their logs. The lost logs then cannot be recovered. */
-export function hasLostLog(cluster: ClusterStatus): boolean {
+export function isLogUnrecoverable(cluster: ClusterStatus): boolean {
   const { replicas, needed } = quorumStatusOf(cluster);
   return (
     cluster.leader === null &&
@@ -60,7 +60,7 @@ export function hasLostLog(cluster: ClusterStatus): boolean {
 
 /** Advice for the operator if recovering replicas wait for data that no running peer has. Otherwise undefined. */
 export function stalledRecoveryAdvice(cluster: ClusterStatus): string | undefined {
-  if (hasLostLog(cluster))
+  if (isLogUnrecoverable(cluster))
     return "Too many replicas have lost their logs to recover them. `bazaar status` prints the commands that restore the market.";
   if (cluster.processes.some(({ awaits }) => awaits === "state") && quorumStatusOf(cluster).connected === 0)
     return "A replica waits for a copy of the state. If no replica on any host has an intact database, stop the market, and run `bazaar restore SOURCE --keep-log` with its archive or a backup.";

@@ -4,8 +4,8 @@ import { present } from "../../lib/assert.ts";
 import { type PricedLines, sum } from "../../market/changes/line-shares.ts";
 import { carryOverAdjustments, computeReturnedAmounts } from "./exchange-quote.ts";
 import type { FormValues } from "./form-values.ts";
-import { DialogButton, type DialogReview, Field, NoteField } from "./forms.tsx";
-import { type Api, type Request, useOffice, withQuery } from "./office.ts";
+import { DialogButton, Field, NoteField, type PreparedChange } from "./forms.tsx";
+import { type Api, type SendRequest, useOffice, withQuery } from "./office.ts";
 import { netPayment, returnedUnitsOfLine } from "./order-list.tsx";
 import {
   lookUpEnteredLines,
@@ -27,7 +27,7 @@ function toPricedLines({ lines, adjustments: shown = [] }: Order): PricedLines {
 
 /** Finds a hold for exactly these lines that a waiting list has offered to the customer, if there is one. */
 async function findWaitingListOffer(
-  request: Request,
+  request: SendRequest,
   lines: readonly QuotedLine[],
   customer?: string,
 ): Promise<Api["Hold"] | undefined> {
@@ -41,7 +41,7 @@ async function findWaitingListOffer(
 /**
  * Computes an exchange's amounts. Reloads the order first, because it may have been refunded since the dialog opened.
  */
-async function quoteExchange(request: Request, shown: Order, values: FormValues, decimals: number) {
+async function quoteExchange(request: SendRequest, shown: Order, values: FormValues, decimals: number) {
   const { lines: units, ...restocking } = returnRequestBody(shown, values);
   const { data: order } = await request<Order>("GET", `orders/${shown.number}`);
   const priced = toPricedLines(order);
@@ -84,7 +84,7 @@ async function quoteExchange(request: Request, shown: Order, values: FormValues,
 
 export function ExchangeDialog({ order }: { readonly order: Order }): JSX.Element {
   const { request, money, caller, go } = useOffice();
-  const review = async (values: FormValues): Promise<DialogReview> => {
+  const review = async (values: FormValues): Promise<PreparedChange> => {
     const { purchase, creditMinor, body } = await quoteExchange(request, order, values, caller.decimals);
     const { differenceMinor: difference, offer } = body;
     const ending = [

@@ -88,7 +88,7 @@ export function FilterForm(props: {
 /**
  * What a two-step dialog shows before saving: a `summary` of the change, and `run`, which makes exactly that change.
  */
-export interface DialogReview {
+export interface PreparedChange {
   readonly summary: ComponentChildren;
   run(): Promise<string>;
 }
@@ -103,7 +103,7 @@ type DialogAction =
    * Two steps: the first submit calls `review`, and shows a summary of the change. Submitting the same values again
    * makes the change.
    */
-  | { review(values: FormValues): Promise<DialogReview> };
+  | { review(values: FormValues): Promise<PreparedChange> };
 
 type DialogProps = DialogAction & {
   /** The label of the button that opens the dialog. */
@@ -148,7 +148,7 @@ function Dialog(props: DialogProps & { closed(): void }): JSX.Element {
   const [isBusy, setBusy] = useState(false);
   const [failure, setFailure] = useState("");
   const [effect, setEffect] = useState("");
-  const [review, setReview] = useState<DialogReview>();
+  const [review, setReview] = useState<PreparedChange>();
   const summary = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
     if (review) summary.current?.scrollIntoView();

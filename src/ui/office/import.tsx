@@ -3,9 +3,9 @@
  */
 import type { JSX, TargetedEvent } from "preact";
 import { useRef, useState } from "preact/hooks";
-import { plainMessage } from "../model/plain-message.ts";
+import { userFacingErrorMessage } from "../model/error-message.ts";
 import { formatInteger, plural } from "../shared/format.ts";
-import { useLoaded } from "../shared/market-data.ts";
+import { useAsyncData } from "../shared/market-data.ts";
 import { ActionButton, Section, Select } from "../shared/parts.tsx";
 import { formatDateTime } from "./days.ts";
 import { type Api, RequestRefusedError, useApiGet, useOffice } from "./office.ts";
@@ -37,7 +37,7 @@ function ImportProblemList({ plan }: { readonly plan: ImportPlan }): JSX.Element
   const remark = (tone: string, line: number | undefined, message: string): JSX.Element => (
     <li class={tone}>
       {line === undefined ? "" : `Line ${line}: `}
-      {plainMessage({ message })}
+      {userFacingErrorMessage({ message })}
     </li>
   );
   const more = plan.problemCount + plan.warningCount - plan.problems.length - plan.warnings.length;
@@ -159,7 +159,7 @@ function FileImport({ file }: { readonly file: File }): JSX.Element {
     sending.current = reply.catch(() => {});
     return (await reply).data;
   };
-  const preview = useLoaded(`${query}`, async () => {
+  const preview = useAsyncData(`${query}`, async () => {
     try {
       const plan = await send(true);
       setLatest(plan);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { movedUnitsText, readLatestItemChanges } from "./item-history.ts";
-import { type Request, RequestRefusedError } from "./office.ts";
+import { RequestRefusedError, type SendRequest } from "./office.ts";
 
 test("the back office finds an item's 50 latest changes in fewer than 65 requests, even if they are far back in the change feed", async () => {
   const resumed = 2e14;
@@ -24,7 +24,7 @@ test("the back office finds an item's 50 latest changes in fewer than 65 request
       const data = positions.filter((position) => position > after).slice(0, 1_000);
       const next = data[999] ?? end;
       return { data: data.map((position) => ({ position })), next: `${next}`, position: next };
-    }) as Request;
+    }) as SendRequest;
     const { changes, isAll } = await readLatestItemChanges(request, "a", end);
     assert.deepEqual(
       changes.map(({ position }) => position),

@@ -1,6 +1,6 @@
 /** Reads an item's most recent changes from the change feed (`GET /changes`). */
 import { formatInteger } from "../shared/format.ts";
-import { type Api, type Request, RequestRefusedError, withQuery } from "./office.ts";
+import { type Api, RequestRefusedError, type SendRequest, withQuery } from "./office.ts";
 
 export interface FeedChange {
   readonly id: string;
@@ -44,7 +44,7 @@ const feedSearchLimits = { positions: 2_000, growth: 4, pages: 4, requests: 60 }
  * forwards, so this reads successively older ranges of positions. `isAll` is true if no older changes exist.
  */
 export async function readLatestItemChanges(
-  request: Request,
+  request: SendRequest,
   name: string,
   end: number,
 ): Promise<{ readonly changes: readonly FeedChange[]; readonly isAll: boolean }> {

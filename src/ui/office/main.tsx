@@ -5,14 +5,14 @@
  */
 import { type ComponentChildren, type JSX, render, type TargetedEvent } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
-import { apiKeyRefusedMessage } from "../model/plain-message.ts";
-import { useLoaded } from "../shared/market-data.ts";
+import { apiKeyRefusedMessage } from "../model/error-message.ts";
+import { useAsyncData } from "../shared/market-data.ts";
 import { PageLayout, resetScrollAndFocus } from "../shared/page-layout.tsx";
 import { Field } from "./forms.tsx";
 import { createMarketApi } from "./market-requests.ts";
 import type { Api, OfficeNavigation } from "./office.ts";
 import { WhenLoaded } from "./pieces.tsx";
-import { allowedSellScreens, SellArea, sellScreenAt } from "./sell.tsx";
+import { allowedOfficeScreens, officeScreenAt, SellArea } from "./sell.tsx";
 
 /** The API's base path. It is derived from the page's URL, because a reverse proxy may add a path prefix. */
 const apiBasePath = location.pathname.replace(/(\/api)?(\/-)?\/office\/?$/, "/api/-/");
@@ -101,9 +101,9 @@ function SignedInApp({
     () => createMarketApi(apiBasePath, secret, (status) => status === 401 && signOut(apiKeyRefusedMessage)),
     [],
   );
-  const loaded = useLoaded(secret, async () => (await api.request<Api["Caller"]>("GET", "caller")).data);
+  const loaded = useAsyncData(secret, async () => (await api.request<Api["Caller"]>("GET", "caller")).data);
   // Check whether the manual is reachable before linking to it: a private market does not serve it.
-  const help = useLoaded("help", () =>
+  const help = useAsyncData("help", () =>
     fetch(manualUrl, { method: "HEAD", headers: { accept: "text/html" } }),
   );
   const leave = (
@@ -126,8 +126,8 @@ function SignedInApp({
         {leave}
       </SignInCard>
     );
-  const current = sellScreenAt(place, caller.scopes).screen;
-  const links = allowedSellScreens(caller.scopes).map((each) => ({
+  const current = officeScreenAt(place, caller.scopes).screen;
+  const links = allowedOfficeScreens(caller.scopes).map((each) => ({
     ...each,
     href: fragmentNavigation.href(each.path),
     isCurrent: each === current,

@@ -1,7 +1,7 @@
 /** The dialog in which staff enter an order by hand. It shows the amounts for review before placing the order. */
 import type { JSX } from "preact";
 import type { FormValues } from "./form-values.ts";
-import { DialogButton, type DialogReview, Field } from "./forms.tsx";
+import { DialogButton, Field, type PreparedChange } from "./forms.tsx";
 import { type Api, useOffice } from "./office.ts";
 import {
   lookUpEnteredLines,
@@ -14,7 +14,7 @@ import { computeAdjustments } from "./quote.ts";
 
 export function NewOrderDialog(): JSX.Element {
   const { request, caller, money, go } = useOffice();
-  const review = async (values: FormValues): Promise<DialogReview> => {
+  const review = async (values: FormValues): Promise<PreparedChange> => {
     const { reference, address } = values;
     const lines = await lookUpEnteredLines(request, values);
     const purchase = { lines, adjustments: computeAdjustments(lines, values, caller.decimals) };

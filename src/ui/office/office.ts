@@ -5,9 +5,9 @@
 import { createContext } from "preact";
 import { useContext, useEffect, useRef } from "preact/hooks";
 import { present } from "../../lib/assert.ts";
-import type { ApiError } from "../model/plain-message.ts";
-import { plainMessage } from "../model/plain-message.ts";
-import { type Api, type LoadState, useLoaded } from "../shared/market-data.ts";
+import type { ApiError } from "../model/error-message.ts";
+import { userFacingErrorMessage } from "../model/error-message.ts";
+import { type Api, type LoadState, useAsyncData } from "../shared/market-data.ts";
 
 export type { Api };
 
@@ -28,7 +28,7 @@ export class RequestRefusedError extends Error {
   };
 
   constructor(facts: RequestRefusedError["details"]) {
-    super(plainMessage(facts));
+    super(userFacingErrorMessage(facts));
     this.details = facts;
   }
 }
@@ -37,10 +37,10 @@ export class RequestRefusedError extends Error {
  * Sends an API request. `path` is relative to `/api/-/`. `body` is sent as JSON unless it is a `Blob`. A CSV export is
  * returned as a `Blob`. Rejects with `RequestRefusedError`.
  */
-export type Request = <Data>(method: string, path: string, body?: object) => Promise<Reply<Data>>;
+export type SendRequest = <Data>(method: string, path: string, body?: object) => Promise<Reply<Data>>;
 
 export interface MarketApi {
-  readonly request: Request;
+  readonly request: SendRequest;
   /**
    * Call this when a dialog opens, to make its retries safe. A write with an unknown outcome is then repeated with the
    * same idempotency key. Call the returned function when the dialog closes: after that, an identical request counts as
@@ -85,14 +85,14 @@ export function withQuery(
   return query === "" ? path : `${path}?${query}`;
 }
 
-/** Like `useLoaded`, but also reloads the data whenever the user changes something from this page. */
+/** Like `useAsyncData`, but also reloads the data whenever the user changes something from this page. */
 export function useReloadedOnChange<Data>(
   key: string,
   load: () => Promise<Data>,
   everyMs?: number,
 ): LoadState<Data> {
   const { changes } = useOffice();
-  const loaded = useLoaded(key, load, everyMs);
+  const loaded = useAsyncData(key, load, everyMs);
   const seen = useRef(changes);
   useEffect(() => {
     if (seen.current !== changes) loaded.reload();

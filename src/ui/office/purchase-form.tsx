@@ -5,7 +5,7 @@ import { sum } from "../../market/changes/line-shares.ts";
 import { formatInteger } from "../shared/format.ts";
 import { type FormValues, nonEmptyLines, parseUnitsAndName } from "./form-values.ts";
 import { Field } from "./forms.tsx";
-import { type Api, type Request, useOffice } from "./office.ts";
+import { type Api, type SendRequest, useOffice } from "./office.ts";
 import { type Adjustment, listPrice, type QuotedLine } from "./quote.ts";
 
 export const adjustmentLabels = {
@@ -67,12 +67,12 @@ export function PurchaseFields(props: { readonly label: string; readonly taxes: 
   );
 }
 
-export const readItem = async (request: Request, item: string | number): Promise<Api["Item"]> =>
+export const readItem = async (request: SendRequest, item: string | number): Promise<Api["Item"]> =>
   (await request<Api["Item"]>("GET", `items/${encodeURIComponent(item)}`)).data;
 
 /** Looks up the items that the user entered, with their current prices. */
 export async function lookUpEnteredLines(
-  request: Request,
+  request: SendRequest,
   values: FormValues,
 ): Promise<readonly QuotedLine[]> {
   const lines: QuotedLine[] = [];

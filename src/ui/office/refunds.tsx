@@ -3,7 +3,7 @@
  * them.
  */
 import type { JSX } from "preact";
-import type { TaxName } from "../../market/changes/payment-parts.ts";
+import type { TaxIdentity } from "../../market/changes/payment-parts.ts";
 import { Section } from "../shared/parts.tsx";
 import { formatDateTime } from "./days.ts";
 import { type FormValues, noteFromForm, parseAmountField } from "./form-values.ts";
@@ -16,7 +16,7 @@ import { refundInstruction } from "./returns.tsx";
 type Order = Api["Order"];
 type OrderProps = { readonly order: Order };
 
-export const taxLabel = ({ label = "Tax", included }: TaxName): string =>
+export const taxLabel = ({ label = "Tax", included }: TaxIdentity): string =>
   included ? `${label}, included` : label;
 
 /** Lists what a refund can apply to (whole order, shipping, fee, goods or one line), each with its request fields. */

@@ -29,7 +29,7 @@ import { ToShipScreen } from "./to-ship.tsx";
 import { WaitingListsScreen } from "./waiting-lists.tsx";
 import { WebhooksScreen } from "./webhooks.tsx";
 
-interface SellScreen {
+interface OfficeScreen {
   readonly path: string;
   readonly title: string;
   /**
@@ -43,7 +43,7 @@ interface SellScreen {
 
 const generalScopes = ["read", "checkout", "stock"] as const;
 
-const screens: readonly SellScreen[] = [
+const screens: readonly OfficeScreen[] = [
   { path: "/", title: "Overview", scopes: ["read"], Page: OverviewScreen },
   { path: "/orders", title: "Orders", scopes: ["read", "checkout"], Page: OrderList, DetailPage: OrderPage },
   { path: "/ship", title: "To ship", scopes: ["read", "fulfill"], Page: ToShipScreen },
@@ -58,7 +58,7 @@ const screens: readonly SellScreen[] = [
 ];
 
 /** The search results screen is not in the navigation menu. It is reached only through the search box. */
-const searchResultsScreen: SellScreen = {
+const searchResultsScreen: OfficeScreen = {
   path: "/search",
   title: "Search",
   scopes: generalScopes,
@@ -70,19 +70,19 @@ const toastDurationMs = { here: 10_000, elsewhere: 3_000 } as const;
 const hasAnyScope = (has: readonly Scope[], needed: readonly Scope[]): boolean =>
   has.some((scope) => scope === "admin" || needed.includes(scope));
 
-export const allowedSellScreens = (scopes: readonly Scope[]): readonly SellScreen[] =>
+export const allowedOfficeScreens = (scopes: readonly Scope[]): readonly OfficeScreen[] =>
   screens.filter((each) => hasAnyScope(scopes, each.scopes));
 
 /**
  * Finds the screen for a path such as `/orders/7`. `screen` is undefined if it does not exist or `scopes` do not allow
  * it.
  */
-export function sellScreenAt(
+export function officeScreenAt(
   place: string,
   scopes: readonly Scope[],
-): { screen: SellScreen | undefined; id: string | undefined } {
+): { screen: OfficeScreen | undefined; id: string | undefined } {
   const [, path, id] = /^(\/[a-z]*)(?:\/(\d+))?(?:\?|$)/.exec(place) ?? [];
-  const allowed = [...allowedSellScreens(scopes), searchResultsScreen];
+  const allowed = [...allowedOfficeScreens(scopes), searchResultsScreen];
   return {
     screen: allowed.find((each) => each.path === path) ?? (path === "/" ? allowed[0] : undefined),
     id,
@@ -118,7 +118,7 @@ export function SellArea(props: {
     done: (text) => setLatest((before) => ({ changes: before.changes + 1, message: text })),
     money: (minor) => amounts.format(minor / 10 ** decimals),
   };
-  const { screen: found, id } = sellScreenAt(place, scopes);
+  const { screen: found, id } = officeScreenAt(place, scopes);
   const missing = (
     <div class="stack">
       <Heading title="Not here" />

@@ -1,7 +1,7 @@
 /** Types of the market API's responses, and helpers with which screens load them. */
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { components } from "../../client/api.generated.ts";
-import { type ApiError, plainMessage } from "../model/plain-message.ts";
+import { type ApiError, userFacingErrorMessage } from "../model/error-message.ts";
 import type { ConsoleActions, MarketReply } from "./actions.ts";
 
 export type Api = components["schemas"];
@@ -25,7 +25,7 @@ export function unwrapReply<Data>({ status, body }: MarketReply): Data {
     readonly error?: ApiError;
   };
   if (data !== undefined) return data;
-  throw new Error(error ? plainMessage(error) : `The market answered with status ${status}.`);
+  throw new Error(error ? userFacingErrorMessage(error) : `The market answered with status ${status}.`);
 }
 
 export interface LoadState<Data> {
@@ -39,7 +39,11 @@ export interface LoadState<Data> {
  * running. The previous data stays available during a reload and after a failed one, so callers should show `failure`
  * beside it.
  */
-export function useLoaded<Data>(key: string, load: () => Promise<Data>, everyMs?: number): LoadState<Data> {
+export function useAsyncData<Data>(
+  key: string,
+  load: () => Promise<Data>,
+  everyMs?: number,
+): LoadState<Data> {
   const [version, setVersion] = useState(0);
   const [loaded, setLoaded] = useState<{ key: string; data: Data | undefined; failure: string }>();
   const reload = (): void => setVersion((now) => now + 1);

@@ -6,7 +6,7 @@ import type { JSX } from "preact";
 import { type ListedSale, salesByItem } from "../model/sales.ts";
 import type { ConsoleActions } from "./actions.ts";
 import { formatInteger, plural } from "./format.ts";
-import { type Item, unwrapReply, useLoaded } from "./market-data.ts";
+import { type Item, unwrapReply, useAsyncData } from "./market-data.ts";
 
 const refreshMs = 3_000;
 const countedWaitingCustomersMax = 100;
@@ -48,6 +48,6 @@ async function describeQueues({ actions, item, items }: QueuesProps): Promise<st
  * reports outages, and older markets lack these routes.
  */
 export function QueuesNote(props: QueuesProps): JSX.Element | null {
-  const { data = [] } = useLoaded(props.item.name, () => describeQueues(props), refreshMs);
+  const { data = [] } = useAsyncData(props.item.name, () => describeQueues(props), refreshMs);
   return data.length === 0 ? null : <p class="hint">{data.join(" ")}</p>;
 }

@@ -5,7 +5,7 @@
 import type { Operation } from "../../../check/history.ts";
 import type { Line, LinkedAnswer } from "../../../check/linked-history.ts";
 import { type Purchase, sliceLine, sum } from "./model-stock.ts";
-import { itemNames, itemReads, type LinkedItemsShop } from "./shop.ts";
+import { itemNames, itemReads, type LinkedItemsContext } from "./shop.ts";
 import { drawBundleEdit } from "./staff.ts";
 
 /** The durations of holds, in seconds. A hold of 600 s does not expire within a simulated run. */
@@ -22,16 +22,16 @@ interface PlacedOrder {
 }
 
 export class Customers {
-  readonly #shop: LinkedItemsShop;
+  readonly #context: LinkedItemsContext;
   /** The orders that can be cancelled or returned. An order is taken out of this list while a client is doing so. */
   readonly #returnableOrders: PlacedOrder[] = [];
 
-  constructor(shop: LinkedItemsShop) {
-    this.#shop = shop;
+  constructor(shop: LinkedItemsContext) {
+    this.#context = shop;
   }
 
   async takeRandomAction(client: number): Promise<void> {
-    const { schedule } = this.#shop.clients;
+    const { schedule } = this.#context.clients;
     const [order] = schedule.chance(0.4) ? this.#returnableOrders.splice(schedule.between(0, 2), 1) : [];
     if (order !== undefined) return this.#cancelOrReturn(client, order);
     const purchase = this.#drawPurchase();
@@ -42,7 +42,7 @@ export class Customers {
   }
 
   async #placeOrder(client: number, purchase: Purchase): Promise<void> {
-    this.#rememberOrder(purchase, await this.#shop.write(client, { kind: "order", ...purchase }));
+    this.#rememberOrder(purchase, await this.#context.write(client, { kind: "order", ...purchase }));
   }
 
   /**
@@ -50,13 +50,13 @@ export class Customers {
    * appended, but before it is applied.
    */
   async #orderDuringEdit(client: number, purchase: Purchase): Promise<void> {
-    const edit = drawBundleEdit(this.#shop);
+    const edit = drawBundleEdit(this.#context);
     const lines = [{ item: edit.item, quantity: 1 }];
-    await Promise.all([this.#shop.write(client, edit), this.#placeOrder(client, { ...purchase, lines })]);
+    await Promise.all([this.#context.write(client, edit), this.#placeOrder(client, { ...purchase, lines })]);
   }
 
   #drawPurchase(): Purchase {
-    const shop = this.#shop;
+    const shop = this.#context;
     const { schedule } = shop.clients;
     const from = [...new Set([schedule.pick(shop.sellingLocations), schedule.pick(shop.sellingLocations)])];
     const sourcing = schedule.pick([
@@ -78,7 +78,7 @@ export class Customers {
   }
 
   async #cancelOrReturn(client: number, order: PlacedOrder): Promise<void> {
-    const shop = this.#shop;
+    const shop = this.#context;
     const { schedule } = shop.clients;
     const { number, customer, lines, left } = order;
     const index = schedule.between(0, left.length - 1);
@@ -103,7 +103,7 @@ export class Customers {
   }
 
   async #holdAndChangeLines(client: number, purchase: Purchase): Promise<void> {
-    const shop = this.#shop;
+    const shop = this.#context;
     const { schedule, http } = shop.clients;
     const expiresIn = schedule.pick(holdDurations);
     const made = (await shop.write(client, { kind: "hold", ...purchase, expiresIn }))?.linked?.answer;
@@ -155,7 +155,7 @@ export class Customers {
    * units.
    */
   async #waitForHoldEnd(client: number, hold: string): Promise<void> {
-    const shop = this.#shop;
+    const shop = this.#context;
     const { clients } = shop;
     while (!clients.isStopped) {
       const { state = "active" } = (await shop.read(client, { kind: "read-hold", hold })) ?? {};

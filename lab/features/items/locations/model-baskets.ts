@@ -59,7 +59,7 @@ export function matchingHolds(
     .map(([id]) => id);
 }
 
-export function decideOnHold(
+export function decideHoldRequest(
   stock: StockState,
   request: RequestOf<"change-hold" | "confirm" | "release" | "read-hold">,
   told: LinkedAnswer,

@@ -12,7 +12,7 @@ import type { LinkedAnswer, LinkedRequest, RequestOf } from "../../../check/link
 import type { SequentialObject } from "../../../check/sequential-object.ts";
 import { shortestSecondNs } from "../../holds/model.ts";
 import { allocate } from "./model-allocation.ts";
-import { decideOnHold, endHold, matchingHolds, storeHold } from "./model-baskets.ts";
+import { decideHoldRequest, endHold, matchingHolds, storeHold } from "./model-baskets.ts";
 import {
   addCounts,
   type Decision,
@@ -106,7 +106,7 @@ function decide(
     case "confirm":
     case "release":
     case "read-hold":
-      return decideOnHold(stock, request, told);
+      return decideHoldRequest(stock, request, told);
     case "release-many": {
       const holds = matchingHolds(stock, request);
       const released = holds.reduce((before, id) => endHold(before, id, "released"), stock);

@@ -2,7 +2,7 @@
  * Deliberate bugs in locations and bundles, which the simulator must detect. The first six have occurred in other shop
  * systems.
  */
-import { assertions, type MutantTable } from "../../../sim/mutant.ts";
+import { assertionDisablingEdits, type MutantTable } from "../../../sim/mutant.ts";
 
 export const mutants: MutantTable = {
   "demand-not-summed": {
@@ -10,14 +10,14 @@ export const mutants: MutantTable = {
     file: "features/orders/place-order.ts",
     from: "allocateUnits(market, priced, sourcing, basket)",
     to: '((alone) => alone.find((one) => "reason" in one) ?? alone.flat())(\n    priced.map((line) => allocateUnits(market, [line], sourcing, basket)))',
-    without: assertions.stock,
+    without: assertionDisablingEdits.stock,
   },
   "total-checked-first-location-taken": {
     rule: "the units that were checked are those that are taken",
     file: "features/orders/allocate.ts",
     from: "const quantity = Math.min(missing, freeUnitsAt(demand, location));",
     to: "const quantity = missing;",
-    without: assertions.stock,
+    without: assertionDisablingEdits.stock,
   },
   "hold-reserves-no-used-units": {
     rule: "a hold takes real stock when it is made",
@@ -85,21 +85,21 @@ export const mutants: MutantTable = {
     file: "market/core/write-set.ts",
     from: "for (const { id } of item.links.uses) this.items.add(id);",
     to: ";",
-    without: assertions.writeSet,
+    without: assertionDisablingEdits.writeSet,
   },
   "release-announces-no-used-items": {
     rule: "caches drop a used item before a hold gives units of it back",
     file: "features/holds/feature.ts",
-    from: "partsOf(found?.lines ?? [])",
+    from: "linePartsOf(found?.lines ?? [])",
     to: "found?.lines ?? []",
-    without: assertions.writeSet,
+    without: assertionDisablingEdits.writeSet,
   },
   "cancellation-announces-no-used-items": {
     rule: "caches drop a used item before an order gives units of it back",
     file: "processes/replica/affected-items.ts",
-    from: "partsOf(state.order.lines)",
+    from: "linePartsOf(state.order.lines)",
     to: "state.order.lines",
-    without: assertions.writeSet,
+    without: assertionDisablingEdits.writeSet,
   },
   "new-uses-not-foreseen": {
     rule: "an entry's write set allows for uses that are appended and not yet applied",

@@ -59,7 +59,7 @@ const damagedUnitsMax = 40;
  */
 const firstLinkedClientId = 4_000_000;
 
-export class LinkedItemsShop {
+export class LinkedItemsContext {
   readonly clients: Clients;
   /** The locations whose stock is for sale, as far as the clients know. */
   readonly sellingLocations = ["default", "north"];

@@ -7,9 +7,9 @@ import { type ItemDefinition, toStockFields } from "../../../../src/market/defin
 import type { Simulation } from "../../../sim/market/simulated-feature.ts";
 import { Customers } from "./customers.ts";
 import { findOversoldItem, findUnaccountedUnits } from "./invariants.ts";
-import { initialLinkedState, itemNames, itemReads, LinkedItemsShop } from "./shop.ts";
+import { initialLinkedState, itemNames, itemReads, LinkedItemsContext } from "./shop.ts";
 import { type BundleOrLocationSituation, situations } from "./situations.ts";
-import { drawStaffChange, openLocation } from "./staff.ts";
+import { addSouthLocationLater, drawStaffChange } from "./staff.ts";
 
 const shareOfRunsWithLinkedItems = 0.25;
 const linkedItemsSeedSalt = 0x6c_69705e;
@@ -45,7 +45,7 @@ export const simulation: Simulation<BundleOrLocationSituation> = {
   join(scene) {
     const invariants = { problem: findOversoldItem, finalProblem: findUnaccountedUnits };
     if (!hasLinkedItems(scene.seed)) return invariants;
-    const shop = new LinkedItemsShop(scene);
+    const shop = new LinkedItemsContext(scene);
     return {
       ...invariants,
       header: { linked: initialLinkedState },
@@ -59,13 +59,13 @@ export const simulation: Simulation<BundleOrLocationSituation> = {
   },
 };
 
-function startClients(shop: LinkedItemsShop): void {
+function startClients(shop: LinkedItemsContext): void {
   const { schedule } = shop.clients;
   const customers = new Customers(shop);
   const pauseMs = schedule.pick([100, 400]);
   for (let i = 0; i < 3; i++) void shop.runClient(pauseMs, (client) => customers.takeRandomAction(client));
   void shop.runClient(pauseMs, (client) => shop.write(client, drawStaffChange(shop)));
-  void openLocation(shop, 0);
+  void addSouthLocationLater(shop, 0);
   void shop.runClient(1_000, (client) => {
     const filter = schedule.pick([{ customer: shop.drawCustomer() }, { item: schedule.pick(itemNames) }]);
     return shop.read(client, { kind: "read-holds", ...filter });

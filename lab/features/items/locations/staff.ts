@@ -4,13 +4,13 @@
  */
 import type { RequestOf } from "../../../check/linked-history.ts";
 import type { BundleOrLocationWrite } from "./requests.ts";
-import { itemNames, type LinkedItemsShop } from "./shop.ts";
+import { itemNames, type LinkedItemsContext } from "./shop.ts";
 
 const stockedItems = ["Hall", "Hall", "Wine", "Wine", "Box", "Poster", "Air-41", "Air-42"];
 const bundleNames = ["Seat", "Table", "Box"];
 const componentChoices = [{ Hall: 1 }, { Hall: 3 }, { Wine: 1 }, { Hall: 1, Wine: 2 }, { Wine: 1, Hall: 2 }];
 
-export async function openLocation(shop: LinkedItemsShop, client: number): Promise<void> {
+export async function addSouthLocationLater(shop: LinkedItemsContext, client: number): Promise<void> {
   const { http, schedule } = shop.clients;
   await http.wait(schedule.random() * 10_000);
   if (await shop.write(client, { kind: "add-location", location: "south", sells: true }))
@@ -21,7 +21,7 @@ export async function openLocation(shop: LinkedItemsShop, client: number): Promi
  * Draws a random edit of a bundle's components. Some edits remove all components, which gives the item a stock of its
  * own. The bundle named "Seat" always keeps components.
  */
-export function drawBundleEdit({ clients: { schedule } }: LinkedItemsShop): RequestOf<"edit"> {
+export function drawBundleEdit({ clients: { schedule } }: LinkedItemsContext): RequestOf<"edit"> {
   const item = schedule.pick(bundleNames);
   return {
     kind: "edit",
@@ -30,7 +30,7 @@ export function drawBundleEdit({ clients: { schedule } }: LinkedItemsShop): Requ
   };
 }
 
-export function drawStaffChange(shop: LinkedItemsShop): BundleOrLocationWrite {
+export function drawStaffChange(shop: LinkedItemsContext): BundleOrLocationWrite {
   const { schedule } = shop.clients;
   const restock = (): BundleOrLocationWrite => {
     const delta = schedule.pick([-2, 2, 3, 4, 6]);

@@ -1,5 +1,5 @@
 /** Deliberate bugs in returns of ordered units. The simulator must detect each of them. */
-import { assertions, type MutantTable } from "../../../sim/mutant.ts";
+import { assertionDisablingEdits, type MutantTable } from "../../../sim/mutant.ts";
 
 export const mutants: MutantTable = {
   "returned-units-doubled": {
@@ -13,6 +13,6 @@ export const mutants: MutantTable = {
     file: "features/orders/returns.ts",
     from: "writeSet.addItemsOfOrder(order)",
     to: "undefined",
-    without: assertions.writeSet,
+    without: assertionDisablingEdits.writeSet,
   },
 };

@@ -8,14 +8,14 @@ export interface ExportOptions {
 }
 
 /** Generates a table's text in chunks. `market` identifies the market in exported files. */
-export type ExportTable<Options> = (
+export type TableTextGenerator<Options> = (
   reads: TableReads,
   renderer: Renderer,
   options: Options & ExportOptions,
   market: string,
 ) => AsyncGenerator<string, void>;
 
-export const exportTypes = {
+export const exportMediaTypes = {
   csv: "text/csv; charset=utf-8",
   jsonl: "application/jsonl; charset=utf-8",
 } as const;

@@ -5,7 +5,7 @@ import type { JournalChange } from "../../../app/schema.ts";
 import { readChangeRow, schema } from "../../../app/schema.ts";
 import { ByteReader } from "../../../lib/bytes.ts";
 import type { Position } from "../../../lib/units.ts";
-import { carriedFromOf } from "../../../market/changes/actor.ts";
+import { positionBeforeRestore } from "../../../market/changes/actor.ts";
 import type { ChangeRow } from "../../../market/changes/change.ts";
 import { personalRowOf } from "../../../market/changes/erased-rows.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
@@ -105,7 +105,7 @@ function renderChange(
   const time = new Date(at).toISOString();
   // A restore re-applies some changes, such as refunds, that the change feed has already shown. Show these copies with
   // the kind "change-carried", so that shops do not pay out a refund twice.
-  const origin = isCarried(change) ? carriedFromOf(row) : undefined;
+  const origin = isCarried(change) ? positionBeforeRestore(row) : undefined;
   const kind = origin === undefined ? change.kind : "change-carried";
   const own = details === undefined ? "" : `,${details}`;
   const fields =

@@ -10,7 +10,7 @@ import type { ItemReadResult } from "../reads/item-read.ts";
 export function renderItemPage(
   renderer: Renderer,
   { rows, more }: Omit<ItemReadResult, "position">,
-  cursorOf: (last: ItemRow) => string = ({ id }) => writeCursor(id),
+  cursorOf: (last: ItemRow) => string = ({ id }) => encodeItemCursor(id),
 ): string {
   const last = more ? rows.at(-1) : undefined;
   const next = last === undefined ? "" : `,"next":"${cursorOf(last)}"`;
@@ -18,6 +18,6 @@ export function renderItemPage(
 }
 
 /** The cursor for the page that follows the item with this id. Opaque to clients. */
-export function writeCursor(afterId: number): string {
+export function encodeItemCursor(afterId: number): string {
   return Buffer.from(`i${afterId}`).toString("base64url");
 }

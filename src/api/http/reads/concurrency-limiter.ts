@@ -4,11 +4,11 @@
  * at once.
  */
 
-import { type PacedWork, Pacer, type WriteLatencyMonitor } from "../../../lib/pacing.ts";
+import { Pacer, type PacerOptions, type WriteLatencyMonitor } from "../../../lib/pacing.ts";
 import { type NodeHttpContext, readDeadlineMs, respondProblem } from "../request/http-context.ts";
 import { tooManyListRequests } from "../request/problem.ts";
 
-interface ConcurrencyLimits extends PacedWork {
+interface ConcurrencyLimits extends PacerOptions {
   readonly waiting: number;
 }
 

@@ -3,7 +3,7 @@
 import { type Position, position } from "../../../lib/units.ts";
 import { isLostPosition, type Restoration } from "../../../protocol/restoration.ts";
 import {
-  noReplicaData,
+  noReplicaAnswered,
   type Problem,
   positionLost,
   positionNotReached,
@@ -33,5 +33,5 @@ export function parseConsistency(
 /** The error for a read that no process could answer in time. */
 export function readTimeoutProblem({ stale, atLeast }: Consistency): Problem {
   if (atLeast !== undefined) return positionNotReached(atLeast);
-  return stale ? noReplicaData : readTimedOut;
+  return stale ? noReplicaAnswered : readTimedOut;
 }

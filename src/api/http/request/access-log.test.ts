@@ -8,10 +8,10 @@ import { describe, test } from "node:test";
 import { present } from "../../../lib/assert.ts";
 import {
   sendRaw,
-  shareWorld,
+  setUpSharedWorld,
+  startWorldForTest,
   until,
   type World,
-  worldFor,
 } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import type { RequestRecord } from "../../../protocol/process.ts";
 import { AccessLog } from "./access-log.ts";
@@ -39,7 +39,7 @@ function findLogRecord({ requests }: World, id: string | undefined): Partial<Req
 }
 
 test("without an access log, a reply echoes a valid X-Request-Id and ignores an invalid one", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   const longest = "x".repeat(128);
   for (const way of Object.values(headersByServingPath)) {
     for (const id of ["Root=1-67891233-abc;a/b+c", longest])
@@ -56,7 +56,7 @@ test("without an access log, a reply echoes a valid X-Request-Id and ignores an 
 });
 
 describe("the access log", () => {
-  const world = shareWorld({
+  const world = setUpSharedWorld({
     ...{ config: { hasAccessLog: true }, token: "sesame", cache: 64, catalogs: 1 },
     prepare: (replica) => {
       replica.leases.remainingMs = 60_000;

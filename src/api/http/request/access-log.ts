@@ -92,7 +92,7 @@ function headerValueIn(head: string, name: string): string | undefined {
   return at === -1 ? undefined : head.slice(at + name.length + 3, head.indexOf("\r", at));
 }
 
-export interface AccessLogHost {
+export interface AccessLogOwner {
   /** Writes a record, and must not block. Undefined if there is no access log. */
   readonly write: ((record: RequestRecord) => void) | undefined;
   readonly tracer?: {
@@ -107,11 +107,11 @@ export interface AccessLogHost {
 }
 
 export class AccessLog {
-  readonly #host: AccessLogHost;
+  readonly #owner: AccessLogOwner;
   readonly #requests = new WeakMap<IncomingMessage, LoggedRequest>();
 
-  constructor(host: AccessLogHost) {
-    this.#host = host;
+  constructor(host: AccessLogOwner) {
+    this.#owner = host;
   }
 
   /**
@@ -119,9 +119,9 @@ export class AccessLog {
    * request is neither logged nor traced.
    */
   begin(id: string | undefined, method: string): LoggedRequest | undefined {
-    const trace = this.#host.tracer?.begin();
-    if (trace === undefined && this.#host.write === undefined) return undefined;
-    return new LoggedRequest(id, method, this.#host.now(), trace);
+    const trace = this.#owner.tracer?.begin();
+    if (trace === undefined && this.#owner.write === undefined) return undefined;
+    return new LoggedRequest(id, method, this.#owner.now(), trace);
   }
 
   /**
@@ -185,10 +185,10 @@ export class AccessLog {
     const record: RequestRecord = {
       id,
       method,
-      route: logged.route ?? (cache === "hit" ? this.#host.routeOf(url) : undefined),
+      route: logged.route ?? (cache === "hit" ? this.#owner.routeOf(url) : undefined),
       status,
       reason,
-      ms: Math.round((this.#host.now() - startedMs) * 1_000) / 1_000,
+      ms: Math.round((this.#owner.now() - startedMs) * 1_000) / 1_000,
       position: position === undefined ? undefined : Number(position),
       order,
       replayed: header("idempotent-replayed") === undefined ? undefined : true,
@@ -196,7 +196,7 @@ export class AccessLog {
       keyId,
       ...(orders && toOrderRanges(orders)),
     };
-    this.#host.write?.(record);
-    if (logged.trace !== undefined) this.#host.tracer?.end(logged.trace, logged, record, url);
+    this.#owner.write?.(record);
+    if (logged.trace !== undefined) this.#owner.tracer?.end(logged.trace, logged, record, url);
   }
 }

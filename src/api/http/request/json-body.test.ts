@@ -7,9 +7,9 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import {
+  startWorldForTest,
   statusAndReason,
   until,
-  worldFor,
 } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { openTestListener } from "../../../processes/frontend/testing/listener.test-support.ts";
 import { NodeHttpContext } from "./http-context.ts";
@@ -88,7 +88,7 @@ test("large request bodies are handled one at a time, and refused when their que
 });
 
 test("once partly received bodies reach their memory limit, large bodies are refused and small ones accepted", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   const heldBytes = (): unknown =>
     world.frontend.metrics?.().find(({ name }) => name === "bazaar_partial_body_bytes")?.value;
   const placeLarge = async () => {
@@ -141,7 +141,7 @@ test("an order that is sent after the connection's 408 timeout reply is not plac
   // Shorten the timeouts only while this test's front-end is created.
   const usual = { ...httpLimits };
   Object.assign(httpLimits, { headersTimeoutMs: 100, requestTimeoutMs: 100 });
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   Object.assign(httpLimits, usual);
   const answer = await readUntilClosed(connect(world.port, "127.0.0.1"), orderRequestHead + orderBody);
   assert.match(answer, /^HTTP\/1\.1 408 /);

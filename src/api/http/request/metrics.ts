@@ -6,7 +6,7 @@ import { LargeBodyQueue } from "./large-body-queue.ts";
 import type { Problem } from "./problem.ts";
 
 /** Counts the replies to one kind of write request, by outcome. */
-export interface ChangeCounts {
+export interface WriteOutcomeCounts {
   done: number;
   refused: number;
   replayed: number;
@@ -17,7 +17,7 @@ export interface ChangeCounts {
 }
 
 /** Declares a metric that counts write requests by their outcome. */
-export interface ChangeCounter {
+export interface WriteCounterDefinition {
   readonly name: `bazaar_${string}_total`;
   readonly help: string;
   /** The outcome label for successful requests. The default is `done`. */
@@ -25,7 +25,7 @@ export interface ChangeCounter {
 }
 
 export interface Metrics {
-  readonly changes: ReadonlyMap<ChangeCounter, ChangeCounts>;
+  readonly changes: ReadonlyMap<WriteCounterDefinition, WriteOutcomeCounts>;
   /** Replies to reads. */
   readonly reads: { answered: number; unavailable: number };
   /** Counts reads by their `X-Cache` result. `lapses` counts the leases that expired. */
@@ -56,8 +56,11 @@ export type MeteredRoute = { readonly method: string; readonly path: string };
  * Creates a front-end's metrics. Every series is created up front with the value 0, because Prometheus can compute a
  * rate only from an existing series.
  */
-export function createMetrics(counters: readonly ChangeCounter[], reasons: readonly string[]): Metrics {
-  const counts = (): ChangeCounts => ({ done: 0, refused: 0, replayed: 0, unavailable: 0, unknown: 0 });
+export function createMetrics(
+  counters: readonly WriteCounterDefinition[],
+  reasons: readonly string[],
+): Metrics {
+  const counts = (): WriteOutcomeCounts => ({ done: 0, refused: 0, replayed: 0, unavailable: 0, unknown: 0 });
   return {
     changes: new Map(counters.map((counter) => [counter, counts()])),
     reads: { answered: 0, unavailable: 0 },
@@ -84,7 +87,10 @@ export function recordReplyDuration(
   histogram.add(ms);
 }
 
-export function getChangeCounts({ changes }: Metrics, counter: ChangeCounter): ChangeCounts {
+export function getWriteOutcomeCounts(
+  { changes }: Metrics,
+  counter: WriteCounterDefinition,
+): WriteOutcomeCounts {
   return present(changes.get(counter), "the counts of a route's metric");
 }
 

@@ -192,7 +192,7 @@ export const readTimedOut = problem(
   "unavailable",
   "No replica could answer in time. Try again shortly, or read the last known value with ?consistency=stale.",
 );
-export const noReplicaData = problem(
+export const noReplicaAnswered = problem(
   "unavailable",
   "No replica could answer this read, not even with stale data. Try again shortly.",
 );

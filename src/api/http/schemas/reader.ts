@@ -61,7 +61,7 @@ type ReadFunction<T> = (value: unknown) => T | Invalid;
 const readFunctions = new WeakMap<object, ReadFunction<unknown>>();
 
 /** Wraps a member's validation error so that its path starts at the enclosing object or list. */
-const nestedProblem = (key: string | number, { explain }: Invalid): Invalid =>
+const prefixErrorPath = (key: string | number, { explain }: Invalid): Invalid =>
   new Invalid((path) => explain(typeof key === "number" ? `${path}[${key}]` : fieldPath(path, key)));
 
 const stopAtFirstIssue = { abortEarly: true } as const;
@@ -74,7 +74,7 @@ function getReadFunction<T>(schema: v.GenericSchema<unknown, T>): ReadFunction<T
     const problem = input instanceof Invalid ? input : invalid(message);
     return path
       .map(({ key }) => key as string | number)
-      .reduceRight((inner, key) => nestedProblem(key, inner), problem);
+      .reduceRight((inner, key) => prefixErrorPath(key, inner), problem);
   };
   return (readFunctions.get(schema) as ReadFunction<T> | undefined) ?? byValibot;
 }
@@ -165,7 +165,7 @@ export function object<const E extends Entries>(what: string, entries: E): Reade
     for (const { name, bit, read } of members) {
       if ((givenBits & bit) === 0 || value[name] === undefined) continue;
       const member = read(value[name]);
-      if (member instanceof Invalid) return nestedProblem(name, member);
+      if (member instanceof Invalid) return prefixErrorPath(name, member);
       fields[name] = member;
     }
     return fields as ValuesOf<E>;
@@ -186,7 +186,7 @@ export function list<T>(what: string, member: Reader<T>, max: number, min = 1): 
     const members: T[] = [];
     for (const given of value) {
       const next = read(given);
-      if (next instanceof Invalid) return nestedProblem(members.length, next);
+      if (next instanceof Invalid) return prefixErrorPath(members.length, next);
       members.push(next);
     }
     return members;

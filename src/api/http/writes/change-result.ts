@@ -14,7 +14,7 @@ import type { Freshness } from "../../../protocol/reads/read-request.ts";
 import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { tryReadOrder, tryReadReply } from "../reads/decoding.ts";
 import { type HttpContext, respondProblem } from "../request/http-context.ts";
-import type { ChangeCounts } from "../request/metrics.ts";
+import type { WriteOutcomeCounts } from "../request/metrics.ts";
 import {
   notSubmitted,
   outcomeUnknown,
@@ -289,7 +289,10 @@ export function changeHeaders(
 }
 
 /** Increments the counter for this write request's outcome. */
-export function countResult(counts: ChangeCounts, { replayed, isEarlier, problem }: ChangeStatus): void {
+export function countResult(
+  counts: WriteOutcomeCounts,
+  { replayed, isEarlier, problem }: ChangeStatus,
+): void {
   if (replayed || isEarlier) counts.replayed++;
   else if (problem === undefined) counts.done++;
   else if (problem.status === 504) counts.unknown++;
@@ -305,7 +308,7 @@ export function rejectChange(
   context: ChangeContext,
   http: HttpContext,
   problem: Problem,
-  counts: ChangeCounts,
+  counts: WriteOutcomeCounts,
   changes: number,
 ): void {
   if (problem.status === 503) counts.unavailable += changes;

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import fc from "fast-check";
 import type { Hash128 } from "../../../lib/hash128.ts";
 import { orderNumber, sessionId } from "../../../lib/units.ts";
-import { chosenKeyIds, IdempotencyKeys, type KeyedContent } from "./idempotency-keys.ts";
+import { chosenKeyIdFactory, IdempotencyKeys, type KeyedContent } from "./idempotency-keys.ts";
 
 const clusterSecret = "ab".repeat(32);
 const idempotencyKeys = new IdempotencyKeys(clusterSecret);
@@ -87,7 +87,7 @@ function requestIdForKey(
 ) {
   const quoted = text.startsWith('"');
   const key = { text: quoted ? text.slice(1, -1) : text, quoted };
-  return chosenKeyIds(key, of, { version, earlierKeys })(index);
+  return chosenKeyIdFactory(key, of, { version, earlierKeys })(index);
 }
 
 test("the quoted and unquoted forms of an idempotency key give the same request id, and different keys give different ids", () => {
@@ -98,13 +98,16 @@ test("the quoted and unquoted forms of an idempotency key give the same request 
     batch: { place: 1, content: batchContentHash },
   });
   for (const other of ["k/1", "K", "k/0"]) assert.notDeepEqual(requestIdForKey(other, 2), id);
-  const quotes = chosenKeyIds({ text: '"k"', quoted: false }, "single", { version: 2, earlierKeys: false });
+  const quotes = chosenKeyIdFactory({ text: '"k"', quoted: false }, "single", {
+    version: 2,
+    earlierKeys: false,
+  });
   assert.notDeepEqual(quotes(0), id);
 });
 
 test("a reply stored under rules version 1 is looked up by both the quoted and the unquoted form of its idempotency key", () => {
   const kept = (text: string): Hash128 => {
-    const id = chosenKeyIds({ text, quoted: false }, "single", { version: 1, earlierKeys: false })(0);
+    const id = chosenKeyIdFactory({ text, quoted: false }, "single", { version: 1, earlierKeys: false })(0);
     return id.kind === "key" ? id.key : assert.fail("another form");
   };
   // The first 16 bytes of SHA-256("abc"), little-endian words.

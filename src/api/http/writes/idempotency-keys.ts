@@ -8,12 +8,12 @@
  */
 import { hash, timingSafeEqual } from "node:crypto";
 import { formatHash, type Hash128 } from "../../../lib/hash128.ts";
-import { type Hmac, hmacWith } from "../../../lib/hmac.ts";
+import { createHmacFunction, type Hmac } from "../../../lib/hmac.ts";
 import { type OrderNumber, type SessionId, sessionId } from "../../../lib/units.ts";
 import type { ClientKeyId, KeyId, RequestId } from "../../../market/values/request-id.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { batchKeysSince } from "../../../market/versions.ts";
-import { type Restoration, restorationOfOrder } from "../../../protocol/restoration.ts";
+import { latestRestoreAffectingOrder, type Restoration } from "../../../protocol/restoration.ts";
 import type { RulesNotice } from "../../../protocol/service.ts";
 import { hasRulesVersion } from "../request/has-rules.ts";
 
@@ -26,7 +26,7 @@ export interface ChosenKey {
 }
 
 /** The content of a request's `Idempotency-Key` header. */
-export type ClientKey =
+export type ParsedIdempotencyKey =
   | { readonly kind: "chosen"; readonly key: ChosenKey }
   /** A key that a front-end issued, for one order (`count` undefined) or a batch. */
   | {
@@ -60,7 +60,7 @@ export class IdempotencyKeys {
   /** `secret` has 64 hexadecimal digits. `restorations` lists the market's restores from backups. */
   constructor(secret: string, restorations: readonly Restoration[] = []) {
     this.#restorations = restorations;
-    this.#hmac = hmacWith(Buffer.from(secret, "hex"));
+    this.#hmac = createHmacFunction(Buffer.from(secret, "hex"));
   }
 
   issue(session: SessionId, sequence: number): string {
@@ -79,7 +79,7 @@ export class IdempotencyKeys {
   orderSecret(number: OrderNumber): string {
     // After a restore from backup, order numbers are reused. The secret of a lost order must not give access to a new
     // order with the same number.
-    const since = restorationOfOrder(this.#restorations, number)?.resumedAfter;
+    const since = latestRestoreAffectingOrder(this.#restorations, number)?.resumedAfter;
     return this.#hmac(since === undefined ? `order:${number}` : `order:${since}:${number}`).slice(0, 32);
   }
 
@@ -109,7 +109,7 @@ export class IdempotencyKeys {
    * cluster is reported as malformed. `content` identifies the current request's content. If the key was issued for a
    * batch with different content, the result is `other-batch`.
    */
-  read(sent: string, content: KeyedContent): ClientKey {
+  read(sent: string, content: KeyedContent): ParsedIdempotencyKey {
     const unquoted = unquote(sent);
     const text = unquoted ?? sent;
     if (!text.startsWith("bz-")) return readChosenKey(text, unquoted !== undefined);
@@ -130,7 +130,7 @@ export class IdempotencyKeys {
   }
 }
 
-const forgedKeyResult: ClientKey = {
+const forgedKeyResult: ParsedIdempotencyKey = {
   kind: "malformed",
   problem:
     "Idempotency-Key begins with bz-, which is reserved for keys that this service issues; choose another key",
@@ -146,7 +146,7 @@ function quote(text: string): string {
   return `"${text.replace(/["\\]/g, "\\$&")}"`;
 }
 
-function readChosenKey(text: string, quoted: boolean): ClientKey {
+function readChosenKey(text: string, quoted: boolean): ParsedIdempotencyKey {
   // Without quotes it is not clear whether a space belongs to the key.
   const visible = quoted ? /^[\x20-\x7e]+$/ : /^[\x21-\x7e]+$/;
   if (text.length > requestLimits.keyCharacters || !visible.test(text)) {
@@ -186,7 +186,7 @@ export type KeyedContent = Hash128 | "single";
  * key. Replies stored under that version must still be found. So the old ids are tried too, with and without quotes,
  * starting with the form that the client sent.
  */
-export function chosenKeyIds(
+export function chosenKeyIdFactory(
   key: ChosenKey,
   content: KeyedContent,
   rules: RulesNotice,
@@ -212,7 +212,7 @@ export function chosenKeyIds(
  * Scopes an idempotency key to its buyer, so that no buyer can occupy or replay another buyer's key. The separators are
  * unambiguous, because neither the key nor the buyer contains control characters.
  */
-export function buyerKeyId({ text }: ChosenKey, buyer: string): () => ClientKeyId {
+export function buyerKeyIdFactory({ text }: ChosenKey, buyer: string): () => ClientKeyId {
   return () => ({ kind: "client", key: hashKey(`\x01${buyer}\0${text}`), earlier: [] });
 }
 

@@ -18,7 +18,7 @@ import {
 } from "../request/problem.ts";
 import type { OpenSession } from "../services/sessions.ts";
 import type { ChangeContext } from "./change-context.ts";
-import { buyerKeyId, chosenKeyIds, sessionRequestId } from "./idempotency-keys.ts";
+import { buyerKeyIdFactory, chosenKeyIdFactory, sessionRequestId } from "./idempotency-keys.ts";
 
 /**
  * What identifies a write request: the ids by which the market recognises repeated commands, and the idempotency key to
@@ -83,7 +83,7 @@ export function identityUnderRulesV1(
   if (text === undefined || replicas.rules?.earlierKeys !== true) return undefined;
   const key = idempotencyKeys.read(text, "single");
   if (key.kind !== "chosen") return undefined;
-  const id = chosenKeyIds(key.key, "single", { version: 1, earlierKeys: false });
+  const id = chosenKeyIdFactory(key.key, "single", { version: 1, earlierKeys: false });
   return { key: text, keySent: true, keyChosen: true, id };
 }
 
@@ -144,7 +144,9 @@ function identityFromKey(
       if (replicas.rules === undefined) return noLeader.withKey;
       const usesFirstRules = !hasRulesVersion(replicas.rules, batchKeysSince);
       const id =
-        buyer === undefined ? chosenKeyIds(key.key, content, replicas.rules) : buyerKeyId(key.key, buyer);
+        buyer === undefined
+          ? chosenKeyIdFactory(key.key, content, replicas.rules)
+          : buyerKeyIdFactory(key.key, buyer);
       return { key: text, keySent: true, keyChosen: true, usesFirstRules, id };
     }
     case "other-batch":

@@ -12,7 +12,7 @@ import {
   serverTiming,
 } from "../request/http-context.ts";
 import { readJson } from "../request/json-body.ts";
-import type { ChangeCounts } from "../request/metrics.ts";
+import type { WriteOutcomeCounts } from "../request/metrics.ts";
 import type { SubmissionCallback } from "../services/replica-client.ts";
 import type { ChangeContext, ViewContext } from "./change-context.ts";
 import {
@@ -28,7 +28,7 @@ import {
 } from "./change-result.ts";
 import { identifyRequest, type RequestIdentity, whenIdempotencyKeyReadable } from "./request-identity.ts";
 
-export type CreateCommand = (identity: RequestIdentity) => IdentifiedCommand;
+export type CommandFactory = (identity: RequestIdentity) => IdentifiedCommand;
 
 /**
  * Reads the JSON body of a write request, and passes it to `read`. If the request has an idempotency key, it first
@@ -62,8 +62,8 @@ export interface AnswerOptions {
 export function submitChange(
   context: ChangeContext,
   http: HttpContext,
-  counts: ChangeCounts,
-  createCommand: CreateCommand,
+  counts: WriteOutcomeCounts,
+  createCommand: CommandFactory,
   answering: AnswerOptions = {},
 ): void {
   const { delayMs = 0, showsCurrentOrder } = answering;

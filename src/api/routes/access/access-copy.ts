@@ -16,7 +16,7 @@ import {
   figuresHiddenBit,
   type KeyRow,
 } from "../../../features/access/tables.ts";
-import type { Described } from "../../../lib/codec.ts";
+import type { CodecValue } from "../../../lib/codec.ts";
 import { accessSince } from "../../../market/versions.ts";
 import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { leaseTimes } from "../../../replication/raft/lease-times.ts";
@@ -34,7 +34,7 @@ export const keyCacheExpiryMs = keysValidMs * leaseTimes.driftMargin;
  * When an API key is used and the cached keys are at least this old, the front-end refreshes them ahead of their
  * expiry. There is no periodic refresh, so a single request causes at most one read from the leader.
  */
-const renewAfterMs = 400;
+const refreshKeysAfterMs = 400;
 const retryMs = 50;
 /**
  * How long a request may wait for the cached API keys to be refreshed. This is longer than a change of leader takes.
@@ -42,7 +42,7 @@ const retryMs = 50;
 const refreshWaitMsMax = 2_000;
 const waitingRequestsMax = 20_000;
 
-export interface AccessCopyHost {
+export interface AccessCopyOwner {
   readonly replicas: Pick<ReplicaClient, "ask" | "gate" | "rules" | "reached" | "leaderlessMs">;
   now(): number;
 }
@@ -54,7 +54,7 @@ interface Waiter {
 }
 
 export class AccessCopy {
-  readonly #host: AccessCopyHost;
+  readonly #owner: AccessCopyOwner;
   /**
    * The access settings as last read from the leader. The getter `kind` may be more recent than `access.kind`, because
    * it also uses updates that the replicas push.
@@ -77,8 +77,8 @@ export class AccessCopy {
   /** The access level that the operator requested with `bazaar up --access`. Cleared once the market has applied it. */
   requestedAccess: { readonly level: number; readonly run: number } | undefined;
 
-  constructor(host: AccessCopyHost) {
-    this.#host = host;
+  constructor(host: AccessCopyOwner) {
+    this.#owner = host;
   }
 
   /**
@@ -86,7 +86,7 @@ export class AccessCopy {
    * then, `savedLevel` is trusted if any replica has been reached, or if the wait for a leader has timed out.
    */
   get isKnown(): boolean {
-    const { replicas } = this.#host;
+    const { replicas } = this.#owner;
     if (replicas.rules !== undefined) return true;
     return (
       this.savedLevel !== undefined &&
@@ -96,7 +96,7 @@ export class AccessCopy {
 
   /** How strictly the market restricts access, as an index in `accessKinds`. A higher level is stricter. */
   get level(): number {
-    const { gate, rules } = this.#host.replicas;
+    const { gate, rules } = this.#owner.replicas;
     const told =
       gate.changed > this.access.changed
         ? gate.level & ~figuresHiddenBit
@@ -110,7 +110,7 @@ export class AccessCopy {
   }
 
   get hidesFigures(): boolean {
-    const { gate } = this.#host.replicas;
+    const { gate } = this.#owner.replicas;
     return gate.changed > this.access.changed
       ? (gate.level & figuresHiddenBit) !== 0
       : this.access.hideSalesFigures === true;
@@ -121,7 +121,7 @@ export class AccessCopy {
    * or keys, and no key is cached.
    */
   get mayHaveKeys(): boolean {
-    return this.#host.replicas.gate.changed > 0 || this.#keys.size > 0;
+    return this.#owner.replicas.gate.changed > 0 || this.#keys.size > 0;
   }
 
   key(id: number): KeyRow | undefined {
@@ -130,9 +130,9 @@ export class AccessCopy {
 
   /** Whether the cached API keys are recent enough to check key `id`, for a request that arrived at `sinceMs`. */
   canCheckKey(id: number, sinceMs: number): boolean {
-    const nowMs = this.#host.now();
+    const nowMs = this.#owner.now();
     this.#keyLastUsedAtMs = nowMs;
-    const { gate, rules } = this.#host.replicas;
+    const { gate, rules } = this.#owner.replicas;
     // A market with an older rules version has no API keys, so there is nothing to refresh. This shortcut applies only
     // once the version is known.
     if (rules !== undefined && !hasRulesVersion(rules, accessSince)) return true;
@@ -147,7 +147,7 @@ export class AccessCopy {
    */
   refreshUntil(isMet: () => boolean, then: Waiter["then"]): void {
     if (this.#waiters.length >= waitingRequestsMax) return then(false);
-    const nowMs = this.#host.now();
+    const nowMs = this.#owner.now();
     this.#waiters.push({
       isMet,
       then,
@@ -159,14 +159,14 @@ export class AccessCopy {
   tick(nowMs: number): void {
     const isInUse =
       nowMs < this.#keyLastUsedAtMs + keysValidMs &&
-      this.#keyLastUsedAtMs >= this.#readSentAtMs + renewAfterMs;
-    const isOutdated = this.#host.replicas.gate.changed > this.access.changed;
+      this.#keyLastUsedAtMs >= this.#readSentAtMs + refreshKeysAfterMs;
+    const isOutdated = this.#owner.replicas.gate.changed > this.access.changed;
     this.#notifyWaiters(nowMs);
     if (isInUse || isOutdated || this.#waiters.length > 0) this.#readFromLeader(nowMs);
   }
 
   #readFromLeader(sentMs: number): void {
-    const { replicas, now } = this.#host;
+    const { replicas, now } = this.#owner;
     if (this.#isReading || sentMs < this.#retryAtMs || !hasRulesVersion(replicas.rules, accessSince)) return;
     this.#isReading = true;
     replicas.ask({ kind: "access" }, { kind: "latest" }, "leader", sentMs + keysValidMs, (found) => {
@@ -179,7 +179,7 @@ export class AccessCopy {
     });
   }
 
-  #storeReadResult({ access, keys }: Described<typeof accessState>, position: number, sentMs: number): void {
+  #storeReadResult({ access, keys }: CodecValue<typeof accessState>, position: number, sentMs: number): void {
     if (access.changed !== this.access.changed) this.#keys = new Map(keys.map((key) => [key.id, key]));
     this.hasSuspendedKeys = keys.some(({ status }) => status === "suspended");
     this.access = access;

@@ -10,7 +10,7 @@ import { accessSince } from "../../../market/versions.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { serveLinearizableQuery } from "../../http/reads/read-services.ts";
 import type { AccessRule } from "../../http/request/caller.ts";
-import type { ChangeCounter } from "../../http/request/metrics.ts";
+import type { WriteCounterDefinition } from "../../http/request/metrics.ts";
 import { commonErrorKinds, describeValue, malformed } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
 import { noBody, route, submit } from "../../http/route.ts";
@@ -29,9 +29,9 @@ import {
 import type { PathParameter } from "../../http/schemas/url.ts";
 import { parseDigits } from "../../http/schemas/url.ts";
 import { keyCacheExpiryMs } from "./access-copy.ts";
+import { AccessMaintenance } from "./access-maintenance.ts";
 import { callerRoute } from "./caller-route.ts";
 import { keySecret } from "./credentials.ts";
-import { Gatekeeper } from "./gatekeeper.ts";
 import { quotaHeaders } from "./rate-limit.ts";
 
 const allowAdmins: AccessRule = { keys: [], strangers: "never" };
@@ -66,7 +66,7 @@ const hideSalesFigures = describe(
 );
 const accessReply = namedSchema("Access", reply(accessFields, { hideSalesFigures }));
 
-const accessChange = namedSchema(
+const accessChangeSchema = namedSchema(
   "AccessChange",
   object("the access", {
     kind: optional(accessFields.kind),
@@ -83,7 +83,7 @@ const keyName = convert(annotate(newText, { examples: ["web"] }), (name) =>
     ? invalid("is reserved for the operator in the change feed; choose another name")
     : name,
 );
-const newKey = namedSchema(
+const newKeySchema = namedSchema(
   "NewKey",
   object("a key", { name: keyName, scopes: list("scopes", oneOfWords(...scopes), scopes.length) }),
 );
@@ -98,7 +98,7 @@ const keyIdParameter: PathParameter<Position> = {
   },
 };
 
-const accessChangeCounter: ChangeCounter = {
+const accessChangeCounter: WriteCounterDefinition = {
   name: "bazaar_access_changes_total",
   help: "Answered requests to change keys or the access, by outcome.",
 };
@@ -120,7 +120,7 @@ const keyChangeOptions = (status: "revoked" | "active", summary: string) =>
 const adminReadOptions = { ...adminRouteOptions, query: {} } as const;
 
 export const api = featureApi({
-  start: (context) => new Gatekeeper(context),
+  start: (context) => new AccessMaintenance(context),
   routes: [
     route("GET /access", {
       ...adminReadOptions,
@@ -135,7 +135,7 @@ export const api = featureApi({
       summary:
         "Change the kind of access, or limits. The reply takes a second, in which front-ends learn of it.",
       ...adminRouteOptions,
-      body: accessChange,
+      body: accessChangeSchema,
       reply: data(accessReply),
       changes: { commands: ["set-access"], counter: accessChangeCounter },
       handle: (call) =>
@@ -158,7 +158,7 @@ export const api = featureApi({
       summary:
         "Add a key. Only this reply contains its secret, which is sent as `Authorization: Bearer`, or signs buyers' tokens.",
       ...adminRouteOptions,
-      body: newKey,
+      body: newKeySchema,
       reply: data(reply({ ...keyFields, secret: string })),
       changes: { commands: ["add-key"], counter: accessChangeCounter },
       handle(call) {

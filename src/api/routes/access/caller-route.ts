@@ -7,7 +7,7 @@ import { accessSince } from "../../../market/versions.ts";
 import { respondData } from "../../http/request/http-context.ts";
 import { route } from "../../http/route.ts";
 import { array, data, integer, namedSchema, reply, string, stringEnum } from "../../http/schemas/replies.ts";
-import type { Gatekeeper } from "./gatekeeper.ts";
+import type { AccessMaintenance } from "./access-maintenance.ts";
 
 export const callerRoute = route("GET /caller", {
   summary: "The key of this request with its scopes, and the market's name and currency.",
@@ -28,7 +28,7 @@ export const callerRoute = route("GET /caller", {
       ),
     ),
   ),
-  handle({ http, context }, { accessCopy: copy }: Gatekeeper) {
+  handle({ http, context }, { accessCopy: copy }: AccessMaintenance) {
     const { id = 0, name = "" } = http.caller.actor?.key ?? {};
     const market = context.config.market as MarketDefinition;
     // The id 0 stands for the operator's own token.

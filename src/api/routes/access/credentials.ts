@@ -5,13 +5,13 @@
 import { hash, timingSafeEqual } from "node:crypto";
 import type { KeyRow } from "../../../features/access/tables.ts";
 import { formatHash } from "../../../lib/hash128.ts";
-import { type Hmac, hmacWith } from "../../../lib/hmac.ts";
+import { createHmacFunction, type Hmac } from "../../../lib/hmac.ts";
 import type { Actor } from "../../../market/changes/actor.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { text } from "../../http/schemas/fields.ts";
 import { readValue } from "../../http/schemas/reader.ts";
 import { parseDigits } from "../../http/schemas/url.ts";
-import { readPlainToken, readTokenHeader } from "./plain-token.ts";
+import { readTokenHeader, tryVerifyOrdinaryToken } from "./plain-token.ts";
 import { RecentMap } from "./recent-map.ts";
 
 /** The longest lifetime of a buyer's token: one day, plus a minute for clock skew. */
@@ -110,7 +110,7 @@ export class Credentials {
    * `verify`.
    */
   tryVerifySync(authorization: string, claim: UnverifiedCredential, key: KeyRow): Identity | undefined {
-    const claims = claim.isBuyer && readPlainToken(claim.text, this.#hmacForKey(key), Date.now());
+    const claims = claim.isBuyer && tryVerifyOrdinaryToken(claim.text, this.#hmacForKey(key), Date.now());
     const identity = claims && this.#identifyBuyer(authorization, claims, key);
     return typeof identity === "object" ? identity : undefined;
   }
@@ -129,7 +129,7 @@ export class Credentials {
   }
 
   #hmacForKey(key: KeyRow): Hmac {
-    const signer = this.#hmacsByKey.get(key) ?? hmacWith(keySecret(this.#secretSource, key));
+    const signer = this.#hmacsByKey.get(key) ?? createHmacFunction(keySecret(this.#secretSource, key));
     this.#hmacsByKey.set(key, signer);
     return signer;
   }

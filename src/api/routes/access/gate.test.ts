@@ -4,11 +4,11 @@ import { UnsecuredJWT } from "jose";
 import { present } from "../../../lib/assert.ts";
 import {
   type Answer,
+  startWorldForTest,
   statusAndReason,
   until,
   type WorldOptions,
   withIdempotencyKey,
-  worldFor,
 } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import {
   addKey,
@@ -24,7 +24,7 @@ const okOutcome = [200, undefined];
 
 /** Starts a market as `bazaar up --access shop` would, and adds an API key with the scope `checkout`. */
 async function startShopWithKey(t: TestContext, { config, ...options }: WorldOptions = {}) {
-  const world = await worldFor(t, { ...options, config: { access: "shop", run: 1, ...config } });
+  const world = await startWorldForTest(t, { ...options, config: { access: "shop", run: 1, ...config } });
   const key = await addKey(world, "web", "checkout");
   return { world, key, web: bearer(key.secret) };
 }
@@ -215,7 +215,7 @@ describe("authentication and authorization of requests", { concurrency: true }, 
   });
 
   test("an open market ignores Authorization headers that belong to another system, such as a gateway", async (t) => {
-    const world = await worldFor(t);
+    const world = await startWorldForTest(t);
     const foreign = await buyerTokenHeaders({ id: 3, secret: "another system's" }, "ann");
     for (const headers of [foreign, bearer("opaque"), { authorization: "Basic YTpi" }])
       assert.deepEqual(statusAndReason(await world.post("/orders", oneFishOrder, headers)), okOutcome);
@@ -224,7 +224,11 @@ describe("authentication and authorization of requests", { concurrency: true }, 
   });
 
   test("if the rules version is too old to store the `--access` setting, the front-end enforces it locally and warns", async (t) => {
-    const world = await worldFor(t, { rules: 5, token: "sesame", config: { access: "shop", run: 1 } });
+    const world = await startWorldForTest(t, {
+      rules: 5,
+      token: "sesame",
+      config: { access: "shop", run: 1 },
+    });
     assert.deepEqual(statusAndReason(await world.post("/orders", oneFishOrder)), [401, "unauthorized"]);
     assert.deepEqual(statusAndReason(await world.post("/orders", oneFishOrder, bearer("sesame"))), okOutcome);
     assert.deepEqual(

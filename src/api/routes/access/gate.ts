@@ -10,7 +10,7 @@ import type { AccessCopy } from "./access-copy.ts";
 import { type AddressResolver, createAddressResolver } from "./client-address.ts";
 import { Credentials, type Identity, type UnverifiedCredential, unknownKeyMessage } from "./credentials.ts";
 import { keyPermissionProblem, strangerPermissionProblem, wrongTokenProblem } from "./permissions.ts";
-import { RateLimit, rateLimitProblem } from "./rate-limit.ts";
+import { RateLimiter, rateLimitProblem } from "./rate-limit.ts";
 
 /**
  * How long to delay the reply to a request with wrong credentials. An address that sends too many such requests per
@@ -35,7 +35,11 @@ export class AccessGate implements Gate {
   readonly #accessCopy: AccessCopy;
   readonly #credentials: Credentials;
   readonly #addressResolver: AddressResolver;
-  readonly #rateLimits = { buyers: new RateLimit(), strangers: new RateLimit(), wrong: new RateLimit() };
+  readonly #rateLimits = {
+    buyers: new RateLimiter(),
+    strangers: new RateLimiter(),
+    wrong: new RateLimiter(),
+  };
   readonly #anonymousCaller: Caller;
   /**
    * The caller used for a request whose bearer token was not issued by this market. An open market refuses it only on
@@ -52,7 +56,7 @@ export class AccessGate implements Gate {
    * Whether to check the next request for headers such as `X-Forwarded-For`, which reveal a proxy in front of the
    * market. Only one request is sampled per call of `tick`.
    */
-  #looksForProxy = true;
+  #shouldLookForProxy = true;
   #unreportedWrongCredentials = { count: 0, address: "" };
   #reportAtMs = 0;
 
@@ -87,7 +91,7 @@ export class AccessGate implements Gate {
       peer.protectFromEviction?.();
       return this.#anonymousCaller;
     }
-    if (this.#looksForProxy) this.#lookForProxy(request);
+    if (this.#shouldLookForProxy) this.#lookForProxy(request);
     const caller = this.#identify(request, allow);
     if (caller === undefined || caller.lacks(allow) !== undefined) return undefined;
     this.#protectServerConnection(caller, peer);
@@ -142,7 +146,7 @@ export class AccessGate implements Gate {
   }
 
   tick(nowMs: number): void {
-    this.#looksForProxy = !this.proxiesSeen.untrustedProxy;
+    this.#shouldLookForProxy = !this.proxiesSeen.untrustedProxy;
     if (this.#unreportedWrongCredentials.count === 0 || nowMs < this.#reportAtMs) return;
     this.#context.emit({ kind: "wrong-credentials", ...this.#unreportedWrongCredentials });
     this.#unreportedWrongCredentials = { count: 0, address: "" };
@@ -257,7 +261,7 @@ export class AccessGate implements Gate {
   }
 
   #lookForProxy(request: RequestHead): void {
-    this.#looksForProxy = false;
+    this.#shouldLookForProxy = false;
     if (
       ["x-forwarded-for", "forwarded", "x-real-ip"].every((name) => headerValue(request, name) === undefined)
     )

@@ -6,8 +6,8 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { describe, test } from "node:test";
 import { byDepth } from "../../../lib/depth.test-support.ts";
-import { operationRoutes } from "../../../processes/frontend/server/operations.ts";
-import { worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import { operationalRoutes } from "../../../processes/frontend/server/operations.ts";
+import { startWorldForTest } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { featureApis } from "../index.ts";
 import {
   addKey,
@@ -35,7 +35,7 @@ const permissionRows = Array.from(
 );
 
 test("the permissions table in docs/access.md lists every route", () => {
-  const routes = [...featureApis.flatMap(({ routes }) => routes), ...operationRoutes];
+  const routes = [...featureApis.flatMap(({ routes }) => routes), ...operationalRoutes];
   assert.deepEqual(
     [...new Set(permissionRows.map(({ method, path }) => `${method} ${path.replace(/\?.*/, "")}`))].sort(),
     routes.map(({ method, path }) => `${method} ${path.replace("{items}", "items")}`).sort(),
@@ -55,7 +55,7 @@ const accessSetups = [
 describe("each kind of caller may call exactly the routes that the table in docs/access.md allows", () => {
   for (const { kind, hasToken, strangers } of byDepth(accessSetups.slice(3, 4), accessSetups)) {
     test(`every route enforces its documented permissions with ${kind} access, ${hasToken ? "with" : "without"} BAZAAR_TOKEN`, async (t) => {
-      const world = await worldFor(t, {
+      const world = await startWorldForTest(t, {
         ...(hasToken && { token: "sesame" }),
         cache: 64,
         prepare: ({ leases }) => {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
 import { test } from "node:test";
-import { hmacWith } from "../../../lib/hmac.ts";
-import { readPlainToken } from "./plain-token.ts";
+import { createHmacFunction } from "../../../lib/hmac.ts";
+import { tryVerifyOrdinaryToken } from "./plain-token.ts";
 import { verifyToken } from "./verify-token.ts";
 
 const encodeTokenPart = (value: unknown) => Buffer.from(JSON.stringify(value)).toString("base64url");
@@ -22,7 +22,7 @@ test("the synchronous JWT check accepts an ordinary token, and returns the same 
   ]) {
     const claims = await verifyToken(token, "secret", nowMs);
     assert.equal(typeof claims, "object");
-    assert.deepEqual(readPlainToken(token, hmacWith("secret"), nowMs), claims);
+    assert.deepEqual(tryVerifyOrdinaryToken(token, createHmacFunction("secret"), nowMs), claims);
   }
 });
 
@@ -51,6 +51,6 @@ test("the synchronous JWT check accepts no token that the jose library refuses",
   ];
   for (const token of tokens) {
     assert.equal(typeof (await verifyToken(token, "secret", nowMs)), "string", token);
-    assert.equal(readPlainToken(token, hmacWith("secret"), nowMs), undefined, token);
+    assert.equal(tryVerifyOrdinaryToken(token, createHmacFunction("secret"), nowMs), undefined, token);
   }
 });

@@ -32,7 +32,7 @@ export function readTokenHeader(part: string): Fields | undefined {
  * Returns the claims of a JWT that is unexpired, is correctly signed with HS256 (RFC 7515, 5.2), and has neither `crit`
  * nor `nbf`. Otherwise returns undefined. `token` must be three base64url parts, separated by dots.
  */
-export function readPlainToken(token: string, sign: Hmac, nowMs: number): Fields | undefined {
+export function tryVerifyOrdinaryToken(token: string, sign: Hmac, nowMs: number): Fields | undefined {
   const [head = "", body = "", signature = ""] = token.split(".");
   if (!isSameSignature(signature, sign(`${head}.${body}`, "base64url"))) return undefined;
   const [header, claims] = [readTokenHeader(head), readTokenPart(body)];

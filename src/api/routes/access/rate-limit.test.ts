@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { RateLimit } from "./rate-limit.ts";
+import { RateLimiter } from "./rate-limit.ts";
 
 test("a client may burst one second's worth of requests, and is then limited to the rate", () => {
   for (const rate of [1, 3, 7, 100]) {
-    const limit = new RateLimit();
+    const limit = new RateLimiter();
     const taken = (client: string, nowMs: number): number =>
       Array.from({ length: 200 }).filter(() => limit.tryAdmit(client, rate, nowMs)).length;
     assert.equal(taken("ann", 123_456_789.1), rate);

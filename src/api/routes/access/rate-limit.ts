@@ -9,7 +9,7 @@ const windowMs = 1_000;
  */
 const trackedClientsMax = 100_000;
 
-export class RateLimit {
+export class RateLimiter {
   /** When each client's allowance is fully replenished: at most `windowMs` after its last request. */
   readonly #replenishedAtMs = new RecentMap<number>(trackedClientsMax);
   #nextCleanupAtMs = 0;

@@ -9,7 +9,7 @@ import { anyChange, array, data, integer, reply, string } from "../../http/schem
 import {
   fulfillmentFields,
   orderEventSchemas,
-  orderInPath,
+  orderPathParameter,
   orderReply,
   returnDestinationFields,
   returnedUnitsFields,
@@ -33,7 +33,7 @@ const orderHistoryRoute = route("GET /orders/:number/history", {
   summary:
     "The changes of the feed that concern one order, oldest first, such as its placing, fulfillments, refunds, returns and cancellation.",
   allow: allowOperators("read", "checkout"),
-  parameter: orderInPath,
+  parameter: orderPathParameter,
   query: {},
   reply: data(array(anyChange)),
   errors: ["order-not-found"],

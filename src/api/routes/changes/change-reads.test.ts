@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
-  shareWorld,
+  setUpSharedWorld,
+  startWorldForTest,
   statusAndReason,
-  worldFor,
 } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 
 interface Change {
@@ -12,7 +12,7 @@ interface Change {
   readonly stock: readonly { readonly id: number; readonly quantity: number; readonly held?: number }[];
 }
 
-const world = shareWorld({ replicas: 3 });
+const world = setUpSharedWorld({ replicas: 3 });
 const fishOrder = { name: "FishCo", quantity: 2 };
 
 async function readChangesPage(
@@ -92,7 +92,7 @@ test("GET /changes answers 400 to malformed parameters, and 410 to a position th
     assert.deepEqual(statusAndReason(answer), [400, "malformed"], query);
   }
   const restoration = { backupPosition: 20, backupOrders: 2, resumedAfter: 1_000_000 };
-  const restored = await worldFor(t, { restorations: [restoration], token: "secret" });
+  const restored = await startWorldForTest(t, { restorations: [restoration], token: "secret" });
   assert.deepEqual(statusAndReason(await restored.get("/changes")), [401, "unauthorized"]);
   const authorized = { headers: { Authorization: "Bearer secret" } };
   assert.deepEqual(statusAndReason(await restored.get("/changes?after=21", authorized)), [
@@ -102,7 +102,7 @@ test("GET /changes answers 400 to malformed parameters, and 410 to a position th
 });
 
 test("the error for a position lost in a restore names the position to continue from", async (t) => {
-  const { get } = await worldFor(t, {
+  const { get } = await startWorldForTest(t, {
     restorations: [
       { backupPosition: 1, backupOrders: 0, resumedAfter: 1_000 },
       // The second restore used a backup that was taken right after the first restore, before any new command.
@@ -124,6 +124,6 @@ test("the error for a position lost in a restore names the position to continue 
 });
 
 test("GET /changes answers 503 if the market's rules version is too old to record changes", async (t) => {
-  const older = await worldFor(t, { rules: 3 });
+  const older = await startWorldForTest(t, { rules: 3 });
   assert.deepEqual(statusAndReason(await older.get("/changes")), [503, "unavailable"]);
 });

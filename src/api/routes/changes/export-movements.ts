@@ -5,10 +5,10 @@ import { schema } from "../../../app/schema.ts";
 import { boolean } from "../../../lib/codec.ts";
 import type { ChangeRow } from "../../../market/changes/change.ts";
 import { personalRowOf } from "../../../market/changes/erased-rows.ts";
-import { returnedMovements } from "../../../market/changes/order-changes.ts";
+import { stockMovementsOfReturn } from "../../../market/changes/order-changes.ts";
 import type { StockMovement } from "../../../market/items/item-stock.ts";
 import { integritySince } from "../../../market/versions.ts";
-import type { ExportTable } from "../../http/exports/export-table.ts";
+import type { TableTextGenerator } from "../../http/exports/export-table.ts";
 import type { Period } from "../../http/exports/table-reads.ts";
 import { attributionOf } from "../../http/pages/render-change-page.ts";
 import { formatCsvLine } from "../../spreadsheets/cells/csv-table.ts";
@@ -23,7 +23,7 @@ const movementColumns = [
  * return of it. An item's current stock equals its stock at the market's creation plus the `quantity` of all its rows.
  */
 export async function* exportMovements(
-  ...[reads, , { format, ...period }]: Parameters<ExportTable<Period>>
+  ...[reads, , { format, ...period }]: Parameters<TableTextGenerator<Period>>
 ): AsyncGenerator<string, void> {
   const hasPlaces = format === "jsonl" || (await reads.hasLocations());
   const ships =
@@ -91,7 +91,7 @@ function movementsWithReturns(
   return change.lines.flatMap((line) => {
     // Returning a bundle also moves its components' stock. Report the returned quantity only on the first movement,
     // which is that of the returned item itself.
-    const [first = { id: line.id, quantity: 0, held: 0 }, ...others] = returnedMovements(
+    const [first = { id: line.id, quantity: 0, held: 0 }, ...others] = stockMovementsOfReturn(
       line,
       change.restocked,
     );

@@ -8,7 +8,7 @@ import type { Renderer } from "../../../market/changes/renderer.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import type { Freshness } from "../../../protocol/reads/read-request.ts";
 import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
-import { protocolSince } from "../../../protocol/service.ts";
+import { minProtocolFor } from "../../../protocol/service.ts";
 import { renderChanges } from "../../http/pages/render-change-page.ts";
 import { failReadWith, uncachedHeaders, withLinearizableFreshness } from "../../http/reads/read-services.ts";
 import {
@@ -35,7 +35,7 @@ const historyUnavailableProblem = problem(
 );
 
 export function readOrderHistory({ context, http, parameter: order }: Call<OrderNumber>): void {
-  if (!context.replicas.understand(protocolSince.reports)) return rejectRequest(http, replicasTooOld);
+  if (!context.replicas.understand(minProtocolFor.reports)) return rejectRequest(http, replicasTooOld);
   const shown: string[] = [];
   const readPage = (freshness: Freshness, after: number, deadlineMs: number): void => {
     const withinMs = requestTimeouts.readDeadlineMs;

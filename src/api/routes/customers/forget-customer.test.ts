@@ -1,9 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { shareWorld, statusAndReason } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import {
+  setUpSharedWorld,
+  statusAndReason,
+} from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
 
-const world = shareWorld();
+const world = setUpSharedWorld();
 
 interface ErasureReply {
   readonly orders: number;

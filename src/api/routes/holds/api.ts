@@ -25,7 +25,7 @@ import {
   respondData,
   respondProblem,
 } from "../../http/request/http-context.ts";
-import type { ChangeCounter } from "../../http/request/metrics.ts";
+import type { WriteCounterDefinition } from "../../http/request/metrics.ts";
 import { isVisibleToCaller, otherCustomerProblem } from "../../http/request/own-customer.ts";
 import type { Call, Route } from "../../http/route.ts";
 import { route, submit } from "../../http/route.ts";
@@ -46,16 +46,16 @@ import {
   longestHoldSeconds,
   readHoldLimits,
 } from "./limits.ts";
-import { findRecordedHold } from "./recorded-hold.ts";
+import { findHoldInJournal } from "./recorded-hold.ts";
 import { completeReplayedHold } from "./replayed-hold.ts";
 import {
   bulkReleaseBody,
   confirmationBody,
-  holdChange,
+  holdChangeBody,
   holdFilters,
   holdIdPathParameter,
   holdReply,
-  newHold,
+  newHoldBody,
 } from "./schemas.ts";
 import { settleHold } from "./settle-hold.ts";
 
@@ -84,7 +84,7 @@ function lookUpHold({ context, http, parameter: hold, consistency }: Call<Hash12
         hasRulesVersion(context.replicas.rules, salesSince) &&
         http.caller.lacks(allowOperators("read", "checkout")) === undefined;
       if (!isSearched) return show(row);
-      return findRecordedHold(context, http, hold, position, (found) =>
+      return findHoldInJournal(context, http, hold, position, (found) =>
         found ? show(found.hold) : failRead(http, consistency),
       );
     },
@@ -116,7 +116,7 @@ function listHolds({ context, http, query }: Call<undefined, ValuesOf<typeof hol
   );
 }
 
-const holdCounter: ChangeCounter = {
+const holdCounter: WriteCounterDefinition = {
   name: "bazaar_holds_total",
   help: "Answered requests to make, change, extend or release holds, by outcome. A confirmation counts as an order.",
 };
@@ -126,7 +126,7 @@ const routes: readonly Route<HoldLimits>[] = [
     summary: `Hold units for a buyer: nobody else can buy them until the hold is confirmed, released or expires. It takes the lines of an order to buy, and \`expiresIn\` seconds, by default ${defaultHoldSeconds}. Without the market's token a hold lasts ${buyerHoldSecondsMax} seconds at most, extensions included.`,
     allow: { ...allowScopesOrOpenMarket("checkout"), buyers: true },
     isDirect: true,
-    body: newHold,
+    body: newHoldBody,
     reply: data(holdReply),
     errors: [invalidTicketError],
     changes: { commands: ["hold"], counter: holdCounter },
@@ -184,7 +184,7 @@ const routes: readonly Route<HoldLimits>[] = [
       "Extend a hold, so that it lasts for at least `expiresIn` seconds from now; it is never shortened. Or replace its `lines` in one step: units that stay keep their price, and a refusal leaves the hold as it was. Or change its `metadata`.",
     allow: { ...allowScopesOrOpenMarket("checkout"), buyers: true },
     parameter: holdIdPathParameter,
-    body: holdChange,
+    body: holdChangeBody,
     reply: data(holdReply),
     errors: [invalidTicketError],
     changes: { commands: ["extend-hold", "change-hold", "annotate-hold"], counter: holdCounter },

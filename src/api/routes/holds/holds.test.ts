@@ -5,12 +5,12 @@ import { encodeCommand } from "../../../app/schema.ts";
 import { present } from "../../../lib/assert.ts";
 import {
   type Answer,
-  shareWorld,
+  setUpSharedWorld,
+  startWorldForTest,
   statusAndReason,
   until,
   type World,
   withIdempotencyKey,
-  worldFor,
 } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 
 const oneFishOrder = { name: "FishCo", quantity: 1 };
@@ -41,7 +41,7 @@ async function readStockCounts(world: World, name: string): Promise<readonly num
 }
 
 describe("the life cycle of a hold", () => {
-  const world = shareWorld();
+  const world = setUpSharedWorld();
 
   test("a hold takes its units out of stock, and confirming it creates an order at the held price", async () => {
     const [quantity = 0] = await readStockCounts(world, "BoarCo");
@@ -149,7 +149,7 @@ describe("the life cycle of a hold", () => {
 });
 
 describe("holds in a market that has an operator token and limits on holds", () => {
-  const world = shareWorld({ token: "sesame", longestHold: 1_800, unitsPerHold: 5 });
+  const world = setUpSharedWorld({ token: "sesame", longestHold: 1_800, unitsPerHold: 5 });
   const bearer = { authorization: "Bearer sesame" };
   const secondsLeft = ({ body }: Answer): unknown => (body.error as { secondsLeft?: number }).secondsLeft;
 
@@ -188,13 +188,13 @@ describe("holds in a market that has an operator token and limits on holds", () 
 });
 
 test("a hold's default duration is shortened to the market's configured longest hold", async (t) => {
-  const world = await worldFor(t, { longestHold: 60 });
+  const world = await startWorldForTest(t, { longestHold: 60 });
   const { at, expiresAt } = (await world.post("/holds", oneFishOrder)).body.data;
   assert.equal(Date.parse(expiresAt) - Date.parse(at), 60_000);
 });
 
 test("requests for holds get 503 until the market adopts a rules version that supports holds", async (t) => {
-  const world = await worldFor(t, { rules: 3 });
+  const world = await startWorldForTest(t, { rules: 3 });
   const path = `/holds/${"0".repeat(32)}`;
   const answers = [
     await world.post("/holds", oneFishOrder),
@@ -216,7 +216,7 @@ test("requests for holds get 503 until the market adopts a rules version that su
 });
 
 test("without a leader, a released hold can be read normally, but reading an active hold requires `consistency=stale`", async (t) => {
-  const world = await worldFor(t, { replicas: 3 });
+  const world = await startWorldForTest(t, { replicas: 3 });
   const leader = present(world.replicas[2], "the leader");
   const [first, second] = [
     await world.post("/holds", oneFishOrder),
@@ -248,7 +248,7 @@ test("without a leader, a released hold can be read normally, but reading an act
 });
 
 test("the reply to a repeated hold request includes the hold's customer until that customer is erased", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   const basket = { ...oneFishOrder, customer: "Ada", reference: "basket" };
   const make = () => world.post("/holds", basket, withIdempotencyKey("make"));
   const path = `/holds/${(await make()).body.data.id}`;

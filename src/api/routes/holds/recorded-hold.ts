@@ -11,7 +11,7 @@ import { tryReadRows } from "../../http/reads/decoding.ts";
 import { freshnessAt, type ReadServices } from "../../http/reads/read-services.ts";
 import { type HttpContext, readDeadlineMs } from "../../http/request/http-context.ts";
 
-export interface RecordedHoldSearch {
+export interface JournalHoldSearch {
   /** The journal was searched up to this position. */
   readonly searched: number;
   /** The position of the newest journal row about the hold, or 0 if none was found. */
@@ -28,13 +28,13 @@ const rowsPerPage = 10;
  * Searches the journal for the hold whose id is `key`, at least up to position `through`. Calls `then` exactly once,
  * with `undefined` if no replica answers.
  */
-export function findRecordedHold(
+export function findHoldInJournal(
   services: Pick<ReadServices, "replicas">,
   http: HttpContext,
   key: Hash128,
   through: Position,
-  then: (search: RecordedHoldSearch | undefined) => void,
-  before: RecordedHoldSearch = { searched: 0, recorded: 0, hold: undefined },
+  then: (search: JournalHoldSearch | undefined) => void,
+  before: JournalHoldSearch = { searched: 0, recorded: 0, hold: undefined },
 ): void {
   const withinMs = requestTimeouts.readDeadlineMs;
   const query = { kind: "changes", key, after: before.searched, limit: rowsPerPage, withinMs } as const;
@@ -44,6 +44,6 @@ export function findRecordedHold(
     const { position: recorded = before.recorded, changes = [] } = rows.at(-1) ?? {};
     const hold = changes.flatMap((change) => ("hold" in change ? [change.hold] : [])).at(-1) ?? before.hold;
     const search = { searched: page.next, recorded, hold };
-    return page.next < through ? findRecordedHold(services, http, key, through, then, search) : then(search);
+    return page.next < through ? findHoldInJournal(services, http, key, through, then, search) : then(search);
   });
 }

@@ -6,7 +6,7 @@
 import { readChangeRow, schema } from "../../../app/schema.ts";
 import type { HoldRow } from "../../../features/holds/tables.ts";
 import { holdRow, withMetadata } from "../../../features/holds/tables.ts";
-import { setOrderTexts } from "../../../features/orders/place-order.ts";
+import { copyReferenceAndCustomer } from "../../../features/orders/place-order.ts";
 import type { PersonalRow } from "../../../market/changes/change.ts";
 import { personalRowOf } from "../../../market/changes/erased-rows.ts";
 import type { Freshness } from "../../../protocol/reads/read-request.ts";
@@ -30,7 +30,7 @@ export function completeReplayedHold<Reply extends { readonly hold: HoldRow }>(
   const deadlineMs = now() + withinMs;
   const complete = (stored: (PersonalRow & Pick<HoldRow, "marks">) | undefined): void => {
     const hold = withMetadata(answered, stored?.marks?.metadata);
-    if (stored !== undefined) setOrderTexts(hold, stored);
+    if (stored !== undefined) copyReferenceAndCustomer(hold, stored);
     then(stored && { ...reply, hold });
   };
   replicas.ask({ kind: "hold", hold: answered.hold }, freshness, "replica", deadlineMs, (found) => {

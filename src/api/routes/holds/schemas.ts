@@ -54,7 +54,7 @@ export const expiresInField = describe(
 const durationFields = { expiresIn: optional(expiresInField) };
 
 /** The body of a new hold: a buy order, and how long to hold its units. */
-export const newHold = publishAs(
+export const newHoldBody = publishAs(
   convert(object("a hold", { ...orderFields, ...durationFields }), (body) => {
     const read = readOrder(body);
     if (read instanceof Invalid) return read;
@@ -70,7 +70,7 @@ const expectedVersionField = optional(
 );
 
 /** The body of a change to a hold: an extension, new lines, or new metadata. */
-export const holdChange = publishAs(
+export const holdChangeBody = publishAs(
   convert(
     object("a change of a hold", {
       ...durationFields,
@@ -198,7 +198,10 @@ export const holdReply = namedSchema(
       endedAt: timestamp,
       offer: describe("The hold is an offer to a customer on a waiting list.", boolean),
       settled: describe("It was confirmed with `ifExpired` and a `reference`, which its order has.", boolean),
-      refundDue: describe("The payment arrived after the hold ended, and its units could not be retaken.", boolean),
+      refundDue: describe(
+        "The payment arrived after the hold ended, and its units could not be retaken.",
+        boolean,
+      ),
       order: describe("The number of the order that a confirmed hold became.", integer),
     },
   ),

@@ -16,7 +16,7 @@ import {
 } from "../../http/request/http-context.ts";
 import { problem, rulesVersionProblem } from "../../http/request/problem.ts";
 import { type AnyCall, submit } from "../../http/route.ts";
-import { findRecordedHold } from "./recorded-hold.ts";
+import { findHoldInJournal } from "./recorded-hold.ts";
 
 const holdLookupTimedOut = problem(
   "unavailable",
@@ -51,7 +51,7 @@ export function settleHold(call: AnyCall, request: Omit<Settlement, "searched" |
       const rows = found.kind === "rows" ? tryReadRows(found.rows, holdRow) : undefined;
       if (found.kind !== "rows" || rows === undefined) return respondProblem(http, holdLookupTimedOut);
       if (rows.length > 0) return send(0, 0);
-      return findRecordedHold(context, http, request.hold, found.position, (search) =>
+      return findHoldInJournal(context, http, request.hold, found.position, (search) =>
         search === undefined
           ? respondProblem(http, holdLookupTimedOut)
           : send(search.searched, search.recorded),

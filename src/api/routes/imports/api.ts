@@ -16,7 +16,7 @@ import {
   stringEnum,
 } from "../../http/schemas/replies.ts";
 import { shopNames } from "../../spreadsheets/shops/shop-header.ts";
-import { fileProblemSchema, fileRefusedError, ItemImports, importOptions } from "./import-items.ts";
+import { fileProblemSchema, fileRefusedError, ItemImporter, importOptions } from "./import-items.ts";
 import { importLimits } from "./limits.ts";
 
 const importSummarySchema = namedSchema(
@@ -68,7 +68,7 @@ const importSummarySchema = namedSchema(
 );
 
 export const api = featureApi({
-  start: (context) => new ItemImports(context),
+  start: (context) => new ItemImporter(context),
   routes: [
     route("POST /{items}/import", {
       summary:
@@ -86,7 +86,7 @@ export const api = featureApi({
       reply: data(importSummarySchema),
       errors: [fileRefusedError, "outcome-unknown", "internal"],
       refusalsOf: ["stage-import", "commit-import"],
-      handle: (call, imports: ItemImports) => imports.import(call),
+      handle: (call, imports: ItemImporter) => imports.import(call),
     }),
   ],
   refusals: {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ItemRow } from "../../../market/tables/rows.ts";
-import { worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
-import { CorrectedTitles } from "./corrected-titles.ts";
+import { startWorldForTest } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import { TitleCorrectionDetector } from "./corrected-titles.ts";
 import {
   allItems,
   askSimilarOptions,
@@ -37,7 +37,7 @@ test("the spelling index matches titles that differ by a typo, but not those wit
 });
 
 test("with `similar=ask`, an import is refused if a new row's name is almost that of an existing item which is not in the file", async (t) => {
-  const world = await worldFor(t, askSimilarOptions);
+  const world = await startWorldForTest(t, askSimilarOptions);
   const headings = "name,color,sku,price,quantity,retired\n";
   const others = Array.from({ length: 260 }, (_, i) => `Pin ${i},,,1,1\n`).join("");
   await importSuccessfully(
@@ -64,7 +64,7 @@ test("with `similar=ask`, an import is refused if a new row's name is almost tha
 });
 
 test("by default, a row whose name resembles an existing item's is added, with a warning that mentions --similar", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   await importSuccessfully(world, "name,price\nShirt,9\nBlue LP,9");
   for (const name of ["Skirt", "Ｂｌｕｅ ＬＰ", "Blue LP."]) {
     const file = `name,price\n${name},9`;
@@ -75,7 +75,7 @@ test("by default, a row whose name resembles an existing item's is added, with a
 });
 
 test("an import notices when one row spells its product with a trailing period or full-width letters, and can merge the spellings", async (t) => {
-  const world = await worldFor(t, askSimilarOptions);
+  const world = await startWorldForTest(t, askSimilarOptions);
   for (const stray of ["Vest.", "Ｖｅｓｔ"]) {
     const file = `name,size,price\n${stray},S,9\nVest,XL,12`;
     assert.match(await importErrorMessage(world, file), /Line 2: The file has both .* and "Vest"/);
@@ -94,7 +94,7 @@ test("an import notices when one row spells its product with a trailing period o
 test("if there are too many titles to check for typos, the import warns or refuses, and never skips the check silently", async () => {
   const many = importLimits.titlesCompared + 1;
   const check = async (similar: "ask" | "warn", rows: number, items: number): Promise<string> => {
-    const titles = new CorrectedTitles(false, similar);
+    const titles = new TitleCorrectionDetector(false, similar);
     for (let line = 1; line <= rows; line++)
       titles.recordNewRow({ line, name: line < rows ? `${line}` : "Kettle", sku: `${line}` });
     const find: FindItems = async ({ ids }) =>
@@ -102,13 +102,14 @@ test("if there are too many titles to check for typos, the import warns or refus
     return JSON.stringify(await titles.check(() => false, find, undefined));
   };
   assert.match(await check("ask", 1, many), /"problem".*Kettle.* may be .*Kettel/);
-  assert.match(await check("ask", many, 1), /"problem".*too many to check/);
+  // The back office replaces the words "say --similar new" with the name of its own control.
+  assert.match(await check("ask", many, 1), /"problem".*too many to check.*say --similar new/);
   assert.match(await check("warn", 1, many), /"warning":"Only 20000 titles/);
   assert.equal(await check("ask", many, 0), "[]");
 });
 
 test("with `similar=same`, a new size whose product title has a corrected typo joins the existing product", async (t) => {
-  const world = await worldFor(t, askSimilarOptions);
+  const world = await startWorldForTest(t, askSimilarOptions);
   await importSuccessfully(world, "name,size,price\nCalender,S,5\nCalender,M,6");
   const file = "name,size,price\nCalendar,XL,9\nCalendar,M,6";
   assert.partialDeepStrictEqual(await importSuccessfully(world, file, "?similar=same"), {
@@ -119,7 +120,7 @@ test("with `similar=same`, a new size whose product title has a corrected typo j
 });
 
 test('different goods with similar titles, such as "Part VII" and "Part VIII", are imported without being refused as typos', async (t) => {
-  const world = await worldFor(t, askSimilarOptions);
+  const world = await startWorldForTest(t, askSimilarOptions);
   const file = (...rows: readonly string[]) => `name,size,price\n${rows.map((row) => `${row},9`).join("\n")}`;
   await importSuccessfully(
     world,
@@ -133,7 +134,7 @@ test('different goods with similar titles, such as "Part VII" and "Part VIII", a
 });
 
 test("an Etsy listing with a reworded title is recognised as an existing item by its description and price", async (t) => {
-  const world = await worldFor(t, askSimilarOptions);
+  const world = await startWorldForTest(t, askSimilarOptions);
   const file = (title: string) =>
     `TITLE,DESCRIPTION,PRICE,CURRENCY_CODE,MATERIALS,IMAGE1\n${title},Thrown by hand,9`;
   await importSuccessfully(world, file("Mug"));
@@ -144,7 +145,7 @@ test("an Etsy listing with a reworded title is recognised as an existing item by
 });
 
 test("an import matches a variant despite reformatted options, and warns if the options are missing or the product name is spelt differently", async (t) => {
-  const world = await worldFor(t, askSimilarOptions);
+  const world = await startWorldForTest(t, askSimilarOptions);
   await importSuccessfully(world, "product,options,sku,price\nShoe,size=42; color=red,A,9");
   for (const file of [
     "product,options,price\nShoe,color=red; size=42,9",
@@ -156,7 +157,7 @@ test("an import matches a variant despite reformatted options, and warns if the 
 });
 
 test("with `similar=ask`, an import refuses a likely typo of an existing item's name, even if the row has a Square product id", async (t) => {
-  const world = await worldFor(t, askSimilarOptions);
+  const world = await startWorldForTest(t, askSimilarOptions);
   await importSuccessfully(world, "name,size,price\nKettel,S,2\nKettel,L,3");
   const file = "Token,Item Name,Variation Name,Price\nA,Kettle,S,2\nB,Kettle,L,3";
   assert.match(await importErrorMessage(world, file), /may be "Kettel - S"/);

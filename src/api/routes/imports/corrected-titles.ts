@@ -11,18 +11,18 @@ import type { SimilarRowMode } from "../../../features/imports/operation.ts";
 import type { ItemSource } from "../../../features/imports/sources.ts";
 import { isRetired } from "../../../market/items/item-table.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
-import type { FileWarning } from "../../spreadsheets/cells/file-notes.ts";
 import type { FileProblem } from "../../spreadsheets/cells/file-problem.ts";
 import type { Pair } from "../../spreadsheets/cells/pair-list.ts";
 import { stripIdDecimals } from "../../spreadsheets/cells/spoiled-codes.ts";
+import type { FileWarning } from "../../spreadsheets/cells/warning-collector.ts";
 import { nameKey } from "../../spreadsheets/columns/exported-item.ts";
 import { type ItemFileRow, optionsLabel, variantName } from "../../spreadsheets/columns/item-row.ts";
 import { hasOtherSku, isSameName, productNameOf } from "./item-likeness.ts";
 import { importLimits } from "./limits.ts";
 import { quoteCellText } from "./quote-cell-text.ts";
 import type { FindItems, FindSources } from "./source-lookup.ts";
-import { buildSpellingIndex, differInMarks } from "./spelling-index.ts";
-import { type StraySpelling, StraySpellings } from "./stray-spellings.ts";
+import { buildSpellingIndex, haveDifferentCodes } from "./spelling-index.ts";
+import { type StraySpelling, StraySpellingDetector } from "./stray-spellings.ts";
 
 const { titlesCompared, rowsPerComparison } = importLimits;
 
@@ -31,7 +31,7 @@ const incompleteComparisonWarning: FileWarning = {
 };
 
 const tooManyTitlesProblem: FileProblem = {
-  problem: `The file has more than ${titlesCompared} new titles, which is too many to check whether some are existing items with a corrected spelling. Import any rows with a corrected title by themselves first. If all rows are new items, add --similar new.`,
+  problem: `The file has more than ${titlesCompared} new titles, which is too many to check whether some are existing items with a corrected spelling. Import any rows with a corrected title by themselves first. If all rows are new items, say --similar new.`,
 };
 
 /** The corrected titles and options found in one pass over the file. The next pass uses them to match rows to items. */
@@ -92,7 +92,7 @@ const variantKey = (product: string, options: readonly Pair[] = []): string =>
     .map(nameKey)
     .join("\n");
 
-export class CorrectedTitles {
+export class TitleCorrectionDetector {
   /** The rows that add items, keyed by item name and by product name. Only the first row with each name is kept. */
   readonly #newRowsByTitle = new Map<string, ItemFileRow>();
   /** The rows that add items, keyed by `variantKey`. A row without a product is keyed by its name alone. */
@@ -105,7 +105,7 @@ export class CorrectedTitles {
    */
   readonly #productsInFile = new Set<string>();
   readonly #productsInMarket = new Set<string>();
-  readonly #straySpellings = new StraySpellings();
+  readonly #straySpellings = new StraySpellingDetector();
   readonly #hasNoIds: boolean;
   readonly #similarRowsMode: SimilarRowMode;
   /**
@@ -304,7 +304,7 @@ export class CorrectedTitles {
     const areBothKnown =
       !isSameName(now, before) &&
       (this.#productsInMarket.has(nameKey(now)) || this.#productsInFile.has(nameKey(before)));
-    const isLikely = !(areBothKnown || hasOtherSku(item, row) || differInMarks(title, similar));
+    const isLikely = !(areBothKnown || hasOtherSku(item, row) || haveDifferentCodes(title, similar));
     const isVariant = row.product !== undefined && title === item.name && similar === row.name;
     return [{ row, item, degree: isLikely ? "likely" : "possible", titles: [similar, title], isVariant }];
   }

@@ -4,13 +4,13 @@ import { decodeCommand } from "../../../app/schema.ts";
 import {
   type Answer,
   fetchAnswer,
-  shareWorld,
+  setUpSharedWorld,
+  startWorldForTest,
   statusAndReason,
-  worldFor,
 } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { ImportPlan } from "./import-plan.ts";
 
-const world = shareWorld();
+const world = setUpSharedWorld();
 
 interface ImportReply {
   readonly added: number;
@@ -194,13 +194,13 @@ test("an import with an empty body, no recognised columns or invalid parameters 
 });
 
 test("an import gets 401 without the operator's token, and 503 if the market's rules version is too old", async (t) => {
-  const guarded = await worldFor(t, { token: "secret" });
+  const guarded = await startWorldForTest(t, { token: "secret" });
   const url = "/stocks/import";
   assert.equal(
     (await fetchAnswer(guarded.url + url, { method: "POST", body: "name,price\nA,1\n" })).status,
     401,
   );
-  const older = await worldFor(t, { rules: 3 });
+  const older = await startWorldForTest(t, { rules: 3 });
   assert.equal(
     (await fetchAnswer(older.url + url, { method: "POST", body: "name,price\nA,1\n" })).status,
     503,

@@ -37,7 +37,7 @@ import { array, integer, namedSchema, reply, string } from "../../http/schemas/r
 import { parameter, queryBoolean, repeatedParameter } from "../../http/schemas/url.ts";
 import type { ReadResult } from "../../http/services/replica-client.ts";
 import type { FileProblem } from "../../spreadsheets/cells/file-problem.ts";
-import { readNamedColumns } from "../../spreadsheets/columns/named-columns.ts";
+import { parseUserColumnMapping } from "../../spreadsheets/columns/user-column-mapping.ts";
 import { openItemFile } from "../../spreadsheets/item-file.ts";
 import type { TitleCorrections } from "./corrected-titles.ts";
 import { receiveFile } from "./file-body.ts";
@@ -45,7 +45,7 @@ import { ImportLocations } from "./import-locations.ts";
 import { ImportPlan } from "./import-plan.ts";
 import { ImportSlot } from "./import-slot.ts";
 import { submitImport } from "./import-submission.ts";
-import { importSummary } from "./import-summary.ts";
+import { buildImportSummary } from "./import-summary.ts";
 import { importLimits } from "./limits.ts";
 import type { FindItems, FindRelatives, FindSources } from "./source-lookup.ts";
 import { setStockProblem } from "./stock-warnings.ts";
@@ -64,7 +64,7 @@ export const importOptions = {
   column: repeatedParameter(
     "`NAME=HEADING`, such as `price=Regular price`: which column of the file is the name, sku, price, quantity and so on. `NAME=` says that the file has none. Repeat it for each column.",
     field({ type: "array", items: { type: "string", pattern: "=" } }, (values) => {
-      const columns = readNamedColumns(values as string[]);
+      const columns = parseUserColumnMapping(values as string[]);
       return typeof columns === "string" ? new Invalid(() => columns) : columns;
     }),
   ),
@@ -95,7 +95,7 @@ export const fileRefusedError: ErrorKind = {
 
 const adviceAfterFailure = "Import the file again with dryRun=true to see what is still to be changed.";
 
-export class ItemImports {
+export class ItemImporter {
   readonly #context: RouteContext;
   readonly #importSlot = new ImportSlot();
 
@@ -208,7 +208,7 @@ export class ItemImports {
     }
     const summary = {
       dryRun,
-      ...importSummary(file, plan, setStock, isInterrupted),
+      ...buildImportSummary(file, plan, setStock, isInterrupted),
       addedLocations: locations.added,
     };
     return respondData(

@@ -9,11 +9,11 @@ import type { ItemRow } from "../../../market/tables/rows.ts";
 import { foldName } from "../../../market/values/names.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { nameKey } from "../../spreadsheets/columns/exported-item.ts";
-import type { NamedUse } from "./link-comparison.ts";
+import type { NamedComponent } from "./link-comparison.ts";
 import { quoteCellText } from "./quote-cell-text.ts";
 
 /** An item that a bundle may name in its `uses`. It has no id yet if this import adds it. */
-interface UsedItem {
+interface ComponentItem {
   readonly id?: ItemId;
   readonly name: string;
   readonly hasUses: boolean;
@@ -21,9 +21,9 @@ interface UsedItem {
 
 export class ImportLinks {
   /** The market's items that were looked up, keyed by name. `undefined` means that the market has no such item. */
-  readonly #marketItemsByName = new Map<string, UsedItem | undefined>();
+  readonly #marketItemsByName = new Map<string, ComponentItem | undefined>();
   /** The items that the file adds or renames, keyed by their new names. */
-  readonly #fileItemsByName = new Map<string, UsedItem>();
+  readonly #fileItemsByName = new Map<string, ComponentItem>();
   /**
    * The ids of existing items that the import turns into bundles. `#componentIds` lists those that become components.
    */
@@ -47,24 +47,24 @@ export class ImportLinks {
   }
 
   /** Records an item that the file adds or renames. */
-  recordFileItem(pool: UsedItem): void {
+  recordFileItem(pool: ComponentItem): void {
     this.#fileItemsByName.set(nameKey(pool.name), pool);
   }
 
   /** Whether every component item in `uses` has been found, in the market or in the rows so far. */
-  canResolveUses(uses: readonly NamedUse[]): boolean {
-    return uses.every(({ name }) => this.#findUsedItem(name) !== undefined);
+  canResolveUses(uses: readonly NamedComponent[]): boolean {
+    return uses.every(({ name }) => this.#findComponent(name) !== undefined);
   }
 
   /**
    * Finds the items that a bundle's `uses` names, or returns an error message. `user` is the bundle's id, if it already
    * exists.
    */
-  resolveUses(uses: readonly NamedUse[], user: ItemId | undefined): ComponentsRequest | string {
+  resolveUses(uses: readonly NamedComponent[], user: ItemId | undefined): ComponentsRequest | string {
     if (user !== undefined && uses.length > 0) this.#bundleIds.add(user);
     const resolved: ComponentsRequest[number][] = [];
     for (const { name, units } of uses) {
-      const pool = this.#findUsedItem(name);
+      const pool = this.#findComponent(name);
       if (pool === undefined)
         return `The row uses ${quoteCellText(name)}, but neither the market nor the file has such an item. Correct the name, or add a row for it.`;
       const { id } = pool;
@@ -100,7 +100,7 @@ export class ImportLinks {
     return terms === undefined ? request : { ...request, terms };
   }
 
-  #findUsedItem(name: string): UsedItem | undefined {
+  #findComponent(name: string): ComponentItem | undefined {
     return this.#fileItemsByName.get(nameKey(name)) ?? this.#marketItemsByName.get(nameKey(name));
   }
 }

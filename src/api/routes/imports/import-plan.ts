@@ -11,26 +11,30 @@ import { stockAt } from "../../../market/items/item-stock.ts";
 import { isRetired } from "../../../market/items/item-table.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { foldName } from "../../../market/values/names.ts";
-import type { FileWarning } from "../../spreadsheets/cells/file-notes.ts";
 import type { FileProblem } from "../../spreadsheets/cells/file-problem.ts";
-import type { FileStock, ItemFileRow, TableVariant } from "../../spreadsheets/columns/item-row.ts";
-import { columnFlag } from "../../spreadsheets/columns/named-columns.ts";
-import { endOfTurn } from "../../spreadsheets/data-records.ts";
+import type { FileWarning } from "../../spreadsheets/cells/warning-collector.ts";
+import type {
+  ImportedLocationStock,
+  ItemFileRow,
+  TableVariant,
+} from "../../spreadsheets/columns/item-row.ts";
+import { columnFlag } from "../../spreadsheets/columns/user-column-mapping.ts";
+import { yieldPoint } from "../../spreadsheets/data-records.ts";
 import type { ItemFile } from "../../spreadsheets/item-file.ts";
-import { CorrectedTitles, type TitleCorrections } from "./corrected-titles.ts";
+import { TitleCorrectionDetector, type TitleCorrections } from "./corrected-titles.ts";
 import { ImportLinks } from "./import-links.ts";
 import { ImportLocations } from "./import-locations.ts";
 import {
   type ComparisonOptions,
   compareMatchedRow,
   compareRow,
-  exponentWarning,
   type ItemDifference,
   ignoredOptionColumnsWarning,
   type RowComparison,
+  scientificNotationSkuWarning,
 } from "./item-comparison.ts";
 import { importLimits } from "./limits.ts";
-import { type ListedChange, listedChange } from "./listed-change.ts";
+import { type ListedChange, toListedChange } from "./listed-change.ts";
 import { quoteCellText } from "./quote-cell-text.ts";
 import { rowSaleWarnings, unshippedOrdersWarning } from "./sale-warnings.ts";
 import {
@@ -102,7 +106,7 @@ export class ImportPlan {
   readonly #postponedRows: PlannedRow[] = [];
   readonly #sourceMatcher: SourceMatcher;
   readonly #tableMatcher = new TableMatcher();
-  readonly #correctedTitles: CorrectedTitles;
+  readonly #titleCorrectionDetector: TitleCorrectionDetector;
   #rowsPerComparison: number = importLimits.rowsPerComparison;
   #findSources: FindSources | undefined;
   #findRelatives: FindRelatives | undefined;
@@ -121,7 +125,7 @@ export class ImportPlan {
   constructor(file: ItemFile, options: PlanOptions, itemsMax: number, locations = new ImportLocations()) {
     const { shop, columns, hasMereIds, mayHaveTotals, meaningAt } = file;
     this.#file = file;
-    this.#correctedTitles = new CorrectedTitles(shop?.hasNoIds === true, options.similar);
+    this.#titleCorrectionDetector = new TitleCorrectionDetector(shop?.hasNoIds === true, options.similar);
     this.#sourceMatcher = new SourceMatcher(file);
     this.#options = {
       ...{
@@ -160,8 +164,8 @@ export class ImportPlan {
     for (const row of this.#file.rows()) {
       // Yield to the event loop regularly. Count invalid rows too, or a file with only invalid rows would block the
       // loop.
-      if (++read % importLimits.rowsPerComparison === 0 || row === endOfTurn) await setImmediate();
-      if (row === endOfTurn) continue;
+      if (++read % importLimits.rowsPerComparison === 0 || row === yieldPoint) await setImmediate();
+      if (row === yieldPoint) continue;
       if ("problem" in row) this.#reportProblem(row);
       else if ("isSkipped" in row) this.skipped++;
       else rows.push(row);
@@ -184,7 +188,7 @@ export class ImportPlan {
     }
     for (const [id, question] of this.#possibleDuplicates)
       if (!this.#linesByItem.has(id)) this.#reportProblem(question);
-    if (this.problemCount === 0 && !(await this.#checkTitles(find))) return false;
+    if (this.problemCount === 0 && !(await this.#detectCorrectedTitles(find))) return false;
     for (const planned of this.#postponedRows) {
       if (++read % importLimits.rowsPerComparison === 0) await setImmediate();
       this.#writeChange(planned);
@@ -198,15 +202,15 @@ export class ImportPlan {
    * must then be compared with the market again, using these corrections.
    */
   get corrections(): TitleCorrections | undefined {
-    const { corrections } = this.#correctedTitles;
+    const { corrections } = this.#titleCorrectionDetector;
     return corrections.titles.size + corrections.items.size > 0 ? corrections : undefined;
   }
 
-  async #checkTitles(find: FindItems): Promise<boolean> {
+  async #detectCorrectedTitles(find: FindItems): Promise<boolean> {
     const isInFile = (id: number): boolean => this.#linesByItem.has(id as ItemId);
     // Pass `#findSources` only if the market's rules version supports this look-up of ids from other shop systems.
     // Under older versions, `#findRelatives` is undefined.
-    const doubts = await this.#correctedTitles.check(
+    const doubts = await this.#titleCorrectionDetector.check(
       isInFile,
       find,
       this.#findRelatives && this.#findSources,
@@ -272,7 +276,7 @@ export class ImportPlan {
   #normalizeLocations(row: ItemFileRow): ItemFileRow | undefined {
     if (row.stocks === undefined) return row;
     const { addsLocations, columns } = this.#file;
-    const stocks: FileStock[] = [];
+    const stocks: ImportedLocationStock[] = [];
     for (const { location: name, quantity } of row.stocks) {
       const location = addsLocations
         ? this.#locations.findOrAdd({ name })
@@ -288,7 +292,7 @@ export class ImportPlan {
   #compareRow(row: ItemFileRow, found: CandidateItems): PlannedRow | undefined {
     const { line } = row;
     this.hasQuantities ||= rowQuantities(row).length > 0;
-    this.#addWarning(line, exponentWarning(row, found.items));
+    this.#addWarning(line, scientificNotationSkuWarning(row, found.items));
     const isOwn = row.exported?.isFrom(this.#options.market);
     this.hasForeignRows ||= isOwn === false;
     const [added] = this.#locations.added;
@@ -366,13 +370,13 @@ export class ImportPlan {
     if (compared.kind === "added") {
       if (rowQuantities(row).length === 0 && !compared.item.hasNoStock) this.addedWithoutQuantity++;
       const { name: product, options = [] } = compared.links.product ?? {};
-      this.#correctedTitles.recordNewRow({
+      this.#titleCorrectionDetector.recordNewRow({
         ...row,
         name: compared.item.name,
         ...(product && { product, options }),
       });
     } else {
-      this.#correctedTitles.recordMatchedRow(row, compared.item);
+      this.#titleCorrectionDetector.recordMatchedRow(row, compared.item);
       const unread = ignoredOptionColumnsWarning(row, compared, this.#file.possibleOptions);
       if (unread !== undefined) this.#file.notes.add(line, unread);
       this.#addWarning(line, compared.warning);
@@ -381,7 +385,7 @@ export class ImportPlan {
     this.#addWarning(line, unshippedOrdersWarning(compared));
     for (const note of rowSaleWarnings(compared)) this.#file.notes.add(line, note);
     if (compared.kind === "unchanged") return source && { line, source, change: compared };
-    if (this.changes.length < importLimits.listed) this.changes.push(listedChange(line, compared));
+    if (this.changes.length < importLimits.listed) this.changes.push(toListedChange(line, compared));
     const product = compared.links.product && this.#links.joinProduct(compared.links.product);
     if (typeof product === "string") return void this.#reportProblem({ line, problem: product });
     return {

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
+  startWorldForTest,
   statusAndReason,
   type World,
-  worldFor,
 } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { readRecords } from "../../spreadsheets/cells/table-records.ts";
 import {
@@ -42,7 +42,7 @@ const shopCsv = [
 ].join("\n");
 
 test("importing one market's export into another market creates the same products, bundles and locations", async (t) => {
-  const [first, second] = await Promise.all([worldFor(t), worldFor(t)]);
+  const [first, second] = await Promise.all([startWorldForTest(t), startWorldForTest(t)]);
   const plain = await exportItemsText(first);
   assert.match(plain, /^name,sku,title,topic,price,quantity,retired,[a-z ,]*,unit,as exported\r\n.*,v1:/);
   const outcome = await importSuccessfully(first, shopCsv);
@@ -68,7 +68,7 @@ test("importing one market's export into another market creates the same product
 });
 
 test("importing an edited export applies only the edits, exactly once, even after units were sold", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   await importSuccessfully(world, shopCsv);
   const before = await exportedCellsByItem(world);
   const file = await exportItemsText(world);
@@ -111,7 +111,7 @@ test("importing an edited export applies only the edits, exactly once, even afte
 });
 
 test('an import sets `coversBundles` from the "covers bundles" column, and an older, unedited export does not reset it', async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   const covered = async (): Promise<readonly string[]> =>
     Object.entries(await exportedCellsByItem(world)).flatMap(([name, cells]) =>
       cells["covers bundles"] ? name : [],
@@ -130,7 +130,7 @@ test('an import sets `coversBundles` from the "covers bundles" column, and an ol
 });
 
 test("imported units go to the location named in their row, or else to the one in the `location` parameter", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   const file = "name,price,location,quantity\nA,1,NORTH,2\nB,1,,3\n";
   assert.match(
     (await importSuccessfully(world, file, "?dryRun=true")).warnings[0]?.warning ?? "",
@@ -155,7 +155,7 @@ test("imported units go to the location named in their row, or else to the one i
 });
 
 test("importing a Shopify inventory file replaces the stock from Shopify's products file, instead of adding to it", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   const products =
     "Handle,Title,Option1 Name,Option1 Value,Variant Inventory Qty,Variant Price\nt,Tee,Size,S,5,9\nt,,,M,1,\n";
   const inventory =
@@ -176,7 +176,7 @@ test("importing a Shopify inventory file replaces the stock from Shopify's produ
 });
 
 test("importing several stock counts from Shopify and Square in sequence never counts a unit twice", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   const products = "Handle,Title,Variant Inventory Qty,Variant Price\nt,Tee,10,9\n";
   const inventory = "Handle,Title,Option1 Value,SKU,HS Code,COO,Dock,Mall\nt,Tee,Default Title,,,,6,4\n";
   const count = "?setStock=true";
@@ -205,7 +205,7 @@ test("importing several stock counts from Shopify and Square in sequence never c
 });
 
 test("a row with an invalid `uses`, `options` or `product terms` cell is refused with its line number", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   const cases: readonly (readonly [rows: string, cause: RegExp])[] = [
     ["A,1,,,,Nothing=1", /Line 2: The row uses "Nothing", but neither/],
     ["A,1,,,,B=1\nB,1,,,,FishCo=1", /Line 2: "B" cannot be used/],
@@ -227,14 +227,14 @@ test("a row with an invalid `uses`, `options` or `product terms` cell is refused
 });
 
 test("under rules version 6, a simple file is imported, but a file with products, bundles or locations gets 503", async (t) => {
-  const world = await worldFor(t, { rules: 6 });
+  const world = await startWorldForTest(t, { rules: 6 });
   assert.equal((await importSuccessfully(world, "name,price\nA,1\n")).added, 1);
   assert.deepEqual(statusAndReason(await postImport(world, shopCsv)), [503, "unavailable"]);
   assert.match(await exportItemsText(world), /\r\nA,,,,1,0,/);
 });
 
 test("an import finds all matching items even if the catalog returns only one item per reply", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   await importSuccessfully(world, "name,sku,price\nA,a,1\nB,b,1\nC,c,1\n");
   world.market.rowsMax = 1;
   assert.equal(
@@ -244,7 +244,7 @@ test("an import finds all matching items even if the catalog returns only one it
 });
 
 test("if two Shopify products have the same title, importing a file with only the second product updates that product, not the first", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   const headings = "Handle,Title,Option1 Name,Option1 Value,Variant Price\n";
   const second = (price: number): string => `mug-2,Mug,,,${price}\ntee-2,Tee,Size,S,${price}\n`;
   await importSuccessfully(world, `${headings}mug,Mug,,,1\ntee,Tee,Size,S,1\n${second(2)}`);

@@ -1,6 +1,6 @@
 /** Builds the reply to an import: how the file was read, what changed, and the warnings and problems. */
 
-import { columnOptionName } from "../../spreadsheets/columns/named-columns.ts";
+import { columnOptionName } from "../../spreadsheets/columns/user-column-mapping.ts";
 import type { ItemFile } from "../../spreadsheets/item-file.ts";
 import type { ImportPlan } from "./import-plan.ts";
 import { importLimits } from "./limits.ts";
@@ -11,7 +11,7 @@ const dryRunInterruptedWarning = {
     "Items were edited or imported during this dry run, so it could not check the market's limits and sales. Repeat it for those checks.",
 };
 
-export function importSummary(
+export function buildImportSummary(
   file: ItemFile,
   plan: ImportPlan,
   setStock: boolean,

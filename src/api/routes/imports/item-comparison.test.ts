@@ -4,7 +4,7 @@ import { itemId, position } from "../../../lib/units.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { formatExportedCell, parseExportedCell } from "../../spreadsheets/columns/exported-item.ts";
 import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
-import { compareRow, FoundItems, type RowComparison } from "./item-comparison.ts";
+import { CandidateItemIndex, compareRow, type RowComparison } from "./item-comparison.ts";
 
 const cheese: ItemRow = {
   ...{ id: itemId(7), name: "Käse", sku: "00423", title: "007", priceMinor: 350 },
@@ -27,7 +27,7 @@ function compareWithMarket(
   setStock = false,
 ): RowComparison {
   const columns = new Set(["name", "sku", "title"]);
-  return compareRow(row, new FoundItems([{ ...cheese, ...now }, bread]), {
+  return compareRow(row, new CandidateItemIndex([{ ...cheese, ...now }, bread]), {
     setStock,
     market,
     maxStock: 100,
@@ -67,7 +67,7 @@ test("an item's terms of sale, such as `maxPerOrder`, can be edited in an export
     const row = { line: 2, name, priceMinor, quantity, exported, terms: { ...sent, ...changes } };
     const columns = new Set(["name", ...Object.keys(sent)]);
     return editOrProblem(
-      compareRow(row, new FoundItems([item]), {
+      compareRow(row, new CandidateItemIndex([item]), {
         setStock: false,
         market: "here",
         maxStock: 100,
@@ -190,7 +190,7 @@ test("a file that is not a Bazaar export can give an item a sku, but cannot repl
     /has the sku "B", not "SUP-77"/,
   );
   const { sku: _, ...without } = bread;
-  const found = new FoundItems([without]);
+  const found = new CandidateItemIndex([without]);
   const options = { setStock: false, market: "here", maxStock: 100, decimals: 2, columns: new Set<string>() };
   assert.deepEqual(editOrProblem(compareRow({ line: 2, name: "Brot", sku: "SUP-77" }, found, options)), {
     texts: { sku: "SUP-77" },

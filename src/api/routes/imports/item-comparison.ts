@@ -25,7 +25,7 @@ import {
 import { listHeadings } from "../../spreadsheets/columns/column-choice.ts";
 import { comparableText, type TextField } from "../../spreadsheets/columns/exported-item.ts";
 import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
-import { columnFlag } from "../../spreadsheets/columns/named-columns.ts";
+import { columnFlag } from "../../spreadsheets/columns/user-column-mapping.ts";
 import { appendCodeToName } from "../../spreadsheets/item-names.ts";
 import { isSameName } from "./item-likeness.ts";
 import { changedTerms, saleDatesProblem } from "./item-terms.ts";
@@ -75,7 +75,7 @@ export type ItemDifference = Extract<RowComparison, { readonly links: LinksChang
 const refuseRow = (problem: string): RowComparison => ({ kind: "impossible", problem });
 
 /** The items that the rows may refer to, indexed by each of their identifiers. */
-export class FoundItems {
+export class CandidateItemIndex {
   readonly #itemsById = new Map<number, ItemRow>();
   readonly #itemsByName = new Map<string, ItemRow>();
   readonly #itemsBySku = new Map<string, ItemRow>();
@@ -102,7 +102,11 @@ export class FoundItems {
   }
 }
 
-export function compareRow(row: ItemFileRow, found: FoundItems, options: ComparisonOptions): RowComparison {
+export function compareRow(
+  row: ItemFileRow,
+  found: CandidateItemIndex,
+  options: ComparisonOptions,
+): RowComparison {
   const { name, sku } = row;
   const { exported, ...foreign } = row;
   const bySku = sku === undefined || isCorruptedCode(sku) ? undefined : found.withSku(sku);
@@ -162,7 +166,10 @@ export function compareMatchedRow(
 }
 
 /** Warns if the sku may be a known sku that a spreadsheet read as scientific notation. */
-export function exponentWarning({ sku = "" }: ItemFileRow, found: FoundItems): string | undefined {
+export function scientificNotationSkuWarning(
+  { sku = "" }: ItemFileRow,
+  found: CandidateItemIndex,
+): string | undefined {
   const [item] = scientificNotationCodes(sku).flatMap((code) => found.withSku(code) ?? []);
   return (
     item &&

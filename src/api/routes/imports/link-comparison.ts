@@ -17,7 +17,7 @@ import { type SaleTermColumn, saleTermColumns } from "../../spreadsheets/columns
 import { changedTerms, saleDatesProblem } from "./item-terms.ts";
 import { quoteCellText } from "./quote-cell-text.ts";
 
-export interface NamedUse {
+export interface NamedComponent {
   readonly name: string;
   readonly units: number;
 }
@@ -26,7 +26,7 @@ export interface LinksChange {
   /** The product that the item becomes a variant of. `null` removes the item from its product. */
   readonly product?: ProductRequest | null;
   /** The components whose stock the item uses. An empty list removes all of them. */
-  readonly uses?: readonly NamedUse[];
+  readonly uses?: readonly NamedComponent[];
 }
 
 const { optionsPerItem, usesPerItem, quantityMax } = requestLimits;
@@ -118,7 +118,7 @@ function readProductTerms(pairs: readonly Pair[]): ItemTerms | undefined | strin
     : undefined;
 }
 
-function readUses(pairs: readonly Pair[]): readonly NamedUse[] | string {
+function readUses(pairs: readonly Pair[]): readonly NamedComponent[] | string {
   if (pairs.length > usesPerItem) return `The uses column can list at most ${usesPerItem} items.`;
   const uses = pairs.map(({ name, value }) => ({
     name,

@@ -14,7 +14,7 @@ export interface ListedChange {
   readonly values: object;
 }
 
-export function listedChange(line: number, change: ItemDifference): ListedChange {
+export function toListedChange(line: number, change: ItemDifference): ListedChange {
   const { product, uses } = change.links;
   const links = {
     ...(product !== undefined && { product: product?.name ?? null }),

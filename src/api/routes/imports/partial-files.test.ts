@@ -1,7 +1,7 @@
 /** Tests imports of files that list only some of a market's items, or that list them under corrected titles. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import { startWorldForTest } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import {
   allItems,
   importErrorMessage,
@@ -143,7 +143,7 @@ const cases: Readonly<Record<string, readonly [files: readonly string[], outcome
 
 for (const [what, [files, outcome]] of Object.entries(cases))
   test(`a later import matches its rows to the existing items, or is refused if ambiguous: ${what}`, async (t) => {
-    const world = await worldFor(t);
+    const world = await startWorldForTest(t);
     const others = (await allItems(world)).length;
     for (const text of files.slice(0, -1)) await importSuccessfully(world, text, setStockQuery);
     const answer = await importErrorMessage(world, files.at(-1) ?? "", setStockQuery);
@@ -155,7 +155,7 @@ for (const [what, [files, outcome]] of Object.entries(cases))
   });
 
 test("importing another size of a product adds a variant and leaves the existing sizes unchanged, whatever the size column is called", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   for (const [heading, query] of [["Talla"], ["options"], ["Cut", "?column=options=Cut"]]) {
     const vests = csvWithHeadings(`Product,${heading},price`);
     for (const row of ["S,9", "XL,12"])
@@ -168,14 +168,14 @@ test("importing another size of a product adds a variant and leaves the existing
 });
 
 test("a file that was imported with its size column ignored can be imported again with that column, and nothing changes", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   const vests = "name,Talla,sku,price\nVest,S,A,9\nVest,M,B,9\nCap,L,,5";
   await importSuccessfully(world, vests, "?column=options=");
   assert.partialDeepStrictEqual(await importSuccessfully(world, vests), { added: 0, changed: 0 });
 });
 
 test("an item that was imported without a size takes the size of the first later row with its name, with a warning", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   await importSuccessfully(world, "name,price\nVest,9");
   assert.match(await importWarnings(world, sizeFile("Vest,S,8,1")), /options were not known/);
   assert.match(await importWarnings(world, sizeFile("Vest,XL,12,1")), /added as another variant/);

@@ -6,8 +6,8 @@ import { encodeCommand } from "../../../app/schema.ts";
 import { byDepth, longTest } from "../../../lib/depth.test-support.ts";
 import {
   startWorld,
+  startWorldForTest,
   type World,
-  worldFor,
 } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import {
   allItems,
@@ -42,7 +42,7 @@ const jugRows = ["jug-1,Jug,,,5,1", "jug,Jug,,,7,1"];
 
 for (const isOld of [false, true])
   test(`re-importing two Shopify products with the same title in reverse order keeps them as two items${isOld ? ", even if their handles were not stored" : ""}`, async (t) => {
-    const world = await worldFor(t);
+    const world = await startWorldForTest(t);
     await importSuccessfully(
       world,
       isOld ? plainFile("Jug,5,1", "Jug (jug),7,1") : shopifyProductsFile(...jugRows),
@@ -64,7 +64,7 @@ test("product ids from WooCommerce, Square and PrestaShop keep two items with th
     ["Token,Variation Name,Item Name,Price,Category", ""],
     ["Product ID,Reference,Name,Price tax excluded,Category", ""],
   ] as const) {
-    const world = await worldFor(t);
+    const world = await startWorldForTest(t);
     const rows = [`1,${kind},Jug,5`, `2,${kind},Jug,7`];
     for (const order of [rows, rows.toReversed()])
       await importSuccessfully(world, csvWithHeadings(headings)(...order));
@@ -73,7 +73,7 @@ test("product ids from WooCommerce, Square and PrestaShop keep two items with th
 });
 
 test("re-imported WooCommerce variants are matched by their ids, in any order and even without their product's row", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   const woo = csvWithHeadings(
     "ID,Type,Name,Parent,Attribute 1 name,Attribute 1 value(s),Regular price,Categories",
   );
@@ -87,7 +87,7 @@ test("re-imported WooCommerce variants are matched by their ids, in any order an
 });
 
 test("a new Shopify product with an existing item's title is added if their handles differ, and refused as ambiguous if the item has no handle", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   await importSuccessfully(world, shopifyProductsFile("clock,Clock,,,900,1"));
   await importSuccessfully(world, shopifyProductsFile("clock-1,Clock,,,20,2"));
   assert.deepEqual(await describeImportedItems(world), ["Clock: 1 at 900", "Clock (clock-1): 2 at 20"]);
@@ -104,7 +104,7 @@ test("a new Shopify product with an existing item's title is added if their hand
 });
 
 test("a Shopify row whose handle or option changed is matched by its sku, and is refused as ambiguous if it has no sku", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   await importSuccessfully(world, shopifyProductsFile("tee,Tee,S,,9,1", "cap,Cap,S,c,9,1"));
   assert.match(
     await importErrorMessage(world, shopifyProductsFile("tee,Tee,Small,,9,1")),
@@ -124,7 +124,7 @@ test("a Shopify row whose handle or option changed is matched by its sku, and is
 
 for (const heading of ["sku", "size"])
   test(`a file that splits an existing item into variants with the column ${heading} is refused until that item is retired`, async (t) => {
-    const world = await worldFor(t);
+    const world = await startWorldForTest(t);
     await importSuccessfully(world, plainFile("Tee,9,5"));
     const split = csvWithHeadings(`name,${heading},price,quantity,topic`)("Tee,S,9,2", "Tee,M,9,3");
     assert.match(
@@ -136,14 +136,14 @@ for (const heading of ["sku", "size"])
   });
 
 test("of several imported rows with an existing item's name, only the row with the same sku is matched to that item", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   const sizes = csvWithHeadings("name,sku,size,price,quantity,topic");
   await importSuccessfully(world, sizes("Tee,s,,9,2"));
   assert.equal((await importSuccessfully(world, sizes("Tee,m,M,9,3", "Tee,s,S,9,2"))).added, 1);
 });
 
 test("if two rows of a Shopify file have the same sku, re-importing them in any order keeps the same two items", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   const rows = ["a,A,,x,1,1", "b,B,,x,2,2"];
   for (const order of [rows, rows.toReversed(), rows.slice(1)])
     await importSuccessfully(world, shopifyProductsFile(...order));
@@ -151,7 +151,7 @@ test("if two rows of a Shopify file have the same sku, re-importing them in any 
 });
 
 test("a Shopify file with a new title for only one variant renames the product for all its variants", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   await importSuccessfully(world, shopifyProductsFile("r,Runer,41,,9,1", "r,,42,,9,1"));
   await importSuccessfully(world, shopifyProductsFile("r,Runner,42,,9,1"));
   assert.deepEqual(
@@ -161,7 +161,7 @@ test("a Shopify file with a new title for only one variant renames the product f
 });
 
 test("a dry run reports a refusal from the market's own checks, with the same message as the real import", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   const variants = csvWithHeadings("name,price,product,product terms,topic");
   await importSuccessfully(world, variants("A,1,Air,max per customer=1", "B,1,Air,"));
   const escaping = variants("B,1,Other,");
@@ -170,7 +170,7 @@ test("a dry run reports a refusal from the market's own checks, with the same me
 });
 
 test("if an item is edited during a dry run, the reply warns that the market's limits were not checked", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   await importSuccessfully(world, plainFile("Jug,5,1"));
   const edit = encodeCommand({
     kind: "edit-item",
@@ -189,7 +189,7 @@ test("if an item is edited during a dry run, the reply warns that the market's l
 });
 
 test("an import refuses a name that contains terminal colour codes", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   const name = "\u001b[32mTop\u001b[0m";
   const sizes = csvWithHeadings("name,size,price,topic");
   for (const body of [
@@ -201,7 +201,7 @@ test("an import refuses a name that contains terminal colour codes", async (t) =
 });
 
 test("Shopify files can be imported under rules version 8, which does not store handles", async (t) => {
-  const world = await worldFor(t, { rules: 8 });
+  const world = await startWorldForTest(t, { rules: 8 });
   await importSuccessfully(world, shopifyProductsFile("jug,Jug,,,5,2"), "?dryRun=true");
   await importSuccessfully(world, shopifyProductsFile("jug,Jug,,,5,2"));
   await importSuccessfully(world, shopifyInventoryFile("jug,Jug,Default Title,,3"), setStockQuery);
@@ -210,7 +210,7 @@ test("Shopify files can be imported under rules version 8, which does not store 
 
 for (const heading of ["quantity", "quantity @ north"])
   test(`an edit of the exported "${heading}" column is applied once, even if units were written off since the export`, async (t) => {
-    const world = await worldFor(t);
+    const world = await startWorldForTest(t);
     await importSuccessfully(world, csvWithHeadings(`name,price,${heading},topic`)("Jug,5,12"));
     await world.post("/orders", { name: "Jug", quantity: 1, type: "buy" });
     await world.post("/orders", { name: "Jug", quantity: 1, type: "buy" });
@@ -226,7 +226,7 @@ for (const heading of ["quantity", "quantity @ north"])
   });
 
 test("if a file has both skus and product ids, its skus replace any ids that an earlier import stored as skus", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   await importSuccessfully(world, csvWithHeadings("Product ID,Name,Price,Category")("71,Jug,5"));
   const both = csvWithHeadings("Product ID,Product Code/SKU,Name,Price,Category,Product UPC/EAN");
   assert.match(await importErrorMessage(world, both("71,J,Pitcher,5")), /id is the sku of "Jug"/);
@@ -252,7 +252,7 @@ test("if a file has both skus and product ids, its skus replace any ids that an 
 longTest(
   "an inventory file that reduces the stock of over 5,000 items is refused in a dry run, but one that reduces none is imported",
   async (t) => {
-    const world = await worldFor(t);
+    const world = await startWorldForTest(t);
     const rows = (end: string) =>
       Array.from({ length: 5_001 }, (_, i) => `p${i},P${i},Default Title,,${end}`);
     await importSuccessfully(world, shopifyProductsFile(...rows("5,2")));

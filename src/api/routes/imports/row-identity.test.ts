@@ -5,7 +5,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { byDepth } from "../../../lib/depth.test-support.ts";
-import { type World, worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import {
+  startWorldForTest,
+  type World,
+} from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { shopNames } from "../../spreadsheets/shops/shop-header.ts";
 import {
   allItems,
@@ -137,7 +140,7 @@ test("re-importing a shop's file with fewer rows, a corrected title or a new var
     await t.test(
       `re-importing a file in the format ${format.name} duplicates no items (headings: ${format.headings.slice(0, 30)})`,
       async (t) => {
-        const world = await worldFor(t, askSimilarOptions);
+        const world = await startWorldForTest(t, askSimilarOptions);
         const sample = renderShopFile(format, [
           { product: 1, id: 2, title: "A", size: "", sku: "a", units: 1 },
         ]);
@@ -158,7 +161,7 @@ test("re-importing a shop's file with fewer rows, a corrected title or a new var
 });
 
 test("reimporting the market's own export duplicates no item, and a corrected name renames its item", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   let runs = 0;
   const edits = fc.array(fc.constantFrom("omit", "keep", "title", "variant"), { minLength: 3, maxLength: 3 });
   const property = fc.asyncProperty(edits, fc.boolean(), async (chosen, hasSkus) => {

@@ -1,10 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fetchAnswer, worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import {
+  fetchAnswer,
+  startWorldForTest,
+} from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { allItems, exportItemsText, importSuccessfully, importWarnings } from "./import.test-support.ts";
 
 test("an import warns when it adds a free item, or makes a retired or hidden item available", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   assert.match(await importWarnings(world, "name,price,quantity\nPin,0,4"), /new item has the price 0/);
   assert.equal(await importWarnings(world, "name,price,quantity,retired,hidden\nCap,0,4,yes,yes"), "");
   assert.match(
@@ -15,7 +18,7 @@ test("an import warns when it adds a free item, or makes a retired or hidden ite
 });
 
 test("an import warns about an ignored column of yes/no values, whatever its heading", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   const warnings = (heading: string, on: string, off: string) =>
     importWarnings(world, `name,price,quantity,${heading}\nA,1,5,${on}\nB,1,5,${off}`, "?dryRun=true");
   for (const [heading, on, off] of [
@@ -33,7 +36,7 @@ test("an import warns about an ignored column of yes/no values, whatever its hea
 });
 
 test("if a spreadsheet turned the sku 12E3 into 12000, the import warns and the item keeps its sku", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   await importSuccessfully(world, "name,sku,price\nBolt,12E3,1");
   for (const file of [
     (await exportItemsText(world)).replace("12E3", "12000"),
@@ -54,7 +57,7 @@ const filesWithShippingColumn = [
 ] as const;
 
 test("an import sets `requiresShipping` from the physical or digital product type in each shop system's export", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   for (const file of filesWithShippingColumn) {
     await importSuccessfully(world, "name,price,requires shipping\nLP,5,no\nMP3,5,yes");
     assert.match(await importWarnings(world, file), /no longer requires shipping/);
@@ -66,13 +69,13 @@ test("an import sets `requiresShipping` from the physical or digital product typ
     );
   }
   assert.equal(
-    (await importSuccessfully(await worldFor(t, { rules: 8 }), filesWithShippingColumn[0])).added,
+    (await importSuccessfully(await startWorldForTest(t, { rules: 8 }), filesWithShippingColumn[0])).added,
     2,
   );
 });
 
 test('an imported WooCommerce variation marked "virtual" needs no shipping, even if the market\'s default for new items is to ship', async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   const body = '{"requiresShipping":true}';
   const headers = { "content-type": "application/json" };
   assert.equal(
@@ -90,7 +93,7 @@ test('an imported WooCommerce variation marked "virtual" needs no shipping, even
 });
 
 test("an import that turns on `requiresShipping` warns about the item's earlier orders, and gives a URL that lists them", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   await importSuccessfully(world, "name,price,quantity,uses\nLP,5,9,\nCD,5,9,\nBox,9,,LP=1");
   await world.post("/orders", { lines: [{ name: "Box", quantity: 1 }] });
   const warnings = await importWarnings(world, "name,requires shipping\nLP,yes\nCD,yes");

@@ -8,7 +8,7 @@ import { scientificNotationCodes } from "../../spreadsheets/cells/spoiled-codes.
 import { nameKey } from "../../spreadsheets/columns/exported-item.ts";
 import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
 import { sourceKey } from "../../spreadsheets/file-sources.ts";
-import { FoundItems } from "./item-comparison.ts";
+import { CandidateItemIndex } from "./item-comparison.ts";
 
 /** Looks up items by id, name or sku. Resolves to `undefined` if no replica answered in time. */
 export type FindItems = (keys: {
@@ -29,7 +29,7 @@ export type FindRelatives = (keys: {
 }) => Promise<readonly FoundSource[] | undefined>;
 
 export interface CandidateItems {
-  readonly items: FoundItems;
+  readonly items: CandidateItemIndex;
   readonly sources: ReadonlyMap<number, ItemSource | undefined>;
   /** The items, keyed by their identity in the shop platform from which they were imported (see `sourceKey`). */
   readonly bySource: ReadonlyMap<string, ItemRow>;
@@ -96,7 +96,7 @@ export async function lookUpCandidates(
   }
   return {
     bySource,
-    items: new FoundItems(items),
+    items: new CandidateItemIndex(items),
     sources,
     byHandle: Map.groupBy(items, ({ id }) => sources.get(id)?.handle),
     byVariant: Map.groupBy(items, ({ id }) => sources.get(id)?.variant),

@@ -69,19 +69,19 @@ export const isSimilarSpelling = (a: string, b: string): boolean =>
  * Matches text in which a one-character difference means different goods: `AB` versus `BA`, `VII` versus `VIII`, `A+`
  * versus `A`, and ideographs.
  */
-const distinguishingMarks =
+const distinguishingCodePattern =
   /(?<!\p{L})(?:\p{Lu}{2}|[IVX]{2,})(?!\p{L})|[+#\p{Script=Han}\p{Script=Hangul}]/gu;
 
-const findDistinguishingMarks = (title: string): string =>
-  `${title.normalize("NFKC").toUpperCase().match(distinguishingMarks)}`;
+const findDistinguishingCodes = (title: string): string =>
+  `${title.normalize("NFKC").toUpperCase().match(distinguishingCodePattern)}`;
 
 /**
  * Whether two similar titles differ in a code such as "AB", "VII" or "A+", which suggests different goods and not a
  * typo.
  */
-export const differInMarks = (a: string, b: string): boolean =>
+export const haveDifferentCodes = (a: string, b: string): boolean =>
   splitIntoWords(a).length === splitIntoWords(b).length &&
-  findDistinguishingMarks(a) !== findDistinguishingMarks(b);
+  findDistinguishingCodes(a) !== findDistinguishingCodes(b);
 
 /**
  * Indexes distinct titles. Returns a function that finds a differently spelt version of a title, never the title

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import { startWorldForTest } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import {
   exportItemsText,
   importErrorMessage,
@@ -11,7 +11,7 @@ import {
 
 /** Starts a market with ten mugs on the shelf, of which three are held, or sold but not yet shipped. */
 async function startMarketWithMugs(t: TestContext, heading = "quantity", path = "/orders") {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   await importSuccessfully(
     world,
     `name,sku,price,${heading},requires shipping\nMug,M,5,10,${path === "/orders"}`,

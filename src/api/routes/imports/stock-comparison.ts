@@ -1,9 +1,9 @@
 /** Compares the quantities of a row with an item's stock at each location. */
 
 import {
-  adjustedUnits,
   defaultLocation,
   type LocationStock,
+  netStockAdjustment,
   onHand,
   ownQuantity,
   stockAt,
@@ -12,9 +12,9 @@ import { requiresShipping } from "../../../market/items/item-table.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { nameKey } from "../../spreadsheets/columns/exported-item.ts";
-import type { FileStock, ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
-import { columnFlag } from "../../spreadsheets/columns/named-columns.ts";
+import type { ImportedLocationStock, ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
 import type { QuantityMeaning } from "../../spreadsheets/columns/quantity-meaning.ts";
+import { columnFlag } from "../../spreadsheets/columns/user-column-mapping.ts";
 import { quoteCellText } from "./quote-cell-text.ts";
 
 export interface StockOptions {
@@ -63,7 +63,7 @@ export interface StockComparison {
 }
 
 /** The row's quantities at all locations, including `default`. */
-export function rowQuantities({ quantity, stocks = [] }: ItemFileRow): readonly FileStock[] {
+export function rowQuantities({ quantity, stocks = [] }: ItemFileRow): readonly ImportedLocationStock[] {
   return quantity === undefined ? stocks : [{ location: defaultLocation, quantity }, ...stocks];
 }
 
@@ -76,7 +76,7 @@ const readAsAvailableNote =
   'The quantity is read as what can be bought, besides the held and committed units. If it includes them, name its column "on hand".';
 
 const quantityTooLargeMessage = "The quantity is too large.";
-const isTooLarge = ({ quantity }: FileStock): boolean => quantity > requestLimits.stockMax;
+const isTooLarge = ({ quantity }: ImportedLocationStock): boolean => quantity > requestLimits.stockMax;
 
 /** Returns an error message if a new item's quantities are invalid. */
 export function newStockProblem(row: ItemFileRow, { maxStock, aside }: StockOptions): string | undefined {
@@ -113,7 +113,12 @@ export function compareStocks(
     const meaning = options.meaningAt?.(location) ?? "onHand";
     const delta = isCount
       ? deltaToReachQuantity(row, quantity, meaning, place, about)
-      : deltaFromEditedExport(row, quantity, { ...place, supplied: adjustedUnits(item, location) }, about);
+      : deltaFromEditedExport(
+          row,
+          quantity,
+          { ...place, supplied: netStockAdjustment(item, location) },
+          about,
+        );
     if (typeof delta === "string") return delta;
     keptStock ||= delta === undefined;
     if (delta === 0 && row.exported && quantity !== row.exported.stockAt(location).quantity)
@@ -159,7 +164,7 @@ function replacementQuantities(
   row: ItemFileRow,
   item: ItemRow,
   { listsAllStores, mayHaveTotals }: StockOptions,
-): { readonly stocks: readonly FileStock[]; readonly note?: string } | string {
+): { readonly stocks: readonly ImportedLocationStock[]; readonly note?: string } | string {
   const stocks = rowQuantities(row);
   const { held, committed = 0 } = stockAt(item);
   const atDefault = onHand(stockAt(item));

@@ -5,7 +5,7 @@
 
 import type { FileProblem } from "../../spreadsheets/cells/file-problem.ts";
 import { listHeadings } from "../../spreadsheets/columns/column-choice.ts";
-import { columnFlag } from "../../spreadsheets/columns/named-columns.ts";
+import { columnFlag } from "../../spreadsheets/columns/user-column-mapping.ts";
 import type { ItemFile } from "../../spreadsheets/item-file.ts";
 import type { ImportPlan } from "./import-plan.ts";
 
@@ -24,7 +24,7 @@ export function setStockProblem(file: ItemFile): FileProblem | undefined {
   if (mayBeYesNo) return { problem: yesNoColumnWarning(file) };
   if (columns.has("quantity") || stores.length > 0 || ignoredColumns.length === 0) return undefined;
   return {
-    problem: `--set-stock needs a quantity column, but none was recognised. These columns were ignored: ${listHeadings(ignoredColumns)}. If one counts units, and does not just say yes or no, name it with ${columnFlag("quantity")}. Otherwise import without --set-stock.`,
+    problem: `Replacing the stock needs a quantity column, but none was recognised. These columns were ignored: ${listHeadings(ignoredColumns)}. If one counts units, and does not just say yes or no, name it with ${columnFlag("quantity")}. Otherwise import without --set-stock.`,
   };
 }
 

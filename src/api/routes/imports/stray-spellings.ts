@@ -22,7 +22,7 @@ export interface StraySpelling {
 const titleKeyWithoutStrayMarks = (title: string): string =>
   nameKey(title.normalize("NFKC").replace(/[.。]$/, ""));
 
-export class StraySpellings {
+export class StraySpellingDetector {
   /** Every title in the file, keyed by its `nameKey`. */
   readonly #titles = new Map<string, TitleInFile>();
   readonly #titlesWithStrayMarks: TitleInFile[] = [];

@@ -17,7 +17,7 @@ import { boolean, data, page, string } from "../../http/schemas/replies.ts";
 import type { PathParameter } from "../../http/schemas/url.ts";
 import { allDigits, freshnessParameters, parameter, parseDigits } from "../../http/schemas/url.ts";
 import { exportItems } from "./export-items.ts";
-import { itemBody, itemChangeBody } from "./item-body.ts";
+import { itemChangeBody, newItemBody } from "./item-body.ts";
 import { addItem, changeItem } from "./item-changes.ts";
 import { itemFilters, listItems } from "./item-lists.ts";
 import { itemRefusals } from "./refusals.ts";
@@ -26,7 +26,7 @@ import { itemReply } from "./schemas.ts";
 /**
  * Parses the path segment that names an item. A segment of only digits is an id; an id that is out of range gets 404.
  */
-const itemInPath: PathParameter<Exclude<ItemReference, { kind: "sku" }>> = {
+const itemPathParameter: PathParameter<Exclude<ItemReference, { kind: "sku" }>> = {
   schema: string,
   read(given) {
     if (!allDigits.test(given)) {
@@ -94,7 +94,7 @@ export const api = featureApi({
     route("POST /{items}", {
       summary: "Add an item.",
       allow: allowOperators("stock"),
-      unreadBody: replySchemasByMediaType(itemBody),
+      unreadBody: replySchemasByMediaType(newItemBody),
       reply: data(itemReply),
       changes: { commands: ["add-item"], counter: itemChangeCounter },
       handle: addItem,
@@ -102,7 +102,7 @@ export const api = featureApi({
     route("GET /{items}/:name", {
       summary: "Look an item up by its name, or by its id if it is all digits.",
       allow: allowVisitors,
-      parameter: itemInPath,
+      parameter: itemPathParameter,
       query: freshnessParameters,
       reply: data(itemReply),
       errors: ["item-not-found"],
@@ -112,7 +112,7 @@ export const api = featureApi({
       summary:
         "Change an item: its price, texts, terms, product or uses, or its stock at a location by so many units more or, if negative, fewer.",
       allow: allowOperators("stock"),
-      parameter: itemInPath,
+      parameter: itemPathParameter,
       unreadBody: replySchemasByMediaType(itemChangeBody),
       reply: data(itemReply),
       changes: { commands: ["change-item", "edit-item"], counter: itemChangeCounter },

@@ -6,7 +6,7 @@ import { locationRow } from "../../../market/stock/locations.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { formatMinorUnits } from "../../../market/values/money.ts";
 import { integritySince, stockSince } from "../../../market/versions.ts";
-import type { ExportTable } from "../../http/exports/export-table.ts";
+import type { TableTextGenerator } from "../../http/exports/export-table.ts";
 import { byteOrderMark, type Cell, formatCsvLine } from "../../spreadsheets/cells/csv-table.ts";
 import { formatExportedCell } from "../../spreadsheets/columns/exported-item.ts";
 import { type ItemColumn, itemColumns } from "../../spreadsheets/columns/item-columns.ts";
@@ -33,7 +33,7 @@ function quantityCell(item: ItemRow, location: string): Cell {
 
 export async function* exportItems(
   ...[reads, renderer, { format, decimal: mark }, market]: Parameters<
-    ExportTable<{ readonly decimal?: "comma" | "point" }>
+    TableTextGenerator<{ readonly decimal?: "comma" | "point" }>
   >
 ): AsyncGenerator<string, void> {
   if (format === "jsonl") {

@@ -113,10 +113,7 @@ function newItemSchema({ name, other }: TextSchemas): Reader<ItemDefinition & Wi
     ...labelFields(other),
     priceMinor: itemPrice,
     quantity: optional(
-      describe(
-        "The initial stock. If omitted with `uses`, the item has no stock of its own.",
-        stockQuantity,
-      ),
+      describe("The initial stock. If omitted with `uses`, the item has no stock of its own.", stockQuantity),
     ),
     location: optional(describe("The location of `quantity`. Default: `default`.", text)),
     locations: optional(locationStocksField),
@@ -247,7 +244,7 @@ function itemChangeSchema({ other }: TextSchemas): Reader<ItemChange & WithNote>
 
 const cleanedTextSchemas: TextSchemas = { name: newName, other: newText };
 
-export const itemBody = annotate(newItemSchema(cleanedTextSchemas), {
+export const newItemBody = annotate(newItemSchema(cleanedTextSchemas), {
   title: "NewItem",
   dependentRequired: { options: ["product"], location: ["quantity"] },
   not: {

@@ -11,10 +11,10 @@ import { readValue } from "../../http/schemas/reader.ts";
 import { countResult, determineResult, encodeCommand } from "../../http/writes/change-result.ts";
 import { identityUnderRulesV1, type RequestIdentity } from "../../http/writes/request-identity.ts";
 import { answerChange, readChangeBody } from "../../http/writes/submit-change.ts";
-import { itemBody, itemChangeBody, rulesV1ChangeBody, rulesV1ItemBody } from "./item-body.ts";
+import { itemChangeBody, newItemBody, rulesV1ChangeBody, rulesV1ItemBody } from "./item-body.ts";
 
 export function addItem(call: Call): void {
-  submitItemCommand(call, itemBody, rulesV1ItemBody, (item) => ({ kind: "add-item", item }));
+  submitItemCommand(call, newItemBody, rulesV1ItemBody, (item) => ({ kind: "add-item", item }));
 }
 
 export function changeItem(call: Call<ItemReference>): void {

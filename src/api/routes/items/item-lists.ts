@@ -9,7 +9,7 @@ import { itemRankOf } from "../../../market/items/item-ranking.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { integritySince, stockSince } from "../../../market/versions.ts";
-import { renderItemPage, writeCursor } from "../../http/pages/render-item-page.ts";
+import { encodeItemCursor, renderItemPage } from "../../http/pages/render-item-page.ts";
 import type { ItemRead } from "../../http/reads/item-read.ts";
 import { callerAudience } from "../../http/request/caller.ts";
 import { hasRulesVersion } from "../../http/request/has-rules.ts";
@@ -62,7 +62,7 @@ export function listItems({
   const isPublic = audience !== "staff" && hasRulesVersion(context.replicas.rules, integritySince);
   const list = buildItemsQuery(isPublic ? { ...filters, isPublic } : filters, context);
   if ("status" in list) return rejectRequest(http, list);
-  const nextOf = list.query.kind === "ranked-items" ? rankCursorWriter(list.query.sort) : undefined;
+  const nextOf = list.query.kind === "ranked-items" ? sortCursorEncoder(list.query.sort) : undefined;
   return context.items.read({
     http,
     ...list,
@@ -93,7 +93,7 @@ function buildItemsQuery(filters: ItemFilters, { replicas: { rules } }: RouteCon
     filters.product === undefined ? undefined : rulesVersionProblem(rules, stockSince, "products");
   if (early !== undefined) return early;
   if ((sort ?? maxQuantity ?? retired) === undefined) return itemsByIdQuery(filters);
-  return rulesVersionProblem(rules, 4, "this filter") ?? rankedItemsQuery(filters);
+  return rulesVersionProblem(rules, 4, "this filter") ?? sortedItemsQuery(filters);
 }
 
 const filterConditions = ({ topic, q, product, isPublic }: ItemFilters) => ({
@@ -119,9 +119,9 @@ function itemsByIdQuery(filters: ItemFilters): ItemsQuery | Problem {
   };
 }
 
-function rankedItemsQuery(filters: ItemFilters): ItemsQuery | Problem {
+function sortedItemsQuery(filters: ItemFilters): ItemsQuery | Problem {
   const { limit = requestLimits.pageDefault, sort = "id", after: cursor, maxQuantity, retired } = filters;
-  const after = cursor === undefined ? undefined : readRankCursor(cursor, sort);
+  const after = cursor === undefined ? undefined : readSortCursor(cursor, sort);
   if (after !== undefined && "status" in after) return after;
   return {
     query: {
@@ -145,18 +145,18 @@ const invalidCursor = (cursor: string): Problem =>
 
 export function readIdCursor(cursor: string): number | Problem {
   const [, id] = /^i([0-9]{1,9})$/.exec(Buffer.from(cursor, "base64url").toString("latin1")) ?? [];
-  return id !== undefined && writeCursor(Number(id)) === cursor ? Number(id) : invalidCursor(cursor);
+  return id !== undefined && encodeItemCursor(Number(id)) === cursor ? Number(id) : invalidCursor(cursor);
 }
 
 /** Returns a function that makes the opaque `next` cursor from the last item on a page of a sorted list. */
-function rankCursorWriter(sort: ItemSortOrder): (last: ItemRow) => string {
+function sortCursorEncoder(sort: ItemSortOrder): (last: ItemRow) => string {
   return (last) => {
     const { value, id } = itemRankOf(sort, last);
     return Buffer.from(JSON.stringify([sort, value, id])).toString("base64url");
   };
 }
 
-function readRankCursor(cursor: string, sort: ItemSortOrder): ItemRank | Problem {
+function readSortCursor(cursor: string, sort: ItemSortOrder): ItemRank | Problem {
   try {
     const [by, value, id] = JSON.parse(Buffer.from(cursor, "base64url").toString()) as readonly unknown[];
     const isValue = typeof value === (sort === "name" ? "string" : "number");

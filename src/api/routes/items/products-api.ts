@@ -39,7 +39,7 @@ const productReply = namedSchema(
   ),
 );
 
-const productInPath: PathParameter<string> = {
+const productPathParameter: PathParameter<string> = {
   schema: string,
   read: (given) => readValue(text, given, "the product's name"),
 };
@@ -69,7 +69,7 @@ export const api = featureApi({
         "The terms that a product's variants share. To list the variants, filter the items by `product`.",
       allow: allowVisitors,
       since: stockSince,
-      parameter: productInPath,
+      parameter: productPathParameter,
       query: {},
       reply: data(productReply),
       errors: ["product-not-found"],
@@ -88,7 +88,7 @@ export const api = featureApi({
         "Rename a product, or set limits, sale dates or retirement for all its variants together. Limits count across the variants. `null` removes a term.",
       allow: allowOperators("stock"),
       since: stockSince,
-      parameter: productInPath,
+      parameter: productPathParameter,
       body: productChangeBody,
       reply: data(productReply),
       changes: {

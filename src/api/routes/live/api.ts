@@ -11,7 +11,7 @@ import { describe } from "../../http/schemas/reader.ts";
 import { string } from "../../http/schemas/replies.ts";
 import { parameter } from "../../http/schemas/url.ts";
 import { LiveStreams } from "./live-streams.ts";
-import { eventStreamType } from "./open-pages.ts";
+import { eventStreamType } from "./stream-connections.ts";
 
 const eventStreamSchema = describe(
   'Events whose data is `{"items":[{"name":…,"available":…,"held":…}]}`. Variants also have `options`. `"stale":true` is added while the figures cannot be confirmed.',

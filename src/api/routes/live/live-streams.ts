@@ -16,8 +16,13 @@ import { addPositionHeader, type NodeHttpContext, respondProblem } from "../../h
 import { itemNotFound, type Problem, problem } from "../../http/request/problem.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { liveLimits } from "./limits.ts";
-import { encodeEvent, endOfStreamEvent, OpenPages, type StreamConnection } from "./open-pages.ts";
 import { readStock, type StockSnapshot, type WatchTarget } from "./read-stock.ts";
+import {
+  encodeEvent,
+  endOfStreamEvent,
+  type StreamConnection,
+  StreamConnections,
+} from "./stream-connections.ts";
 
 interface StockStream {
   readonly key: string;
@@ -57,21 +62,21 @@ const bootstrapPosition = position(1);
 
 export class LiveStreams implements BackgroundHooks {
   readonly #context: RouteContext;
-  readonly #pages: OpenPages;
-  readonly #pagesMax: number;
+  readonly #connections: StreamConnections;
+  readonly #connectionsMax: number;
   readonly #streams = new Map<string, StockStream>();
   readonly #refusalCounts = { pages: 0, streams: 0 };
   #readCount = 0;
   #roundNumber = 0;
   #isInRound = false;
-  #hasNewPages = false;
+  #hasNewConnections = false;
   #updateAtMs = 0;
   #isStopped = false;
 
   constructor(context: RouteContext) {
     this.#context = context;
-    this.#pages = new OpenPages(context.now);
-    this.#pagesMax = Math.floor(context.connectionsMax * liveLimits.connectionShare);
+    this.#connections = new StreamConnections(context.now);
+    this.#connectionsMax = Math.floor(context.connectionsMax * liveLimits.connectionShare);
   }
 
   /** Subscribes the request to the stock events of an item or product, or answers it with an error. */
@@ -83,35 +88,35 @@ export class LiveStreams implements BackgroundHooks {
     const refusal = this.#checkCapacity(key);
     if (refusal !== undefined) return respondProblem(http, refusal);
     const stream = this.#streams.get(key) ?? this.#openStream(key, subject);
-    const page = this.#pages.add(http, stream, (closed) => this.#unsubscribe(stream, closed));
+    const page = this.#connections.add(http, stream, (closed) => this.#unsubscribe(stream, closed));
     stream.pages.add(page);
     stream.joining.set(page, this.#roundNumber);
-    this.#hasNewPages = true;
+    this.#hasNewConnections = true;
     // Wake the front-end's timer, which may be idle, so that the first event is sent promptly.
     return this.#context.replicas.requestFlush();
   }
 
   tick(nowMs: number): void {
-    this.#pages.tick(nowMs);
+    this.#connections.tick(nowMs);
     const isUpdate = nowMs >= this.#updateAtMs;
-    if (this.#streams.size === 0 || this.#isInRound || !(isUpdate || this.#hasNewPages)) return;
+    if (this.#streams.size === 0 || this.#isInRound || !(isUpdate || this.#hasNewConnections)) return;
     void this.#runRound(isUpdate);
   }
 
   setDraining(isDraining: boolean): void {
-    this.#pages.endsStreams = isDraining;
+    this.#connections.endsStreams = isDraining;
   }
 
   stop(): void {
     this.#isStopped = true;
-    this.#pages.close(stoppingProblem);
+    this.#connections.close(stoppingProblem);
   }
 
   samples(): readonly FeatureSample[] {
-    const { events, dropped } = this.#pages.counts;
+    const { events, dropped } = this.#connections.counts;
     return [
-      { name: "bazaar_live_pages", value: this.#pages.size },
-      { name: "bazaar_live_pages_max", value: this.#pagesMax },
+      { name: "bazaar_live_pages", value: this.#connections.size },
+      { name: "bazaar_live_pages_max", value: this.#connectionsMax },
       { name: "bazaar_live_streams", value: this.#streams.size },
       { name: "bazaar_live_reads_total", value: this.#readCount },
       { name: "bazaar_live_events_total", value: events },
@@ -124,9 +129,11 @@ export class LiveStreams implements BackgroundHooks {
 
   #checkCapacity(key: string): Problem | undefined {
     if (this.#isStopped) return stoppingProblem;
-    if (this.#pages.size >= this.#pagesMax) {
+    if (this.#connections.size >= this.#connectionsMax) {
       this.#refusalCounts.pages++;
-      return limitReachedProblem(`This front-end already streams live stock to ${this.#pagesMax} clients`);
+      return limitReachedProblem(
+        `This front-end already streams live stock to ${this.#connectionsMax} clients`,
+      );
     }
     if (this.#streams.size < liveLimits.streams || this.#streams.has(key)) return undefined;
     this.#refusalCounts.streams++;
@@ -157,7 +164,7 @@ export class LiveStreams implements BackgroundHooks {
   async #runRound(isUpdate: boolean): Promise<void> {
     const { lease, barriers, now } = this.#context;
     this.#isInRound = true;
-    this.#hasNewPages = false;
+    this.#hasNewConnections = false;
     this.#roundNumber++;
     const startedMs = now();
     const [at, outdated] = await new Promise<[Position | undefined, StockStream[]]>((resolve) => {
@@ -214,7 +221,9 @@ export class LiveStreams implements BackgroundHooks {
     if (stock?.items !== undefined) this.#publishStock(stream, stock, at === undefined);
     else if (stock !== undefined && at !== undefined) this.#endStream(stream);
     else if (stream.stock !== undefined) this.#publishStock(stream, stream.stock, true);
-    else for (const page of this.#takeWaitingPages(stream)) this.#pages.refuse(page, stockUnavailableProblem);
+    else
+      for (const page of this.#takeWaitingConnections(stream))
+        this.#connections.refuse(page, stockUnavailableProblem);
   }
 
   #publishStock(stream: StockStream, stock: StockSnapshot, isStale: boolean): void {
@@ -222,8 +231,8 @@ export class LiveStreams implements BackgroundHooks {
       this.#broadcastEvent(stream, encodeEvent(`{"items":${stock.items}${isStale ? ',"stale":true' : ""}}`));
     stream.stock = stock;
     stream.isStale = isStale;
-    for (const page of this.#takeWaitingPages(stream))
-      this.#pages.begin(page, this.#replyHeaders(page, stock.oldest, isStale));
+    for (const page of this.#takeWaitingConnections(stream))
+      this.#connections.begin(page, this.#replyHeaders(page, stock.oldest, isStale));
   }
 
   #replyHeaders({ http }: StreamConnection, at: Position, isStale: boolean): string[] {
@@ -232,8 +241,8 @@ export class LiveStreams implements BackgroundHooks {
 
   /** Ends a stream whose item or product does not exist, or no longer exists. */
   #endStream(stream: StockStream): void {
-    for (const page of this.#takeWaitingPages(stream))
-      this.#pages.refuse(
+    for (const page of this.#takeWaitingConnections(stream))
+      this.#connections.refuse(
         page,
         targetNotFoundProblem(stream.subject),
         this.#replyHeaders(page, stream.atLeast, false),
@@ -246,14 +255,14 @@ export class LiveStreams implements BackgroundHooks {
 
   #broadcastEvent(stream: StockStream, event: Uint8Array): void {
     stream.event = event;
-    for (const page of stream.pages) this.#pages.scheduleWrite(page);
+    for (const page of stream.pages) this.#connections.scheduleWrite(page);
   }
 
   /**
    * Removes and returns the waiting subscribers who connected before the current update round began. Later subscribers
    * must wait for the next round, because they may already know of a change that this round has missed.
    */
-  #takeWaitingPages({ joining }: StockStream): readonly StreamConnection[] {
+  #takeWaitingConnections({ joining }: StockStream): readonly StreamConnection[] {
     const pages: StreamConnection[] = [];
     for (const [page, round] of joining) {
       if (round === this.#roundNumber) break;

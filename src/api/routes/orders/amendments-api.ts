@@ -1,7 +1,7 @@
 /** The HTTP routes that amend an order: refunds without goods, reversals of refunds, and changes of its metadata. */
 
 import { eventsOfKindMax } from "../../../features/orders/amendments.ts";
-import { refundedParts } from "../../../market/tables/order-events.ts";
+import { refundableParts } from "../../../market/tables/order-events.ts";
 import { metadataLimits } from "../../../market/values/metadata.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { allowOperators } from "../../http/request/caller.ts";
@@ -11,7 +11,7 @@ import { annotate, convert, describe, invalid, object, optional } from "../../ht
 import { data, integer } from "../../http/schemas/replies.ts";
 import { metadataChangeField } from "./detail-fields.ts";
 import { lineUnitsFields } from "./return-fields.ts";
-import { orderInPath, orderReply } from "./schemas.ts";
+import { orderPathParameter, orderReply } from "./schemas.ts";
 
 export const orderChangeCounter = {
   name: "bazaar_order_changes_total",
@@ -20,7 +20,7 @@ export const orderChangeCounter = {
 
 export const orderRouteOptions = {
   allow: allowOperators("checkout"),
-  parameter: orderInPath,
+  parameter: orderPathParameter,
   reply: data(orderReply),
 };
 
@@ -28,7 +28,7 @@ const refundBody = convert(
   object("a refund", {
     refundMinor: integerIn(1),
     of: optional(
-      describe("What it is for. By default all that is left, in proportion.", oneOfWords(...refundedParts)),
+      describe("What it is for. By default all that is left, in proportion.", oneOfWords(...refundableParts)),
     ),
     line: optional(describe("Instead of `of`: the line that it is for, from 0.", lineUnitsFields.line)),
     reference: optional(text),

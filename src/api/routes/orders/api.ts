@@ -7,8 +7,8 @@ import { withExport } from "../../http/exported.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { allowOperators, allowScopesOrOpenMarket } from "../../http/request/caller.ts";
 import { rejectRequest } from "../../http/request/http-context.ts";
-import type { ChangeCounter } from "../../http/request/metrics.ts";
-import { getChangeCounts } from "../../http/request/metrics.ts";
+import type { WriteCounterDefinition } from "../../http/request/metrics.ts";
+import { getWriteOutcomeCounts } from "../../http/request/metrics.ts";
 import { noteField, replySchemasByMediaType, route, submit } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { object } from "../../http/schemas/reader.ts";
@@ -24,9 +24,9 @@ import { placeBatch } from "./place-batch.ts";
 import { ordersProblem, orderTraits } from "./place-order.ts";
 import { orderRefusals } from "./refusals.ts";
 import { buildWriteOffField, restockField } from "./restock.ts";
-import { orderEventSchemas, orderInPath, orderReply, placedOrderReply, secret } from "./schemas.ts";
+import { orderEventSchemas, orderPathParameter, orderReply, placedOrderReply, secret } from "./schemas.ts";
 
-export const orderCounter: ChangeCounter = {
+export const orderCounter: WriteCounterDefinition = {
   name: "bazaar_orders_total",
   help: "Answered orders by outcome. Each order of a batch counts, and so does the confirmation of a hold.",
   done: "placed",
@@ -37,7 +37,7 @@ const sellOrderDocsNote = "An order of type `sell` may need the token: `--guard-
 function startOrderBackgroundWork(context: RouteContext) {
   const lists = new OrderLists(context, context.lease, context.pages);
   const reportFailures = createFailedOrderReporter(
-    getChangeCounts(context.metrics, orderCounter),
+    getWriteOutcomeCounts(context.metrics, orderCounter),
     context.emit,
   );
   return {
@@ -114,7 +114,7 @@ export const api = featureApi({
       summary:
         "Look an order up by its number. If the market has a token, customer and reference are shown only with the token or the order's secret.",
       allow: { ...allowScopesOrOpenMarket("read", "checkout"), buyers: true },
-      parameter: orderInPath,
+      parameter: orderPathParameter,
       query: {
         secret: parameter(
           "The secret that came with the order. It can also be sent in the header Order-Secret.",
@@ -129,7 +129,7 @@ export const api = featureApi({
     route("POST /orders/:number/cancel", {
       summary: "Cancel an order, and reverse what it did to the stock, exactly once.",
       allow: allowOperators("checkout"),
-      parameter: orderInPath,
+      parameter: orderPathParameter,
       body: object("a cancellation", { restock: restockField, ...noteField }),
       reply: data(orderReply),
       changes: {

@@ -12,7 +12,7 @@ import { isUtf8 } from "node:buffer";
 import { EncodedOrders } from "../../../features/orders/encoded-orders.ts";
 import type { OrderRequest } from "../../../features/orders/order-request.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { EventLoopTurn } from "../../../market/values/work.ts";
+import { TurnWorkBudget } from "../../../market/values/work.ts";
 import { parseJson } from "../../http/request/json-body.ts";
 import { JsonNestingChecker } from "../../http/request/json-nesting.ts";
 import { httpLimits } from "../../http/request/limits.ts";
@@ -27,18 +27,18 @@ export interface ParsedBatch extends OrderTraits {
 }
 
 /** Yields to the event loop. The parser awaits it after every millisecond or two of work. */
-type Pause = () => Promise<void>;
+type YieldToEventLoop = () => Promise<void>;
 
 /** Checks an order's waiting-room ticket, and returns the order to submit, or an error. */
-type CheckTicket = (order: WithTicket<OrderRequest>) => OrderRequest | Problem;
+type TicketChecker = (order: WithTicket<OrderRequest>) => OrderRequest | Problem;
 
 const partBytesMin = 32 * 1024;
 
 /** Parses a batch's body in parts. Each part but the last has at least `partBytes` bytes. */
 export async function readBatchBody(
   bytes: Buffer,
-  pause: Pause,
-  admit: CheckTicket,
+  pause: YieldToEventLoop,
+  admit: TicketChecker,
   partBytes: number = partBytesMin,
 ): Promise<ParsedBatch | Problem> {
   const inParts =
@@ -61,11 +61,11 @@ class BatchBuilder implements ParsedBatch {
   hasAdjustments = false;
   adjustsShipping = false;
   hasMetadata = false;
-  readonly #eventLoopTurn = new EventLoopTurn();
-  readonly #pause: Pause;
-  readonly #checkTicket: CheckTicket;
+  readonly #eventLoopTurn = new TurnWorkBudget();
+  readonly #pause: YieldToEventLoop;
+  readonly #checkTicket: TicketChecker;
 
-  constructor(pause: Pause, admit: CheckTicket) {
+  constructor(pause: YieldToEventLoop, admit: TicketChecker) {
     this.#checkTicket = admit;
     this.#pause = pause;
   }
@@ -119,7 +119,7 @@ async function parseInParts(
     const to = isLast ? bytes.length - end.length : nesting.lastBatchCommaOffset;
     // No order ends in the bytes that were just scanned, so keep scanning. An order can be longer than `partBytes`.
     if (to < from) continue;
-    const members = parseMembers(bytes, from, to);
+    const members = parseArrayElements(bytes, from, to);
     if (members === undefined) return undefined;
     const problem = await batch.add(members);
     if (problem !== undefined) return problem;
@@ -133,7 +133,7 @@ async function parseInParts(
  * Parses the array elements between two byte offsets. Returns undefined if there are none, or the text is not valid
  * JSON.
  */
-function parseMembers(bytes: Buffer, from: number, to: number): readonly unknown[] | undefined {
+function parseArrayElements(bytes: Buffer, from: number, to: number): readonly unknown[] | undefined {
   try {
     const members = JSON.parse(`[${bytes.toString("utf8", from, to)}]`) as readonly unknown[];
     return members.length > 0 ? members : undefined;

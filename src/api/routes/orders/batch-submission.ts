@@ -74,9 +74,9 @@ export class BatchSubmission {
     for (let from = 0; from < count; ) {
       const { to, work } = this.#orders.partFrom(from, batchWindow.partWork);
       await batchWindow.reserve(work);
-      if (this.#isTooLate()) {
+      if (this.#shouldGiveUp()) {
         batchWindow.release(this.#admittedBatch, work);
-        this.#failFrom(from);
+        this.#failRemainingOrders(from);
         break;
       }
       this.#submitPart(from, to);
@@ -89,13 +89,13 @@ export class BatchSubmission {
   /**
    * Whether to give up on the unsubmitted orders: the deadline passed while the batch waited, or there is no leader.
    */
-  #isTooLate(): boolean {
+  #shouldGiveUp(): boolean {
     const nowMs = this.#context.now();
     return nowMs >= this.#deadlineMs || this.#context.replicas.admission(nowMs, 0) === "leaderless";
   }
 
   /** Fails the orders from this index on. They were never sent, so they were certainly not executed. */
-  #failFrom(from: number): void {
+  #failRemainingOrders(from: number): void {
     const problem = this.#identity.keySent ? notSubmitted.withKey : notSubmitted.withoutKey;
     const json = renderProblem(problem);
     for (let place = from; place < this.#orders.count; place++)

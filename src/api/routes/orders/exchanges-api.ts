@@ -30,7 +30,7 @@ import {
   readOrder,
 } from "./order-body.ts";
 import { readReturn, returnedLines, returnFields, writeOffWithLocationSchema } from "./return-fields.ts";
-import { orderInPath, placedOrderReply, secret } from "./schemas.ts";
+import { orderPathParameter, placedOrderReply, secret } from "./schemas.ts";
 
 const exchangeFields = {
   return: returnedLines,
@@ -57,7 +57,7 @@ const exchangeFields = {
   ...noteField,
 };
 
-const newExchange = convert(object("an exchange", exchangeFields), (body) => {
+const newExchangeSchema = convert(object("an exchange", exchangeFields), (body) => {
   const [returned, order] = [readReturn(body.return, body), readOrder(body)];
   if (returned instanceof Invalid) return returned;
   if (order instanceof Invalid) return order;
@@ -84,8 +84,8 @@ export const api = featureApi({
       summary:
         "Return units of an order and place a new order in one step, or do neither. With another `customer`, it hands units on. The reply is the new order.",
       allow: allowOperators("checkout"),
-      parameter: orderInPath,
-      body: annotate(newExchange, {
+      parameter: orderPathParameter,
+      body: annotate(newExchangeSchema, {
         title: "NewExchange",
         not: writeOffWithLocationSchema,
         examples: [{ return: [{ line: 0, quantity: 1 }], lines: [{ id: 1, quantity: 1 }] }],

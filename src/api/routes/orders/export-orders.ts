@@ -2,7 +2,7 @@
 
 import { integritySince } from "../../../market/versions.ts";
 import type { RulesNotice } from "../../../protocol/service.ts";
-import type { ExportOptions, ExportTable } from "../../http/exports/export-table.ts";
+import type { ExportOptions, TableTextGenerator } from "../../http/exports/export-table.ts";
 import { malformed, type Problem, rulesVersionProblem } from "../../http/request/problem.ts";
 import { oneOfWords } from "../../http/schemas/fields.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";
@@ -10,7 +10,7 @@ import { parameter, queryBoolean } from "../../http/schemas/url.ts";
 import { exportPayments } from "./export-payments.ts";
 import { exportShipping } from "./export-shipping.ts";
 import { orderConditions, orderConditionsProblem, toOrderSelection } from "./order-conditions.ts";
-import { csvHeader, csvRows } from "./orders-csv.ts";
+import { createOrderCsvFormatter, csvHeader } from "./orders-csv.ts";
 
 export const orderExportParameters = {
   ...orderConditions,
@@ -56,7 +56,7 @@ export function orderExportProblem(
 
 export async function* exportOrders(
   ...[reads, renderer, { format, revenue, payments, breakdown, shipping, ...conditions }]: Parameters<
-    ExportTable<OrderExportOptions>
+    TableTextGenerator<OrderExportOptions>
   >
 ): AsyncGenerator<string, void> {
   if (shipping) return yield* exportShipping(reads, conditions);
@@ -73,6 +73,8 @@ export async function* exportOrders(
       new Set(orders.flatMap(({ order }) => order.lines.map(({ id }) => id))),
     );
     const skus = new Map(Array.from(items.values(), ({ id, sku = "" }) => [id, sku] as const));
-    yield orders.map(csvRows(renderer.currency, { ...allColumns, skus, decimals: renderer.digits })).join("");
+    yield orders
+      .map(createOrderCsvFormatter(renderer.currency, { ...allColumns, skus, decimals: renderer.digits }))
+      .join("");
   }
 }

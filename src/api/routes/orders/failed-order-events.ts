@@ -4,7 +4,7 @@
  */
 
 import type { ProcessEvent } from "../../../protocol/process.ts";
-import type { ChangeCounts } from "../../http/request/metrics.ts";
+import type { WriteOutcomeCounts } from "../../http/request/metrics.ts";
 
 const reportIntervalMs = 1_000;
 
@@ -13,7 +13,7 @@ const reportIntervalMs = 1_000;
  * per second, which counts all failures since the previous event.
  */
 export function createFailedOrderReporter(
-  orders: Readonly<Pick<ChangeCounts, "unavailable" | "unknown">>,
+  orders: Readonly<Pick<WriteOutcomeCounts, "unavailable" | "unknown">>,
   emit: (event: ProcessEvent) => void,
 ): (nowMs: number) => void {
   let reported = { unavailable: 0, unknown: 0 };

@@ -11,7 +11,7 @@ import { quantityErrorFields } from "../items/refusals.ts";
 import { orderChangeCounter, orderRouteOptions } from "./amendments-api.ts";
 import { distinctLinesSchema, lineUnitsFields } from "./return-fields.ts";
 
-const newFulfillment = object("a fulfillment", {
+const newFulfillmentSchema = object("a fulfillment", {
   lines: optional(
     describe(
       "By default all units that are still to ship.",
@@ -25,7 +25,7 @@ const newFulfillment = object("a fulfillment", {
   ...noteField,
 });
 
-const fulfillmentBody = annotate(newFulfillment, {
+const fulfillmentBody = annotate(newFulfillmentSchema, {
   title: "NewFulfillment",
   examples: [{ tracking: "DHL 0034" }],
 });
@@ -38,7 +38,7 @@ const trackingBody = annotate(
   },
 );
 
-interface OrderView extends Pick<typeof orderRouteOptions, "allow" | "reply"> {
+interface FulfillmentRouteOptions extends Pick<typeof orderRouteOptions, "allow" | "reply"> {
   /** Serializes an order as JSON for the reply. If omitted, the reply has all of the order's fields. */
   readonly show?: (history: OrderHistory) => string;
 }
@@ -47,7 +47,7 @@ interface OrderView extends Pick<typeof orderRouteOptions, "allow" | "reply"> {
  * Builds the fulfillment routes under `/orders` or `/to-ship`. Warehouse staff must not see prices, so they get the
  * same routes under `/to-ship` with a reduced reply. That way each route has a single reply type.
  */
-export function fulfillmentRoutes(root: "/orders" | "/to-ship", { show, ...view }: OrderView) {
+export function fulfillmentRoutes(root: "/orders" | "/to-ship", { show, ...view }: FulfillmentRouteOptions) {
   const onParcel = { ...orderRouteOptions, ...view };
   const answering = ({ context }: AnyCall, note: string | undefined) => ({
     note,

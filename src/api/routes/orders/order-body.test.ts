@@ -5,13 +5,13 @@ import fc from "fast-check";
 import { longTest } from "../../../lib/depth.test-support.ts";
 import { createParser, isValidTime } from "../../http/schemas/reader.test-support.ts";
 import { convertToJsonSchema } from "../../openapi/json-schema.ts";
-import { confirmationBody, holdChange, newHold } from "../holds/schemas.ts";
-import { itemBody, itemChangeBody } from "../items/item-body.ts";
+import { confirmationBody, holdChangeBody, newHoldBody } from "../holds/schemas.ts";
+import { itemChangeBody, newItemBody } from "../items/item-body.ts";
 import { batchBody, orderBody } from "./order-body.ts";
 import { readWholeBatch } from "./whole-batch.test-support.ts";
 
 const readOrderRequest = createParser(orderBody);
-const readItemRequest = createParser(itemBody);
+const readItemRequest = createParser(newItemBody);
 const readItemChange = createParser(itemChangeBody);
 
 type RefusalCases = readonly (readonly [body: unknown, message: RegExp])[];
@@ -361,11 +361,11 @@ longTest(
     const cases = [
       [orderBody, orderBodies, readOrderRequest],
       [batchBody, fc.record({ orders: fc.array(orderBodies, { maxLength: 2 }) }), readWholeBatch],
-      [itemBody, itemBodies, readItemRequest],
+      [newItemBody, itemBodies, readItemRequest],
       [itemChangeBody, changeBodies, readItemChange],
-      [newHold, holdBodies, createParser(newHold)],
+      [newHoldBody, holdBodies, createParser(newHoldBody)],
       [
-        holdChange,
+        holdChangeBody,
         fc.oneof(
           {
             weight: 4,
@@ -381,7 +381,7 @@ longTest(
           },
           fc.record({ expiresIn: arbitraryIntegers }),
         ),
-        createParser(holdChange),
+        createParser(holdChangeBody),
       ],
       [
         confirmationBody,

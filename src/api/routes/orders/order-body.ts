@@ -39,7 +39,12 @@ const itemFields = {
 const lineFields = { ...itemFields, id: optional(itemIdentifierFields.id) };
 export const orderTextFields = {
   reference: optional(describe("Your own label, by which orders can be listed.", text)),
-  customer: optional(describe("Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers).", text)),
+  customer: optional(
+    describe(
+      "Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers).",
+      text,
+    ),
+  ),
   metadata: optional(metadataField),
 };
 

@@ -4,10 +4,10 @@ import { before, describe, test } from "node:test";
 import { encodeCommand } from "../../../app/schema.ts";
 import { orderNumber } from "../../../lib/units.ts";
 import {
-  shareWorld,
+  setUpSharedWorld,
+  startWorldForTest,
   statusAndReason,
   until,
-  worldFor,
 } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { listLimits } from "../../http/request/limits.ts";
 
@@ -15,7 +15,7 @@ const fish = { name: "FishCo", quantity: 1 };
 
 test("GET /orders answers 410 if `after` is an order number that a restore has lost, and works normally for other numbers", async (t) => {
   const restoration = { backupPosition: 20, backupOrders: 2, resumedAfter: 1_000_000 };
-  const world = await worldFor(t, { restorations: [restoration] });
+  const world = await startWorldForTest(t, { restorations: [restoration] });
   for (let n = 0; n < 4; n++) await world.post("/orders", fish);
   const listed = async (query: string) => {
     const answer = await world.get(`/orders?${query}`);
@@ -30,7 +30,7 @@ test("GET /orders answers 410 if `after` is an order number that a restore has l
 });
 
 test("the export of orders continues past a gap of a hundred million unused order numbers", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   await world.post("/orders", fish);
   world.market.submit([encodeCommand({ kind: "skip-orders", next: orderNumber(1e8) })]);
   await world.post("/orders", fish);
@@ -39,7 +39,7 @@ test("the export of orders continues past a gap of a hundred million unused orde
 });
 
 describe("listing orders (GET /orders)", () => {
-  const world = shareWorld({ replicas: 3 });
+  const world = setUpSharedWorld({ replicas: 3 });
   before(async () => {
     const orders = Array.from({ length: 60 }, (_, n) => ({ ...fish, customer: n === 7 ? "rare" : "guest" }));
     assert.equal((await world.post("/orders/batch", { orders })).status, 200);
@@ -151,7 +151,7 @@ describe("listing orders (GET /orders)", () => {
 });
 
 test("orders can be filtered by time and status, and items can be sorted by stock or sales", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   for (const quantity of [5, 1]) await world.post("/orders", { name: "QuarryBank", quantity });
   await world.post("/orders/0/cancel", {});
   const numbers = async (query: string) =>

@@ -101,7 +101,7 @@ export class OrderLists {
   #startRead(list: PendingOrdersRead): void {
     const { stale, atLeast } = list.consistency;
     if (stale) return this.#requestPage(list, freshnessAt(atLeast));
-    const leaseLost = (): void => this.#readBehindBarrier(list);
+    const leaseLost = (): void => this.#readAfterBarrier(list);
     const ask = (at: Position): void => {
       const freshness = freshnessAtHigherPosition(at, atLeast);
       const answer = (found: ReadResult): void => this.#handlePage(list, freshness, found);
@@ -110,7 +110,7 @@ export class OrderLists {
     return this.#lease.whenCurrent(this.#services.now(), ask, leaseLost);
   }
 
-  #readBehindBarrier(list: PendingOrdersRead): void {
+  #readAfterBarrier(list: PendingOrdersRead): void {
     this.#services.barriers.getPosition(readDeadlineMs(list.http), (at) => {
       if (at === undefined) failRead(list.http, list.consistency);
       else this.#requestPage(list, freshnessAtHigherPosition(at, list.consistency.atLeast));

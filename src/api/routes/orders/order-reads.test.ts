@@ -8,7 +8,7 @@ import type { Position } from "../../../lib/units.ts";
 import type { FakeReplica } from "../../../processes/frontend/testing/fake-replica.test-support.ts";
 import {
   type Answer,
-  shareWorld,
+  setUpSharedWorld,
   until,
   type World,
 } from "../../../processes/frontend/testing/fake-world.test-support.ts";
@@ -39,7 +39,7 @@ function freezeReplicasAt(replicas: readonly FakeReplica[], position: Position |
 }
 
 describe("reading an order through a front-end that has a lease", () => {
-  const world = shareWorld({
+  const world = setUpSharedWorld({
     replicas: 3,
     cache: 8,
     prepare: ({ leases }) => {
@@ -68,7 +68,7 @@ describe("reading an order through a front-end that has a lease", () => {
 });
 
 describe("reading an order through a front-end that has no lease", () => {
-  const world = shareWorld({ replicas: 3 });
+  const world = setUpSharedWorld({ replicas: 3 });
 
   test("without a lease, the front-end checks with the leader before reading an order, so a cancelled order is never shown as active", async () => {
     const leader = present(world.replicas[2], "the leader");

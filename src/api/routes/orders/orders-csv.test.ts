@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { itemId, orderNumber, position } from "../../../lib/units.ts";
 import type { OrderRow } from "../../../market/tables/rows.ts";
-import { csvHeader, csvRows } from "./orders-csv.ts";
+import { createOrderCsvFormatter, csvHeader } from "./orders-csv.ts";
 
 const order: OrderRow = {
   number: orderNumber(7),
@@ -22,7 +22,7 @@ const cancellation = { order: order.number, position: position(13), at: 1_765_00
 
 test("the orders CSV has one row for each order line, with the line's amount and the order's own fields", () => {
   assert.equal(
-    csvHeader() + csvRows("USD")({ order, cancellation }),
+    csvHeader() + createOrderCsvFormatter("USD")({ order, cancellation }),
     [
       "order_number,line,position,at,type,status,cancelled_at,item_id,item,quantity,price,amount,currency,reference,customer",
       '7,1,12,2025-12-06T05:46:40.000Z,buy,cancelled,2025-12-06T05:47:40.000Z,1,FishCo,2,17.99,35.98,USD," r",',
@@ -35,7 +35,7 @@ test("the orders CSV has one row for each order line, with the line's amount and
 test("the orders CSV can have a final `sku` column, which is empty for items without a sku", () => {
   const skus = new Map([[itemId(3), "0042"]]);
   const [header, first, second] = (
-    csvHeader({ hasSkus: true }) + csvRows("USD", { skus })({ order, cancellation })
+    csvHeader({ hasSkus: true }) + createOrderCsvFormatter("USD", { skus })({ order, cancellation })
   ).split("\r\n");
   assert.match(header ?? "", /,customer,sku$/);
   assert.match(first ?? "", /," r",,$/);
@@ -49,7 +49,7 @@ test("the orders CSV can have a `returned` column with the number of units retur
   };
   const state = { order, cancellation: undefined, returns: [row(1)] };
   const [header, first, second] = (
-    csvHeader({ hasReturns: true }) + csvRows("USD", { hasReturns: true })(state)
+    csvHeader({ hasReturns: true }) + createOrderCsvFormatter("USD", { hasReturns: true })(state)
   ).split("\r\n");
   assert.match(header ?? "", /,customer,returned$/);
   assert.match(first ?? "", /," r",,0$/);
@@ -57,14 +57,17 @@ test("the orders CSV can have a `returned` column with the number of units retur
 });
 
 test("the orders CSV writes amounts in yen without decimals", () => {
-  assert.match(csvRows("JPY")({ order, cancellation: undefined }), /,filled,,1,FishCo,2,1799,3598,JPY,/);
+  assert.match(
+    createOrderCsvFormatter("JPY")({ order, cancellation: undefined }),
+    /,filled,,1,FishCo,2,1799,3598,JPY,/,
+  );
 });
 
 function csvCellForText(text: string, raw: boolean): string {
   const [line] = order.lines;
   assert.ok(line !== undefined);
   const strange = { ...order, lines: [{ ...line, name: text }], reference: text, customer: text };
-  const row = csvRows("USD", { raw })({ order: strange, cancellation: undefined });
+  const row = createOrderCsvFormatter("USD", { raw })({ order: strange, cancellation: undefined });
   const parts = /^7,1,12,[^,]+,buy,filled,,1,(.*),2,17\.99,35\.98,USD,(.*)\r\n$/s.exec(row);
   assert.equal(parts?.[2], `${parts?.[1]},${parts?.[1]}`, row);
   return parts?.[1] ?? "";
@@ -90,6 +93,6 @@ for (const [text, cell] of [
 }
 
 test("the orders CSV uses the number of decimals that the market was created with, not the currency's default", () => {
-  const row = csvRows("CLF", { decimals: 2 })({ order, cancellation: undefined });
+  const row = createOrderCsvFormatter("CLF", { decimals: 2 })({ order, cancellation: undefined });
   assert.match(row, /,FishCo,2,17\.99,35\.98,CLF,/);
 });

@@ -30,9 +30,9 @@ const orderCsvColumns = [
 ] as const;
 
 /** Maps item ids to skus, for the items that have one. If it is empty, the CSV has no sku column by default. */
-export type Skus = ReadonlyMap<ItemId, string>;
+export type SkusByItemId = ReadonlyMap<ItemId, string>;
 
-const noSkus: Skus = new Map();
+const noSkus: SkusByItemId = new Map();
 
 /**
  * Says which optional columns the orders CSV has. They come last, and are included only if the market uses their
@@ -92,13 +92,13 @@ function formatSourceLocations({
 export interface CsvOptions extends OptionalColumns {
   /** If set, texts are exported exactly as clients wrote them, even if a spreadsheet would run them as formulas. */
   readonly raw?: boolean;
-  readonly skus?: Skus;
+  readonly skus?: SkusByItemId;
   /** The number of decimal places in amounts. Defaults to that of the currency. */
   readonly decimals?: number;
 }
 
 /** Returns a function that formats one order as CSV rows. Times are ISO 8601, in UTC. */
-export function csvRows(
+export function createOrderCsvFormatter(
   currency: string,
   {
     raw = false,

@@ -1,8 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { shareWorld, statusAndReason } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import {
+  setUpSharedWorld,
+  statusAndReason,
+} from "../../../processes/frontend/testing/fake-world.test-support.ts";
 
-const world = shareWorld();
+const world = setUpSharedWorld();
 
 interface OrderReply {
   readonly status: string;

@@ -7,7 +7,7 @@ import { annotate, convert, Invalid, object } from "../../http/schemas/reader.ts
 import { data, integer, reply } from "../../http/schemas/replies.ts";
 import { quantityErrorFields } from "../items/refusals.ts";
 import { readReturn, returnedLines, returnFields, writeOffWithLocationSchema } from "./return-fields.ts";
-import { orderInPath, orderReply, returnDestinationFields, returnedUnitsFields } from "./schemas.ts";
+import { orderPathParameter, orderReply, returnDestinationFields, returnedUnitsFields } from "./schemas.ts";
 
 const returnBody = convert(
   object("a return", { lines: returnedLines, ...returnFields, ...noteField }),
@@ -23,7 +23,7 @@ export const api = featureApi({
       summary:
         "Take back some units of an order that bought them. They return to the stock, unless `restock` is false.",
       allow: allowOperators("checkout"),
-      parameter: orderInPath,
+      parameter: orderPathParameter,
       body: annotate(returnBody, {
         title: "NewReturn",
         not: writeOffWithLocationSchema,

@@ -4,7 +4,7 @@ import type { OrderNumber } from "../../../lib/units.ts";
 import { orderNumber } from "../../../lib/units.ts";
 import { fulfillmentStates } from "../../../market/changes/order-units.ts";
 import { adjustmentKinds } from "../../../market/tables/order-details.ts";
-import { refundedParts } from "../../../market/tables/order-events.ts";
+import { refundableParts } from "../../../market/tables/order-events.ts";
 import { describeValue, malformed, problem } from "../../http/request/problem.ts";
 import { anyText } from "../../http/schemas/fields.ts";
 import { annotate, describe } from "../../http/schemas/reader.ts";
@@ -23,7 +23,7 @@ import {
 import type { PathParameter } from "../../http/schemas/url.ts";
 import { allDigits, parseDigits } from "../../http/schemas/url.ts";
 
-export const orderInPath: PathParameter<OrderNumber> = {
+export const orderPathParameter: PathParameter<OrderNumber> = {
   schema: string,
   read(given) {
     if (!allDigits.test(given))
@@ -128,9 +128,9 @@ const refundCommonFields = {
   reversedAt: describe("When the refund was reversed.", timestamp),
 };
 
-const refundOptionalFields = { reference: string, of: stringEnum(...refundedParts), line: integer };
+const refundOptionalFields = { reference: string, of: stringEnum(...refundableParts), line: integer };
 
-const orderReturn = namedSchema(
+const orderReturnSchema = namedSchema(
   "OrderReturn",
   reply({ at: timestamp, ...returnedUnitsFields }, { ...returnDestinationFields, ...refundCommonFields }),
 );
@@ -209,7 +209,7 @@ export const placedOrderReply = namedSchema(
       ...purchaseOptionalFields,
       ...orderOptionalFields,
       cancelledAt: describe("This and `returns` appear only when a payment is settled again.", timestamp),
-      returns: array(orderReturn),
+      returns: array(orderReturnSchema),
       secret: describe(
         "Lets its owner see the order's `customer` and `reference` without the token.",
         secret,
@@ -226,7 +226,7 @@ export const orderReply = namedSchema(
     cancelledAt: timestamp,
     returns: describe(
       "The order stays `filled`. Cancelling it later returns only the rest.",
-      array(orderReturn),
+      array(orderReturnSchema),
     ),
     hold: describe("In the feed's `order-placed`: the hold that became this order.", secret),
   }),

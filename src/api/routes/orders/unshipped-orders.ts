@@ -20,7 +20,7 @@ export class StockPicker {
    * For each item, the locations whose physical stock differs from the units assigned to them. `left` is how many more
    * units can be picked there.
    */
-  readonly #shelvesByItem = new Map<
+  readonly #stockImbalancesByItem = new Map<
     number,
     { readonly location: string; readonly isShort: boolean; left: number }[]
   >();
@@ -38,23 +38,23 @@ export class StockPicker {
     const ids = orders.flatMap(({ lines, parts }) => [...lines, ...parts].map(({ id }) => id));
     const items = await this.#reads.itemsWithIds(new Set(ids));
     for (const item of items.values())
-      if (item.places && !this.#shelvesByItem.has(item.id)) this.#recordShelves(item);
+      if (item.places && !this.#stockImbalancesByItem.has(item.id)) this.#recordStockImbalances(item);
     for (const order of orders) order.parts = order.parts.flatMap((part) => this.#assignLocations(part));
     return { orders, items };
   }
 
-  #recordShelves(item: ItemRow): void {
+  #recordStockImbalances(item: ItemRow): void {
     const shelves = stockByLocation(item).flatMap((stock) => {
       const { location, displaced = 0 } = stock;
       return displaced === 0
         ? []
         : { location, isShort: displaced < 0, left: displaced < 0 ? onHand(stock) : displaced };
     });
-    this.#shelvesByItem.set(item.id, shelves);
+    this.#stockImbalancesByItem.set(item.id, shelves);
   }
 
   #assignLocations(part: PackingPart): readonly PackingPart[] {
-    const shelves = this.#shelvesByItem.get(part.id) ?? [];
+    const shelves = this.#stockImbalancesByItem.get(part.id) ?? [];
     const own = shelves.find(({ location }) => location === part.location);
     if (!own?.isShort) return [part];
     let missing = part.quantity;

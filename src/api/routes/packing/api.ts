@@ -41,7 +41,7 @@ import { limit, parameter, queryBoolean, queryInteger } from "../../http/schemas
 import { fileRefusedError } from "../imports/import-items.ts";
 import { ImportSlot } from "../imports/import-slot.ts";
 import { fulfillmentRoutes } from "../orders/fulfillments-api.ts";
-import { orderInPath, orderOptionalFields } from "../orders/schemas.ts";
+import { orderOptionalFields, orderPathParameter } from "../orders/schemas.ts";
 import { readUnshippedOrders, StockPicker } from "../orders/unshipped-orders.ts";
 import { importParcels } from "./import-parcels.ts";
 import { parcelRowsMax } from "./parcel-file.ts";
@@ -134,14 +134,14 @@ async function showOrderToShip({ context, http, parameter: number }: Call<OrderN
   return respondData(http, JSON.stringify(orders[0]), headers);
 }
 
-function startPackingState({ changeMonitor }: RouteContext) {
+function createPackingState({ changeMonitor }: RouteContext) {
   const lists = new ConcurrencyLimiter(listLimits, changeMonitor);
   return { lists, imports: new ImportSlot(), tick: (nowMs: number) => lists.tick(nowMs) };
 }
-type PackingState = ReturnType<typeof startPackingState>;
+type PackingState = ReturnType<typeof createPackingState>;
 
 export const api = featureApi({
-  start: startPackingState,
+  start: createPackingState,
   routes: [
     route("GET /to-ship", {
       summary: "List the orders that have units to ship, oldest first.",
@@ -159,7 +159,7 @@ export const api = featureApi({
       summary: "Look up an order that requires shipping, also after it was shipped.",
       allow: allowOperators("read", "checkout", "fulfill"),
       since: integritySince,
-      parameter: orderInPath,
+      parameter: orderPathParameter,
       query: {},
       reply: data(packingReply),
       errors: ["order-not-found"],

@@ -35,9 +35,7 @@ const paymentFields = {
   feeMinor: optionalAmount("Fees."),
   taxMinor: optionalAmount("Tax on top of the prices, before refunds."),
   includedTaxMinor: optionalAmount("Tax that the prices contain, before refunds."),
-  paidMinor: optionalAmount(
-    "Payments for this period's orders. An exchange counts with its difference.",
-  ),
+  paidMinor: optionalAmount("Payments for this period's orders. An exchange counts with its difference."),
   refundedMinor: optionalAmount("Refunds in this period, for orders of any date, minus reversals."),
   netMinor: optionalAmount("Payments minus refunds."),
   taxes: optional(describe("Each tax that was collected or refunded in this period.", array(taxSchema))),

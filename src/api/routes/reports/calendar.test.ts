@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { present } from "../../../lib/assert.ts";
 import { byDepth } from "../../../lib/depth.test-support.ts";
 import { dayMs } from "../../../lib/iso-time.ts";
-import { quarterMs } from "../../../market/revenue/revenue-sums.ts";
+import { quarterHourMs } from "../../../market/revenue/revenue-sums.ts";
 import { computePeriodBounds, dayAt, findTimeZone } from "./calendar.ts";
 
 const timeZoneNamed = (name: string) => present(findTimeZone(name), name);
@@ -33,7 +33,7 @@ for (const [name, date, begins, hours, periods] of dayCases)
   test(`${date} lasts ${hours} hours in ${name}`, () => {
     const boundsBy = (by: "day" | "hour") =>
       computePeriodBounds(timeZoneNamed(name), dayNumberOf(date), dayNumberOf(date), by);
-    const first = Date.parse(`${begins}Z`) / quarterMs;
+    const first = Date.parse(`${begins}Z`) / quarterHourMs;
     assert.deepEqual(boundsBy("day"), [...new Set([first, first + 4 * hours])]);
     const byHour = boundsBy("hour");
     assert.deepEqual([byHour[0], byHour.at(-1), byHour.length - 1], [first, first + 4 * hours, periods]);
@@ -49,8 +49,8 @@ test("in any time zone, each day of a report begins exactly when the local date 
       assert.equal(bounds.length, 201);
       for (const [i, bound] of bounds.entries())
         for (const before of [0, 1])
-          assert.equal(dayNumberOf(format(bound * quarterMs - before)), from + i - before);
-      assert.equal(dayAt(timeZoneNamed(timeZone), present(bounds[1], "a bound") * quarterMs - 1), from);
+          assert.equal(dayNumberOf(format(bound * quarterHourMs - before)), from + i - before);
+      assert.equal(dayAt(timeZoneNamed(timeZone), present(bounds[1], "a bound") * quarterHourMs - 1), from);
     }),
     { numRuns: byDepth(5, 20, 2_000) },
   );

@@ -7,9 +7,9 @@
 import { firstIndexWhere } from "../../../lib/binary-search.ts";
 import { dayMs } from "../../../lib/iso-time.ts";
 import type { PeriodBounds } from "../../../market/revenue/revenue-report.ts";
-import { quarterMs } from "../../../market/revenue/revenue-sums.ts";
+import { quarterHourMs } from "../../../market/revenue/revenue-sums.ts";
 
-const quartersPerDay = dayMs / quarterMs;
+const quartersPerDay = dayMs / quarterHourMs;
 const quartersPerHour = 4;
 
 export interface TimeZone {
@@ -30,7 +30,8 @@ export function findTimeZone(timeZone: string): TimeZone | undefined {
     const { format } = new Intl.DateTimeFormat("en-US", { timeZone, timeZoneName: "longOffset" });
     return {
       offsetAt(quarter) {
-        const [, sign, hours = 0, minutes = 0] = /GMT(\D)(\d+):(\d+)/.exec(format(quarter * quarterMs)) ?? [];
+        const [, sign, hours = 0, minutes = 0] =
+          /GMT(\D)(\d+):(\d+)/.exec(format(quarter * quarterHourMs)) ?? [];
         const quarters = Number(hours) * quartersPerHour + Math.round(Number(minutes) / 15);
         return sign === "+" ? quarters : 0 - quarters;
       },
@@ -42,7 +43,7 @@ export function findTimeZone(timeZone: string): TimeZone | undefined {
 }
 
 export function dayAt(zone: TimeZone, unixMs: number): number {
-  const quarter = Math.floor(unixMs / quarterMs);
+  const quarter = Math.floor(unixMs / quarterHourMs);
   return Math.floor((quarter + zone.offsetAt(quarter)) / quartersPerDay);
 }
 

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
-  shareWorld,
+  setUpSharedWorld,
+  startWorldForTest,
   statusAndReason,
-  worldFor,
 } from "../../../processes/frontend/testing/fake-world.test-support.ts";
-import { protocolSince } from "../../../protocol/service.ts";
+import { minProtocolFor } from "../../../protocol/service.ts";
 
-const world = shareWorld();
+const world = setUpSharedWorld();
 
 async function fetchReport(query: string) {
   const { status, body } = await world.get(`/reports/sales?${query}`);
@@ -100,9 +100,9 @@ test("a sales report covers at most 1,096 days, or 92 days if hourly, and a long
 });
 
 test("sales reports and order histories get 503 while a replica runs an older version that cannot answer them", async (t) => {
-  const older = await worldFor(t, {
+  const older = await startWorldForTest(t, {
     prepare(replica) {
-      replica.protocol = protocolSince.claims;
+      replica.protocol = minProtocolFor.claims;
     },
   });
   for (const path of ["/reports/sales", "/orders/0/history"]) {

@@ -13,7 +13,7 @@ import {
 } from "../../../market/revenue/revenue-report.ts";
 import {
   addTotals,
-  quarterMs,
+  quarterHourMs,
   type RevenueTotals,
   zeroRevenueTotals,
 } from "../../../market/revenue/revenue-sums.ts";
@@ -25,7 +25,7 @@ import {
 } from "../../../market/revenue/tax-totals.ts";
 import { correctionsSince, integritySince } from "../../../market/versions.ts";
 import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
-import { protocolSince } from "../../../protocol/service.ts";
+import { minProtocolFor } from "../../../protocol/service.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
 import { failReadWith, uncachedHeaders, withLinearizableFreshness } from "../../http/reads/read-services.ts";
 import { hasRulesVersion } from "../../http/request/has-rules.ts";
@@ -55,7 +55,7 @@ export class RevenueReports {
     if (this.#activeReportCount >= concurrentReportsMax) return respondProblem(http, tooManyListRequests);
     const bounds = requestedPeriods(query, marketNow());
     if ("status" in bounds) return rejectRequest(http, bounds);
-    if (!context.replicas.understand(protocolSince.reports)) return rejectRequest(http, replicasTooOld);
+    if (!context.replicas.understand(minProtocolFor.reports)) return rejectRequest(http, replicasTooOld);
     this.#activeReportCount++;
     const answer = (report?: RevenueReport): void => {
       this.#activeReportCount--;
@@ -126,7 +126,7 @@ function renderReport(
   bounds: PeriodBounds,
   { periods, bestSellers, cash, taxes }: RevenueReport,
 ): string {
-  const times = bounds.map((quarter) => new Date(quarter * quarterMs).toISOString());
+  const times = bounds.map((quarter) => new Date(quarter * quarterHourMs).toISOString());
   const total = zeroRevenueTotals();
   for (const period of periods) addTotals(total, period);
   const totalCash = zeroCashTotals();

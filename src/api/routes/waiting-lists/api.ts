@@ -54,7 +54,7 @@ const entryFields = object("an entry", {
   expiresIn: optional(describe("The offer's duration in seconds. Requires an API key.", expiresInField)),
 });
 
-const newEntry = annotate(
+const newEntryBody = annotate(
   convert(entryFields, ({ name, sku: code, ...body }) => {
     if (name !== undefined && code === undefined) return { item: { kind: "name", name } as const, ...body };
     if (name === undefined && code !== undefined)
@@ -101,7 +101,7 @@ const routes: readonly Route<HoldLimits>[] = [
       "Wait for a sold-out item. When units come back, the first in line gets them as a hold, and the feed shows `hold-offered`.",
     allow: waitingListAccess,
     since: salesSince,
-    body: newEntry,
+    body: newEntryBody,
     reply: data(entryReply),
     errors: ["forbidden", "hold-too-long"],
     changes: { commands: ["join-waiting-list"], counter: waitingListCounter },

@@ -3,13 +3,13 @@ import { pauseTable, renderOffers } from "../../../features/waiting-lists/pause.
 import { integritySince } from "../../../market/versions.ts";
 import { serveLinearizableQuery } from "../../http/reads/read-services.ts";
 import { allowOperators } from "../../http/request/caller.ts";
-import type { ChangeCounter } from "../../http/request/metrics.ts";
+import type { WriteCounterDefinition } from "../../http/request/metrics.ts";
 import { route, submit } from "../../http/route.ts";
 import { flag, text } from "../../http/schemas/fields.ts";
 import { annotate, convert, invalid, object, optional } from "../../http/schemas/reader.ts";
 import { boolean, data, integer, namedSchema, reply } from "../../http/schemas/replies.ts";
 
-export const waitingListCounter: ChangeCounter = {
+export const waitingListCounter: WriteCounterDefinition = {
   name: "bazaar_waiting_list_changes_total",
   help: "Answered requests to join, leave or change a waiting list, by outcome.",
 };

@@ -26,7 +26,7 @@ import {
   respondProblem,
   runRequestStep,
 } from "../../http/request/http-context.ts";
-import type { ChangeCounter } from "../../http/request/metrics.ts";
+import type { WriteCounterDefinition } from "../../http/request/metrics.ts";
 import { otherCustomerProblem } from "../../http/request/own-customer.ts";
 import { malformed, type Problem, problem } from "../../http/request/problem.ts";
 import { type Call, noBody, type Route, route, submit } from "../../http/route.ts";
@@ -40,12 +40,12 @@ import { WaitingRooms } from "./rooms.ts";
 import type { FoundSales } from "./sale-reads.ts";
 import {
   admissionReply,
-  newAdmission,
-  newSale,
+  newAdmissionBody,
+  newSaleBody,
   queuePlaceReply,
-  queueVisitBody,
-  saleChange,
-  saleInPath,
+  queuePollBody,
+  saleChangeBody,
+  salePathParameter,
   saleReply,
 } from "./schemas.ts";
 import {
@@ -194,7 +194,7 @@ function admitCustomer(
   );
 }
 
-const saleChangeCounter: ChangeCounter = {
+const saleChangeCounter: WriteCounterDefinition = {
   name: "bazaar_sale_changes_total",
   help: "Answered requests to create, change, pause, resume or end a sale, by outcome.",
 };
@@ -204,7 +204,7 @@ const saleStateRoute = (action: string, state: PublicSale["state"], summary: str
     summary,
     allow: allowOperators("stock"),
     since: salesSince,
-    parameter: saleInPath,
+    parameter: salePathParameter,
     body: noBody,
     reply: data(saleReply),
     changes: { commands: ["change-sale"], counter: saleChangeCounter },
@@ -217,7 +217,7 @@ const routes: readonly Route<WaitingRooms>[] = [
       "Put a waiting room before items. From now until the sale ends, whatever takes their units needs an admitted `ticket`, or the scope admin.",
     allow: allowOperators("stock"),
     since: salesSince,
-    body: newSale,
+    body: newSaleBody,
     reply: data(saleReply),
     changes: { commands: ["create-sale"], counter: saleChangeCounter },
     handle(call) {
@@ -252,7 +252,7 @@ const routes: readonly Route<WaitingRooms>[] = [
     summary: "A sale with its stock and the length of its queue. Of several with this name, the newest.",
     allow: allowVisitors,
     since: salesSince,
-    parameter: saleInPath,
+    parameter: salePathParameter,
     query: {},
     reply: data(saleReply),
     errors: ["sale-not-found"],
@@ -272,8 +272,8 @@ const routes: readonly Route<WaitingRooms>[] = [
     allow: { ...allowScopesOrOpenMarket("checkout"), buyers: true },
     since: salesSince,
     isDirect: true,
-    parameter: saleInPath,
-    body: queueVisitBody,
+    parameter: salePathParameter,
+    body: queuePollBody,
     reply: data(queuePlaceReply),
     errors: ["sale-not-found", invalidTicketError, "unavailable"],
     handle: pollQueue,
@@ -283,8 +283,8 @@ const routes: readonly Route<WaitingRooms>[] = [
       "Change a sale's pacing, or move its opening if it has not opened yet. Buyers keep their places.",
     allow: allowOperators("stock"),
     since: integritySince,
-    parameter: saleInPath,
-    body: saleChange,
+    parameter: salePathParameter,
+    body: saleChangeBody,
     reply: data(saleReply),
     changes: { commands: ["reschedule-sale", "pace-sale"], counter: saleChangeCounter },
     handle: (call) => submit(call, { name: call.parameter, ...call.body }),
@@ -294,8 +294,8 @@ const routes: readonly Route<WaitingRooms>[] = [
       "Admit a customer past the queue, also before the opening. The sale must have been created with `presale`.",
     allow: allowOperators("checkout"),
     since: integritySince,
-    parameter: saleInPath,
-    body: newAdmission,
+    parameter: salePathParameter,
+    body: newAdmissionBody,
     reply: data(admissionReply),
     changes: {
       commands: ["issue-admission"],
@@ -330,7 +330,7 @@ const admissionAdvice = {
 } as const;
 
 /** The error message for each cause (`why`) of an `item-protected` refusal. Both names are passed in already quoted. */
-const protectionMessages = {
+const itemProtectedMessages = {
   "leaves-sale": (item: string, sale: string) =>
     `This edit would take ${item} out of the running sale ${sale}, so that it could be bought without a ticket. End the sale first. To rename a product, give all its variants the same unused name, or use PATCH /product-groups.`,
   "two-sales": (item: string, sale: string) =>
@@ -376,8 +376,8 @@ export const api = featureApi({
     "item-protected": {
       status: 409,
       meaning: "The edit would undermine the sale, product or quota that `by` names (docs/waiting-room.md).",
-      facts: { name: string, why: stringEnum(...Object.keys(protectionMessages)), by: string },
-      message: ({ name, why, by }) => protectionMessages[why](quote(name), quote(by)),
+      facts: { name: string, why: stringEnum(...Object.keys(itemProtectedMessages)), by: string },
+      message: ({ name, why, by }) => itemProtectedMessages[why](quote(name), quote(by)),
     },
     "sale-exists": {
       status: 409,

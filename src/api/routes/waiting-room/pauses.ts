@@ -25,7 +25,7 @@ const openingPollsPerSecond = 5_000;
  * A long polling pause is a random fraction of the time until the buyer's earliest possible admission. These are the
  * bounds of that fraction. The maximum allows for clock rates that differ by up to 10 %.
  */
-const longPauseShare = { min: 0.65, max: 0.9 } as const;
+const longPauseFractionRange = { min: 0.65, max: 0.9 } as const;
 /**
  * A long polling pause is shortened by this safety margin. The market's clock may be almost a second ahead of the last
  * known tick, and reporting the buyer's next poll to the leader also takes time.
@@ -44,7 +44,8 @@ function computePauseSeconds(
   rank: number,
   short: number,
 ): number {
-  const share = longPauseShare.min + jitter * (longPauseShare.max - longPauseShare.min);
+  const share =
+    longPauseFractionRange.min + jitter * (longPauseFractionRange.max - longPauseFractionRange.min);
   const long = share * (firstAdmissibleTick(sale, rank) - ticks) - ageMs / 1_000 - longPauseMarginSeconds;
   return Math.max(
     1,

@@ -96,12 +96,12 @@ export class PresenceTable {
   }
 
   #sampleAndCount(nowMs: number, rankMin: number, threshold: number): Census {
-    const census = buildCensus(this.#selectRanks(nowMs, rankMin), threshold, this.#selection);
+    const census = buildCensus(this.#sampleRanks(nowMs, rankMin), threshold, this.#selection);
     this.#selection = nextRankSelection(census, threshold);
     return census;
   }
 
-  #selectRanks(nowMs: number, rankMin: number): number[] {
+  #sampleRanks(nowMs: number, rankMin: number): number[] {
     const { ranks } = this.#columns;
     const { bound, level } = this.#selection;
     const mask = (1 << level) - 1;

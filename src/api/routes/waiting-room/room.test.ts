@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { sales } from "../../../app/features.ts";
-import { goods, inSession, named, openShop } from "../../../app/fixture.test-support.ts";
+import { goods, named, openShop, requestIdInSession } from "../../../app/fixture.test-support.ts";
 import { apply, commandsProposedWithTick, schema } from "../../../app/schema.ts";
 import type { barrierRules } from "../../../features/waiting-room/barriers.ts";
 import { admissionThresholdOf, findSale, salesTable } from "../../../features/waiting-room/tables.ts";
@@ -79,7 +79,12 @@ function simulateSale({
   const run = (...commands: Parameters<typeof apply>[1]["commands"]) =>
     apply(market, { at: startTimeMs + nowMs, commands }, stored).replies;
   const sale = { name: "drop", items: ["Rare"], products: [], admissionSeconds: 120, nonce, seedHash: "" };
-  run({ kind: "create-sale", id: inSession(sequence++), ...sale, opensAt: startTimeMs + opensAfterMs });
+  run({
+    kind: "create-sale",
+    id: requestIdInSession(sequence++),
+    ...sale,
+    opensAt: startTimeMs + opensAfterMs,
+  });
   const ask = (room?: WaitingRoom) => {
     const report = room && { sale: room.view.sale.id, frontend: room.id, census: room.takeCensus(nowMs) };
     const [view] = sales.queries[0].run(market, {
@@ -115,7 +120,7 @@ function simulateSale({
         lines: [named("Rare", 1)],
         customer: buyer.name,
       } as const;
-      const [reply] = run({ kind: "place", id: inSession(sequence++), ...order, admission });
+      const [reply] = run({ kind: "place", id: requestIdInSession(sequence++), ...order, admission });
       (reply?.kind === "placed" ? winners : losers).push(buyer);
       return Number.POSITIVE_INFINITY;
     }
@@ -193,7 +198,7 @@ test("an overloaded front-end keeps a buyer in the queue for up to ten minutes a
   const shop = openShop();
   const { market } = shop;
   const sale = { name: "drop", items: ["Äpfel"], products: [], admissionSeconds: 120, nonce, seedHash: "" };
-  shop.run([{ kind: "create-sale", id: inSession(0), ...sale }]);
+  shop.run([{ kind: "create-sale", id: requestIdInSession(0), ...sale }]);
   const countedAt = (nowMs: number, backlogSinceMs = nowMs): number | undefined => {
     const context: Partial<RouteContext> = {
       idempotencyKeys: keys,
@@ -275,7 +280,7 @@ test("a sale admits no buyer before the earliest time promised for their rank, a
   const shop = openShop();
   const { market } = shop;
   const sale = { name: "drop", items: ["Äpfel"], products: [], admissionSeconds: 120, nonce, seedHash: "" };
-  shop.run([{ kind: "create-sale", id: inSession(0), ...sale }]);
+  shop.run([{ kind: "create-sale", id: requestIdInSession(0), ...sale }]);
   const step = { sale: market.position, count: 1, frontends: [], hasQueue: true };
   const admit = (below: number, rank: number) => {
     shop.run([
@@ -299,7 +304,7 @@ test("the leader clears a sold-out sale's `hasQueue` flag without waiting for ev
   const run = (...commands: Parameters<typeof apply>[1]["commands"]) =>
     apply(market, { at: startTimeMs, commands }, new StoredRowCache(schema));
   const sale = { name: "drop", items: ["Äpfel"], products: [], admissionSeconds: 120, nonce, seedHash: "" };
-  run({ kind: "create-sale", id: inSession(0), ...sale });
+  run({ kind: "create-sale", id: requestIdInSession(0), ...sale });
   const step = { sale: market.position, below: 0, count: 0, frontends: [7] };
   run({ kind: "admit", steps: [{ ...step, hasQueue: true }] });
   assert.deepEqual(commandsProposedWithTick(market), [

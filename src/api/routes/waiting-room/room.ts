@@ -19,7 +19,7 @@ import { equalHash } from "../../../lib/hash128.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { pauseBeforeOpening, pauseInQueue } from "./pauses.ts";
 import { type Presence, PresenceTable } from "./presence-table.ts";
-import { createLotDrawer, deriveSaleSeed, issueTicket, type Ticket } from "./ticket.ts";
+import { createLotteryDraw, deriveSaleSeed, issueTicket, type Ticket } from "./ticket.ts";
 
 /**
  * A buyer counts as having left the queue once their poll is late by this many seconds plus half their polling
@@ -30,10 +30,10 @@ const graceSeconds = 3;
 const delaySampleSize = 100;
 /**
  * Once the waiting room tracks the presence of this many buyers, it adds only buyers near the front of the queue (up to
- * place `nearPlaceMax`). The presence table has spare rows for them.
+ * place `priorityTrackingPlaceMax`). The presence table has spare rows for them.
  */
 const trackedBuyersMax = 1_000_000;
-const nearPlaceMax = 40_000;
+const priorityTrackingPlaceMax = 40_000;
 
 /** The reply to a buyer's poll of the queue. Times are in seconds. */
 export interface QueuePlace {
@@ -67,7 +67,7 @@ export class WaitingRoom {
    * a tick (about a second). So the highest offset seen is the most accurate.
    */
   #clockOffsetMs: number;
-  readonly #present = new PresenceTable(this.id);
+  readonly #presentBuyers = new PresenceTable(this.id);
   /**
    * An estimate of the delay that currently affects all buyers' polls, for example under overload. A buyer gets this
    * much extra time before being considered gone.
@@ -77,7 +77,7 @@ export class WaitingRoom {
 
   constructor(keys: RouteContext["idempotencyKeys"], view: SaleView, nowMs: number) {
     this.#signingKeys = keys;
-    this.#drawLot = createLotDrawer(deriveSaleSeed(keys, view.sale.nonce));
+    this.#drawLot = createLotteryDraw(deriveSaleSeed(keys, view.sale.nonce));
     this.view = view;
     this.leaderHeardAtMs = nowMs;
     this.#viewRequestedAtMs = nowMs;
@@ -85,7 +85,7 @@ export class WaitingRoom {
   }
 
   get isEmpty(): boolean {
-    return this.#present.size === 0;
+    return this.#presentBuyers.size === 0;
   }
 
   update(view: SaleView, askedMs: number, nowMs: number): void {
@@ -102,7 +102,7 @@ export class WaitingRoom {
   /** Counts the buyers who are present, and forgets those who have left. */
   takeCensus(nowMs: number): Census {
     const { sale, ticks } = this.view;
-    return this.#present.takeCensus(
+    return this.#presentBuyers.takeCensus(
       nowMs - this.#commonDelayMs,
       missedRankThreshold(sale, ticks),
       admissionThresholdOf(sale),
@@ -153,14 +153,14 @@ export class WaitingRoom {
     if (time < sale.opensAt) {
       const opensIn = Math.ceil(sale.opensAt - time) / 1_000;
       const retryIn = pauseBeforeOpening(this.view, ageMs, jitter, opensIn);
-      this.#markPresent(lot, place, this.#presenceDuringPause(rank, retryIn, nowMs), nowMs);
+      this.#markPresent(lot, place, this.#presenceUntilNextPoll(rank, retryIn, nowMs), nowMs);
       return { ticket: issued, status: "waiting", retryIn, sale: state, available, held, opensIn };
     }
     const standing = admissionStatusOf(sale, rank, ticks);
     if (typeof standing !== "number") {
       const status = isSoldOut ? "sold-out" : hasMissed ? "missed" : "waiting";
       const retryIn = pauseInQueue(this.view, ageMs, jitter, rank, place);
-      this.#markPresent(lot, place, this.#presenceDuringPause(rank, retryIn, nowMs), nowMs);
+      this.#markPresent(lot, place, this.#presenceUntilNextPoll(rank, retryIn, nowMs), nowMs);
       return { ticket: issued, status, retryIn, sale: state, available, held, rank, place };
     }
     // An admitted buyer may stop polling while choosing items. Count them as present for as long as choosing is
@@ -181,7 +181,7 @@ export class WaitingRoom {
     };
   }
 
-  #presenceDuringPause(rank: number, retryIn: number, nowMs: number): Presence {
+  #presenceUntilNextPoll(rank: number, retryIn: number, nowMs: number): Presence {
     const dueMs = nowMs + 1_000 * retryIn;
     const lateSeconds = Math.min(retryIn, maxPollSecondsWithoutBarrier(this.view.sale)) / 2 + graceSeconds;
     return { rank, dueMs, untilMs: dueMs + 1_000 * lateSeconds };
@@ -204,14 +204,14 @@ export class WaitingRoom {
    * counted once, at the best of those places.
    */
   #markPresent(lot: number, place: number, presence: Presence, nowMs: number): void {
-    const known = this.#present.get(lot);
+    const known = this.#presentBuyers.get(lot);
     if (known !== undefined) this.#recordPollDelay(nowMs - known.dueMs);
     const counts =
       known === undefined
-        ? this.#present.size < trackedBuyersMax || place <= nearPlaceMax
+        ? this.#presentBuyers.size < trackedBuyersMax || place <= priorityTrackingPlaceMax
         : presence.rank <= known.rank ||
           known.rank < admissionThresholdOf(this.view.sale) ||
           known.untilMs + this.#commonDelayMs < nowMs;
-    if (counts) this.#present.set(lot, presence);
+    if (counts) this.#presentBuyers.set(lot, presence);
   }
 }

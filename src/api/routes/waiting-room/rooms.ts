@@ -17,7 +17,7 @@ const roomIdleTimeoutMs = 10_000;
  * the backlog, so its buyer still counts as present. The period is limited because counting departed buyers slows the
  * sale down.
  */
-const backlogMsMax = 600_000;
+const backlogGraceMsMax = 600_000;
 
 /** The result of looking up a sale's room. `unknown`: there is no such sale. `unavailable`: no leader has answered. */
 type RoomLookup = WaitingRoom | "unknown" | "unavailable";
@@ -86,7 +86,7 @@ export class WaitingRooms implements BackgroundHooks {
     // If requests are backlogged, count the buyers who were present when the backlog began, because a buyer's overdue
     // poll may be stuck in it. If that buyer counted as gone, the leader would admit them without reserving a unit for
     // them.
-    const caughtUpMs = Math.max(backlogSinceMs(), sentMs - backlogMsMax);
+    const caughtUpMs = Math.max(backlogSinceMs(), sentMs - backlogGraceMsMax);
     const report = room && {
       sale: room.view.sale.id,
       frontend: room.id,

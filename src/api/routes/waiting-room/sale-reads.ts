@@ -50,15 +50,15 @@ export class SaleReads {
   readOne(given: string, then: OnSalesRead): void {
     const name = foldName(given);
     const waiting = this.#waitingForNextRead.get(name);
-    if (waiting === undefined) this.#readForAll(name, [then]);
+    if (waiting === undefined) this.#startSharedRead(name, [then]);
     else waiting.push(then);
   }
 
-  #readForAll(name: string, readers: readonly OnSalesRead[]): void {
+  #startSharedRead(name: string, readers: readonly OnSalesRead[]): void {
     const next: OnSalesRead[] = [];
     this.#waitingForNextRead.set(name, next);
     this.ask({ kind: "sale", name, withCensus: false }, (found) => {
-      if (next.length > 0) this.#readForAll(name, next);
+      if (next.length > 0) this.#startSharedRead(name, next);
       else this.#waitingForNextRead.delete(name);
       for (const then of readers) then(found);
     });

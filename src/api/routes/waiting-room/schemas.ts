@@ -27,7 +27,7 @@ import { ticketField } from "./ticket.ts";
 
 const admissionSecondsByDefault = 120;
 
-export const saleInPath: PathParameter<string> = {
+export const salePathParameter: PathParameter<string> = {
   schema: string,
   read: (given) => readValue(text, given, "the sale's name"),
 };
@@ -43,7 +43,10 @@ const saleFields = object("a sale", {
   name: newName,
   items: optional(list("items", text, saleLimits.items)),
   products: optional(
-    describe("Products whose variants are all included, even future ones.", list("products", text, saleLimits.products)),
+    describe(
+      "Products whose variants are all included, even future ones.",
+      list("products", text, saleLimits.products),
+    ),
   ),
   opensAt: optional(describe("By default now. Whoever comes earlier gets a random place.", time)),
   presale: optional(describe("Whether the shop's server may issue admissions.", flag)),
@@ -62,7 +65,7 @@ const saleFields = object("a sale", {
   ),
 });
 
-export const newSale = annotate(
+export const newSaleBody = annotate(
   convert(saleFields, ({ presale, ...body }) =>
     (body.items ?? body.products) === undefined
       ? invalid("the sale has nothing to sell; give items or products")
@@ -81,7 +84,7 @@ export const newSale = annotate(
   },
 );
 
-export const saleChange = annotate(
+export const saleChangeBody = annotate(
   convert(
     object("a change of a sale", {
       opensAt: optional(describe("A past time means now.", time)),
@@ -103,7 +106,7 @@ export const saleChange = annotate(
   },
 );
 
-export const newAdmission = annotate(object("an admission", { customer: text }), {
+export const newAdmissionBody = annotate(object("an admission", { customer: text }), {
   title: "NewAdmission",
   examples: [{ customer: "c-1093" }],
 });
@@ -116,7 +119,7 @@ export const admissionReply = namedSchema(
   }),
 );
 
-export const queueVisitBody = annotate(
+export const queuePollBody = annotate(
   object("a visit to a queue", {
     ...ticketField,
     customer: optional(describe("Needed unless a buyer calls, or brings a ticket.", text)),
@@ -144,10 +147,7 @@ export const saleReply = namedSchema(
         integer,
       ),
       buyers: describe("How many of them have ordered or made a hold. Absent like `admitted`.", integer),
-      seed: describe(
-        "The seed of the queue's lottery, revealed two seconds after the opening.",
-        string,
-      ),
+      seed: describe("The seed of the queue's lottery, revealed two seconds after the opening.", string),
       ...saleStockFields,
       unitsPerBuyer: describe("How many units one admission can take, if that is limited.", integer),
       pacing: describe(

@@ -7,7 +7,7 @@ import { hash } from "node:crypto";
 import type { Admission } from "../../../features/orders/admission.ts";
 import { lotteryHexDigits } from "../../../features/waiting-room/admission.ts";
 import { formatHash, type Hash128, parseHash } from "../../../lib/hash128.ts";
-import { hmacWith, isSameSignature } from "../../../lib/hmac.ts";
+import { createHmacFunction, isSameSignature } from "../../../lib/hmac.ts";
 import { salesSince } from "../../../market/versions.ts";
 import { type ErrorKind, type Problem, problem, rulesVersionProblem } from "../../http/request/problem.ts";
 import type { RouteContext } from "../../http/route-context.ts";
@@ -52,12 +52,12 @@ export const hashOfSeed = (seed: string): string => hash("sha256", seed);
 /**
  * Returns a function that computes a customer's lot (lottery number). The name must be normalised with `customerKey`.
  */
-export function createLotDrawer(seed: string): (customer: string) => number {
-  const hmac = hmacWith(seed);
+export function createLotteryDraw(seed: string): (customer: string) => number {
+  const hmac = createHmacFunction(seed);
   return (customer) => Number.parseInt(hmac(customer).slice(0, lotteryHexDigits), 16);
 }
 
-export const drawLot = (seed: string, customer: string): number => createLotDrawer(seed)(customer);
+export const drawLot = (seed: string, customer: string): number => createLotteryDraw(seed)(customer);
 
 const signTicketText = (keys: SecretSource, text: string): string =>
   keys.secretFor(`ticket:${text}`).toString("base64url", 0, signatureBytes);

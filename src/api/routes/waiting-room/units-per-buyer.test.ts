@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { sales } from "../../../app/features.ts";
-import { goods, inSession, named, openShop } from "../../../app/fixture.test-support.ts";
+import { goods, named, openShop, requestIdInSession } from "../../../app/fixture.test-support.ts";
 import { apply, commandsProposedWithTick, schema } from "../../../app/schema.ts";
 import { lotBits } from "../../../features/orders/admission.ts";
 import { rankOf } from "../../../features/waiting-room/admission.ts";
@@ -49,7 +49,12 @@ function simulateQueue(units: number, buyers: number, unitsPerBuyer: number | un
   const run = (...commands: Parameters<typeof apply>[1]["commands"]) =>
     apply(market, { at, commands }, stored).replies[0]?.kind;
   const terms = { name: "drop", items, products: [], admissionSeconds, nonce, seedHash: "" };
-  run({ kind: "create-sale", id: inSession(sequence++), ...terms, ...(unitsPerBuyer && { unitsPerBuyer }) });
+  run({
+    kind: "create-sale",
+    id: requestIdInSession(sequence++),
+    ...terms,
+    ...(unitsPerBuyer && { unitsPerBuyer }),
+  });
   const sale = () => present(findSale(market, "drop"), "the sale");
   const ticketOf = (buyer: number) => ({
     sale: nonce,
@@ -60,7 +65,7 @@ function simulateQueue(units: number, buyers: number, unitsPerBuyer: number | un
   const ranks = Array.from({ length: buyers }, (_, buyer) => rankOf(ticketOf(buyer)));
   const request = (buyer: number, quantity: number, name: string) =>
     ({
-      id: inSession(sequence++),
+      id: requestIdInSession(sequence++),
       shape: "single",
       lines: [named(name, quantity)],
       customer: `b${buyer}`,
@@ -89,7 +94,7 @@ function simulateQueue(units: number, buyers: number, unitsPerBuyer: number | un
       return sale().admitted;
     },
     pace: (pacing: "scarcest" | "total") =>
-      run({ kind: "pace-sale", id: inSession(sequence++), name: "drop", pacing }),
+      run({ kind: "pace-sale", id: requestIdInSession(sequence++), name: "drop", pacing }),
     swap: (buyer: number, quantity: number) =>
       run({
         kind: "change-hold",

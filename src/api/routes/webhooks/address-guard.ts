@@ -24,7 +24,7 @@ const nat64Range = ipaddr.IPv6.parseCIDR("64:ff9b::/96");
  * Parses an IP address. For a NAT64 address, returns the IPv4 address that a connection would really reach. Returns
  * undefined for an invalid address, and for a link-local one with a zone (as in fe80::1%eth0).
  */
-function parseReachedAddress(address: string): ipaddr.IPv4 | ipaddr.IPv6 | undefined {
+function parseEffectiveAddress(address: string): ipaddr.IPv4 | ipaddr.IPv6 | undefined {
   // Check with `isIP` first: ipaddr.js would also accept forms such as 0x7f.1, which Node's sockets treat as host
   // names.
   if (isIP(address) === 0 || address.includes("%")) return undefined;
@@ -35,7 +35,7 @@ function parseReachedAddress(address: string): ipaddr.IPv4 | ipaddr.IPv6 | undef
 
 /** Whether an IP address can be reached from anywhere on the Internet. */
 export function isPublicAddress(address: string): boolean {
-  const parsed = parseReachedAddress(address);
+  const parsed = parseEffectiveAddress(address);
   if (parsed?.range() !== "unicast") return false;
   return parsed instanceof ipaddr.IPv6
     ? parsed.match(globalUnicastRange)
@@ -81,7 +81,7 @@ export function publicAddressCheck(own: () => readonly string[] = machineAddress
  */
 function isOwnOrSameNetwork(address: string, own: string): boolean {
   const [host = "", length] = own.split("/");
-  const [target, mine] = [parseReachedAddress(address), parseReachedAddress(host)];
+  const [target, mine] = [parseEffectiveAddress(address), parseEffectiveAddress(host)];
   if (target === undefined || mine?.kind() !== target.kind()) return false;
   const bits = Number(length);
   return target.match(mine, mine.kind() === "ipv4" ? 32 : bits >= sitePrefixBits ? bits : 128);

@@ -29,7 +29,7 @@ export class AddressNotAllowed extends Error {
 }
 
 /** Wraps a DNS lookup function so that it returns only allowed addresses, and fails if there are none. */
-function allowedLookup({ allows, lookup = lookUpInDns }: ConnectionOptions): LookupFunction {
+function createFilteredDnsLookup({ allows, lookup = lookUpInDns }: ConnectionOptions): LookupFunction {
   return (hostname, options, callback) => {
     lookup(hostname, { ...options, all: true }, (error, found) => {
       const addresses = Array.isArray(found) ? found.filter(({ address }) => allows(address)) : [];
@@ -59,7 +59,7 @@ export function openAllowedConnection(
   const isSecure = url.protocol === "https:";
   const port = Number(url.port || (isSecure ? 443 : 80));
   const socket = connect({
-    ...{ host, port, lookup: allowedLookup(options), noDelay: true },
+    ...{ host, port, lookup: createFilteredDnsLookup(options), noDelay: true },
     autoSelectFamilyAttemptTimeout: webhookLimits.addressMs,
   });
   whenOpen(socket, "connect", (error) => {

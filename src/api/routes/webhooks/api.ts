@@ -16,7 +16,7 @@ import { featureApi } from "../../http/feature-api.ts";
 import { serveLinearizableQuery } from "../../http/reads/read-services.ts";
 import { allowOperators } from "../../http/request/caller.ts";
 import { rejectRequest } from "../../http/request/http-context.ts";
-import type { ChangeCounter } from "../../http/request/metrics.ts";
+import type { WriteCounterDefinition } from "../../http/request/metrics.ts";
 import { describeValue, malformed } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
 import { noBody, route, submit } from "../../http/route.ts";
@@ -38,7 +38,7 @@ import type { PathParameter } from "../../http/schemas/url.ts";
 import { allDigits } from "../../http/schemas/url.ts";
 import type { ViewContext } from "../../http/writes/change-context.ts";
 import { webhookSecret } from "./signature.ts";
-import { WebhookDeliveries } from "./webhook-deliveries.ts";
+import { LazyDeliveries } from "./webhook-deliveries.ts";
 
 function renderWebhook({ id, url, at, delivered, failure, rotation }: WebhookRow, secret?: string): string {
   const status = failure === undefined ? "active" : failure.isFinal ? "failed" : "failing";
@@ -114,7 +114,7 @@ function addWebhook(call: Call<undefined, unknown, { readonly url: URL }>): void
     .then((isRefused) => (isRefused ? rejectRequest(call.http, privateAddressProblem) : add()));
 }
 
-const webhookChangeCounter: ChangeCounter = {
+const webhookChangeCounter: WriteCounterDefinition = {
   name: "bazaar_webhook_changes_total",
   help: "Answered requests to add, remove or resume webhooks by outcome.",
 };
@@ -158,7 +158,7 @@ const deliveryOperation = {
 
 export const api = featureApi({
   start: (context) =>
-    new WebhookDeliveries({
+    new LazyDeliveries({
       frontend: context.config.id,
       ...{ replicas: context.replicas, renderer: context.renderer, now: context.now, emit: context.emit },
       allowsPrivate: allowsPrivateAddresses(context),

@@ -8,7 +8,7 @@ import { FakeMarket } from "../../../processes/frontend/testing/fake-replica.tes
 import { stocks } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import type { Query } from "../../../protocol/reads/read-request.ts";
 import type { QueryCallback } from "../../http/services/replica-client.ts";
-import { Deliveries, type DeliveriesHost } from "./deliveries.ts";
+import { Deliveries, type DeliveriesOwner } from "./deliveries.ts";
 
 test("while a market is idle, webhook delivery polls for changes only every few seconds, and polls at once when there is a change", async (t) => {
   t.mock.timers.enable({ apis: ["setTimeout", "Date"] });
@@ -23,7 +23,7 @@ test("while a market is idle, webhook delivery polls for changes only every few 
     sent.push(query.kind);
     onAnswer({ kind: "rows", correlationId: 0, position: market.position, ...market.rows(query) }, false);
   };
-  const replicas: DeliveriesHost["replicas"] & { isWorkIdle: boolean } = {
+  const replicas: DeliveriesOwner["replicas"] & { isWorkIdle: boolean } = {
     hasWork: true,
     isWorkIdle: true,
     admission: () => "open",

@@ -22,10 +22,10 @@ import type { ReadResult, ReplicaClient } from "../../http/services/replica-clie
 import type { ConnectionOptions } from "./allowed-connection.ts";
 import { type AttemptCounts, Delivery, type WebhookMessage } from "./delivery.ts";
 import { webhookLimits } from "./limits.ts";
-import { type AttemptResult, Receiver } from "./receiver.ts";
+import { type AttemptResult, ReceiverClient } from "./receiver.ts";
 import { signDelivery, signingSecretPositions } from "./signature.ts";
 
-export interface DeliveriesHost {
+export interface DeliveriesOwner {
   /** This front-end's number. */
   readonly frontend: number;
   readonly replicas: Pick<
@@ -46,7 +46,7 @@ export interface DeliveriesHost {
 
 interface RunningDelivery {
   readonly delivery: Delivery;
-  readonly receiver: Receiver;
+  readonly receiver: ReceiverClient;
   /** The counts of delivery attempts as of the last report to the market. */
   reported: AttemptCounts;
   /** The webhook's stored row. Of all the versions read so far, this is the one with the newest secret. */
@@ -56,7 +56,7 @@ interface RunningDelivery {
 const emptyReport = { accepted: false, isFinal: false, releases: false } as const;
 
 export class Deliveries {
-  readonly #host: DeliveriesHost;
+  readonly #owner: DeliveriesOwner;
   readonly #runningDeliveries = new Map<Position, RunningDelivery>();
   #nextRoundMs = 0;
   #nextRenewalMs = 0;
@@ -71,15 +71,15 @@ export class Deliveries {
   #failedWebhookCount = 0;
   readonly #endedDeliveryCounts = { delivered: 0, failed: 0 };
 
-  constructor(host: DeliveriesHost) {
-    this.#host = host;
+  constructor(host: DeliveriesOwner) {
+    this.#owner = host;
   }
 
   tick(nowMs: number): void {
-    if (!this.#host.replicas.isWorkIdle) this.#wakeDeliveries();
+    if (!this.#owner.replicas.isWorkIdle) this.#wakeDeliveries();
     if (this.#inRound || this.#stopped || nowMs < this.#nextRoundMs) return;
     if (nowMs < this.#nextRenewalMs && this.#isIdle) return;
-    if (!this.#host.replicas.hasWork && this.#runningDeliveries.size === 0) {
+    if (!this.#owner.replicas.hasWork && this.#runningDeliveries.size === 0) {
       this.#failedWebhookCount = 0;
       return;
     }
@@ -92,7 +92,7 @@ export class Deliveries {
 
   get #isIdle(): boolean {
     return (
-      this.#host.replicas.isWorkIdle &&
+      this.#owner.replicas.isWorkIdle &&
       ![...this.#runningDeliveries.values()].some(({ delivery, reported }) =>
         delivery.hasUnreportedAttempts(reported),
       )
@@ -142,12 +142,12 @@ export class Deliveries {
   #createPageReader(): (after: Position) => Promise<ChangePage | undefined> {
     let hasCaughtUp = false;
     return async (after) => {
-      if (hasCaughtUp && this.#host.replicas.isWorkIdle) {
+      if (hasCaughtUp && this.#owner.replicas.isWorkIdle) {
         this.#wakeUp ??= Promise.withResolvers();
         await this.#wakeUp.promise;
         // Read up to the leader's position, because a follower may not yet have applied the change that the leader
         // announced.
-        if (!this.#host.replicas.isWorkIdle) return await this.#readLatest(after);
+        if (!this.#owner.replicas.isWorkIdle) return await this.#readLatest(after);
       }
       const page = await this.#readPage(after, webhookLimits.page, after);
       // The encoded rows begin with their count, so a first byte of 0 means an empty page.
@@ -174,7 +174,7 @@ export class Deliveries {
       else if (row.claim === undefined)
         claims.push({ webhook: row.id, delivered: row.delivered, ...emptyReport });
       // This also resumes deliveries after a restart, because a restarted process keeps its claims.
-      else if (row.claim.frontend === this.#host.frontend) this.#startDelivery(row);
+      else if (row.claim.frontend === this.#owner.frontend) this.#startDelivery(row);
     }
     await this.#reportProgress(claims);
   }
@@ -185,8 +185,8 @@ export class Deliveries {
       const row = webhooks.find(({ id }) => id === webhook);
       if (row?.failure?.isFinal === true) {
         const { error } = row.failure;
-        this.#host.emit({ kind: "webhook-failed", webhook, error });
-      } else if (row !== undefined && (row.claim?.frontend ?? this.#host.frontend) === this.#host.frontend)
+        this.#owner.emit({ kind: "webhook-failed", webhook, error });
+      } else if (row !== undefined && (row.claim?.frontend ?? this.#owner.frontend) === this.#owner.frontend)
         continue;
       delivery.stop();
       this.#endDelivery(webhook);
@@ -198,7 +198,7 @@ export class Deliveries {
    * renews this front-end's right to deliver to its webhooks.
    */
   async #reportProgress(claims: readonly WebhookReport[]): Promise<void> {
-    const nowMs = this.#host.now();
+    const nowMs = this.#owner.now();
     const renews = nowMs >= this.#nextRenewalMs;
     const sent = Array.from(this.#runningDeliveries.values())
       .filter(({ delivery, reported }) => renews || delivery.hasUnreportedAttempts(reported))
@@ -228,13 +228,13 @@ export class Deliveries {
   #endFailedDelivery({ webhook, error = "" }: Delivery): void {
     if (!this.#runningDeliveries.has(webhook)) return;
     this.#failedWebhookCount++;
-    this.#host.emit({ kind: "webhook-failed", webhook, error });
+    this.#owner.emit({ kind: "webhook-failed", webhook, error });
     this.#endDelivery(webhook);
   }
 
   /** Submits progress reports as one command. Resolves to whether the market has applied it. */
   #submitReports(reports: readonly WebhookReport[]): Promise<boolean> {
-    const { replicas, frontend, now } = this.#host;
+    const { replicas, frontend, now } = this.#owner;
     const nowMs = now();
     if (reports.length === 0 || replicas.admission(nowMs, 1) !== "open") return Promise.resolve(false);
     const command = encodeCommand({ kind: "report-webhooks", frontend, reports });
@@ -248,7 +248,7 @@ export class Deliveries {
   }
 
   #readWebhooks(): Promise<readonly WebhookRow[] | undefined> {
-    const { replicas, now } = this.#host;
+    const { replicas, now } = this.#owner;
     const deadlineMs = now() + requestTimeouts.readDeadlineMs;
     return new Promise((resolve) => {
       replicas.ask(
@@ -262,9 +262,9 @@ export class Deliveries {
   }
 
   #startDelivery(row: WebhookRow): void {
-    const { renderer, connections, secretOf, emit, random, now, wallClock } = this.#host;
+    const { renderer, connections, secretOf, emit, random, now, wallClock } = this.#owner;
     const webhook = row.id;
-    const receiver = new Receiver(row.url, connections);
+    const receiver = new ReceiverClient(row.url, connections);
     const post = ({ id, body }: WebhookMessage): Promise<AttemptResult> => {
       const at = wallClock();
       const timestamp = Math.floor(at / 1_000);
@@ -306,7 +306,7 @@ export class Deliveries {
   }
 
   async #readLatest(after: Position): Promise<ChangePage | undefined> {
-    const { replicas, now } = this.#host;
+    const { replicas, now } = this.#owner;
     const deadlineMs = now() + requestTimeouts.readDeadlineMs;
     const barrier = await new Promise<ReadResult>((resolve) =>
       replicas.ask({ kind: "position" }, { kind: "latest" }, "leader", deadlineMs, resolve),
@@ -318,7 +318,7 @@ export class Deliveries {
 
   /** Reads a page of changes from a state that includes the position `atLeast`. */
   #readPage(after: Position, limit: number, atLeast: Position): Promise<ChangePage | undefined> {
-    const { replicas, now } = this.#host;
+    const { replicas, now } = this.#owner;
     const withinMs = requestTimeouts.readDeadlineMs;
     const query = { kind: "changes", after, limit, withinMs } as const;
     return new Promise((resolve) => {

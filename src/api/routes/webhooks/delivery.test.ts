@@ -13,7 +13,7 @@ import { createRenderer } from "../../../market/changes/renderer.ts";
 import { FakeMarket } from "../../../processes/frontend/testing/fake-replica.test-support.ts";
 import { stocks } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { renderChanges } from "../../http/pages/render-change-page.ts";
-import { Delivery, type DeliveryHost, type WebhookMessage } from "./delivery.ts";
+import { Delivery, type DeliveryOwner, type WebhookMessage } from "./delivery.ts";
 import type { AttemptResult } from "./receiver.ts";
 
 const renderer = createRenderer("USD");
@@ -101,7 +101,7 @@ test("despite failures and failovers, a webhook's receiver gets all changes in o
 /** Creates a delivery of all the market's changes from the beginning, which reads them in pages of five rows. */
 function createDelivery(
   market: FakeMarket,
-  host: Pick<DeliveryHost, "post" | "wallClock">,
+  host: Pick<DeliveryOwner, "post" | "wallClock">,
   onRead = () => {},
 ) {
   const row = { id: position(1), url: "", at: 0, delivered: position(0) };

@@ -27,7 +27,7 @@ export interface WebhookMessage {
   readonly body: string;
 }
 
-export interface DeliveryHost {
+export interface DeliveryOwner {
   readonly renderer: Renderer;
   /** Reads a page of the changes after this position. Resolves to undefined if no replica answers. */
   readPage(after: Position): Promise<ChangePage | undefined>;
@@ -59,7 +59,7 @@ export class Delivery {
   readonly webhook: Position;
   /** How many attempts of this delivery have succeeded, and how many have failed. */
   readonly attemptCounts = { delivered: 0, failed: 0 };
-  readonly #host: DeliveryHost;
+  readonly #owner: DeliveryOwner;
   #deliveredPosition: Position;
   #failure: DeliveryFailure | undefined;
   #failingSinceMs: number | undefined;
@@ -73,9 +73,9 @@ export class Delivery {
   #stopped = false;
   #endPause: (() => void) | undefined;
 
-  constructor({ id, delivered, failure }: WebhookRow, host: DeliveryHost) {
+  constructor({ id, delivered, failure }: WebhookRow, host: DeliveryOwner) {
     this.webhook = id;
-    this.#host = host;
+    this.#owner = host;
     this.#deliveredPosition = delivered;
     if (failure !== undefined) this.#failingSinceMs = host.now() - Math.max(0, host.wallClock() - failure.at);
   }
@@ -91,7 +91,7 @@ export class Delivery {
   get lagMs(): number {
     return this.#currentChangeAt === undefined
       ? 0
-      : Math.max(0, this.#host.wallClock() - this.#currentChangeAt);
+      : Math.max(0, this.#owner.wallClock() - this.#currentChangeAt);
   }
 
   /** Whether any attempts were made since the last report. The argument is that report's counts. */
@@ -121,7 +121,7 @@ export class Delivery {
   /** Resolves when the delivery is stopped, or the receiver wants no more changes. */
   async run(): Promise<void> {
     while (!this.#stopped) {
-      const page = await this.#host.readPage(this.#deliveredPosition);
+      const page = await this.#owner.readPage(this.#deliveredPosition);
       if (page === undefined || !(await this.#deliverPage(page))) await this.#pause(webhookLimits.idleMs);
     }
   }
@@ -141,7 +141,7 @@ export class Delivery {
   async #deliverPage({ rows, next }: ChangePage): Promise<boolean> {
     let last: Position | undefined;
     try {
-      for (const rendered of renderChanges(this.#host.renderer, rows)) {
+      for (const rendered of renderChanges(this.#owner.renderer, rows)) {
         const { row } = rendered;
         // A position can have several changes. Once the next position begins, all changes of the previous one are
         // delivered.
@@ -165,7 +165,7 @@ export class Delivery {
 
   /** Sends one change, and retries with backoff until the receiver accepts it or the delivery is stopped. */
   async #deliver(rendered: RenderedChange): Promise<void> {
-    const { post, now, random, onFailing, onRecovered } = this.#host;
+    const { post, now, random, onFailing, onRecovered } = this.#owner;
     while (!this.#stopped) {
       const latest = hasPersonalData(rendered) ? await this.#rereadChange(rendered) : rendered;
       if (latest === undefined || this.#stopped) {
@@ -193,7 +193,7 @@ export class Delivery {
 
   /** Rereads a change, because its customer may have been erased. Undefined if no replica answers. */
   async #rereadChange({ id, row }: RenderedChange): Promise<RenderedChange | undefined> {
-    const { readLatest, renderer, now } = this.#host;
+    const { readLatest, renderer, now } = this.#owner;
     if (now() >= this.#recentlyRead.untilMs || !this.#recentlyRead.changes.has(id)) {
       const untilMs = now() + changeFeedLimits.freshMs;
       const page = await readLatest(position(row.position - 1));

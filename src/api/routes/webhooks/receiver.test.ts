@@ -16,7 +16,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { allowsAllAddresses, isPublicAddress } from "./address-guard.ts";
 import type { ConnectionOptions } from "./allowed-connection.ts";
-import { Receiver } from "./receiver.ts";
+import { ReceiverClient } from "./receiver.ts";
 
 /** A DNS lookup that resolves every name to these addresses. */
 const resolvesTo =
@@ -45,18 +45,18 @@ function receiverFor(
   t: TestContext,
   url: string,
   options: ConnectionOptions = unrestrictedOptions,
-): Receiver {
-  const receiver = new Receiver(url, options);
+): ReceiverClient {
+  const receiver = new ReceiverClient(url, options);
   t.after(() => receiver.close());
   return receiver;
 }
 
-/** Starts a server that replies with `answer`, and creates a `Receiver` for it. */
+/** Starts a server that replies with `answer`, and creates a `ReceiverClient` for it. */
 async function startServerAndReceiver(
   t: TestContext,
   answer: RequestListener,
   path = "/",
-): Promise<Receiver> {
+): Promise<ReceiverClient> {
   const port = await listen(t, createServer(answer));
   return receiverFor(t, `http://shop.example:${port}${path}`);
 }

@@ -8,7 +8,7 @@ import { Agent, type ClientRequest, type IncomingMessage, request } from "node:h
 import type { Socket } from "node:net";
 import { AddressNotAllowed, type ConnectionOptions, openAllowedConnection } from "./allowed-connection.ts";
 import { webhookLimits } from "./limits.ts";
-import { retryAfterMs } from "./retry-pause.ts";
+import { parseRetryAfterMs } from "./retry-pause.ts";
 
 /** The result of one attempt to deliver a change to a webhook. */
 export type AttemptResult =
@@ -40,7 +40,7 @@ export interface ReceiverOptions extends ConnectionOptions {
   readonly requestMs?: number;
 }
 
-export class Receiver {
+export class ReceiverClient {
   readonly #url: URL;
   readonly #options: ReceiverOptions;
   readonly #agent = new Agent({ keepAlive: true, maxSockets: 1 });
@@ -146,6 +146,6 @@ function responseToAttemptResult({ statusCode = 0, headers }: IncomingMessage): 
     kind: "failed",
     error: `status ${statusCode}`,
     isGone: statusCode === 410,
-    retryAfterMs: retryAfterMs(headers["retry-after"], Date.now()),
+    retryAfterMs: parseRetryAfterMs(headers["retry-after"], Date.now()),
   };
 }

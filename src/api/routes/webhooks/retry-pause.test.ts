@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { retryAfterMs, retryPauseMs } from "./retry-pause.ts";
+import { parseRetryAfterMs, retryPauseMs } from "./retry-pause.ts";
 
 /** Returns the times at which a failing delivery is attempted until `untilMs`, assuming that attempts take no time. */
 function attemptTimesMs(untilMs: number, random: () => number): readonly number[] {
@@ -26,7 +26,7 @@ test("jitter changes the pause between webhook retries by at most 25 %", () => {
 
 test("a receiver's Retry-After header may be in seconds or a date, and is capped at one hour", () => {
   const now = Date.parse("2026-01-01T00:00:00Z");
-  const read = (header: string | undefined): number => retryAfterMs(header, now);
+  const read = (header: string | undefined): number => parseRetryAfterMs(header, now);
   assert.equal(read("120"), 120_000);
   assert.equal(read("Thu, 01 Jan 2026 00:00:07 GMT"), 7_000);
   assert.equal(read("99999999999"), 60 * 60 * 1_000);

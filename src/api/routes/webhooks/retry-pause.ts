@@ -16,7 +16,7 @@ export function retryPauseMs(failingMs: number, random: Random): number {
 /**
  * Converts a `Retry-After` header (seconds or a date) to milliseconds from now. Returns 0 if it is absent or invalid.
  */
-export function retryAfterMs(header: string | undefined, wallClockMs: number): number {
+export function parseRetryAfterMs(header: string | undefined, wallClockMs: number): number {
   if (header === undefined) return 0;
   const ms = /^\d+$/.test(header) ? Number(header) * 1_000 : Date.parse(header) - wallClockMs;
   return ms > 0 ? Math.min(ms, webhookLimits.longestPauseMs) : 0;

@@ -1,33 +1,33 @@
 /** Loads the webhook delivery code on demand, and starts it once the market has a webhook. Most markets have none. */
 import type { FeatureSample } from "../../http/feature-api.ts";
-import type { Deliveries, DeliveriesHost } from "./deliveries.ts";
+import type { Deliveries, DeliveriesOwner } from "./deliveries.ts";
 
-export type WebhookDeliveriesHost = Omit<DeliveriesHost, "connections"> & {
+export type LazyDeliveriesOwner = Omit<DeliveriesOwner, "connections"> & {
   /** Whether webhooks may point to this machine or to private networks. */
   readonly allowsPrivate: boolean;
 };
 
-export class WebhookDeliveries {
-  readonly #host: WebhookDeliveriesHost;
+export class LazyDeliveries {
+  readonly #owner: LazyDeliveriesOwner;
   #deliveries: Deliveries | undefined;
   #loading = false;
   #stopped = false;
 
-  constructor(host: WebhookDeliveriesHost) {
-    this.#host = host;
+  constructor(host: LazyDeliveriesOwner) {
+    this.#owner = host;
   }
 
   tick(nowMs: number): void {
     if (this.#deliveries !== undefined) this.#deliveries.tick(nowMs);
-    else if (this.#host.replicas.hasWork && !this.#loading) void this.#load();
+    else if (this.#owner.replicas.hasWork && !this.#loading) void this.#load();
   }
 
   async #load(): Promise<void> {
     this.#loading = true;
     const [{ Deliveries: Loaded }, { allowsAllAddresses, publicAddressCheck: allowsPublicAddresses }] =
       await Promise.all([import("./deliveries.ts"), import("./address-guard.ts")]);
-    const allows = this.#host.allowsPrivate ? allowsAllAddresses : allowsPublicAddresses();
-    if (!this.#stopped) this.#deliveries = new Loaded({ ...this.#host, connections: { allows } });
+    const allows = this.#owner.allowsPrivate ? allowsAllAddresses : allowsPublicAddresses();
+    if (!this.#stopped) this.#deliveries = new Loaded({ ...this.#owner, connections: { allows } });
   }
 
   stop(): void {

@@ -10,11 +10,11 @@ import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import { choosePort } from "../../../lib/net/choose-port.test-support.ts";
 import {
+  startWorldForTest,
   statusAndReason,
   until,
   type World,
   withIdempotencyKey,
-  worldFor,
 } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { startReceiver } from "./receiver-example.test-support.ts";
 import { signDelivery } from "./signature.ts";
@@ -46,7 +46,7 @@ async function changeIds(world: World, after: number): Promise<readonly string[]
 }
 
 test("a webhook's receiver that was down gets every change once and in order when it comes back", async (t) => {
-  const world = await worldFor(t, { allowsPrivateWebhooks: true });
+  const world = await startWorldForTest(t, { allowsPrivateWebhooks: true });
   await world.post("/orders", oneFishOrder);
   // Choose a port on which nothing listens yet, so that the first deliveries fail.
   const port = await choosePort();
@@ -84,7 +84,7 @@ async function rotateSecret(world: World, id: number, body = {}, headers = {}): 
 }
 
 test("after a webhook's secret is rotated, deliveries are signed with both secrets, or with only the new one if the overlap period is 0", async (t) => {
-  const world = await worldFor(t, { allowsPrivateWebhooks: true });
+  const world = await startWorldForTest(t, { allowsPrivateWebhooks: true });
   world.market.wallClock = Date.now();
   const secrets: (string | undefined)[] = [];
   /** Which secrets signed the latest delivery, as comma-separated indexes into `secrets`. */
@@ -127,7 +127,7 @@ test("after a webhook's secret is rotated, deliveries are signed with both secre
 });
 
 test("after a secret rotation, the example receiver with the old secret still accepts deliveries while both secrets are valid", async (t) => {
-  const world = await worldFor(t, { allowsPrivateWebhooks: true });
+  const world = await startWorldForTest(t, { allowsPrivateWebhooks: true });
   world.market.wallClock = Date.now();
   const port = await choosePort();
   const { id, secret = "" } = await addWebhook(world, `http://127.0.0.1:${port}/`);
@@ -146,7 +146,7 @@ test("after a secret rotation, the example receiver with the old secret still ac
 });
 
 test("a receiver that answered 410 Gone gets nothing until its webhook is resumed", async (t) => {
-  const world = await worldFor(t, { allowsPrivateWebhooks: true });
+  const world = await startWorldForTest(t, { allowsPrivateWebhooks: true });
   const ids: (string | undefined)[] = [];
   const server = createServer((request, response) => {
     ids.push(request.headers["webhook-id"] as string);
@@ -178,7 +178,7 @@ for (const [status, what] of [
   [204, "a change that has waited"],
 ] as const) {
   test(`a webhook delivery omits the data of a customer who was erased before it was sent, even if a follower lags: ${what}`, async (t) => {
-    const world = await worldFor(t, { allowsPrivateWebhooks: true, replicas: 2 });
+    const world = await startWorldForTest(t, { allowsPrivateWebhooks: true, replicas: 2 });
     const bodies: string[] = [];
     let first: ServerResponse | undefined;
     const server = createServer((request, response) => {
@@ -217,7 +217,7 @@ for (const [status, what] of [
 }
 
 test("webhooks can be added, listed and removed, and only the reply that adds one shows its secret", async (t) => {
-  const world = await worldFor(t, { token: "sesame" });
+  const world = await startWorldForTest(t, { token: "sesame" });
   const token = { authorization: "Bearer sesame" };
   assert.deepEqual(statusAndReason(await world.get("/webhooks")), [401, "unauthorized"]);
   assert.deepEqual(statusAndReason(await world.post("/webhooks", { url: "https://127.0.0.1/" })), [
@@ -243,7 +243,7 @@ test("webhooks can be added, listed and removed, and only the reply that adds on
   const malformed = await world.get("/webhooks/x", { method: "DELETE", headers: token });
   assert.deepEqual(statusAndReason(malformed), [400, "malformed"]);
 
-  const open = await worldFor(t, { allowsPrivateWebhooks: true });
+  const open = await startWorldForTest(t, { allowsPrivateWebhooks: true });
   const url = "http://127.0.0.1:9/a?b=1";
   const added = await addWebhook(open, `${url}#c`, withIdempotencyKey("k"));
   assert.match(added.secret ?? "", /^whsec_/);

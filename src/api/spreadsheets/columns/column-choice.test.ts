@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { openItemFile } from "../item-file.ts";
-import { readNamedColumns } from "./named-columns.ts";
+import { parseUserColumnMapping } from "./user-column-mapping.ts";
 
 /**
  * Returns the column heading that the import chooses for each item field, or the import's error. `named` holds the
@@ -11,7 +11,7 @@ async function chosenHeadings(
   file: string,
   ...named: readonly string[]
 ): Promise<Readonly<Record<string, string>>> {
-  const namedColumns = readNamedColumns(named);
+  const namedColumns = parseUserColumnMapping(named);
   if (typeof namedColumns === "string") return { problem: namedColumns };
   const options = { currency: "USD", decimals: 2, namedColumns };
   const opened = await openItemFile(Buffer.from(file), options, async () => {});

@@ -4,7 +4,12 @@
  */
 import { type HeadingMeaning, matchKinds, normalizeHeading } from "./heading-meaning.ts";
 import { type ItemColumn, itemColumns, stocktakeHeadings } from "./item-columns.ts";
-import { columnFlag, columnOptionName, findHeadingIndexes, type NamedColumns } from "./named-columns.ts";
+import {
+  columnFlag,
+  columnOptionName,
+  findHeadingIndexes,
+  type UserColumnMapping,
+} from "./user-column-mapping.ts";
 
 export interface TableSample {
   readonly headings: readonly string[];
@@ -36,7 +41,7 @@ export interface ColumnChoice {
  */
 export function chooseColumns(
   start: TableSample,
-  named: NamedColumns,
+  named: UserColumnMapping,
   known: ReadonlyMap<ItemColumn, readonly number[]> = new Map(),
 ): ColumnChoice | string {
   const table = reinterpretProductColumn(start, named);
@@ -117,7 +122,7 @@ export function chooseColumns(
  */
 export function findBareOptionColumn(
   { headings, rows }: TableSample,
-  named: NamedColumns,
+  named: UserColumnMapping,
 ): number | undefined {
   const place = namedColumnIndex("options", named.get("options") ?? "", headings);
   if (typeof place === "string" || named.get("product")) return undefined;
@@ -137,7 +142,7 @@ function findProductIdColumn({ headings, meanings }: TableSample): number | unde
  * Decides what a `Product` column means. If the file also has columns for options or for a product's terms of sale, it
  * names the product that groups the variants. Otherwise it holds the item names.
  */
-function reinterpretProductColumn(table: TableSample, named: NamedColumns): TableSample {
+function reinterpretProductColumn(table: TableSample, named: UserColumnMapping): TableSample {
   const hasVariants = table.meanings.some(
     (meaning, i) =>
       meaning?.column === "productTerms" || (meaning?.column === "options" && !isFreeTextColumn(i, table)),

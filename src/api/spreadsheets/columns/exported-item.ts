@@ -5,7 +5,7 @@
  * written only for items that have any.
  */
 import { hash128 } from "../../../lib/hash128.ts";
-import { adjustedUnits, defaultLocation, stockAt } from "../../../market/items/item-stock.ts";
+import { defaultLocation, netStockAdjustment, stockAt } from "../../../market/items/item-stock.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { cleanName, foldName } from "../../../market/values/names.ts";
 import { formatLinkCell, linkColumns } from "./link-columns.ts";
@@ -30,7 +30,7 @@ export interface ExportedItem {
   readonly priceMinor: number;
   /**
    * The item's stock at this location when it was exported. `supplied` is the net number of units that restocks, edits
-   * and transfers had added by then (`adjustedUnits`). It shows whether somebody has adjusted the stock since the
+   * and transfers had added by then (`netStockAdjustment`). It shows whether somebody has adjusted the stock since the
    * export.
    */
   stockAt(location: string): { readonly quantity: number; readonly supplied: number };
@@ -74,13 +74,13 @@ function formatExportedFields(item: ItemRow, market: string): string {
     item.id,
     item.priceMinor,
     quantity,
-    adjustedUnits(item),
+    netStockAdjustment(item),
     ...texts.map(fingerprint),
   ];
   if (links === undefined && places === undefined) return ["v1", ...parts].join(":");
   const linked = linkColumns.map((column) => fingerprint(formatLinkCell(column, links)));
   const stocks = (places ?? []).map(
-    (at) => `/${fingerprint(at.location)}:${at.quantity}:${adjustedUnits(item, at.location)}`,
+    (at) => `/${fingerprint(at.location)}:${at.quantity}:${netStockAdjustment(item, at.location)}`,
   );
   return ["v2", ...parts, ...linked].join(":") + stocks.join("");
 }

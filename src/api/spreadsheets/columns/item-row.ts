@@ -3,23 +3,23 @@
 import type { ItemSource } from "../../../features/imports/sources.ts";
 import { defaultLocation } from "../../../market/items/item-stock.ts";
 import { cleanName, foldName } from "../../../market/values/names.ts";
-import type { AddRowWarning } from "../cells/file-notes.ts";
 import { shortenText, toSingleLine } from "../cells/fitted-text.ts";
 import { restoreFormulas } from "../cells/formula-text.ts";
 import { type DecimalMark, mayMeanCurrency, readNumber } from "../cells/numbers.ts";
 import { type Pair, readPairs } from "../cells/pair-list.ts";
+import type { AddRowWarning } from "../cells/warning-collector.ts";
 import { displayFormatOf, uncomputedFormula, withoutNumberMarker } from "../xlsx/workbook-cells.ts";
 import { type ExportedItem, parseExportedCell } from "./exported-item.ts";
 import { type ColumnCells, itemColumns } from "./item-columns.ts";
-import { columnFlag } from "./named-columns.ts";
 import { type SaleTermColumn, saleTermColumns } from "./term-columns.ts";
+import { columnFlag } from "./user-column-mapping.ts";
 
 /**
  * An imported item's name and product name. If an earlier row has the same name, the shop system's id is appended to
  * make them unique, as in `Mug (mug-2)`. An existing item with such a name always matches the row, even in a later file
  * that has no name clash.
  */
-export interface CodedNames {
+export interface ItemAndProductNames {
   readonly name: string;
   readonly product?: string;
 }
@@ -43,8 +43,8 @@ export interface RowSource {
    */
   readonly handle?: string;
   /** The item's names in two forms: plain, and with its handle or id appended. */
-  readonly plain: CodedNames;
-  readonly coded: CodedNames;
+  readonly plain: ItemAndProductNames;
+  readonly coded: ItemAndProductNames;
 }
 
 /**
@@ -70,7 +70,7 @@ interface RowIdentity {
    * because an item's name depends on whether other rows of the file share it.
    */
   readonly otherName?: string;
-  readonly coded?: CodedNames;
+  readonly coded?: ItemAndProductNames;
   readonly source?: RowSource;
   readonly variant?: TableVariant;
   /**
@@ -90,7 +90,7 @@ export interface RowCells {
   readonly stores: readonly { readonly location: string; readonly cell: string }[];
 }
 
-export interface FileStock {
+export interface ImportedLocationStock {
   readonly location: string;
   readonly quantity: number;
 }
@@ -111,9 +111,9 @@ export interface ItemFileRow extends RowIdentity {
   /** The stock at the location `default`. */
   readonly quantity?: number;
   /** The stocks at other locations. */
-  readonly stocks?: readonly FileStock[];
+  readonly stocks?: readonly ImportedLocationStock[];
   /** The sold but unshipped units, by location, that the exporting shop has already deducted from the quantities. */
-  readonly committed?: readonly FileStock[];
+  readonly committed?: readonly ImportedLocationStock[];
   readonly product?: string;
   readonly options?: readonly Pair[];
   readonly productTerms?: readonly Pair[];
@@ -317,7 +317,7 @@ function readStocks(
   format: RowFormat,
   note: AddRowWarning,
 ): Pick<ItemFileRow, "quantity" | "stocks"> | string {
-  const stocks = new Map<string, FileStock>();
+  const stocks = new Map<string, ImportedLocationStock>();
   for (const { location, cell } of cells) {
     if (cell === "") continue;
     if (untrackedPattern.test(cell)) {

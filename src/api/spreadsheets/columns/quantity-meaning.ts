@@ -25,7 +25,7 @@ const availableHeadingPattern = /avail|sellable|salable|\bfree\b|lieferbar|verf√
  * Decides what the numbers in a quantity column mean, such as units on hand or units available. `heading` is the
  * column's heading without any location's name. `headings` are all headings of the file.
  */
-export function quantityMeaning(heading: string, headings: readonly string[]): QuantityMeaning {
+export function inferQuantityMeaning(heading: string, headings: readonly string[]): QuantityMeaning {
   const words = normalizeHeading(heading);
   if (onHandHeadingPattern.test(words)) return "onHand";
   if (availableHeadingPattern.test(words)) return "available";

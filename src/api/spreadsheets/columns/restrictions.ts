@@ -3,11 +3,11 @@
  * imported or reported in a warning. They can only add a restriction, so importing an old file cannot put a retired
  * item back on sale.
  */
-import type { AddRowWarning } from "../cells/file-notes.ts";
+import type { AddRowWarning } from "../cells/warning-collector.ts";
 import { noPattern, yesPattern } from "../cells/yes-no.ts";
 import { normalizeHeading } from "./heading-meaning.ts";
 import type { ColumnCells } from "./item-columns.ts";
-import { columnFlag, type NamedColumns } from "./named-columns.ts";
+import { columnFlag, type UserColumnMapping } from "./user-column-mapping.ts";
 
 interface RestrictionRule {
   /** Matches the heading in lower case, without spaces. */
@@ -80,7 +80,7 @@ const restrictionRules: readonly RestrictionRule[] = [
   },
 ];
 
-export interface Restriction extends Pick<RestrictionRule, "free" | "read"> {
+export interface RestrictionColumn extends Pick<RestrictionRule, "free" | "read"> {
   readonly place: number;
   readonly heading: string;
 }
@@ -89,8 +89,8 @@ export interface Restriction extends Pick<RestrictionRule, "free" | "read"> {
 export function findRestrictions(
   headings: readonly string[],
   used: readonly number[],
-  named: NamedColumns,
-): readonly Restriction[] {
+  named: UserColumnMapping,
+): readonly RestrictionColumn[] {
   return headings.flatMap((heading, place) => {
     const key = normalizeHeading(heading.slice(0, 100).replace(/\(.*\)/, "")).replaceAll(" ", "");
     const rule = used.includes(place) ? undefined : restrictionRules.find((one) => one.heading.test(key));
@@ -108,7 +108,7 @@ export function findRestrictions(
  */
 export function applyRestrictions(
   record: readonly string[],
-  restrictions: readonly Restriction[],
+  restrictions: readonly RestrictionColumn[],
   note: AddRowWarning,
 ): ColumnCells {
   const cells: ColumnCells = {};

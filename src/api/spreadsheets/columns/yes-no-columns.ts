@@ -5,7 +5,7 @@
 import { noPattern, yesPattern } from "../cells/yes-no.ts";
 import { listHeadings } from "./column-choice.ts";
 import { readOnlyStockHeadings } from "./quantity-meaning.ts";
-import type { Restriction } from "./restrictions.ts";
+import type { RestrictionColumn } from "./restrictions.ts";
 
 /** These words identify a yes/no column, but are never interpreted: some mean yes in one language and no in another. */
 const foreignYesNoPattern =
@@ -31,7 +31,7 @@ export class YesNoColumnDetector {
    * `restrictions` are the columns that are known to restrict an item's sale. They are skipped here, because they have
    * their own warnings.
    */
-  constructor(headings: readonly string[], restrictions: readonly Restriction[], isShopFile: boolean) {
+  constructor(headings: readonly string[], restrictions: readonly RestrictionColumn[], isShopFile: boolean) {
     this.#headings = headings;
     this.#isShopFile = isShopFile;
     for (const [place, heading] of headings.entries()) {

@@ -3,15 +3,15 @@
  * `sku=A,size=S|sku=B,size=M`, and each variant also has its own row. A row with a store view is only a translation of
  * another row.
  */
-import type { AddRowWarning } from "../cells/file-notes.ts";
+import type { AddRowWarning } from "../cells/warning-collector.ts";
 import {
+  type CellByHeading,
   parseIntegerCell,
   requiresShippingFromType,
   retiredCellConverter,
   type ShopFormat,
   type ShopItem,
   type ShopReader,
-  type ShopRow,
   warnAboutIgnoredPrice,
 } from "./shop-format.ts";
 
@@ -53,7 +53,7 @@ function createReader(): ShopReader {
  */
 const zeroIfOutOfStock =
   (status: string) =>
-  (cell: string, row: ShopRow, note: AddRowWarning): string => {
+  (cell: string, row: CellByHeading, note: AddRowWarning): string => {
     if (row(status) === "" || parseIntegerCell(row(status)) !== 0 || !/[1-9]/.test(cell)) return cell;
     note(`The quantity is read as 0, because ${JSON.stringify(status)} says that it is out of stock.`);
     return "0";

@@ -4,21 +4,21 @@
  */
 
 import { foldName } from "../../../market/values/names.ts";
-import type { AddRowWarning } from "../cells/file-notes.ts";
 import { toSingleLine } from "../cells/fitted-text.ts";
 import { detectCellDecimalMark, readNumber, stripNumberFormatting } from "../cells/numbers.ts";
 import { type Pair, readPairs } from "../cells/pair-list.ts";
 import { stripIdDecimals } from "../cells/spoiled-codes.ts";
+import type { AddRowWarning } from "../cells/warning-collector.ts";
 import { noPattern } from "../cells/yes-no.ts";
 import { nameKey } from "../columns/exported-item.ts";
 import type { ColumnCells } from "../columns/item-columns.ts";
 import { untrackedStockWarning } from "../columns/item-row.ts";
 import { displayFormatOf, numberCell, withoutNumberMarker } from "../xlsx/workbook-cells.ts";
 import {
+  type CellByHeading,
   parseIntegerCell,
   type ShopItem,
   type ShopReader,
-  type ShopRow,
   warnAboutIgnoredPrice,
 } from "./shop-format.ts";
 
@@ -62,12 +62,12 @@ export interface RowLayout {
 
 const productKey = (text: string): string => nameKey(toSingleLine(text));
 
-const matchesCondition = (row: ShopRow, [cell, ...headings]: RowCondition | [] = []): boolean =>
+const matchesCondition = (row: CellByHeading, [cell, ...headings]: RowCondition | [] = []): boolean =>
   cell?.test(row(...headings)) === true;
 
 /** Reads a row's options. `names` are the option names from the product's first row. */
 export function readRowOptions(
-  row: ShopRow,
+  row: CellByHeading,
   layout: RowLayout,
   names: readonly string[] = [],
 ): readonly Pair[] {
@@ -159,7 +159,7 @@ export class LayoutReader implements ShopReader {
     this.#layout = layout;
   }
 
-  survey(row: ShopRow, cells: ColumnCells): void {
+  survey(row: CellByHeading, cells: ColumnCells): void {
     if (this.#skipReason(row) !== undefined) return;
     const { options = [], tracking = [], parent } = this.#layout;
     const { key, isChild, isVariant } = this.#findRowProduct(row, cells, "survey");
@@ -177,7 +177,7 @@ export class LayoutReader implements ShopReader {
     for (const one of keys) this.#products.set(one, product);
   }
 
-  item(row: ShopRow, own: ColumnCells, note: AddRowWarning): ShopItem | string {
+  item(row: CellByHeading, own: ColumnCells, note: AddRowWarning): ShopItem | string {
     const layout = this.#layout;
     const skipped = this.#skipReason(row);
     if (skipped !== undefined) return skipped;
@@ -197,7 +197,7 @@ export class LayoutReader implements ShopReader {
     if (layout.parent && isVariant && !this.#multiRowProducts.has(key))
       return { id: product.id, cells, options };
     const counts = product.keys.flatMap((one) => this.#variantsByProduct.get(one) ?? []);
-    const beside = this.#classifyRowBesideVariants(product, counts);
+    const beside = this.#guessIfProductRow(product, counts);
     const isPooled =
       beside === undefined &&
       !isUntracked &&
@@ -252,7 +252,7 @@ export class LayoutReader implements ShopReader {
    * their product (`isProduct`) or an unrelated item, and also returns the number of variants. Returns `undefined` if
    * no guess is needed, because the row is clearly their product or their shared stock.
    */
-  #classifyRowBesideVariants(
+  #guessIfProductRow(
     { cells, isVariant }: Product,
     [variants, others]: readonly VariantSummary[],
   ): ShopItem["beside"] {
@@ -268,7 +268,7 @@ export class LayoutReader implements ShopReader {
   }
 
   #readVariant(
-    row: ShopRow,
+    row: CellByHeading,
     own: ColumnCells,
     product: Product,
     isPooled: boolean,
@@ -316,7 +316,7 @@ export class LayoutReader implements ShopReader {
     };
   }
 
-  #skipReason(row: ShopRow): string | undefined {
+  #skipReason(row: CellByHeading): string | undefined {
     return Object.entries(this.#layout.skipped ?? {}).find(([, condition]) =>
       matchesCondition(row, condition),
     )?.[0];
@@ -324,7 +324,7 @@ export class LayoutReader implements ShopReader {
 
   /** Finds the key of the product that the row belongs to, and whether the row is a variant. */
   #findRowProduct(
-    row: ShopRow,
+    row: CellByHeading,
     { name }: ColumnCells,
     pass: "survey" | "item",
   ): { readonly key: string; readonly isChild: boolean; readonly isVariant: boolean } {

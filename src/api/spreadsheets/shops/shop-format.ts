@@ -2,8 +2,9 @@
  * Describes the export format of another shop platform: how it is recognised, which heading supplies which item field,
  * and how its rows belong together. Headings are compared by their letters and digits only.
  */
-import type { AddRowWarning } from "../cells/file-notes.ts";
+
 import type { Pair } from "../cells/pair-list.ts";
+import type { AddRowWarning } from "../cells/warning-collector.ts";
 import { noPattern, yesPattern } from "../cells/yes-no.ts";
 import type { ColumnCells, ItemColumn } from "../columns/item-columns.ts";
 import type { TableVariant } from "../columns/item-row.ts";
@@ -12,7 +13,7 @@ import type { TableVariant } from "../columns/item-row.ts";
  * Looks up a cell of one row by heading. It uses the first of these headings that the file has, and returns an empty
  * string if it has none.
  */
-export type ShopRow = (...headings: readonly string[]) => string;
+export type CellByHeading = (...headings: readonly string[]) => string;
 
 export interface ShopItem {
   /**
@@ -58,9 +59,9 @@ export interface ShopReader {
   /**
    * Called for every row in a first pass, before any call of `item`, because a row's meaning may depend on later rows.
    */
-  survey?(row: ShopRow, cells: ColumnCells): void;
+  survey?(row: CellByHeading, cells: ColumnCells): void;
   /** Returns the row's item, or a phrase that completes "The row is skipped, because …". */
-  item(row: ShopRow, cells: ColumnCells, note: AddRowWarning): ShopItem | string;
+  item(row: CellByHeading, cells: ColumnCells, note: AddRowWarning): ShopItem | string;
 }
 
 export interface ShopFormat {
@@ -81,7 +82,7 @@ export interface ShopFormat {
    * `--column` is not converted.
    */
   readonly values?: Readonly<
-    Partial<Record<ItemColumn, (cell: string, row: ShopRow, note: AddRowWarning) => string>>
+    Partial<Record<ItemColumn, (cell: string, row: CellByHeading, note: AddRowWarning) => string>>
   >;
   /**
    * The headings of the sale restrictions that the converters in `values` handle. They are exempt from the import's
@@ -114,7 +115,7 @@ export interface ShopFormat {
   /** If this is the heading of a per-location quantity column, returns the location's name. */
   storeOf?(heading: string): string | undefined;
   /** Converts a cell of a per-location quantity column to a quantity that the import can read. */
-  storeValue?(cell: string, store: string, row: ShopRow, note: AddRowWarning): string;
+  storeValue?(cell: string, store: string, row: CellByHeading, note: AddRowWarning): string;
   open(): ShopReader;
 }
 
@@ -163,7 +164,7 @@ export function readNumberedColumnPairs(count: number, pairOf: (n: number) => Pa
  * regular price.
  */
 export function warnAboutIgnoredPrice(
-  row: ShopRow,
+  row: CellByHeading,
   note: AddRowWarning,
   ...headings: readonly string[]
 ): void {

@@ -7,19 +7,20 @@
 import { normalizeHeading } from "../columns/heading-meaning.ts";
 import type { ColumnCells } from "../columns/item-columns.ts";
 import {
+  type CellByHeading,
   parseIntegerCell,
   readNumberedColumnPairs,
   retiredCellConverter,
   type ShopFormat,
   type ShopReader,
-  type ShopRow,
 } from "./shop-format.ts";
 
 const optionNumbers = [1, 2, 3] as const;
 
 function createReader(): ShopReader {
   const products = new Map<string, { readonly cells: ColumnCells; readonly optionNames: string[] }>();
-  const handleOf = (row: ShopRow, { name = "" }: ColumnCells): string => row("Handle", "URL handle") || name;
+  const handleOf = (row: CellByHeading, { name = "" }: ColumnCells): string =>
+    row("Handle", "URL handle") || name;
   return {
     survey(row, cells) {
       const handle = handleOf(row, cells);
@@ -85,7 +86,7 @@ export const shopifyProducts: ShopFormat = {
  * Computes the available quantity in a row of Shopify's inventory. Its "On hand" includes units that are sold and not
  * yet shipped, or otherwise unavailable, so those are subtracted.
  */
-function availableQuantity(cell: string, row: ShopRow): string {
+function availableQuantity(cell: string, row: CellByHeading): string {
   const state = (name: string): string => blankIfNotStocked(row(`${name} (not editable)`, name));
   const counted = row("On hand (new)") || row("On hand");
   if (counted === "") return state("Available") || blankIfNotStocked(cell);

@@ -3,16 +3,16 @@
  */
 import { cleanName } from "../../../market/values/names.ts";
 import {
+  type CellByHeading,
   readNumberedColumnPairs,
   type ShopFormat,
   type ShopReader,
-  type ShopRow,
   warnAboutIgnoredPrice,
 } from "./shop-format.ts";
 
 const optionsMax = 6;
 
-const isRegularVariation = (row: ShopRow): boolean =>
+const isRegularVariation = (row: CellByHeading): boolean =>
   /^(?:regular)?$/i.test(row("Variation Name")) && row("Option Value 1") === "";
 
 function createReader(): ShopReader {

@@ -8,12 +8,12 @@
 import { stripIdDecimals } from "../cells/spoiled-codes.ts";
 import type { ColumnCells } from "../columns/item-columns.ts";
 import {
+  type CellByHeading,
   readNumberedColumnPairs,
   requiresShippingFromType,
   retiredCellConverter,
   type ShopFormat,
   type ShopReader,
-  type ShopRow,
   warnAboutIgnoredPrice,
 } from "./shop-format.ts";
 
@@ -21,16 +21,16 @@ import {
 const attributesMax = 20;
 
 /** Whether the row has this product type. A row may have several, as in `variation, virtual`. */
-const hasType = (type: string, row: ShopRow): boolean =>
+const hasType = (type: string, row: CellByHeading): boolean =>
   row("Type")
     .toLowerCase()
     .split(",")
     .some((one) => one.trim() === type);
-const rowId = (row: ShopRow): string => (row("ID") === "" ? row("SKU") : `id:${row("ID")}`);
+const rowId = (row: CellByHeading): string => (row("ID") === "" ? row("SKU") : `id:${row("ID")}`);
 /** The identifiers by which variations may refer to the product in this row. */
-const productKeys = (row: ShopRow): readonly string[] =>
+const productKeys = (row: CellByHeading): readonly string[] =>
   [rowId(row), row("SKU")].filter(Boolean).map(stripIdDecimals);
-const parentKey = (row: ShopRow): string => stripIdDecimals(row("Parent"));
+const parentKey = (row: CellByHeading): string => stripIdDecimals(row("Parent"));
 const inheritsStock = ({ quantity = "" }: ColumnCells): boolean => /^(?:parent)?$/i.test(quantity);
 
 function createReader(): ShopReader {

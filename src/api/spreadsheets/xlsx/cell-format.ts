@@ -28,7 +28,7 @@ const builtInScientificFormatId = 11;
  * Interprets a number format, given its id and its format code. A built-in format has only an id. No currency is
  * returned for it, because the currency that it shows depends on the locale of whoever opens the file.
  */
-export function cellFormat(id: number, code: string | undefined): CellFormat {
+export function parseCellFormat(id: number, code: string | undefined): CellFormat {
   if (code === undefined ? id === builtInScientificFormatId : /^0\.0+E\+0+$/i.test(code))
     return { isScientific: true };
   if (code === undefined)

@@ -18,7 +18,7 @@ export interface XmlVisitor {
 }
 
 /** Streams one XML file of the workbook's archive to `visitor`. Resolves to false if the archive has no such file. */
-export type ReadPart = (path: string, visitor: XmlVisitor) => Promise<boolean>;
+export type XmlPartReader = (path: string, visitor: XmlVisitor) => Promise<boolean>;
 
 const localName = (name: string): string => name.slice(name.indexOf(":") + 1);
 
@@ -31,7 +31,7 @@ const decodeAstralReferences = (text: string): string =>
     String.fromCodePoint(Number(`0${code}`)),
   );
 
-export async function openArchive(bytes: Uint8Array): Promise<ReadPart> {
+export async function openArchive(bytes: Uint8Array): Promise<XmlPartReader> {
   const file = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   const archive = await fromBufferPromise(file, { validateEntrySizes: false });
   const { parts, unpackedBytes, tokenBytes } = workbookLimits;

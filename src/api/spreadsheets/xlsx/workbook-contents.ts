@@ -3,8 +3,8 @@
  * settings.
  */
 import { posix } from "node:path";
-import { type CellFormat, cellFormat } from "./cell-format.ts";
-import { type ReadPart, WorkbookRefusal, type XmlVisitor } from "./workbook-archive.ts";
+import { type CellFormat, parseCellFormat } from "./cell-format.ts";
+import { WorkbookRefusal, type XmlPartReader, type XmlVisitor } from "./workbook-archive.ts";
 import { workbookLimits } from "./workbook-limits.ts";
 
 export interface WorkbookContents {
@@ -46,7 +46,7 @@ export function elementValueVisitor(element: string, take: (value: string) => vo
 
 const isTrue = (value: string | undefined): boolean => value === "1" || value === "true";
 
-export async function readWorkbookContents(read: ReadPart): Promise<WorkbookContents> {
+export async function readWorkbookContents(read: XmlPartReader): Promise<WorkbookContents> {
   const pathsById = new Map<string | undefined, string>();
   const pathsByType = new Map<string, string>();
   await read("xl/_rels/workbook.xml.rels", {
@@ -83,7 +83,7 @@ export async function readWorkbookContents(read: ReadPart): Promise<WorkbookCont
 /** Maximum length of a number format, as in Excel. */
 const formatCharactersMax = 255;
 
-async function readFormats(read: ReadPart, path: string): Promise<readonly CellFormat[]> {
+async function readFormats(read: XmlPartReader, path: string): Promise<readonly CellFormat[]> {
   const codes = new Map<number, string | undefined>();
   const formats: CellFormat[] = [];
   let isOfCells = false;
@@ -92,7 +92,7 @@ async function readFormats(read: ReadPart, path: string): Promise<readonly CellF
       const id = Number(attribute("numFmtId"));
       if (name.endsWith("Xfs")) isOfCells = name === "cellXfs";
       if (name === "numFmt") codes.set(id, attribute("formatCode")?.slice(0, formatCharactersMax));
-      if (name === "xf" && isOfCells) formats.push(cellFormat(id, codes.get(id)));
+      if (name === "xf" && isOfCells) formats.push(parseCellFormat(id, codes.get(id)));
     },
   });
   return formats;

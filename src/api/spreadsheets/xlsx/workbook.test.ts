@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { zipSync } from "fflate";
 import { openItemFile } from "../item-file.ts";
 import { collectRows, summarizeFile } from "../read-file.test-support.ts";
-import { cellFormat } from "./cell-format.ts";
+import { parseCellFormat } from "./cell-format.ts";
 import { buildWorkbook, numericCell, sheetXml } from "./workbook.test-support.ts";
 import { workbookLimits } from "./workbook-limits.ts";
 import { readSheetTexts } from "./workbook-sheets.ts";
@@ -118,10 +118,11 @@ test("a price cell whose format shows another currency than the market's is refu
   assert.match((await summarizeFile(file)).rows.join(), /^2: The price "1200" is formatted as ¥, .* USD/);
   assert.deepEqual((await summarizeFile(file, { currency: "CNY" })).rows, ["A 120000"]);
   const signs = { '"R$" 0.00': "R$", '#,##0"円"': "円", "0\\ [$CHF]": "CHF", "\\£0;[Red]0": "£" };
-  for (const [code, currency] of Object.entries(signs)) assert.deepEqual(cellFormat(164, code), { currency });
+  for (const [code, currency] of Object.entries(signs))
+    assert.deepEqual(parseCellFormat(164, code), { currency });
   for (const code of ["[$-411]0", "0.00\\ _€", '0 "PCS"', "General"])
-    assert.deepEqual(cellFormat(164, code), {});
-  assert.deepEqual(cellFormat(164, "[$-407]d/\\ mmm\\ yy;@"), { isDate: true });
+    assert.deepEqual(parseCellFormat(164, code), {});
+  assert.deepEqual(parseCellFormat(164, "[$-407]d/\\ mmm\\ yy;@"), { isDate: true });
 });
 
 test('date cells are read as UTC in both Excel date systems, and "available until" includes the whole last day', async () => {

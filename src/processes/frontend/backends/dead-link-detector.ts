@@ -6,30 +6,30 @@
  */
 import type { Peer } from "./links.ts";
 
-export interface DeadLinkDetectorHost {
+export interface DeadLinkDetectorOwner {
   /** Sends a cheap probe that the process on this link answers at once. */
   probe(link: number): void;
   /** Closes the link. */
   disconnect(link: number): void;
 }
 
-export const silenceTimes = { probeAfterMs: 1_000, disconnectAfterMs: 3_000 } as const;
+export const silenceTimeouts = { probeAfterMs: 1_000, disconnectAfterMs: 3_000 } as const;
 /** Caps the elapsed time counted per tick, so that a pause of this process is not mistaken for a peer's silence. */
 const elapsedMsPerTickMax = 100;
 
-interface Silence {
+interface LinkSilence {
   ms: number;
   isProbed: boolean;
 }
 
 export class DeadLinkDetector {
-  readonly #host: DeadLinkDetectorHost;
-  readonly #silenceByLink = new Map<number, Silence>();
+  readonly #owner: DeadLinkDetectorOwner;
+  readonly #silenceByLink = new Map<number, LinkSilence>();
   #checkedMs: number;
 
-  constructor(nowMs: number, host: DeadLinkDetectorHost) {
+  constructor(nowMs: number, host: DeadLinkDetectorOwner) {
     this.#checkedMs = nowMs;
-    this.#host = host;
+    this.#owner = host;
   }
 
   /** Resets the link's silence timer. Call it when data arrives or the link closes. */
@@ -45,12 +45,12 @@ export class DeadLinkDetector {
       const silence = this.#silenceByLink.get(link) ?? { ms: 0, isProbed: false };
       this.#silenceByLink.set(link, silence);
       silence.ms += elapsedMs;
-      if (silence.ms >= silenceTimes.disconnectAfterMs) {
+      if (silence.ms >= silenceTimeouts.disconnectAfterMs) {
         this.#silenceByLink.delete(link);
-        this.#host.disconnect(link);
-      } else if (silence.ms >= silenceTimes.probeAfterMs && !silence.isProbed) {
+        this.#owner.disconnect(link);
+      } else if (silence.ms >= silenceTimeouts.probeAfterMs && !silence.isProbed) {
         silence.isProbed = true;
-        this.#host.probe(link);
+        this.#owner.probe(link);
       }
     }
   }

@@ -15,7 +15,7 @@ export interface Peer {
   readonly link: number;
 }
 
-export interface LinksHost<P extends Peer> {
+export interface LinksOwner<P extends Peer> {
   /** Returns a number to identify a new connection (a link). No number is returned twice. */
   nextLink(): number;
   /** Called when a link is established and the hello message has been sent. */
@@ -27,14 +27,14 @@ export interface LinksHost<P extends Peer> {
 
 export class Links<P extends Peer> {
   readonly #hello: Hello;
-  readonly #host: LinksHost<P>;
+  readonly #owner: LinksOwner<P>;
   #peers: readonly P[] = [];
   readonly #dialers = new Map<P, Dialer>();
   readonly #byLink = new Map<number, { readonly peer: P; readonly dialer: Dialer }>();
 
-  constructor(peers: readonly (P & { link: number })[], hello: Hello, host: LinksHost<P>) {
+  constructor(peers: readonly (P & { link: number })[], hello: Hello, host: LinksOwner<P>) {
     this.#hello = hello;
-    this.#host = host;
+    this.#owner = host;
     for (const peer of peers) this.#dial(peer);
   }
 
@@ -53,13 +53,13 @@ export class Links<P extends Peer> {
     const hasAddress = ({ address }: P, { id, host, port }: ServiceAddress): boolean =>
       address.id === id && address.host === host && address.port === port;
     for (const peer of this.#peers)
-      if (!addresses.some((address) => hasAddress(peer, address))) this.#drop(peer);
+      if (!addresses.some((address) => hasAddress(peer, address))) this.#removePeer(peer);
     for (const address of addresses)
       if (!this.#peers.some((peer) => hasAddress(peer, address))) this.#dial(peerAt(address));
   }
 
   #dial(peer: P & { link: number }): void {
-    const host = this.#host;
+    const host = this.#owner;
     const dialer: Dialer = new Dialer(peer.address, {
       connected: (connection) => {
         connection.send(helloFrame, this.#hello);
@@ -75,7 +75,7 @@ export class Links<P extends Peer> {
     this.#dialers.set(peer, dialer);
   }
 
-  #drop(peer: P & { link: number }): void {
+  #removePeer(peer: P & { link: number }): void {
     this.#dialers.get(peer)?.close();
     this.#dialers.delete(peer);
     this.#peers = this.#peers.filter((each) => each !== peer);
@@ -86,7 +86,7 @@ export class Links<P extends Peer> {
     const { link } = peer;
     this.#byLink.delete(link);
     peer.link = 0;
-    this.#host.closed(peer, link);
+    this.#owner.closed(peer, link);
   }
 
   /** The number of established connections to services. */

@@ -5,7 +5,7 @@ import { outboxLimits } from "../../../api/http/request/limits.ts";
 import { type FailureCode, failures } from "../../../lib/failure.ts";
 import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { step, weighted } from "../testing/steps.test-support.ts";
-import { Outbox, type Settlement } from "./outbox.ts";
+import { Outbox, type SettledSubmission } from "./outbox.ts";
 
 const { deadlineMs, leaderlessMs } = requestTimeouts;
 const reply = new Uint8Array([9]);
@@ -36,7 +36,12 @@ class World {
     this.flush(nowMs, takes);
   }
 
-  refuse(link: number, code: FailureCode, nowMs = 1, correlationId = 1): Settlement<string> | undefined {
+  refuse(
+    link: number,
+    code: FailureCode,
+    nowMs = 1,
+    correlationId = 1,
+  ): SettledSubmission<string> | undefined {
     return this.outbox.result(nowMs, link, { kind: "failed", correlationId, code });
   }
 
@@ -46,7 +51,7 @@ class World {
   }
 }
 
-const describeSettlements = (settlements: readonly Settlement<string>[]): readonly string[] =>
+const describeSettlements = (settlements: readonly SettledSubmission<string>[]): readonly string[] =>
   settlements.map(({ pending, outcome }) => {
     return `${pending.request}: ${outcome.kind === "reply" ? "reply" : outcome.code}`;
   });
@@ -202,7 +207,7 @@ test('under random events, the outbox gives every order exactly one outcome by i
       const settled = new Set<number>();
       const count = (correlationId: number, by: number) =>
         unresolved.set(correlationId, (unresolved.get(correlationId) ?? 0) + by);
-      const settle = ({ pending: { correlationId }, outcome }: Settlement<number>): void => {
+      const settle = ({ pending: { correlationId }, outcome }: SettledSubmission<number>): void => {
         assert.ok(!settled.has(correlationId), "settled twice");
         settled.add(correlationId);
         if (outcome.kind === "failed" && outcome.code === "unavailable")

@@ -40,7 +40,7 @@ export interface PendingSubmission<T> {
   retryAtMs: number;
 }
 
-export interface Settlement<T> {
+export interface SettledSubmission<T> {
   readonly pending: PendingSubmission<T>;
   readonly outcome: Outcome;
 }
@@ -109,7 +109,7 @@ export class Outbox<T> {
     };
     this.#pending.add(pending.correlationId, pending);
     this.#bytes += command.length;
-    if (this.#leader !== undefined) this.#queue(pending);
+    if (this.#leader !== undefined) this.#enqueue(pending);
     return pending;
   }
 
@@ -133,7 +133,7 @@ export class Outbox<T> {
         pending.link = undefined;
         pending.maybeExecuted = true;
       }
-      this.#queue(pending);
+      this.#enqueue(pending);
     }
   }
 
@@ -184,7 +184,7 @@ export class Outbox<T> {
    * Handles a replica's answer to a submitted command. Returns the command's final outcome, or `undefined` if the
    * answer does not finish the command.
    */
-  result(nowMs: number, link: number, result: SubmissionOutcome): Settlement<T> | undefined {
+  result(nowMs: number, link: number, result: SubmissionOutcome): SettledSubmission<T> | undefined {
     const pending = this.#pending.get(result.correlationId);
     if (pending === undefined) return undefined;
     // A reply is a committed result, so accept it from any link. Accept a failure only from the link of the
@@ -212,9 +212,9 @@ export class Outbox<T> {
    * Fails the submissions that are past their deadline, and returns their outcomes. Also queues those that are due for
    * a retry.
    */
-  tick(nowMs: number): readonly Settlement<T>[] {
+  tick(nowMs: number): readonly SettledSubmission<T>[] {
     this.#requeueRetries(nowMs);
-    const settlements: Settlement<T>[] = [];
+    const settlements: SettledSubmission<T>[] = [];
     // All submissions have the same time limit, so the oldest expire first.
     for (const pending of this.#pending.values()) {
       if (pending.deadlineMs > nowMs) break;
@@ -233,7 +233,8 @@ export class Outbox<T> {
       // Retries are sent in the order in which they were refused. So a retry that is due may wait behind an earlier one
       // that is not, for at most 200 ms.
       if (pending.retryAtMs > nowMs) break;
-      if (this.#leader !== undefined && !pending.settled && pending.link === undefined) this.#queue(pending);
+      if (this.#leader !== undefined && !pending.settled && pending.link === undefined)
+        this.#enqueue(pending);
     }
     if (due > 0) this.#retries = this.#retries.slice(due);
   }
@@ -243,7 +244,7 @@ export class Outbox<T> {
     this.#retries.push(pending);
   }
 
-  #queue(pending: PendingSubmission<T>): void {
+  #enqueue(pending: PendingSubmission<T>): void {
     if (pending.queued) return;
     pending.queued = true;
     this.#outgoing.push(pending);

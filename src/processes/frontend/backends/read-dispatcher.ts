@@ -51,7 +51,7 @@ interface PendingRead extends ReadRequest, TimerEntry<PendingRead> {
  */
 export type SendReadRequests = (link: number, requests: readonly ReadRequest[]) => boolean;
 
-function allowedSwitches(recipient: Recipient, freshness: Freshness): number {
+function allowedLinkSwitches(recipient: Recipient, freshness: Freshness): number {
   if (recipient === "list") return Number.POSITIVE_INFINITY;
   if (recipient === "catalog") return queryLimits.catalogSwitches;
   if (recipient !== "replica") return 0;
@@ -123,7 +123,7 @@ export class ReadDispatcher {
       onAnswer,
       link: undefined,
       tried: noLinks,
-      switchesLeft: allowedSwitches(recipient, freshness),
+      switchesLeft: allowedLinkSwitches(recipient, freshness),
       overloadedGroup: undefined,
       ...noTimer,
     };

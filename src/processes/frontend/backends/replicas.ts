@@ -37,14 +37,14 @@ import type { AccessSettingsNotice } from "../../../protocol/service.ts";
 import {
   type LeadershipNotice,
   latestProtocol,
+  minProtocolFor,
   newerAccessNotice,
   openAccessNotice,
-  protocolSince,
   type ReadReply,
   type RulesNotice,
   serviceFrames,
 } from "../../../protocol/service.ts";
-import { DeadLinkDetector, silenceTimes } from "./dead-link-detector.ts";
+import { DeadLinkDetector, silenceTimeouts } from "./dead-link-detector.ts";
 import { Links, type Peer } from "./links.ts";
 import { Outbox, type PendingSubmission } from "./outbox.ts";
 import { ReadDispatcher } from "./read-dispatcher.ts";
@@ -94,7 +94,7 @@ export interface LeaseHolder {
   tick(nowMs: number): void;
 }
 
-export interface ReplicasHost {
+export interface ReplicasOwner {
   /** Monotonic milliseconds. */
   now(): number;
   emit(event: ProcessEvent): void;
@@ -112,7 +112,7 @@ export interface ReplicasHost {
 }
 
 export class Replicas implements ReplicaClient {
-  readonly #host: ReplicasHost;
+  readonly #owner: ReplicasOwner;
   readonly #replicaLinks: Links<Replica>;
   readonly #catalogLinks: Links<Peer>;
   readonly #outbox: Outbox<SubmissionCallback>;
@@ -120,7 +120,7 @@ export class Replicas implements ReplicaClient {
   readonly #tracedSubmissions = new TracedSubmissions();
   readonly #deadLinkDetector: DeadLinkDetector;
   readonly #timer: RestingTimer;
-  #lastLink = 0;
+  #lastLinkNumber = 0;
   #leader: KnownLeader | undefined;
   /** The last time at which this front-end knew of a leader. */
   #lastLeaderMs: number;
@@ -148,24 +148,24 @@ export class Replicas implements ReplicaClient {
   #itemsToClaim: ItemReference[] = [];
   #resendsReported = 0;
   #rulesNotice: RulesNotice | undefined;
-  #hasWork = false;
-  #hasParts = false;
-  #gate = openAccessNotice;
+  #hasBackgroundWork = false;
+  #hasBundlesOrLocations = false;
+  #accessNotice = openAccessNotice;
   /** Callbacks that wait until the version of the market's rules is known. */
   #rulesVersionWaiters: (() => void)[] = [];
 
   constructor(
     config: Pick<FrontendConfig, "orders" | "catalogs" | "cluster" | "name">,
     incarnation: number,
-    host: ReplicasHost,
+    host: ReplicasOwner,
   ) {
-    this.#host = host;
+    this.#owner = host;
     this.#lastLeaderMs = host.now();
     this.#lastUsedMs = this.#lastLeaderMs;
     this.#outbox = new Outbox(this.#lastLeaderMs);
     const { cluster, name } = config;
     const hello: Hello = { cluster, role: "frontend", name, id: latestRules, incarnation };
-    const nextLink = (): number => ++this.#lastLink;
+    const nextLink = (): number => ++this.#lastLinkNumber;
     this.#replicaLinks = new Links<Replica>(config.orders.map(createReplicaPeer), hello, {
       nextLink,
       opened: ({ address }) => host.emit({ kind: "peer-connected", peer: address.name }),
@@ -190,7 +190,7 @@ export class Replicas implements ReplicaClient {
           { kind: "position" },
           { kind: "stale" },
           link,
-          host.now() + silenceTimes.disconnectAfterMs,
+          host.now() + silenceTimeouts.disconnectAfterMs,
           () => {},
         ),
       disconnect: (link) => this.#replicaLinks.reset(link),
@@ -221,7 +221,7 @@ export class Replicas implements ReplicaClient {
   }
 
   get leaderlessMs(): number {
-    return this.#leader === undefined ? this.#host.now() - this.#lastLeaderMs : 0;
+    return this.#leader === undefined ? this.#owner.now() - this.#lastLeaderMs : 0;
   }
 
   get rules(): RulesNotice | undefined {
@@ -235,15 +235,15 @@ export class Replicas implements ReplicaClient {
   }
 
   get gate(): AccessSettingsNotice {
-    return this.#gate;
+    return this.#accessNotice;
   }
 
   get hasParts(): boolean {
-    return this.#hasParts;
+    return this.#hasBundlesOrLocations;
   }
 
   get hasWork(): boolean {
-    return this.#hasWork;
+    return this.#hasBackgroundWork;
   }
 
   get isWorkIdle(): boolean {
@@ -364,8 +364,8 @@ export class Replicas implements ReplicaClient {
    * them. If they are damaged, that code sends its client an error instead of throwing.
    */
   #frameReceived(replica: Replica, kind: number, body: ByteReader): void {
-    const nowMs = this.#host.now();
-    const { leaseHolder } = this.#host;
+    const nowMs = this.#owner.now();
+    const { leaseHolder } = this.#owner;
     this.#deadLinkDetector.noteActivity(replica.link);
     if (replica.link === this.#leader?.link) this.#lastAwakeMs = nowMs;
     switch (kind) {
@@ -410,14 +410,14 @@ export class Replicas implements ReplicaClient {
   }
 
   #catalogsChanged(kind: "peer-connected" | "peer-lost", { name }: ServiceAddress): void {
-    this.#host.emit({ kind, peer: name });
+    this.#owner.emit({ kind, peer: name });
     const links = this.#catalogLinks.peers.map(({ link }) => link).filter((link) => link !== 0);
     this.#reads.catalogsChanged(links);
     this.#flush();
   }
 
   #repliesReceived(nowMs: number, link: number, replies: readonly ReadReply[]): void {
-    if (this.#host.tracer?.isActive) {
+    if (this.#owner.tracer?.isActive) {
       const from = (this.#catalogLinks.peer(link) ?? this.#replicaLinks.peer(link))?.address.name;
       for (const reply of replies) Object.assign(reply, { from });
     }
@@ -426,22 +426,22 @@ export class Replicas implements ReplicaClient {
   }
 
   #rulesReceived({ link }: Replica, { leading, rules, hasWork, gate, hasParts }: LeadershipNotice): void {
-    this.#gate = newerAccessNotice(this.#gate, gate);
+    this.#accessNotice = newerAccessNotice(this.#accessNotice, gate);
     if (leading) {
       this.#rulesNotice = rules ?? { version: 1, earlierKeys: false };
-      this.#hasWork = hasWork === true;
-      this.#hasParts = hasParts === true;
+      this.#hasBackgroundWork = hasWork === true;
+      this.#hasBundlesOrLocations = hasParts === true;
     }
     if (rules === undefined) return;
     this.#replicaLinks.send(link, serviceFrames.knownRules, latestRules);
   }
 
   #linkClosed(replica: Replica, link: number): void {
-    const nowMs = this.#host.now();
+    const nowMs = this.#owner.now();
     replica.notice = undefined;
     this.#deadLinkDetector.noteActivity(link);
     this.#outbox.linkLost(nowMs, link);
-    this.#host.emit({ kind: "peer-lost", peer: replica.address.name });
+    this.#owner.emit({ kind: "peer-lost", peer: replica.address.name });
     this.#leadershipChanged(nowMs);
   }
 
@@ -458,10 +458,10 @@ export class Replicas implements ReplicaClient {
     this.#outbox.leaderChanged(nowMs, leader);
     const links = responsive.map(({ link }) => link);
     this.#reads.linksChanged(links, leader?.link);
-    this.#host.leaseHolder.leaderChanged(leader);
+    this.#owner.leaseHolder.leaderChanged(leader);
     this.#timer.wake();
     if (leader?.replica !== before?.replica || leader?.term !== before?.term)
-      this.#host.emit({
+      this.#owner.emit({
         kind: "leader-seen",
         leader: leader?.replica ?? null,
         term: leader?.term ?? before?.term ?? 0,
@@ -480,8 +480,8 @@ export class Replicas implements ReplicaClient {
    * (dead-link-detector.ts).
    */
   get #isIdle(): boolean {
-    const isUnused = this.#host.now() - this.#lastUsedMs > 2 * frontendTimes.idleMs;
-    const isWorking = this.#hasWork && !this.isWorkIdle;
+    const isUnused = this.#owner.now() - this.#lastUsedMs > 2 * frontendTimes.idleMs;
+    const isWorking = this.#hasBackgroundWork && !this.isWorkIdle;
     return (
       isUnused && !isWorking && this.#replicaLinks.peers.every(({ address }) => address.key === undefined)
     );
@@ -494,14 +494,14 @@ export class Replicas implements ReplicaClient {
   #wakeReplicas(nowMs: number): void {
     this.#lastAwakeMs = nowMs;
     for (const { link, notice } of this.#replicaLinks.peers)
-      if ((notice?.protocol ?? 1) >= protocolSince.wake)
+      if ((notice?.protocol ?? 1) >= minProtocolFor.wake)
         this.#replicaLinks.send(link, serviceFrames.wake, {});
   }
 
   #tick(): void {
-    const nowMs = this.#host.now();
+    const nowMs = this.#owner.now();
     if (this.#isBusy && nowMs - this.#lastAwakeMs >= frontendTimes.wakeMs) this.#wakeReplicas(nowMs);
-    this.#host.leaseHolder.tick(nowMs);
+    this.#owner.leaseHolder.tick(nowMs);
     this.#deadLinkDetector.tick(nowMs, this.#replicaLinks.peers);
     this.#notifyRulesVersionWaiters();
     for (const settlement of this.#outbox.tick(nowMs)) settlement.pending.request(settlement, nowMs);
@@ -509,16 +509,16 @@ export class Replicas implements ReplicaClient {
     this.#flush();
     const resends = this.#outbox.resends;
     if (resends !== this.#resendsReported) {
-      this.#host.emit({ kind: "orders-resent", count: resends - this.#resendsReported });
+      this.#owner.emit({ kind: "orders-resent", count: resends - this.#resendsReported });
       this.#resendsReported = resends;
     }
-    this.#host.afterTick(nowMs);
+    this.#owner.afterTick(nowMs);
   }
 
   #scheduleFlush(): void {
     if (this.#flushScheduled) return;
     this.#flushScheduled = true;
-    this.#lastUsedMs = this.#host.now();
+    this.#lastUsedMs = this.#owner.now();
     this.#timer.wake();
     setImmediate(() => {
       this.#flushScheduled = false;
@@ -527,8 +527,8 @@ export class Replicas implements ReplicaClient {
   }
 
   #flush(): void {
-    this.#host.beforeFlush();
-    const nowMs = this.#host.now();
+    this.#owner.beforeFlush();
+    const nowMs = this.#owner.now();
     if (this.#itemsToClaim.length > 0) this.#claimSubmittedItems(nowMs);
     if (this.#outbox.hasOutgoing) this.#outbox.flush(nowMs, this.#sendSubmissions);
     if (this.#reads.hasOutgoing) this.#reads.flush(nowMs, this.#sendReadRequests);
@@ -539,7 +539,7 @@ export class Replicas implements ReplicaClient {
     this.#itemsToClaim = [];
     const link = this.#leader?.link ?? 0;
     const protocol = this.#replicaLinks.peer(link)?.notice?.protocol ?? 1;
-    const isClaimed = protocol >= protocolSince.claims && this.#host.leaseHolder.claim(nowMs, link, items);
+    const isClaimed = protocol >= minProtocolFor.claims && this.#owner.leaseHolder.claim(nowMs, link, items);
     this.#tracedSubmissions.recordClaim(isClaimed);
   }
 
@@ -548,8 +548,8 @@ export class Replicas implements ReplicaClient {
    * Otherwise followers, and the catalogs that follow them, would learn of it only with the next heartbeat.
    */
   #reportAwaitedPosition(leader: number, requests: readonly ReadRequest[]): void {
-    if ((this.#replicaLinks.peer(leader)?.notice?.protocol ?? 1) < protocolSince.awaited) return;
-    const nowMs = this.#host.now();
+    if ((this.#replicaLinks.peer(leader)?.notice?.protocol ?? 1) < minProtocolFor.awaited) return;
+    const nowMs = this.#owner.now();
     const reported =
       nowMs - this.#lastAwaitedReport.reportedMs < frontendTimes.idleMs
         ? this.#lastAwaitedReport.position
@@ -570,7 +570,7 @@ export class Replicas implements ReplicaClient {
     const leader = this.#tracedSubmissions.size > 0 ? this.#replicaLinks.peer(link) : undefined;
     if (leader !== undefined)
       for (const mark of this.#tracedSubmissions.recordSending(submissions, leader.address.name))
-        if ((leader.notice?.protocol ?? 1) >= protocolSince.traced)
+        if ((leader.notice?.protocol ?? 1) >= minProtocolFor.traced)
           this.#replicaLinks.send(link, serviceFrames.traced, mark);
     return this.#replicaLinks.send(link, serviceFrames.submissions, submissions);
   };
@@ -588,7 +588,7 @@ export class Replicas implements ReplicaClient {
         ? requests.filter((request) => isSupportedByProtocol(request, protocol))
         : requests;
     const compatible =
-      protocol < protocolSince.readDeadlines ? supported.map(downgradeToVersion1) : supported;
+      protocol < minProtocolFor.readDeadlines ? supported.map(downgradeToVersion1) : supported;
     return this.#replicaLinks.send(link, readRequests, compatible);
   };
 }

@@ -5,7 +5,13 @@ import { createServer, type Socket } from "node:net";
 import { afterEach, before, describe, test } from "node:test";
 import { present } from "../../../lib/assert.ts";
 import type { FakeReplica } from "../testing/fake-replica.test-support.ts";
-import { type Answer, sendRaw, shareWorld, until, worldFor } from "../testing/fake-world.test-support.ts";
+import {
+  type Answer,
+  sendRaw,
+  setUpSharedWorld,
+  startWorldForTest,
+  until,
+} from "../testing/fake-world.test-support.ts";
 
 /** The lease lasts long enough not to expire on a busy test machine. Tests that need it to end do so explicitly. */
 const leaseMs = 2_000;
@@ -17,7 +23,7 @@ const serverTimingNames = ({ headers }: Answer): string =>
   (headers.get("server-timing") ?? "").replace(/;dur=[\d.]+/g, "");
 
 describe("reads under a lease", () => {
-  const world = shareWorld({ replicas: 2, catalogs: 2, cache: 8 });
+  const world = setUpSharedWorld({ replicas: 2, catalogs: 2, cache: 8 });
   let leader: FakeReplica;
   let other: FakeReplica;
   before(async () => {
@@ -310,7 +316,7 @@ describe("reads under a lease", () => {
 
 test("a front-end requests a lease at startup, or at the first read if it has no cache, and releases the lease when it stops", async (t) => {
   for (const cache of [8, 0]) {
-    const world = await worldFor(t, {
+    const world = await startWorldForTest(t, {
       cache,
       prepare: ({ leases }) => {
         leases.remainingMs = leaseMs;
@@ -330,7 +336,7 @@ test("a front-end requests a lease at startup, or at the first read if it has no
 });
 
 test("a front-end serves a connection that another process accepted and handed over to it", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   const accepting = createServer({ pauseOnConnect: true, allowHalfOpen: false });
   t.after(() => accepting.close());
   accepting.on("connection", (socket: Socket) => world.frontend.connection?.(socket));

@@ -1,6 +1,6 @@
 /**
  * Serves reads from a front-end's cache while the front-end holds a lease from the leader. This module has no socket,
- * timer or clock, so that the simulator can run it unchanged. Messages arrive as method calls, and `LeasedReadsHost`
+ * timer or clock, so that the simulator can run it unchanged. Messages arrive as method calls, and `LeasedReadsOwner`
  * does all I/O.
  *
  * Why the reads are linearizable:
@@ -63,7 +63,7 @@ export interface CacheFill extends SharedRequest {
 /** Which kind of process supplied a value to the cache: an order replica or a catalog. */
 export type ValueSource = "order" | "catalog";
 
-export interface LeasedReadsHost<Reader> {
+export interface LeasedReadsOwner<Reader> {
   sendRequest(link: number, request: LeaseRequest): void;
   sendAcknowledgement(link: number, acknowledgement: Acknowledgement): void;
   sendEnd(link: number, session: number): void;
@@ -116,7 +116,7 @@ function unknownItemKey(cacheable: CacheableRead): CacheKey {
 }
 
 export class LeasedReads<Reply, Reader> implements HeldLease {
-  readonly #host: LeasedReadsHost<Reader>;
+  readonly #owner: LeasedReadsOwner<Reader>;
   /**
    * When a read last needed the lease. Once that is more than `cacheLimits.unusedMs` ago, `tick` sets `#isLeaseUnused`
    * and gives up the lease.
@@ -135,10 +135,10 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
    * One callback for each read in flight that relies on the lease but bypasses the cache. They are called if the lease
    * is lost.
    */
-  readonly #bypassingReads = new Set<() => void>();
+  readonly #leaseLostCallbacks = new Set<() => void>();
 
-  constructor({ entries, urlsOf }: LeasedReadsOptions, host: LeasedReadsHost<Reader>) {
-    this.#host = host;
+  constructor({ entries, urlsOf }: LeasedReadsOptions, host: LeasedReadsOwner<Reader>) {
+    this.#owner = host;
     const unbounded = Number.POSITIVE_INFINITY;
     const bytes = entries === undefined ? cacheLimits.defaultBytes : unbounded;
     this.cache = new ReplyCache({ entries: entries ?? unbounded, bytes }, urlsOf);
@@ -216,9 +216,12 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
       const slot = key === undefined ? undefined : this.cache.find(key);
       if (slot?.content === undefined) return this.#awaitValue(resumedMs, { ...read, claim: 0 }, key);
       this.cache.touch(slot);
-      return this.#host.show(read.reader, slot.content, "order");
+      return this.#owner.show(read.reader, slot.content, "order");
     };
-    this.#resumeAfterClaim(nowMs, read.claim, { resume, leaseLost: () => this.#host.leaseLost(read.reader) });
+    this.#resumeAfterClaim(nowMs, read.claim, {
+      resume,
+      leaseLost: () => this.#owner.leaseLost(read.reader),
+    });
   }
 
   #resumeAfterClaim(nowMs: number, claim: number, waiter: ClaimWaiter): void {
@@ -230,7 +233,7 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
   #awaitValue(nowMs: number, read: PendingRead<Reader>, key: CacheKey | undefined): void {
     const { cacheable, deadlineMs } = read;
     if (this.#waitingReads.isFull) {
-      this.#host.fail(read.reader);
+      this.#owner.fail(read.reader);
       return;
     }
     const { acknowledged } = this.cache;
@@ -257,14 +260,14 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
     leaseLost: () => void,
   ): (...answer: Answer) => void {
     const onLeaseLost = (): void => leaseLost();
-    this.#bypassingReads.add(onLeaseLost);
+    this.#leaseLostCallbacks.add(onLeaseLost);
     return (...answer) => {
-      if (this.#bypassingReads.delete(onLeaseLost)) answered(...answer);
+      if (this.#leaseLostCallbacks.delete(onLeaseLost)) answered(...answer);
     };
   }
 
   #requestFill(request: SharedRequest): void {
-    this.#host.request({ ...request, session: this.cache.session });
+    this.#owner.request({ ...request, session: this.cache.session });
   }
 
   /** Handles the result of a cache fill. `content` is undefined if the deadline passed or the answer could not be decoded. */
@@ -284,7 +287,7 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
     if (session !== this.cache.session) return;
     if (content !== undefined) this.#answerWaitingReads(nowMs, fill.key, content, source);
     const { failed, request } = this.#waitingReads.settle(fill, nowMs, content !== undefined);
-    for (const { reader } of failed) this.#host.fail(reader);
+    for (const { reader } of failed) this.#owner.fail(reader);
     if (request !== undefined) this.#requestFill(request);
   }
 
@@ -296,7 +299,7 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
   ): void {
     for (const read of this.#waitingReads.release(key, content.position, content.rows.some(usesOtherItems))) {
       if (read.claim === 0 || this.#isUnaffectedByClaims(content))
-        this.#host.show(read.reader, content, source);
+        this.#owner.show(read.reader, content, source);
       else this.#readAfterClaims(nowMs, read);
     }
   }
@@ -321,7 +324,7 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
 
   recalled(nowMs: number, link: number, session: number): void {
     this.#applyLeaseChanges(this.#lease.recalled(nowMs, link, session));
-    this.#host.sendEnd(link, session);
+    this.#owner.sendEnd(link, session);
   }
 
   /**
@@ -333,7 +336,7 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
     const session = this.#lease.sessionOnLink(link);
     if (session === undefined) return;
     this.cache.invalidate(position, scope);
-    this.#host.sendAcknowledgement(link, { session, index });
+    this.#owner.sendAcknowledgement(link, { session, index });
   }
 
   /**
@@ -348,7 +351,7 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
     if (keys.length === 0 || keys.length > claimLimits.itemsPerClaim) return false;
     // Record the claim only if it was sent. Otherwise the leader would never end it, and reads would wait for it for
     // ever. Recording it after sending is safe, because no bytes leave before this method returns.
-    if (!this.#host.sendClaim(link, { session, number: this.#claims.next, keys })) return false;
+    if (!this.#owner.sendClaim(link, { session, number: this.#claims.next, keys })) return false;
     this.#claims.add(keys);
     return true;
   }
@@ -395,7 +398,7 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
     this.#isLeaseUnused = nowMs - this.#lastUsedMs > cacheLimits.unusedMs;
     if (this.#isLeaseUnused) this.#applyLeaseChanges(this.#lease.release());
     const due = this.isInUse ? this.#lease.request(nowMs) : undefined;
-    if (due !== undefined) this.#host.sendRequest(due.link, due.request);
+    if (due !== undefined) this.#owner.sendRequest(due.link, due.request);
   }
 
   /** Returns the number of milliseconds by which the next call of `tick` may be delayed. */
@@ -418,12 +421,12 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
       this.cache.clear();
       const reads = this.#waitingReads.clear();
       const afterClaims = this.#claims.clear();
-      if (change.notifyLeader) this.#host.sendEnd(change.link, change.session);
-      this.#host.sessionEnded(change.session);
-      for (const { reader } of reads) this.#host.leaseLost(reader);
+      if (change.notifyLeader) this.#owner.sendEnd(change.link, change.session);
+      this.#owner.sessionEnded(change.session);
+      for (const { reader } of reads) this.#owner.leaseLost(reader);
       for (const waiter of afterClaims) waiter.leaseLost();
-      const bypassing = [...this.#bypassingReads];
-      this.#bypassingReads.clear();
+      const bypassing = [...this.#leaseLostCallbacks];
+      this.#leaseLostCallbacks.clear();
       for (const onLeaseLost of bypassing) onLeaseLost();
     }
   }

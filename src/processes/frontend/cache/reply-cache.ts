@@ -122,8 +122,8 @@ export class ReplyCache<Reply> {
   readonly #slots = new Map<CacheKey, CacheSlot<Reply>>();
   readonly #slotsByUrl = new Map<string, CacheSlot<Reply>>();
   readonly #lru = new LruList<CacheSlot<Reply>>();
-  readonly #filledItems = new Set<CacheSlot<Reply>>();
-  readonly #filledPages = new Set<CacheSlot<Reply>>();
+  readonly #filledItemSlots = new Set<CacheSlot<Reply>>();
+  readonly #filledPageSlots = new Set<CacheSlot<Reply>>();
   /** For each item, the cached replies that depend on it: pages that list it, and bundles that use its stock. */
   readonly #dependentSlotsByItem = new Map<ItemId, Set<CacheSlot<Reply>>>();
   /**
@@ -155,7 +155,7 @@ export class ReplyCache<Reply> {
 
   /** The number of cached replies. */
   get entries(): number {
-    return this.#filledItems.size + this.#filledPages.size;
+    return this.#filledItemSlots.size + this.#filledPageSlots.size;
   }
 
   /** The estimated memory use of all slots. */
@@ -204,8 +204,8 @@ export class ReplyCache<Reply> {
     this.#lru.clear();
     this.#dependentSlotsByItem.clear();
     this.#invalidatedAtByItem.clear();
-    this.#filledItems.clear();
-    this.#filledPages.clear();
+    this.#filledItemSlots.clear();
+    this.#filledPageSlots.clear();
     this.#bytes = 0;
   }
 
@@ -220,10 +220,10 @@ export class ReplyCache<Reply> {
       this.#minListPosition = at;
       this.#invalidatedAtByItem.clear();
       if (this.observer?.isActive && this.entries > 0) this.observer.emptied();
-      for (const slot of [...this.#filledItems, ...this.#filledPages]) this.#emptySlot(slot);
+      for (const slot of [...this.#filledItemSlots, ...this.#filledPageSlots]) this.#emptySlot(slot);
       return;
     }
-    const dropped = this.#listForObserver();
+    const dropped = this.#newListIfObserved();
     for (const item of scope.items) {
       this.#invalidatedAtByItem.set(item, at);
       const slot = this.#slots.get(item);
@@ -234,7 +234,7 @@ export class ReplyCache<Reply> {
     }
     if (scope.kind !== "items") {
       this.#minListPosition = at;
-      for (const slot of this.#filledPages) this.#emptySlot(slot, dropped);
+      for (const slot of this.#filledPageSlots) this.#emptySlot(slot, dropped);
     }
     if (dropped?.length) this.observer?.invalidated(at, dropped);
   }
@@ -243,7 +243,7 @@ export class ReplyCache<Reply> {
    * Returns an empty array in which to collect cached values to report to `observer`. Returns undefined if no observer
    * is active, so that nothing is collected.
    */
-  #listForObserver(): CachedValue[] | undefined {
+  #newListIfObserved(): CachedValue[] | undefined {
     return this.observer?.isActive ? [] : undefined;
   }
 
@@ -313,7 +313,7 @@ export class ReplyCache<Reply> {
     slot ??= this.#createSlot(key, content);
     this.#storeContent(slot, content);
     this.#lru.touch(slot);
-    const evicted = this.#listForObserver();
+    const evicted = this.#newListIfObserved();
     this.#evictToCapacity(evicted);
     if (evicted?.length) this.observer?.evicted(evicted, content);
     return true;
@@ -357,7 +357,7 @@ export class ReplyCache<Reply> {
    */
   applyPushedRows(at: Position, rows: readonly ItemRow[]): void {
     if (at > this.#lastPushedPosition) this.#lastPushedPosition = at;
-    const refilled = this.#listForObserver();
+    const refilled = this.#newListIfObserved();
     for (const row of rows) {
       const slot = this.#slots.get(row.id);
       if (slot === undefined || at < this.#minItemPosition(row.id)) continue;
@@ -434,7 +434,7 @@ export class ReplyCache<Reply> {
   }
 
   #filledSetFor({ key }: CacheSlot<Reply>): Set<CacheSlot<Reply>> {
-    return typeof key === "number" ? this.#filledItems : this.#filledPages;
+    return typeof key === "number" ? this.#filledItemSlots : this.#filledPageSlots;
   }
 
   /**

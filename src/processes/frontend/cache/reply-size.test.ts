@@ -6,7 +6,7 @@ import { ByteReader, ByteWriter } from "../../../lib/bytes.ts";
 import { itemId, position } from "../../../lib/units.ts";
 import { createRenderer } from "../../../market/changes/renderer.ts";
 import { type ItemRow, itemsTable } from "../../../market/tables/rows.ts";
-import { cachedUrls, type PreparedReply, prepareReply } from "../reads/cached-replies.ts";
+import { createCachedUrlsFunction, type PreparedReply, prepareReply } from "../reads/cached-replies.ts";
 import { ReplyCache } from "./reply-cache.ts";
 
 setFlagsFromString("--expose-gc");
@@ -49,7 +49,7 @@ for (const [name, { fields, rows }] of Object.entries(cases))
     const bytes = 6 * 1024 * 1024;
     const renderer = createRenderer("USD");
     const before = heapBytes();
-    const cache = new ReplyCache<PreparedReply>({ entries: 1e9, bytes }, cachedUrls("stocks"));
+    const cache = new ReplyCache<PreparedReply>({ entries: 1e9, bytes }, createCachedUrlsFunction("stocks"));
     for (let i = 1; cache.evictions === 0; i++) {
       const key = rows === 1 ? i : `topic ${i}`;
       const read = Array.from({ length: rows }, (_, row) => decodedRow(i * rows + row, fields));

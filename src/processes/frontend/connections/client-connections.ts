@@ -55,7 +55,7 @@ export class ClientConnections {
    * The idle connections that are not protected from eviction. This includes new connections that have not completed a
    * TLS handshake or their first request's headers.
    */
-  readonly #idleOrdinary: IdleSlots = { list: new LruList(), count: 0 };
+  readonly #idleUnprotected: IdleSlots = { list: new LruList(), count: 0 };
   readonly #idleProtected: IdleSlots = { list: new LruList(), count: 0 };
   readonly #knownAddresses = new Set<string | undefined>();
   #openCount = 0;
@@ -98,7 +98,8 @@ export class ClientConnections {
   /** Whether so many connections have a request in progress that soon none could be evicted for a new connection. */
   get areMostBusy(): boolean {
     return (
-      this.#openCount - this.#idleOrdinary.count - this.#idleProtected.count > this.max * httpLimits.busyShare
+      this.#openCount - this.#idleUnprotected.count - this.#idleProtected.count >
+      this.max * httpLimits.busyShare
     );
   }
 
@@ -152,7 +153,7 @@ export class ClientConnections {
 
   markIdle(slot: ConnectionSlot): void {
     if (slot.socket === undefined || slot.idleIn !== undefined) return;
-    slot.idleIn = slot.isProtected ? this.#idleProtected : this.#idleOrdinary;
+    slot.idleIn = slot.isProtected ? this.#idleProtected : this.#idleUnprotected;
     slot.idleIn.list.touch(slot);
     slot.idleIn.count++;
     slot.idleSinceMs = this.#now();
@@ -173,8 +174,8 @@ export class ClientConnections {
    * (those without `protectFromEviction`) are idle, the oldest of them is closed even if it is recent.
    */
   #evictIdleConnection(): boolean {
-    const [ordinary, protectedSlot] = [this.#idleOrdinary.list.oldest, this.#idleProtected.list.oldest];
-    const areManyIdle = this.#idleOrdinary.count > Math.ceil(this.max * httpLimits.newcomersShare);
+    const [ordinary, protectedSlot] = [this.#idleUnprotected.list.oldest, this.#idleProtected.list.oldest];
+    const areManyIdle = this.#idleUnprotected.count > Math.ceil(this.max * httpLimits.newcomersShare);
     const idleBeforeMs = this.#now() - httpLimits.evictableAfterMs;
     const slot = areManyIdle
       ? ordinary

@@ -1,7 +1,11 @@
 /** Tests the CORS headers that let web pages of other origins call the API and read its replies. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { shareWorld, withIdempotencyKey, worldFor } from "../testing/fake-world.test-support.ts";
+import {
+  setUpSharedWorld,
+  startWorldForTest,
+  withIdempotencyKey,
+} from "../testing/fake-world.test-support.ts";
 
 const shopOrigin = "https://shop.example";
 const localOrigin = "http://localhost:5173";
@@ -35,7 +39,7 @@ const preflight = (url: string, origin: string, method: string) =>
   fetchFromOrigin(url, "OPTIONS", origin, { "access-control-request-method": method });
 
 describe("a front-end that allows CORS requests from two origins", () => {
-  const world = shareWorld({
+  const world = setUpSharedWorld({
     token: "sesame",
     allowedOrigins: [shopOrigin, localOrigin],
     cache: 8,
@@ -108,7 +112,7 @@ describe("a front-end that allows CORS requests from two origins", () => {
 });
 
 test("allowing the origin * sends the same CORS headers to every origin, without Vary", async (t) => {
-  const world = await worldFor(t, { allowedOrigins: ["*", shopOrigin], dialect: "asterix" });
+  const world = await startWorldForTest(t, { allowedOrigins: ["*", shopOrigin], dialect: "asterix" });
   for (const path of ["/stocks/FishCo", "/stocks/nix", "/api/stocks/FishCo"]) {
     for (const origin of [shopOrigin, "null", undefined]) {
       const { headers } = await fetchFromOrigin(world.url + path, "GET", origin);
@@ -119,7 +123,7 @@ test("allowing the origin * sends the same CORS headers to every origin, without
 });
 
 test("without allowed origins there are no CORS headers", async (t) => {
-  const { url } = await worldFor(t);
+  const { url } = await startWorldForTest(t);
   const replies = [
     await fetchFromOrigin(`${url}/stocks/FishCo`, "GET", shopOrigin),
     await preflight(`${url}/orders`, shopOrigin, "POST"),

@@ -5,7 +5,7 @@ import { type TestContext, test } from "node:test";
 import { longTest } from "../../../lib/depth.test-support.ts";
 import { sendRaw, until } from "../testing/fake-world.test-support.ts";
 import { openTestListener, type TestListener } from "../testing/listener.test-support.ts";
-import type { AnswerDirectly, RequestHandler } from "./http-connection.ts";
+import type { FastPathHandler, RequestHandler } from "./http-connection.ts";
 
 /**
  * A running test server. `log` records each request's URL, and whether it was answered directly or by Node's server.
@@ -42,7 +42,7 @@ async function startServer(
       replyTo(url, (padding) => response.end(`${padding}node${url}.`));
     });
   };
-  const answerDirectly: AnswerDirectly = ({ url }, body, send) => {
+  const answerDirectly: FastPathHandler = ({ url }, body, send) => {
     if (!url.startsWith("/direct")) return false;
     served.log.push(`direct ${url}`);
     replyTo(url, (padding) => {

@@ -25,13 +25,13 @@ export type SendReply = (head: string, body: string, encoding: "latin1" | "utf8"
  * The fast path, which bypasses Node's HTTP server. Either returns true and calls `send` exactly once, now or later; or
  * does nothing and returns false, so that Node's server handles the request.
  */
-export type AnswerDirectly = (head: RequestHead, body: Buffer, send: SendReply, peer: Peer) => boolean;
+export type FastPathHandler = (head: RequestHead, body: Buffer, send: SendReply, peer: Peer) => boolean;
 
 export type RequestHandler = (request: IncomingMessage, response: ServerResponse) => void;
 
-export interface ConnectionHost {
+export interface ConnectionOwner {
   /** The fast path for simple requests. If undefined, Node's HTTP server handles every request. */
-  readonly answerDirectly: AnswerDirectly | undefined;
+  readonly answerDirectly: FastPathHandler | undefined;
   /**
    * Connects the stream to Node's HTTP server. Called once per connection, for the first request that does not take the
    * fast path.
@@ -56,13 +56,13 @@ type ConnectionState =
   /** The last reply is written. Input is discarded. */
   | { readonly kind: "ended" };
 
-let dateSecond = -1;
+let cachedDateSecond = -1;
 let cachedDateLine = "";
 
-function dateLine(): string {
+function dateHeaderLine(): string {
   const second = Math.floor(Date.now() / 1_000);
-  if (second !== dateSecond) {
-    dateSecond = second;
+  if (second !== cachedDateSecond) {
+    cachedDateSecond = second;
     cachedDateLine = `Date: ${new Date(second * 1_000).toUTCString()}\r\n`;
   }
   return cachedDateLine;
@@ -70,21 +70,21 @@ function dateLine(): string {
 
 export class HttpConnection implements Peer {
   readonly #socket: Socket;
-  readonly #host: ConnectionHost;
+  readonly #owner: ConnectionOwner;
   /** The stream that Node's server uses in place of the socket. It is created on first use. */
   #stream: Duplex | undefined;
   #state: ConnectionState = { kind: "open" };
   /** The fast-path request that has not been answered yet. This may be a waiting-room poll that is still queued. */
-  #directRequest: RequestHead | undefined;
+  #pendingFastPathRequest: RequestHead | undefined;
   /** Whether the server has decided to close the connection after the pending fast-path reply. */
-  #closesAfterDirectReply = false;
+  #closesAfterFastPathReply = false;
   /** The responses of Node's HTTP server that are not completely written yet, in request order. */
   readonly #pendingResponses: ServerResponse[] = [];
   /**
    * How many bytes of the current request have not arrived yet. A negative value means that this class has lost track
    * of where requests begin, and disables the fast path.
    */
-  #missingBytes = 0;
+  #remainingRequestBytes = 0;
   /** When the incomplete request head began to arrive. For the first request, this is when the connection opened. */
   #headStartedMs: number | undefined;
   /**
@@ -93,15 +93,15 @@ export class HttpConnection implements Peer {
    */
   #latestRequest: { readonly request: IncomingMessage; readonly startedMs: number } | undefined;
 
-  constructor(socket: Socket, host: ConnectionHost) {
+  constructor(socket: Socket, host: ConnectionOwner) {
     this.#socket = socket;
-    this.#host = host;
+    this.#owner = host;
     this.#headStartedMs = host.now();
     socket.on("error", () => this.destroy());
     socket.on("timeout", () => {
       // Keep the connection while a fast-path reply is pending. That request has its own deadline, and writing the
       // reply restarts this timer.
-      if (this.#directRequest === undefined) this.destroy();
+      if (this.#pendingFastPathRequest === undefined) this.destroy();
     });
     // Like Node's server, wait a second longer than the advertised timeout, so that clients close first.
     socket.setTimeout(host.keepAliveMs + 1_000);
@@ -117,14 +117,14 @@ export class HttpConnection implements Peer {
   }
 
   protectFromEviction(): void {
-    if (this.#host.slot !== undefined) this.#host.connections.protectFromEviction(this.#host.slot);
+    if (this.#owner.slot !== undefined) this.#owner.connections.protectFromEviction(this.#owner.slot);
   }
 
   release(): void {
-    const { slot, connections } = this.#host;
+    const { slot, connections } = this.#owner;
     if (slot?.isProtected || !connections.isCrowded || this.#socket.readableLength > 0) return;
-    if (this.#directRequest === undefined) this.closeAfterReply();
-    else this.#closesAfterDirectReply = true;
+    if (this.#pendingFastPathRequest === undefined) this.closeAfterReply();
+    else this.#closesAfterFastPathReply = true;
   }
 
   destroy(): void {
@@ -133,7 +133,7 @@ export class HttpConnection implements Peer {
 
   /** Whether no request is in progress, and all replies have been handed to the operating system. */
   get isIdle(): boolean {
-    const isAnswered = this.#directRequest === undefined && this.#pendingResponses.length === 0;
+    const isAnswered = this.#pendingFastPathRequest === undefined && this.#pendingResponses.length === 0;
     return isAnswered && this.#isOpenBetweenRequests && this.#socket.writableLength === 0;
   }
 
@@ -158,7 +158,7 @@ export class HttpConnection implements Peer {
    * `requestMs`.
    */
   isOverdue(headMs: number, requestMs: number): boolean {
-    const nowMs = this.#host.now();
+    const nowMs = this.#owner.now();
     const startedMs = this.#incompleteRequest?.startedMs ?? nowMs;
     return nowMs - (this.#headStartedMs ?? nowMs) > headMs || nowMs - startedMs > requestMs;
   }
@@ -172,7 +172,7 @@ export class HttpConnection implements Peer {
       request.resume();
       return;
     }
-    this.#latestRequest = { request, startedMs: this.#headStartedMs ?? this.#host.now() };
+    this.#latestRequest = { request, startedMs: this.#headStartedMs ?? this.#owner.now() };
     this.#headStartedMs = undefined;
     this.#pendingResponses.push(response);
     this.#updateIdleState();
@@ -213,14 +213,14 @@ export class HttpConnection implements Peer {
 
   #handleData(chunk: Buffer): void {
     if (this.#discardsInput) return;
-    if (this.#directRequest !== undefined) {
+    if (this.#pendingFastPathRequest !== undefined) {
       // Leave this new request unread until the pending fast-path reply is sent. Node's server does not know of that
       // reply, and would answer out of order.
       this.#socket.pause().unshift(chunk);
       return;
     }
-    if (this.#missingBytes > 0) this.#missingBytes -= chunk.length;
-    else if (this.#missingBytes === 0 && this.#tryDirectAnswer(chunk)) return;
+    if (this.#remainingRequestBytes > 0) this.#remainingRequestBytes -= chunk.length;
+    else if (this.#remainingRequestBytes === 0 && this.#tryFastPath(chunk)) return;
     this.#passToServer(chunk);
   }
 
@@ -229,9 +229,10 @@ export class HttpConnection implements Peer {
   }
 
   #updateIdleState(): void {
-    const { slot, connections } = this.#host;
+    const { slot, connections } = this.#owner;
     if (slot === undefined) return;
-    if (this.#directRequest === undefined && this.#pendingResponses.length === 0) connections.markIdle(slot);
+    if (this.#pendingFastPathRequest === undefined && this.#pendingResponses.length === 0)
+      connections.markIdle(slot);
     else connections.markBusy(slot);
   }
 
@@ -239,17 +240,17 @@ export class HttpConnection implements Peer {
    * Offers the request that begins with `chunk` to the fast path. Returns false if the caller must pass the chunk on to
    * Node's server.
    */
-  #tryDirectAnswer(chunk: Buffer): boolean {
-    const head = this.#host.answerDirectly && readRequestHead(chunk);
-    this.#missingBytes = head === undefined ? -1 : head.headBytes + head.bodyBytes - chunk.length;
-    if (this.#missingBytes < 0 || !head?.isPlain) return false;
+  #tryFastPath(chunk: Buffer): boolean {
+    const head = this.#owner.answerDirectly && readRequestHead(chunk);
+    this.#remainingRequestBytes = head === undefined ? -1 : head.headBytes + head.bodyBytes - chunk.length;
+    if (this.#remainingRequestBytes < 0 || !head?.isPlain) return false;
     if (this.#stream === undefined) this.#headStartedMs = undefined;
     if (!this.isIdle) return false;
-    this.#directRequest = head;
+    this.#pendingFastPathRequest = head;
     this.#updateIdleState();
     if (isWaitingRoomPoll(head))
-      this.#host.polls.add(() => this.#answerOrForward(head, chunk, this.#sendThroughPollQueue));
-    else this.#answerOrForward(head, chunk, this.#sendDirectly);
+      this.#owner.polls.add(() => this.#answerOrForward(head, chunk, this.#sendThroughPollQueue));
+    else this.#answerOrForward(head, chunk, this.#sendFastPathReply);
     return true;
   }
 
@@ -257,25 +258,25 @@ export class HttpConnection implements Peer {
   #answerOrForward(head: RequestHead, chunk: Buffer, send: SendReply): void {
     if (this.#socket.destroyed) return;
     const body = chunk.subarray(head.headBytes);
-    if (this.#missingBytes === 0 && this.#host.answerDirectly?.(head, body, send, this)) return;
-    this.#directRequest = undefined;
+    if (this.#remainingRequestBytes === 0 && this.#owner.answerDirectly?.(head, body, send, this)) return;
+    this.#pendingFastPathRequest = undefined;
     if (this.#socket.isPaused()) this.#socket.resume();
     this.#passToServer(chunk);
   }
 
   readonly #sendThroughPollQueue: SendReply = (head, body, encoding) =>
-    this.#host.polls.reply(() => this.#sendDirectly(head, body, encoding));
+    this.#owner.polls.reply(() => this.#sendFastPathReply(head, body, encoding));
 
-  readonly #sendDirectly: SendReply = (head, body, encoding) => {
+  readonly #sendFastPathReply: SendReply = (head, body, encoding) => {
     const socket = this.#socket;
-    const closesConnection = this.#closesAfterDirectReply || this.#directRequest?.closesConnection;
-    this.#directRequest = undefined;
+    const closesConnection = this.#closesAfterFastPathReply || this.#pendingFastPathRequest?.closesConnection;
+    this.#pendingFastPathRequest = undefined;
     this.#updateIdleState();
     if (socket.destroyed) return;
     const connection = closesConnection
       ? "close"
-      : `keep-alive\r\nKeep-Alive: timeout=${this.#host.keepAliveMs / 1_000}`;
-    socket.write(`${head}${dateLine()}Connection: ${connection}\r\n\r\n${body}`, encoding);
+      : `keep-alive\r\nKeep-Alive: timeout=${this.#owner.keepAliveMs / 1_000}`;
+    socket.write(`${head}${dateHeaderLine()}Connection: ${connection}\r\n\r\n${body}`, encoding);
     if (socket.isPaused()) socket.resume();
     if (closesConnection) this.#endConnection();
     else this.#finishIfAnswered();
@@ -286,14 +287,14 @@ export class HttpConnection implements Peer {
     this.#stream = stream;
     // Add this listener before attaching the stream, so that it sees each chunk before Node's HTTP parser does.
     stream.on("data", (chunk: Buffer) => this.#beforeParsing(chunk));
-    this.#host.attach(stream);
+    this.#owner.attach(stream);
     return stream;
   }
 
   #beforeParsing(chunk: Buffer): void {
     // Empty lines between requests begin no request (RFC 9112, section 2.2).
     if (this.#incompleteRequest === undefined && chunk.some((byte) => byte !== 0x0d && byte !== 0x0a))
-      this.#headStartedMs ??= this.#host.now();
+      this.#headStartedMs ??= this.#owner.now();
     if (this.#socket.readableEnded) queueMicrotask(() => this.#finishIfAnswered());
   }
 
@@ -313,7 +314,7 @@ export class HttpConnection implements Peer {
     if (state.kind !== "rejected" && !this.#socket.readableEnded) return;
     if (
       state.kind === "ended" ||
-      this.#directRequest !== undefined ||
+      this.#pendingFastPathRequest !== undefined ||
       this.#pendingResponses[0]?.req.complete
     )
       return;
@@ -336,7 +337,7 @@ export class HttpConnection implements Peer {
     if (!lingers) {
       // Skip the half-close to save a system call. This matters in a crowded sale, where the server closes the
       // connection after most waiting-room polls.
-      if (this.#closesAfterDirectReply && socket.writableLength === 0) socket.destroy();
+      if (this.#closesAfterFastPathReply && socket.writableLength === 0) socket.destroy();
       else socket.destroySoon();
       return;
     }

@@ -11,7 +11,7 @@ import { type Problem, problem } from "../../../api/http/request/problem.ts";
 import { OperatingFailure, systemErrorCode } from "../../../lib/failure.ts";
 import type { Address } from "../../../lib/net/address.ts";
 import type { ClientConnections, ConnectionSlot } from "./client-connections.ts";
-import { type AnswerDirectly, HttpConnection, type RequestHandler } from "./http-connection.ts";
+import { type FastPathHandler, HttpConnection, type RequestHandler } from "./http-connection.ts";
 import { connectMethodReply, parserErrorReply, timeoutReply } from "./parser-errors.ts";
 import { PollQueue } from "./poll-queue.ts";
 import { TlsHandshakes, type TlsOptions } from "./tls-handshakes.ts";
@@ -47,7 +47,7 @@ export interface ListenerOptions {
   /**
    * The fast path for simple requests, which bypasses Node's HTTP server. If undefined, `answer` handles every request.
    */
-  readonly answerDirectly: AnswerDirectly | undefined;
+  readonly answerDirectly: FastPathHandler | undefined;
   /** Rejects a request without executing it. `why` is the error to send. */
   refuse(request: IncomingMessage, response: ServerResponse, why: Problem): void;
   now(): number;
@@ -101,7 +101,7 @@ export async function openHttpListener(options: ListenerOptions): Promise<HttpLi
   http.on("clientError", (error, stream) => attached.get(stream)?.connection.reject(parserErrorReply(error)));
   http.on("connect", (_request, stream) => attached.get(stream)?.connection.reject(connectMethodReply));
 
-  const tryDirectAnswer: AnswerDirectly | undefined =
+  const tryDirectAnswer: FastPathHandler | undefined =
     answerDirectly &&
     ((head, body, send, peer) => !draining && keepsAlive && answerDirectly(head, body, send, peer));
   const startHttp = (socket: Socket, slot: ConnectionSlot | undefined): void => {

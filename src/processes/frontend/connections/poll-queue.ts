@@ -68,7 +68,7 @@ export class PollQueue {
   /** When the next time slice was scheduled. Undefined while the queue is empty. */
   #scheduledMs: number | undefined;
   /** Whether a new connection was accepted in this turn of the event loop. */
-  #hasAccepted = false;
+  #hasAcceptedThisTurn = false;
   #postponedTurns = 0;
 
   constructor(now: () => number, connections: ClientConnections) {
@@ -78,7 +78,7 @@ export class PollQueue {
   }
 
   noteAccepted(): void {
-    this.#hasAccepted = true;
+    this.#hasAcceptedThisTurn = true;
   }
 
   add(answer: Task): void {
@@ -117,14 +117,14 @@ export class PollQueue {
     if (this.#scheduledMs !== undefined) return;
     this.#scheduledMs = this.#now();
     this.#connections.backlogSinceMs ??= this.#scheduledMs;
-    setImmediate(this.#endTurn);
+    setImmediate(this.#runOrPostponeSlice);
   }
 
-  readonly #endTurn = (): void => {
-    const hasAccepted = this.#hasAccepted;
-    this.#hasAccepted = false;
+  readonly #runOrPostponeSlice = (): void => {
+    const hasAccepted = this.#hasAcceptedThisTurn;
+    this.#hasAcceptedThisTurn = false;
     if (hasAccepted && this.#postponedTurns++ < postponedTurnsMax && this.#queuedCount < this.#queuedMax) {
-      setImmediate(this.#endTurn);
+      setImmediate(this.#runOrPostponeSlice);
       return;
     }
     const nowMs = this.#now();

@@ -5,9 +5,9 @@ import { connect } from "node:net";
 import { pipeline } from "node:stream/promises";
 import { test } from "node:test";
 import { httpLimits } from "../../../api/http/request/limits.ts";
-import { sendRaw, shareWorld, statusAndReason } from "../testing/fake-world.test-support.ts";
+import { sendRaw, setUpSharedWorld, statusAndReason } from "../testing/fake-world.test-support.ts";
 
-const world = shareWorld();
+const world = setUpSharedWorld();
 
 const orderBody = '{"name":"FishCo","quantity":1}';
 const postOptions = (

@@ -70,8 +70,8 @@ class ParseCache<T> {
 }
 
 const parseCacheEntriesMax = 1_000;
-const recentHeads = new ParseCache<RequestHead>();
-const recentFields = new ParseCache<HeaderFields>();
+const parsedHeadCache = new ParseCache<RequestHead>();
+const parsedFieldsCache = new ParseCache<HeaderFields>();
 
 function parseHeaderFields(text: string): HeaderFields | undefined {
   if (!fieldLinesPattern.test(text)) return undefined;
@@ -116,7 +116,7 @@ function parseHeaderFields(text: string): HeaderFields | undefined {
     closesConnection,
     isPlain: isPlain && hosts === 1,
   };
-  return isLikelyToRecur ? recentFields.add(text, fields) : fields;
+  return isLikelyToRecur ? parsedFieldsCache.add(text, fields) : fields;
 }
 
 /** Parses the request head at the start of the chunk. Returns `undefined` if it is incomplete or not recognised. */
@@ -125,7 +125,7 @@ export function readRequestHead(chunk: Buffer): RequestHead | undefined {
   const end = text.indexOf("\r\n\r\n");
   if (end === -1) return undefined;
   // On a cache miss, decode the head anew: caching a slice of `text` would keep the request body in memory too.
-  return recentHeads.get(text.slice(0, end)) ?? parseHeadText(chunk.toString("latin1", 0, end));
+  return parsedHeadCache.get(text.slice(0, end)) ?? parseHeadText(chunk.toString("latin1", 0, end));
 }
 
 function parseHeadText(text: string): RequestHead | undefined {
@@ -135,7 +135,7 @@ function parseHeadText(text: string): RequestHead | undefined {
   const [, method = "", url = ""] = requestLinePattern.exec(text.slice(0, lineEnd)) ?? [];
   if (method === "" || method === "CONNECT") return undefined;
   const sent = text.slice(lineEnd + 2);
-  const fields = recentFields.get(sent) ?? parseHeaderFields(sent);
+  const fields = parsedFieldsCache.get(sent) ?? parseHeaderFields(sent);
   if (fields === undefined) return undefined;
   // Copy the fields one by one, which is faster than spread syntax. Speed matters here, because a request with an
   // idempotency key always misses the cache of parsed heads.
@@ -152,5 +152,5 @@ function parseHeadText(text: string): RequestHead | undefined {
     isPlain,
     headBytes,
   };
-  return isLikelyToRecur ? recentHeads.add(text, head) : head;
+  return isLikelyToRecur ? parsedHeadCache.add(text, head) : head;
 }

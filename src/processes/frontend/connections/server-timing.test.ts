@@ -1,9 +1,9 @@
 /** Tests the `Server-Timing` header of a front-end's replies. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { shareWorld, until } from "../testing/fake-world.test-support.ts";
+import { setUpSharedWorld, until } from "../testing/fake-world.test-support.ts";
 
-const world = shareWorld({ catalogs: 1, token: "sesame" });
+const world = setUpSharedWorld({ catalogs: 1, token: "sesame" });
 
 /** Parses `Server-Timing` into the milliseconds spent in each tier: front-end, catalog and order replica. */
 function parseServerTiming(headers: Headers): Readonly<Record<string, number>> {

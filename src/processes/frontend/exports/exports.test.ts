@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { shareWorld, statusAndReason, worldFor } from "../testing/fake-world.test-support.ts";
+import { setUpSharedWorld, startWorldForTest, statusAndReason } from "../testing/fake-world.test-support.ts";
 
-const world = shareWorld({ replicas: 3 });
+const world = setUpSharedWorld({ replicas: 3 });
 
 async function fetchExport(path: string): Promise<string> {
   const response = await fetch(world.url + path);
@@ -68,7 +68,7 @@ test("orders and stock movements are exported oldest first, and `since` leaves o
 });
 
 test("a return appears in the exported stock movements, even if its units are not restocked", async (t) => {
-  const { url, get, post } = await worldFor(t);
+  const { url, get, post } = await startWorldForTest(t);
   const stock = async (): Promise<number> => (await get("/stocks/FishCo")).body.data.quantity;
   const before = await stock();
   await post("/orders", { name: "FishCo", quantity: 5 });
@@ -87,7 +87,7 @@ test("a return appears in the exported stock movements, even if its units are no
 });
 
 test("an export is refused without the API token, or with an unknown format", async (t) => {
-  const guarded = await worldFor(t, { token: "secret" });
+  const guarded = await startWorldForTest(t, { token: "secret" });
   for (const path of ["/stocks", "/orders", "/changes"]) {
     assert.deepEqual(statusAndReason(await guarded.get(`${path}?format=csv`)), [401, "unauthorized"]);
     assert.deepEqual(statusAndReason(await world.get(`${path}?format=xlsx`)), [400, "malformed"]);
@@ -96,7 +96,7 @@ test("an export is refused without the API token, or with an unknown format", as
 });
 
 test("the export of a period includes all its orders and movements, even if a clock was wrong during the period", async (t) => {
-  const { url, post, market } = await worldFor(t);
+  const { url, post, market } = await startWorldForTest(t);
   for (const day of ["2026-01-01", "2026-02-01", "2025-01-01", "2026-02-02", "2027-01-01", "2026-02-03"]) {
     market.wallClock = Date.parse(day);
     await post("/orders/batch", { orders: Array(4).fill({ name: "FishCo", quantity: 1, reference: day }) });

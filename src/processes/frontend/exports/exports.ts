@@ -7,7 +7,11 @@
  * sent with its length.
  */
 
-import { type ExportOptions, type ExportTable, exportTypes } from "../../../api/http/exports/export-table.ts";
+import {
+  type ExportOptions,
+  exportMediaTypes,
+  type TableTextGenerator,
+} from "../../../api/http/exports/export-table.ts";
 import { TableReads, TableUnavailable } from "../../../api/http/exports/table-reads.ts";
 import type { ReadServices } from "../../../api/http/reads/read-services.ts";
 import { allowOperators, recheckPermission } from "../../../api/http/request/caller.ts";
@@ -36,7 +40,11 @@ export class Exports implements Exporter {
     this.#market = market;
   }
 
-  send<Options>(http: NodeHttpContext, table: ExportTable<Options>, options: Options & ExportOptions): void {
+  send<Options>(
+    http: NodeHttpContext,
+    table: TableTextGenerator<Options>,
+    options: Options & ExportOptions,
+  ): void {
     const refused =
       rulesVersionProblem(this.#context.replicas.rules, 4, "exports") ??
       (this.#runningExports >= exportLimits.concurrent ? tooManyListRequests : undefined);
@@ -47,7 +55,7 @@ export class Exports implements Exporter {
   }
 
   async #send<Options>(
-    table: ExportTable<Options>,
+    table: TableTextGenerator<Options>,
     http: NodeHttpContext,
     options: Options & ExportOptions,
   ): Promise<void> {
@@ -55,8 +63,8 @@ export class Exports implements Exporter {
     try {
       const reads = await TableReads.open(this.#services);
       const texts = whileConnected(http, table(reads, this.#context.renderer, options, this.#market));
-      const headers = ["cache-control", cacheControl, "content-type", exportTypes[options.format]];
-      await (request.httpVersion === "1.1" ? sendParts : sendWithLength)(http, headers, texts);
+      const headers = ["cache-control", cacheControl, "content-type", exportMediaTypes[options.format]];
+      await (request.httpVersion === "1.1" ? sendParts : sendWithContentLength)(http, headers, texts);
     } catch (error) {
       if (!(error instanceof TableUnavailable)) throw error;
       // Abort the connection, so that the client can tell that the reply is incomplete.
@@ -101,7 +109,7 @@ async function sendParts(
   recordReplyDuration(metrics, route, http.now() - startedMs);
 }
 
-async function sendWithLength(
+async function sendWithContentLength(
   http: NodeHttpContext,
   headers: string[],
   texts: AsyncIterable<string>,

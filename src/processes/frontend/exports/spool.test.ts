@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { after, test } from "node:test";
-import { sendRaw, until, worldFor } from "../testing/fake-world.test-support.ts";
+import { sendRaw, startWorldForTest, until } from "../testing/fake-world.test-support.ts";
 import { spool } from "./spool.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "bazaar-spool-"));
@@ -29,7 +29,7 @@ function countOpenSpoolFiles(): number {
 const rawHttp10Get = (path: string): string => `GET ${path} HTTP/1.0\r\n\r\n`;
 
 test("over HTTP/1.0 every export has a Content-Length, and the same content as over HTTP/1.1", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   await world.post("/orders", { name: "FishCo", quantity: 1, customer: "Zoë" });
   const paths = ["/stocks", "/orders", "/changes"].flatMap((path) => [
     `${path}?format=csv`,
@@ -48,7 +48,7 @@ test("over HTTP/1.0 every export has a Content-Length, and the same content as o
 });
 
 test("an export over HTTP/1.0 that fails midway returns an error instead of a truncated file", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   for (const replica of world.replicas) replica.holdsLists = true;
   assert.match(
     await sendRaw(world.port, rawHttp10Get("/orders?format=csv")),
@@ -57,7 +57,7 @@ test("an export over HTTP/1.0 that fails midway returns an error instead of a tr
 });
 
 test("if an export's temporary file cannot be written, the error names the cause and suggests TMPDIR or HTTP/1.1", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   process.env.TMPDIR = join(directory, "missing");
   t.after(() => Object.assign(process.env, { TMPDIR: directory }));
   const reply = await sendRaw(world.port, rawHttp10Get("/stocks?format=csv"));
@@ -87,7 +87,7 @@ test("an export's temporary file is unlinked at once, and is closed whether the 
 });
 
 test("an export's temporary file is closed when the client disconnects", { skip }, async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   const [replica] = world.replicas;
   assert.ok(replica !== undefined);
   replica.holdsLists = true;

@@ -21,12 +21,12 @@ const threadLimits = { maxYoungGenerationSizeMb: 16, maxOldGenerationSizeMb: 128
  * Pages are rendered on the main thread until their rows add up to this many bytes. That much takes about ten
  * milliseconds, whereas starting the worker thread takes seconds on a busy machine.
  */
-const inlineBytesMax = 32 * 1024;
+const mainThreadBytesMax = 32 * 1024;
 
 export class PageRenderer implements ListRenderer {
   readonly #format: CurrencyFormat;
   readonly #renderer: Renderer;
-  #inlineBytesLeft = inlineBytesMax;
+  #mainThreadBytesLeft = mainThreadBytesMax;
   #thread: Worker | undefined;
   /** The callbacks of pending renders, in the order in which their pages were sent to the thread. */
   #pendingRenders: ((page: RenderedPage) => void)[] = [];
@@ -38,8 +38,8 @@ export class PageRenderer implements ListRenderer {
   }
 
   render(page: ListPage): Promise<RenderedPage> {
-    if (page.rows.length <= this.#inlineBytesLeft) {
-      this.#inlineBytesLeft -= page.rows.length;
+    if (page.rows.length <= this.#mainThreadBytesLeft) {
+      this.#mainThreadBytesLeft -= page.rows.length;
       return Promise.resolve(renderPage(this.#renderer, page));
     }
     this.#thread ??= this.#startThread();

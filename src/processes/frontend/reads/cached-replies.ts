@@ -78,7 +78,7 @@ function queryStringForPage(key: string): string {
  * Creates a function that returns the fast-path URLs of a cached item or list. It covers only the most common spellings
  * of each URL.
  */
-export function cachedUrls(resource: string): CachedUrlsFunction {
+export function createCachedUrlsFunction(resource: string): CachedUrlsFunction {
   return (key: CacheKey, { rows }: ItemReadResult) => {
     const prefix = typeof key === "string" && key.startsWith(publicPagePrefix) ? publicPagePrefix : "";
     const endings =

@@ -42,13 +42,13 @@ import type { Replicas } from "../backends/replicas.ts";
 import {
   type CacheFill,
   LeasedReads,
-  type LeasedReadsHost,
   type LeasedReadsOptions,
+  type LeasedReadsOwner,
   type ValueSource,
 } from "../cache/leased-reads.ts";
 import type { RequestTracer } from "../trace/request-tracer.ts";
 import type { PreparedReply } from "./cached-replies.ts";
-import { cachedUrls } from "./cached-replies.ts";
+import { createCachedUrlsFunction } from "./cached-replies.ts";
 
 /** The services that routes use for reads, plus the ability to send lease messages to replicas. */
 type ItemServices = ReadServices & { readonly replicas: Pick<Replicas, "send"> };
@@ -59,7 +59,7 @@ interface CacheOptions extends Pick<LeasedReadsOptions, "entries"> {
   sessionEnded(session: number): void;
 }
 
-export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
+export class ItemReads implements ItemReader, LeasedReadsOwner<ItemRead> {
   readonly leased: LeasedReads<PreparedReply, ItemRead>;
   readonly sessionEnded: (session: number) => void;
   readonly #services: ItemServices;
@@ -72,7 +72,7 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
     const limits = { ...listLimits, assumedStepMs: pacingLimits.searchStepMs };
     this.#listLimiter = new ConcurrencyLimiter(limits, services.changeMonitor);
     this.sessionEnded = sessionEnded;
-    this.leased = new LeasedReads({ entries, urlsOf: cachedUrls(resource) }, this);
+    this.leased = new LeasedReads({ entries, urlsOf: createCachedUrlsFunction(resource) }, this);
     this.#tracer = tracer;
     this.leased.cache.observer = tracer;
   }
@@ -107,7 +107,7 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
         {},
       );
     if (cacheable === undefined || atLeast !== undefined) return this.#readBypassingCache(read);
-    if (!this.leased.use(http.startedMs)) return this.#readBehindBarrier(read, cacheable);
+    if (!this.leased.use(http.startedMs)) return this.#readAfterBarrier(read, cacheable);
     return this.#readUnderLease(read, cacheable, http.startedMs);
   }
 
@@ -130,7 +130,7 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
   }
 
   leaseLost(read: ItemRead): void {
-    this.#readBehindBarrier(read, undefined);
+    this.#readAfterBarrier(read, undefined);
   }
 
   /**
@@ -138,7 +138,7 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
    * acknowledged so far. Then it reads at that position. If the front-end has obtained a lease meanwhile, a `cacheable`
    * read uses the cache instead.
    */
-  #readBehindBarrier(read: ItemRead, cacheable: CacheableRead | undefined): void {
+  #readAfterBarrier(read: ItemRead, cacheable: CacheableRead | undefined): void {
     const { now, barriers } = this.#services;
     const askedMs = now();
     barriers.getPosition(readDeadlineMs(read.http), (at) => {

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { asterix } from "../../../api/dialects/asterix.ts";
 import { createTranslationCheck } from "../../../api/dialects/dialect-handler.ts";
 import { toystore } from "../../../api/dialects/toystore.ts";
-import { until, type World, worldFor } from "../testing/fake-world.test-support.ts";
+import { startWorldForTest, until, type World } from "../testing/fake-world.test-support.ts";
 
 /**
  * Sends the same request `times` times, and returns the replies. The first is forced through Node's HTTP server; the
@@ -48,7 +48,7 @@ const rawOrderRequest = (
   `POST ${path} HTTP/1.1\r\nHost: a\r\n${fields}Content-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`;
 
 test("valid and invalid orders get the same replies on the fast path as through Node's HTTP server", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   const one = '{"name":"FishCo","quantity":1}';
   const json = "Content-Type: application/json\r\n";
   const requests = [
@@ -79,7 +79,7 @@ test("valid and invalid orders get the same replies on the fast path as through 
 });
 
 test("an order with an idempotency key is placed once, even if it goes through Node's HTTP server and is retried on the fast path", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   const before = world.market.orders.length;
   const request = rawOrderRequest(
     '{"name":"FishCo","quantity":1}',
@@ -97,7 +97,7 @@ test("cached reads get the same replies on the fast path as through Node's HTTP 
   const prepare = (replica: World["replicas"][number]): void => {
     replica.leases.remainingMs = 60_000;
   };
-  const world = await worldFor(t, { cache: 64, catalogs: 1, prepare });
+  const world = await startWorldForTest(t, { cache: 64, catalogs: 1, prepare });
   for (const path of ["/stocks/FishCo", "/api/stocks/1", "/stocks"]) {
     let hit = false;
     while (!hit) hit = (await world.get(path)).headers.get("x-cache") === "hit";
@@ -109,7 +109,7 @@ test("cached reads get the same replies on the fast path as through Node's HTTP 
 });
 
 test("holds and cross-origin requests get the same replies on the fast path as through Node's HTTP server", async (t) => {
-  const world = await worldFor(t, { allowedOrigins: ["http://b"] });
+  const world = await startWorldForTest(t, { allowedOrigins: ["http://b"] });
   const one = '{"name":"FishCo","quantity":1}';
   const from = (origin: string): string => `Content-Type: application/json\r\nOrigin: ${origin}\r\n`;
   const confirm = `/holds/${"0".repeat(32)}/confirm`;
@@ -134,7 +134,7 @@ test("holds and cross-origin requests get the same replies on the fast path as t
 });
 
 test("with a course system's API dialect enabled, only that dialect's paths are translated; other paths keep using the fast path", async (t) => {
-  const world = await worldFor(t, { dialect: "asterix" });
+  const world = await startWorldForTest(t, { dialect: "asterix" });
   const one = '{"name":"FishCo","quantity":1,"type":"buy"}';
   for (const path of ["/orders", "/orders/", "/api/orders"]) {
     const [first = "", second = ""] = await repeatRequest(world, rawOrderRequest(one, undefined, path), 2);

@@ -13,7 +13,7 @@ import {
 import { requestIdHeader } from "../../../api/http/request/request-id.ts";
 import { answerPreflight, type Cors } from "../connections/cors.ts";
 import { DirectHttpContext } from "../connections/direct-context.ts";
-import type { AnswerDirectly, SendReply } from "../connections/http-connection.ts";
+import type { FastPathHandler, SendReply } from "../connections/http-connection.ts";
 import type { RequestHead } from "../connections/request-head.ts";
 import type { FindCachedReply } from "../reads/cached-replies.ts";
 import type { Router } from "./router.ts";
@@ -36,10 +36,10 @@ interface FastPathServices extends HttpServices {
  */
 const fastPathBodyBytesMax = 1_024;
 
-export function createDirectAnswers(
+export function createFastPathHandler(
   host: FastPathServices,
   findCachedReply: FindCachedReply,
-): AnswerDirectly {
+): FastPathHandler {
   const { router, cors, isTranslated, accessLog } = host;
   const withCors = (head: RequestHead, send: SendReply): SendReply => {
     let lines = "";

@@ -2,13 +2,13 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import {
-  shareWorld,
+  setUpSharedWorld,
+  startWorldForTest,
   statusAndReason,
   stocks,
   untilKeyExpired,
   type World,
   withIdempotencyKey,
-  worldFor,
 } from "../testing/fake-world.test-support.ts";
 
 const fishOrder = { name: "FishCo", quantity: 1 };
@@ -26,7 +26,7 @@ async function fetchAllPages(world: World, path: string, parameter: string) {
 }
 
 describe("a front-end", () => {
-  const world = shareWorld();
+  const world = setUpSharedWorld();
 
   test("sells an item, and shows the order and the item's new stock", async () => {
     const { body: earlier } = await world.get("/stocks/LanternWorks");
@@ -310,7 +310,7 @@ describe("a front-end", () => {
 });
 
 describe("a front-end that is configured with an API token", () => {
-  const world = shareWorld({ token: "sesame", guardsSells: true });
+  const world = setUpSharedWorld({ token: "sesame", guardsSells: true });
   const bearer = { authorization: "Bearer sesame" };
 
   test("requires the token to change items and to list orders", async () => {
@@ -373,7 +373,7 @@ describe("a front-end that is configured with an API token", () => {
 });
 
 test("`bazaar_errors_total` counts every error by its reason, including the errors of orders inside a batch", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   const tooMany = { name: "FishCo", quantity: 1_000_000 };
   assert.equal((await world.post("/orders", tooMany)).status, 409);
   assert.equal((await world.post("/orders/batch", { orders: [tooMany, fishOrder, tooMany] })).status, 200);

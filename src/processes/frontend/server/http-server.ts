@@ -30,7 +30,7 @@ import { type HttpListener, type ListenerOptions, openHttpListener } from "../co
 import type { CacheContext, PreparedReply } from "../reads/cached-replies.ts";
 import { createCacheResponder, createReplyFinder } from "../reads/cached-replies.ts";
 import type { RequestTracer } from "../trace/request-tracer.ts";
-import { createDirectAnswers } from "./direct-answers.ts";
+import { createFastPathHandler } from "./direct-answers.ts";
 import type { ServedRoute } from "./router.ts";
 import { type RouteMatch, Router } from "./router.ts";
 
@@ -75,7 +75,7 @@ export function openHttpServer(given: HttpOptions): Promise<HttpListener> {
   const cors = createCors(options.allowedOrigins);
   const answerInDialect = dialect && createDialectHandler(options, dialect, serve, answerFromCache);
   const isTranslated = dialect && createTranslationCheck(dialect);
-  const answerDirectly = createDirectAnswers({ ...options, router, cors, isTranslated }, findCachedReply);
+  const answerDirectly = createFastPathHandler({ ...options, router, cors, isTranslated }, findCachedReply);
 
   const identify = (request: IncomingMessage, response: ServerResponse): void => {
     const sent = usableRequestId(headerValue(request, requestIdHeader));
@@ -112,7 +112,7 @@ export function openHttpServer(given: HttpOptions): Promise<HttpListener> {
 }
 
 /** The permission needed to see the list of processes on the start page. It is the same as for `/cluster`. */
-const clusterStatusReaders = allowScopesOrOpenMarket("read");
+const clusterStatusPermission = allowScopesOrOpenMarket("read");
 
 function createRouteDispatcher(
   { gate, answerUnknownPath, fatal }: HttpOptions,
@@ -126,7 +126,7 @@ function createRouteDispatcher(
       return answerUnknownPath(
         http,
         path.replace(/^\/api(?=\/)/, ""),
-        http.caller.lacks(clusterStatusReaders) === undefined,
+        http.caller.lacks(clusterStatusPermission) === undefined,
       );
     const refusal = problem("method-not-allowed", `${method} is not allowed here; use ${allow}.`);
     return respondProblem(http, refusal, ["allow", allow]);

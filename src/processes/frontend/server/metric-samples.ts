@@ -2,10 +2,10 @@
 
 import type { FeatureSample } from "../../../api/http/feature-api.ts";
 import type {
-  ChangeCounter,
-  ChangeCounts,
   MeteredRoute,
   Metrics,
+  WriteCounterDefinition,
+  WriteOutcomeCounts,
 } from "../../../api/http/request/metrics.ts";
 import { featureMetrics } from "../../../api/routes/index.ts";
 import { present } from "../../../lib/assert.ts";
@@ -21,8 +21,8 @@ function samplesByLabel(name: MetricName, label: string, values: Readonly<Record
 }
 
 function samplesByOutcome(
-  { name, done: label = "done" }: ChangeCounter,
-  { done, ...others }: ChangeCounts,
+  { name, done: label = "done" }: WriteCounterDefinition,
+  { done, ...others }: WriteOutcomeCounts,
 ): FeatureSample[] {
   return Object.entries({ [label]: done, ...others }).map(([outcome, value]) => ({
     name,

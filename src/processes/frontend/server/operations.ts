@@ -30,7 +30,7 @@ import type { ProcessHost } from "../../../protocol/process.ts";
 import type { HtmlPages, Page } from "../../../ui/manual/html-pages.ts";
 import { metricsContentType, renderMetrics } from "./metrics-page.ts";
 
-export interface Operations {
+export interface OperationalRouteServices {
   /** The supervisor, which reports on all processes. */
   readonly supervisor: Pick<ProcessHost, "cluster" | "metrics">;
   readonly resource: string;
@@ -72,7 +72,7 @@ const omitPrivateFields = (name: string, value: unknown): unknown =>
     ? undefined
     : value;
 
-function respondPage(http: NodeHttpContext, { html, policy }: Page): void {
+function respondWithPage(http: NodeHttpContext, { html, policy }: Page): void {
   respond(http, 200, html, ["content-security-policy", policy], "text/html; charset=utf-8");
 }
 
@@ -120,7 +120,7 @@ const clusterSchema = namedSchema(
 
 const healthSchema = data(reply({ status: string }));
 
-export const operationRoutes: readonly Route<Operations>[] = [
+export const operationalRoutes: readonly Route<OperationalRouteServices>[] = [
   route("GET /leader", {
     summary: "The order replica that is the leader.",
     allow: allowScopesOrOpenMarket("read"),
@@ -142,7 +142,7 @@ export const operationRoutes: readonly Route<Operations>[] = [
     allow: allowScopesOrOpenMarket("read"),
     reply: data(clusterSchema),
     errors: ["unavailable"],
-    handle({ http }, { supervisor }: Operations) {
+    handle({ http }, { supervisor }: OperationalRouteServices) {
       supervisor.cluster().then(
         (cluster) => respondData(http, JSON.stringify(cluster, omitPrivateFields)),
         () => respondProblem(http, supervisorUnavailableProblem),
@@ -161,7 +161,10 @@ export const operationRoutes: readonly Route<Operations>[] = [
     allow: allowEverybody,
     reply: healthSchema,
     errors: ["unavailable"],
-    handle({ http, context: { replicas, sessionKeeper } }, { isStopping, isDraining }: Operations) {
+    handle(
+      { http, context: { replicas, sessionKeeper } },
+      { isStopping, isDraining }: OperationalRouteServices,
+    ) {
       if (isStopping()) respondProblem(http, problem("unavailable", "The front-end is stopping."));
       else if (isDraining()) respondProblem(http, hostDrainingProblem);
       else if (sessionKeeper.session === undefined) respondProblem(http, stillStartingProblem);
@@ -175,7 +178,7 @@ export const operationRoutes: readonly Route<Operations>[] = [
     allow: allowScopesOrOpenMarket("read"),
     reply: { "text/plain": string },
     errors: ["unavailable"],
-    handle({ http }, { supervisor }: Operations) {
+    handle({ http }, { supervisor }: OperationalRouteServices) {
       supervisor.metrics().then(
         (processes) => respond(http, 200, renderMetrics(processes), [], metricsContentType),
         () => respondProblem(http, supervisorUnavailableProblem),
@@ -187,7 +190,7 @@ export const operationRoutes: readonly Route<Operations>[] = [
     allow: allowVisitors,
     reply: rawJsonSchema({ type: "object" }),
     errors: ["not-found"],
-    handle({ http }, { description }: Operations) {
+    handle({ http }, { description }: OperationalRouteServices) {
       description().then(
         (json) => respond(http, 200, json),
         () => respondProblem(http, pageFilesMissingProblem),
@@ -199,11 +202,11 @@ export const operationRoutes: readonly Route<Operations>[] = [
     allow: allowVisitors,
     reply: { "text/html": string },
     errors: ["not-found"],
-    handle({ http }, { htmlPages }: Operations) {
+    handle({ http }, { htmlPages }: OperationalRouteServices) {
       htmlPages()
         .then(({ referencePage }) => referencePage(http.request.url?.includes("/-/openapi") ? "../" : ""))
         .then(
-          (page) => respondPage(http, page),
+          (page) => respondWithPage(http, page),
           () => respondProblem(http, pageFilesMissingProblem),
         );
     },
@@ -215,7 +218,7 @@ export const operationRoutes: readonly Route<Operations>[] = [
  * get 404.
  */
 export function answerUnknownPath(
-  { supervisor, resource, htmlPages }: Operations,
+  { supervisor, resource, htmlPages }: OperationalRouteServices,
   http: NodeHttpContext,
   path: string,
   showsProcesses: boolean,
@@ -229,7 +232,7 @@ export function answerUnknownPath(
   return void htmlPages()
     .then(({ pageAt }) => pageAt(path, { resource, supervisor: showsProcesses ? supervisor : undefined }))
     .then(
-      (page) => (page === undefined ? respondProblem(http, notFound) : respondPage(http, page)),
+      (page) => (page === undefined ? respondProblem(http, notFound) : respondWithPage(http, page)),
       () => respondProblem(http, pageFilesMissingProblem),
     );
 }

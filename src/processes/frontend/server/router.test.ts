@@ -4,10 +4,10 @@
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { sendRaw, shareWorld } from "../testing/fake-world.test-support.ts";
+import { sendRaw, setUpSharedWorld } from "../testing/fake-world.test-support.ts";
 import { Router, type ServedRoute } from "./router.ts";
 
-const world = shareWorld({
+const world = setUpSharedWorld({
   token: "sesame",
   cache: 64,
   prepare: ({ leases }) => {

@@ -60,7 +60,7 @@ function segmentFromEnd(path: string, place: number): string {
  */
 const minRulesForItemRoutePrecedence = 6;
 
-const directUrlsMax = 1_000;
+const fastPathCacheEntriesMax = 1_000;
 /**
  * Matches a path whose segments are encoded as `encodeURIComponent` would. Escapes are allowed because a sale's name
  * may contain any character.
@@ -78,7 +78,7 @@ export class Router {
   }[];
 
   /** A cache of recently matched fast-path routes, keyed by URL. */
-  readonly #directMatches = new Map<string, RouteMatch>();
+  readonly #fastPathRouteCache = new Map<string, RouteMatch>();
 
   constructor(routes: readonly ServedRoute[]) {
     const entry = (route: ServedRoute, prefix: string, path = route.path) => {
@@ -122,7 +122,7 @@ export class Router {
    * canonical form.
    */
   findDirect(url: string): RouteMatch | undefined {
-    const known = this.#directMatches.get(url);
+    const known = this.#fastPathRouteCache.get(url);
     if (known !== undefined || !canonicalPathPattern.test(url)) return known;
     let found: RouteMatch | undefined;
     try {
@@ -132,8 +132,8 @@ export class Router {
       return undefined;
     }
     if (found?.route.isDirect !== true) return undefined;
-    if (this.#directMatches.size >= directUrlsMax) this.#directMatches.clear();
-    this.#directMatches.set(url, found);
+    if (this.#fastPathRouteCache.size >= fastPathCacheEntriesMax) this.#fastPathRouteCache.clear();
+    this.#fastPathRouteCache.set(url, found);
     return found;
   }
 

@@ -40,7 +40,7 @@ import type { MarketDefinition } from "../../../market/definition/definition.ts"
 import { lookUpByCleanName, lookUpItem } from "../../../market/items/item-table.ts";
 import { RevenueReportBuilder, revenueReport } from "../../../market/revenue/revenue-report.ts";
 import { RevenueSums } from "../../../market/revenue/revenue-sums.ts";
-import { buildChangesPage, sourcesOfOrder } from "../../../market/state/changes-page.ts";
+import { buildChangesPage, changeSourcesForOrder } from "../../../market/state/changes-page.ts";
 import { itemRow, rowsOf } from "../../../market/state/market.ts";
 import { StoredRowCache } from "../../../market/state/stored-rows.ts";
 import type { TableChanges } from "../../../market/tables/keyed-rows.ts";
@@ -62,7 +62,7 @@ import {
 } from "../../../protocol/service.ts";
 import { matchesFilter } from "../../../storage/store/order-matches.ts";
 import { OrdersPageBuilder } from "../../../storage/store/orders-page.ts";
-import { orderFilter } from "../../replica/order-filter.ts";
+import { buildOrderFilter } from "../../replica/order-filter.ts";
 import { type CommittedEntry, FakeLeases } from "./fake-leases.test-support.ts";
 
 /** The market that the fake replicas share, including the rows that a store would hold. */
@@ -256,7 +256,7 @@ export class FakeMarket {
         ...(query.key && { key: query.key }),
       },
       query.order !== undefined
-        ? sourcesOfOrder(present(this.#storedRows.order(query.order), "the order"), after, (at) =>
+        ? changeSourcesForOrder(present(this.#storedRows.order(query.order), "the order"), after, (at) =>
             this.#journal.find((row) => row.position === at),
           )
         : {
@@ -286,7 +286,7 @@ export class FakeMarket {
   }
 
   #listOrders(query: Extract<Query, { kind: "orders" }>): OrderRow[] {
-    const filter = orderFilter(this.#market, query);
+    const filter = buildOrderFilter(this.#market, query);
     if (filter === undefined) return [];
     const page = new OrdersPageBuilder(filter);
     for (const order of this.#orders.toReversed())

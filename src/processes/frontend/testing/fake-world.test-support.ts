@@ -85,7 +85,7 @@ export interface WorldOptions {
  * Starts one front-end with fake replicas for all tests of the calling suite or file. The returned object is filled in
  * before the first test runs.
  */
-export function shareWorld(options?: WorldOptions): World {
+export function setUpSharedWorld(options?: WorldOptions): World {
   const world = {} as World;
   before(async () => {
     Object.assign(world, await startWorld(options));
@@ -95,7 +95,7 @@ export function shareWorld(options?: WorldOptions): World {
 }
 
 /** Starts a front-end with fake replicas, and stops them when the test ends. */
-export async function worldFor(t: TestContext, options?: WorldOptions): Promise<World> {
+export async function startWorldForTest(t: TestContext, options?: WorldOptions): Promise<World> {
   const world = await startWorld(options);
   t.after(() => world.close());
   return world;

@@ -4,13 +4,13 @@
  */
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
-import { type WorldOptions, worldFor } from "./fake-world.test-support.ts";
+import { startWorldForTest, type WorldOptions } from "./fake-world.test-support.ts";
 
 // biome-ignore lint/suspicious/noExplicitAny: tests look into replies of every shape
 type Json = any;
 
 export async function shopFor(t: TestContext, options?: WorldOptions) {
-  const world = await worldFor(t, options);
+  const world = await startWorldForTest(t, options);
   const send = async (
     request: string,
     body?: object,

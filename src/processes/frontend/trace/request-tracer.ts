@@ -60,7 +60,7 @@ function summarizeCachedValue({ key, content: { rows } }: CachedValue): ReadSumm
   };
 }
 
-export interface RequestTracerHost {
+export interface RequestTracerOwner {
   readonly name: string;
   readonly process: Pick<ProcessHost, "emit" | "tracesRequests">;
   /** Monotonic milliseconds. */
@@ -71,7 +71,7 @@ export interface RequestTracerHost {
 }
 
 export class RequestTracer implements CacheObserver {
-  readonly #host: RequestTracerHost;
+  readonly #owner: RequestTracerOwner;
   readonly #shouldSampleRequest: () => boolean;
   readonly #shouldSampleCacheChange: () => boolean;
   /** Maps a newly cached value to the values that were evicted to make room for it. */
@@ -83,16 +83,16 @@ export class RequestTracer implements CacheObserver {
    * The log position of the last traced cache invalidation. A refill of the cache is traced only if it has the same
    * position.
    */
-  #invalidatedAt: Position | undefined;
+  #lastTracedInvalidation: Position | undefined;
 
-  constructor(host: RequestTracerHost) {
-    this.#host = host;
+  constructor(host: RequestTracerOwner) {
+    this.#owner = host;
     this.#shouldSampleRequest = createSampler(host.now);
     this.#shouldSampleCacheChange = createSampler(host.now);
   }
 
   get isActive(): boolean {
-    return this.#host.process.tracesRequests === true;
+    return this.#owner.process.tracesRequests === true;
   }
 
   /**
@@ -106,8 +106,8 @@ export class RequestTracer implements CacheObserver {
       return undefined;
     }
     const number = ++this.#tracedCount;
-    const request = traceId(this.#host.name, number);
-    const trace: TracedRequest = { number, step: (step) => this.#host.process.emit({ ...step, request }) };
+    const request = traceId(this.#owner.name, number);
+    const trace: TracedRequest = { number, step: (step) => this.#owner.process.emit({ ...step, request }) };
     trace.step({ kind: "request-received" });
     return trace;
   }
@@ -116,7 +116,7 @@ export class RequestTracer implements CacheObserver {
     const { method, route = "(no route)", status, reason, cache } = record;
     // Some cache hits are answered directly, without running a route handler. Nothing has then called `itemsRead` for
     // the request, so do it here.
-    const slot = cache === "hit" && logged.route === undefined ? this.#host.cachedAt(url) : undefined;
+    const slot = cache === "hit" && logged.route === undefined ? this.#owner.cachedAt(url) : undefined;
     if (slot?.content !== undefined) this.itemsRead(trace, "hit", slot.key, slot.content);
     trace.step({
       kind: "request-answered",
@@ -150,9 +150,9 @@ export class RequestTracer implements CacheObserver {
   invalidated(position: Position, values: readonly CachedValue[]): void {
     // Report a sample of invalidations even if this front-end has no traced write pending. The log entry that caused
     // them may contain a request that another front-end is tracing.
-    if (!this.#host.hasTracedCommands() && !this.#shouldSampleCacheChange()) return;
-    this.#invalidatedAt = position;
-    this.#host.process.emit({
+    if (!this.#owner.hasTracedCommands() && !this.#shouldSampleCacheChange()) return;
+    this.#lastTracedInvalidation = position;
+    this.#owner.process.emit({
       kind: "cache-invalidated",
       position,
       replies: takeExcerpt(values, summarizeCachedValue),
@@ -160,8 +160,8 @@ export class RequestTracer implements CacheObserver {
   }
 
   refilled(position: Position, values: readonly CachedValue[]): void {
-    if (position === this.#invalidatedAt)
-      this.#host.process.emit({
+    if (position === this.#lastTracedInvalidation)
+      this.#owner.process.emit({
         kind: "cache-refilled",
         position,
         replies: takeExcerpt(values, summarizeCachedValue),
@@ -169,12 +169,12 @@ export class RequestTracer implements CacheObserver {
   }
 
   emptied(): void {
-    if (this.#shouldSampleCacheChange()) this.#host.process.emit({ kind: "cache-emptied" });
+    if (this.#shouldSampleCacheChange()) this.#owner.process.emit({ kind: "cache-emptied" });
   }
 
   tick(nowMs: number): void {
     if (this.#skippedCount === 0 || nowMs - this.#lastSkipReportMs < reportSkippedEveryMs) return;
-    this.#host.process.emit({
+    this.#owner.process.emit({
       kind: "requests-skipped",
       skipped: this.#skippedCount,
       perSecond: traceLimits.perSecond,

@@ -6,10 +6,10 @@ import { pacingLimits, WriteLatencyMonitor } from "../../../lib/pacing.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { orderWork } from "../../../market/values/work.ts";
 import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
-import { BatchWindow, type BatchWindowHost, estimateWork } from "./batch-window.ts";
+import { BatchWindow, type BatchWindowOwner, estimateWork } from "./batch-window.ts";
 
 const { windowWork, partWork } = batchLimits;
-type Bodies = ReturnType<BatchWindowHost["waitingBodies"]>;
+type Bodies = ReturnType<BatchWindowOwner["waitingBodies"]>;
 
 const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 

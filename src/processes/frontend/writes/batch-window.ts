@@ -13,7 +13,7 @@ import { requestLimits } from "../../../market/values/request-limits.ts";
 import { orderWork } from "../../../market/values/work.ts";
 import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 
-export interface BatchWindowHost {
+export interface BatchWindowOwner {
   /** Returns the time of a monotonic clock, in milliseconds. */
   now(): number;
   readonly changeMonitor: WriteLatencyMonitor;
@@ -36,7 +36,7 @@ export function estimateWork(bodyBytes: number): number {
 }
 
 export class BatchWindow implements BatchScheduler {
-  readonly #host: BatchWindowHost;
+  readonly #owner: BatchWindowOwner;
   readonly #pacer: Pacer;
   /** The total work (estimated cost to apply) of all batches that have begun and are not answered yet. */
   #admittedWork = 0;
@@ -45,8 +45,8 @@ export class BatchWindow implements BatchScheduler {
   #shortPausesUntilMs = 0;
   #lastUnansweredMs = Number.NEGATIVE_INFINITY;
 
-  constructor(host: BatchWindowHost) {
-    this.#host = host;
+  constructor(host: BatchWindowOwner) {
+    this.#owner = host;
     this.#pacer = new Pacer(host.changeMonitor, {
       concurrent: batchLimits.windowWork,
       unfinished: (nowMs) => this.#listUnfinishedWork(nowMs),
@@ -70,8 +70,8 @@ export class BatchWindow implements BatchScheduler {
     this.#isThrottled ? setTimeout(pacingLimits.untimedPauseMs) : setImmediate();
 
   get #isThrottled(): boolean {
-    const nowMs = this.#host.now();
-    return nowMs >= this.#shortPausesUntilMs && this.#host.changeMonitor.isContended(nowMs);
+    const nowMs = this.#owner.now();
+    return nowMs >= this.#shortPausesUntilMs && this.#owner.changeMonitor.isContended(nowMs);
   }
 
   deadline(startedMs: number, turnMs: number): number {
@@ -92,11 +92,11 @@ export class BatchWindow implements BatchScheduler {
    * it.
    */
   hurry(): void {
-    this.#shortPausesUntilMs = this.#host.now() + batchLimits.hurryMs;
+    this.#shortPausesUntilMs = this.#owner.now() + batchLimits.hurryMs;
   }
 
   markUnanswered(): void {
-    this.#lastUnansweredMs = this.#host.now();
+    this.#lastUnansweredMs = this.#owner.now();
   }
 
   end(batch: AdmittedBatch): void {
@@ -107,14 +107,14 @@ export class BatchWindow implements BatchScheduler {
   reserve(work: number): Promise<void> {
     return new Promise((resolve) => {
       this.#waitingParts.push({ work, admit: resolve });
-      this.tick(this.#host.now());
+      this.tick(this.#owner.now());
     });
   }
 
   release(batch: AdmittedBatch, work: number): void {
-    const nowMs = this.#host.now();
+    const nowMs = this.#owner.now();
     batch.unfinishedWork -= work;
-    if (batch.work > batchLimits.partWork) this.#host.changeMonitor.recordHeavyWork(nowMs);
+    if (batch.work > batchLimits.partWork) this.#owner.changeMonitor.recordHeavyWork(nowMs);
     this.#pacer.recordStepEnd(nowMs, work);
     this.tick(nowMs);
   }
@@ -144,7 +144,7 @@ export class BatchWindow implements BatchScheduler {
         startedMs: Math.min(...begun.map(({ startedMs }) => startedMs)),
         deadlineMs: Math.min(...begun.map(({ deadlineMs }) => deadlineMs)),
       },
-      ...this.#host.waitingBodies().map(({ bytes, startedMs }) => ({
+      ...this.#owner.waitingBodies().map(({ bytes, startedMs }) => ({
         work: estimateWork(bytes),
         startedMs,
         deadlineMs: batchDeadlineMs(startedMs, Number.POSITIVE_INFINITY),

@@ -10,12 +10,12 @@ import { sessionId } from "../../../lib/units.ts";
 import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import {
   type Answer,
-  shareWorld,
+  setUpSharedWorld,
+  startWorldForTest,
   statusAndReason,
   until,
   untilKeyExpired,
   withIdempotencyKey,
-  worldFor,
 } from "../testing/fake-world.test-support.ts";
 import { Session } from "./session.ts";
 
@@ -26,7 +26,7 @@ const idempotencyKeyHeader = ({ headers }: Answer): string =>
   present(headers.get("idempotency-key"), "the reply's key");
 
 describe("replies to orders after a failure", () => {
-  const world = shareWorld();
+  const world = setUpSharedWorld();
 
   /** Runs `act` while the replica corrupts its replies to orders for BoarCo. */
   async function spoiled<T>(act: () => Promise<T>): Promise<T> {
@@ -143,7 +143,7 @@ test("a generated idempotency key stays valid after a 504, but is discarded afte
 
 test("if the reply to `open-session` is corrupted, a front-end tries again on the same connection", async (t) => {
   let spoilt = 0;
-  const world = await worldFor(t, {
+  const world = await startWorldForTest(t, {
     prepare: (replica) => {
       replica.corruptsReplyTo = ({ kind }) => kind === "open-session" && spoilt++ === 0;
     },
@@ -154,7 +154,7 @@ test("if the reply to `open-session` is corrupted, a front-end tries again on th
 
 test("a starting front-end without a leader answers 503, but queues orders that have an idempotency key until a leader appears", async (t) => {
   let early: Promise<Answer> | undefined;
-  const world = await worldFor(t, {
+  const world = await startWorldForTest(t, {
     catalogs: 1,
     prepare: (replica) => replica.lead(1, undefined, false),
     starting: async ({ get, post }, [replica]) => {

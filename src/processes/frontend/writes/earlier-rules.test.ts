@@ -1,20 +1,24 @@
 /** Tests idempotency keys whose replies were stored under an earlier version of the market's rules. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { chosenKeyIds } from "../../../api/http/writes/idempotency-keys.ts";
+import { chosenKeyIdFactory } from "../../../api/http/writes/idempotency-keys.ts";
 import { encodeCommand } from "../../../app/schema.ts";
-import { statusAndReason, withIdempotencyKey, worldFor } from "../testing/fake-world.test-support.ts";
+import {
+  startWorldForTest,
+  statusAndReason,
+  withIdempotencyKey,
+} from "../testing/fake-world.test-support.ts";
 
 const fishOrder = { name: "FishCo", quantity: 1 };
 
 test("replies stored for idempotency keys under rules version 1 are still replayed after the market adopts the latest rules", async (t) => {
-  const world = await worldFor(t, { rules: 1 });
+  const world = await startWorldForTest(t, { rules: 1 });
   const { market, replicas } = world;
   // Rules version 1 stores these item names as they are, while later versions normalise them. A retry under the later
   // rules must still be recognised as the same request.
   const items = ["Two  spaces ", "Un\u200bseen"].map((name) => ({ name, priceMinor: 1, quantity: 1 }));
   for (const [i, item] of items.entries()) {
-    const ids = chosenKeyIds({ text: `item-${i}`, quoted: false }, "single", {
+    const ids = chosenKeyIdFactory({ text: `item-${i}`, quoted: false }, "single", {
       version: 1,
       earlierKeys: false,
     });

@@ -8,7 +8,12 @@ import { connect } from "node:net";
 import { type TestContext, test } from "node:test";
 import { IdempotencyKeys } from "../../../api/http/writes/idempotency-keys.ts";
 import { WriteLatencyMonitor } from "../../../lib/pacing.ts";
-import { statusAndReason, until, withIdempotencyKey, worldFor } from "../testing/fake-world.test-support.ts";
+import {
+  startWorldForTest,
+  statusAndReason,
+  until,
+  withIdempotencyKey,
+} from "../testing/fake-world.test-support.ts";
 import { BatchWindow } from "./batch-window.ts";
 
 const fishOrder = { name: "FishCo", quantity: 1 };
@@ -54,7 +59,7 @@ const cases = [
 for (const [what, path, body, plant] of cases) {
   for (const own of [undefined, "mine"]) {
     test(`the 500 reply for ${what} carries ${own ? "the client's" : "a new"} idempotency key, and a retry with that key places the order only once`, async (t) => {
-      const world = await worldFor(t, { token: "secret" });
+      const world = await startWorldForTest(t, { token: "secret" });
       const fatal = captureFatalErrors(t);
       plant(t);
       const failed = await world.post(path, body, own === undefined ? {} : withIdempotencyKey(own));
@@ -69,7 +74,7 @@ for (const [what, path, body, plant] of cases) {
 }
 
 test("the 500 reply for an order on the fast path, which bypasses Node's HTTP server, carries an idempotency key", async (t) => {
-  const world = await worldFor(t);
+  const world = await startWorldForTest(t);
   captureFatalErrors(t);
   const socket = connect(world.port, "127.0.0.1");
   t.after(() => socket.destroy());

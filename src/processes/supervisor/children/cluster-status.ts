@@ -9,7 +9,7 @@ type ProcessStatusRow = ClusterStatus["processes"][number];
  * The market's name, the API path segment of its items (such as `stocks`), and how its log is replicated (such as
  * `embedded` or `etcd`).
  */
-export interface NamedMarket {
+export interface MarketDescription {
   readonly name: string;
   readonly resource: string;
   readonly engine: string;
@@ -17,7 +17,7 @@ export interface NamedMarket {
 
 /** Builds the cluster status. `responded` contains the processes that have just sent their status. */
 export function clusterStatus(
-  market: NamedMarket,
+  market: MarketDescription,
   processes: readonly SupervisedProcess[],
   responded: ReadonlySet<SupervisedProcess>,
   links: LinkRules,

@@ -30,7 +30,7 @@ export class ConnectionTarget {
   /** Only one ping is outstanding at a time, so that pings do not pile up in the IPC channel of a paused process. */
   #isPingPending = false;
   #transfer: Transfer | undefined;
-  #listener: () => void = () => undefined;
+  #responseListener: () => void = () => undefined;
 
   /** `isReady` returns whether the process has reported that it is ready and was not paused since. */
   constructor(isReady: () => boolean) {
@@ -39,7 +39,7 @@ export class ConnectionTarget {
 
   /** Sets the function that is called whenever the front-end answers a ping or reports that it is ready. */
   onResponse(listener: () => void): void {
-    this.#listener = listener;
+    this.#responseListener = listener;
   }
 
   /** Call this each time the front-end's process is started. */
@@ -63,7 +63,7 @@ export class ConnectionTarget {
     this.#isPingPending = false;
     this.#isFull = isFull;
     this.#respondedAt = performance.now();
-    this.#listener();
+    this.#responseListener();
   }
 
   /** Call this when the front-end has acknowledged a connection with the message `taken`. */

@@ -8,7 +8,7 @@ import type { Socket } from "node:net";
 import type { FromProcess, ToProcess } from "../../../protocol/process.ts";
 import { forgetCrash, readRepeatedCrash, recordCrash } from "../data-directory/crash-file.ts";
 import type { Child } from "./child.ts";
-import { type StartRole, SupervisedHost } from "./process-host.ts";
+import { type StartRole, SupervisedProcessHost } from "./process-host.ts";
 import type { ProcessPlan } from "./supervised-process.ts";
 import type { ChannelEvents } from "./supervisor-channel.ts";
 
@@ -27,7 +27,7 @@ export class InlineChild extends EventEmitter implements Child {
   constructor(start: StartRole, { name, role, log }: ProcessPlan, directory: string) {
     super();
     this.#directory = directory;
-    new SupervisedHost(start, {
+    new SupervisedProcessHost(start, {
       reportsProcess: role === "order",
       listen: (events) => {
         this.#role = events;

@@ -7,7 +7,7 @@ import { fileURLToPath } from "node:url";
 import { present } from "../../../lib/assert.ts";
 import { programFolder } from "../../../lib/module-url.ts";
 import type { Address, ServiceAddress } from "../../../lib/net/address.ts";
-import { internalHost, PortBlocks } from "../../../lib/net/port-blocks.ts";
+import { internalHost, PortAllocator } from "../../../lib/net/port-blocks.ts";
 import { seededRandom } from "../../../lib/random.ts";
 import type { ArchiveConfig } from "../../../protocol/archive.ts";
 import type { CourseConfig } from "../../../protocol/course.ts";
@@ -97,7 +97,7 @@ export interface InterHostAddress {
 export interface Layout {
   readonly run: string;
   /** Allocates ports for replicas that are added later. */
-  readonly ports: PortBlocks;
+  readonly ports: PortAllocator;
   readonly publicAddress: Address;
   /**
    * Set only with TLS: a loopback address that serves plain HTTP to the subcommands and the console. They cannot use
@@ -123,7 +123,7 @@ export interface Layout {
 /** Plans all processes, given the ids of the order replicas. Throws `CommandFailure` if the public port is not available. */
 export async function planLayout(options: LayoutOptions, replicas: readonly number[]): Promise<Layout> {
   const { directory, host, runSettings } = options;
-  const ports = new PortBlocks(seededRandom(randomBytes(6).readUIntBE(0, 6)));
+  const ports = new PortAllocator(seededRandom(randomBytes(6).readUIntBE(0, 6)));
   await requirePublicPort(host, options.port);
   const publicAddress = { host, port: options.port || (await ports.choose(host)) };
   const services = async (ids: readonly number[], role: string): Promise<readonly ServiceAddress[]> => {
@@ -165,7 +165,7 @@ export async function planLayout(options: LayoutOptions, replicas: readonly numb
 /** Allocates an address at which other hosts can connect. Returns `undefined` if the market has a single host. */
 async function allocateInterHostAddress(
   { outside }: LayoutOptions,
-  ports: PortBlocks,
+  ports: PortAllocator,
 ): Promise<Required<Address> | undefined> {
   if (outside === undefined) return undefined;
   const { address: host, key } = outside;

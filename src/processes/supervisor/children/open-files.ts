@@ -8,7 +8,7 @@ interface DiagnosticReportLimits {
 /** Returns the limit on open files, or `undefined` if it is unlimited or unknown. */
 export function openFilesMax(): number | undefined {
   const onLinux = /^Max open files\s+(\S+)/m.exec(readTextFile("/proc/self/limits") ?? "")?.[1];
-  const limit = Number(onLinux ?? reportedLimit());
+  const limit = Number(onLinux ?? readDiagnosticReportLimit());
   return Number.isSafeInteger(limit) && limit > 0 ? limit : undefined;
 }
 
@@ -16,7 +16,7 @@ export function openFilesMax(): number | undefined {
  * Reads the open-file limit from Node's diagnostic report, which takes about 10 ms. Without `excludeNetwork`, creating
  * the report would also wait for DNS look-ups.
  */
-function reportedLimit(): number | string | undefined {
+function readDiagnosticReportLimit(): number | string | undefined {
   // Node's type declarations lack `excludeNetwork`.
   const report = process.report as NodeJS.ProcessReport & { excludeNetwork: boolean };
   const { excludeNetwork } = report;

@@ -7,8 +7,8 @@ const pendingRequestsMax = 1_000;
 
 export class PendingRequests<T> {
   readonly #pending = new Map<number, (answer: T | undefined) => void>();
-  #next = 1;
-  #shared: Promise<T | undefined> | undefined;
+  #nextTicket = 1;
+  #sharedResponse: Promise<T | undefined> | undefined;
 
   /**
    * Registers a request, and calls `ask` to send it. Resolves to the response, or to `undefined` after `timeoutMs`. If
@@ -16,7 +16,7 @@ export class PendingRequests<T> {
    */
   open(timeoutMs: number, ask: (ticket: number) => void): Promise<T | undefined> {
     if (this.#pending.size >= pendingRequestsMax) return Promise.resolve(undefined);
-    const ticket = this.#next++;
+    const ticket = this.#nextTicket++;
     const { promise, resolve } = Promise.withResolvers<T | undefined>();
     const timer = setTimeout(() => this.settle(ticket, undefined), timeoutMs);
     this.#pending.set(ticket, (answer) => {
@@ -29,10 +29,10 @@ export class PendingRequests<T> {
 
   /** A variant of `open` for expensive requests: callers share the response of a request that is already pending. */
   openShared(timeoutMs: number, ask: (ticket: number) => void): Promise<T | undefined> {
-    this.#shared ??= this.open(timeoutMs, ask).finally(() => {
-      this.#shared = undefined;
+    this.#sharedResponse ??= this.open(timeoutMs, ask).finally(() => {
+      this.#sharedResponse = undefined;
     });
-    return this.#shared;
+    return this.#sharedResponse;
   }
 
   /** Resolves the request with this ticket number. Does nothing if that request has already timed out. */

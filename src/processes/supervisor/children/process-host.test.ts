@@ -9,9 +9,9 @@ import { type TestContext, test } from "node:test";
 
 const hostModuleUrl = new URL("./process-host.ts", import.meta.url).href;
 const childScript = `
-import { SupervisedHost } from ${JSON.stringify(hostModuleUrl)};
+import { SupervisedProcessHost } from ${JSON.stringify(hostModuleUrl)};
 const running = { status: () => ({ rssBytes: 0 }), stop: async () => console.log("stopped in order") };
-new SupervisedHost(async () => running);
+new SupervisedProcessHost(async () => running);
 `;
 
 async function startChild(t: TestContext, words: object): Promise<ChildProcess> {

@@ -52,7 +52,7 @@ function requireResponse<Answer>(answer: Answer | undefined): Answer {
 }
 
 /** Returns the memory, CPU, start time and event loop metrics, which every process reports. */
-function processSamples(): readonly Sample[] {
+function processMetricSamples(): readonly Sample[] {
   const { user, system } = process.cpuUsage();
   const startedMs = performance.timeOrigin;
   return [
@@ -66,7 +66,7 @@ function processSamples(): readonly Sample[] {
   ];
 }
 
-export class SupervisedHost implements ProcessHost {
+export class SupervisedProcessHost implements ProcessHost {
   readonly openFilesMax = openFilesMax();
   readonly #startRole: StartRole;
   readonly #channel: SupervisorChannel;
@@ -207,7 +207,7 @@ export class SupervisedHost implements ProcessHost {
         });
         return;
       case "ask-metrics": {
-        const ofProcess = this.#channel.reportsProcess ? processSamples() : [];
+        const ofProcess = this.#channel.reportsProcess ? processMetricSamples() : [];
         const samples = [...ofProcess, ...(this.#runningRole?.metrics?.() ?? [])];
         this.#send({ kind: "metrics", ticket: message.ticket, samples });
         return;

@@ -56,7 +56,7 @@ export function isStoppedBySignal(pid: number): boolean {
   return stat.startsWith("T", stat.lastIndexOf(")") + 2);
 }
 
-export interface SupervisedEvents {
+export interface SupervisedProcessOwner {
   onEvent(event: ObservedEvent): void;
   /** Called when the process's lifecycle state or pid has changed. */
   changed(): void;
@@ -67,7 +67,7 @@ export interface SupervisedEvents {
 }
 
 /** The kinds of messages that configure a process, in the order in which the supervisor sends them at each start. */
-const settingKinds = [
+const configMessageKinds = [
   "links",
   "highest-position",
   "repeated-crash",
@@ -77,7 +77,7 @@ const settingKinds = [
   "start",
   "watch",
 ] as const;
-type Setting = Extract<ToProcess, { readonly kind: (typeof settingKinds)[number] }>;
+type ConfigMessage = Extract<ToProcess, { readonly kind: (typeof configMessageKinds)[number] }>;
 
 /** Maps each kind of request that the supervisor sends to a process to the kind of its response. */
 interface ResponseKindByRequest {
@@ -131,17 +131,17 @@ export class SupervisedProcess {
    * `ClusterStatus`.
    */
   certificateProblem: string | undefined;
-  readonly #events: SupervisedEvents;
+  readonly #owner: SupervisedProcessOwner;
   readonly #requests = new PendingRequests<FromProcess>();
   /** The latest configuration message of each kind. All of them are sent again whenever the process starts. */
-  readonly #settings = new Map<Setting["kind"], Setting>();
+  readonly #configMessages = new Map<ConfigMessage["kind"], ConfigMessage>();
   #child: Child | undefined;
   #lifecycle = neverStarted;
   /** True while `kill --stay-down` has sent SIGKILL, but the process has not exited yet. */
   #isBeingKilled = false;
   #isLogLost = false;
   /** The last crash that the process reported, with the child process (incarnation) that reported it. */
-  #crash: (Crash & { readonly child: Child }) | undefined;
+  #lastCrash: (Crash & { readonly child: Child }) | undefined;
   /** The child process that exited most recently. */
   #previousChild: Child | undefined;
   #failedEntry: number | undefined;
@@ -150,11 +150,11 @@ export class SupervisedProcess {
   #restartTimer: NodeJS.Timeout | undefined;
   #exitPromise: PromiseWithResolvers<void> | undefined;
 
-  constructor(plan: ProcessPlan, events: SupervisedEvents) {
+  constructor(plan: ProcessPlan, events: SupervisedProcessOwner) {
     this.plan = plan;
     this.name = plan.name;
     this.role = plan.role;
-    this.#events = events;
+    this.#owner = events;
   }
 
   /**
@@ -188,7 +188,7 @@ export class SupervisedProcess {
   get crashing(): string | undefined {
     const last = this.#previousChild;
     if (last === undefined || !isCrashLooping(this.#lifecycle, performance.now())) return undefined;
-    if (this.#crash?.child === last) return this.#crash.error;
+    if (this.#lastCrash?.child === last) return this.#lastCrash.error;
     if (last.killed || last.exitCode === 0) return undefined;
     return last.signalCode === null ? `exit code ${last.exitCode}` : `signal ${last.signalCode}`;
   }
@@ -200,7 +200,7 @@ export class SupervisedProcess {
 
   /** Whether this process is a front-end on a host that is being drained of client traffic. */
   get isDraining(): boolean {
-    const setting = this.#settings.get("drain");
+    const setting = this.#configMessages.get("drain");
     return setting?.kind === "drain" && setting.on;
   }
 
@@ -240,21 +240,22 @@ export class SupervisedProcess {
       if (child.pid === undefined) this.#onExit(child, null, null);
     });
     if (child.pid !== undefined) this.emit({ kind: "process-started", pid: child.pid });
-    this.#events.changed();
-    for (const setting of settingKinds.flatMap((kind) => this.#settings.get(kind) ?? [])) this.#send(setting);
+    this.#owner.changed();
+    for (const setting of configMessageKinds.flatMap((kind) => this.#configMessages.get(kind) ?? []))
+      this.#send(setting);
   }
 
   /** Sends a configuration message to the process now, and stores it to be sent again after each restart. */
-  set(setting: Setting): void {
-    this.#settings.set(setting.kind, setting);
+  set(setting: ConfigMessage): void {
+    this.#configMessages.set(setting.kind, setting);
     this.#send(setting);
   }
 
   /** Tells the process the new list of order replicas, and stores the list in its configuration for later restarts. */
   updateReplicas(orders: readonly ServiceAddress[]): void {
-    const start = this.#settings.get("start");
+    const start = this.#configMessages.get("start");
     if (start?.kind !== "start" || !("orders" in start.config)) return;
-    this.#settings.set("start", { ...start, config: { ...start.config, orders } as ProcessConfig });
+    this.#configMessages.set("start", { ...start, config: { ...start.config, orders } as ProcessConfig });
     this.#send({ kind: "replicas", orders });
   }
 
@@ -320,8 +321,8 @@ export class SupervisedProcess {
   restart(): boolean {
     if (this.#child !== undefined && !this.#isBeingKilled) return false;
     this.#lifecycle = afterStartRequest(this.#lifecycle);
-    this.#crash = undefined;
-    this.#settings.delete("repeated-crash");
+    this.#lastCrash = undefined;
+    this.#configMessages.delete("repeated-crash");
     if (this.#child === undefined) this.spawn();
     return true;
   }
@@ -375,7 +376,7 @@ export class SupervisedProcess {
   }
 
   #emitAt(at: number, event: ObservedEvent["event"]): void {
-    this.#events.onEvent({ monotonicMs: at, process: this.plan.name, event });
+    this.#owner.onEvent({ monotonicMs: at, process: this.plan.name, event });
   }
 
   #send(message: ToProcess): void {
@@ -391,7 +392,7 @@ export class SupervisedProcess {
       case "ready": {
         const nowMs = performance.now();
         this.#lifecycle = afterReady(this.#lifecycle, nowMs);
-        this.#events.changed();
+        this.#owner.changed();
         this.emit({ kind: "process-ready", tookMs: Math.round(nowMs - this.#startedAtMs) });
         this.connections.recordResponse();
         return;
@@ -420,27 +421,27 @@ export class SupervisedProcess {
         this.#requests.settle(message.ticket, message);
         return;
       case "ask-cluster":
-        void this.#events.cluster().then((cluster) => {
+        void this.#owner.cluster().then((cluster) => {
           this.#send({ kind: "cluster", ticket: message.ticket, cluster });
         });
         return;
       case "ask-all-metrics":
-        void this.#events.metrics().then((processes) => {
+        void this.#owner.metrics().then((processes) => {
           this.#send({ kind: "all-metrics", ticket: message.ticket, processes });
         });
         return;
       case "reached":
         this.#isLogLost = message.isLogLost === true;
-        this.#events.reached(message.position);
+        this.#owner.reached(message.position);
         return;
       case "told-to-end":
         this.#stopAfterSignal(child);
         return;
       case "crashed": {
         const { crash } = message;
-        if (crash.entry !== undefined && crash.entry === this.#crash?.entry)
+        if (crash.entry !== undefined && crash.entry === this.#lastCrash?.entry)
           this.set({ kind: "repeated-crash", crash });
-        this.#crash = { ...crash, child };
+        this.#lastCrash = { ...crash, child };
         return;
       }
       case "failed":
@@ -461,11 +462,11 @@ export class SupervisedProcess {
     this.#child = undefined;
     this.#previousChild = child;
     this.#requests.abandonAll();
-    const start = this.#settings.get("start");
+    const start = this.#configMessages.get("start");
     // `isCommonStart` tells a replica that all replicas are starting together, and makes it delay its first election.
     // Clear it, because a restarted replica starts alone and may be needed for an election at once.
     if (start?.kind === "start" && "isCommonStart" in start.config)
-      this.#settings.set("start", { ...start, config: { ...start.config, isCommonStart: false } });
+      this.#configMessages.set("start", { ...start, config: { ...start.config, isCommonStart: false } });
     const { lifecycle, restartInMs } = afterExit(this.#lifecycle, performance.now());
     this.#lifecycle = lifecycle;
     this.emit({ kind: "process-exited", code, signal, wanted: lifecycle.desired === "down", restartInMs });
@@ -474,7 +475,7 @@ export class SupervisedProcess {
     else if (lifecycle.state === "failed")
       this.emit({ kind: "process-failed", message: this.#failureReason() });
     ended?.resolve();
-    this.#events.changed();
+    this.#owner.changed();
   }
 
   /** Why the process failed, as far as known. */
@@ -487,6 +488,6 @@ export class SupervisedProcess {
 
   #setState(state: LifecycleState): void {
     this.#lifecycle = { ...this.#lifecycle, state };
-    this.#events.changed();
+    this.#owner.changed();
   }
 }

@@ -11,10 +11,10 @@ import type { ProcessMetrics, Sample } from "../../../protocol/metrics.ts";
 import type { Certificate, ClusterStatus, DiskUsage, ProcessConfig } from "../../../protocol/process.ts";
 import { highestWatchLevel, isRequestEvent, type WatchLevel } from "../../../protocol/request-events.ts";
 import type { ObservedEvent, TimelineEvent } from "../../../protocol/timeline.ts";
-import type { NamedDigest } from "../control/control.ts";
+import type { ReplicaDigest } from "../control/control.ts";
 import { digestTimeoutMs } from "../control/control.ts";
 import type { HighestPosition } from "../data-directory/highest-position.ts";
-import { clusterStatus, type NamedMarket } from "./cluster-status.ts";
+import { clusterStatus, type MarketDescription } from "./cluster-status.ts";
 import type { ConnectionTarget } from "./connection-target.ts";
 import { EventClock, monotonicMs } from "./event-clock.ts";
 import { linkRulesForProcess } from "./link-rules.ts";
@@ -37,7 +37,7 @@ const killTimeoutMs = 1_000;
 /**
  * The kinds of event watcher: a client on this host, a client on another host, or the standard output of `bazaar up`.
  */
-type Watcher = "here" | "elsewhere" | "output";
+type WatcherKind = "here" | "elsewhere" | "output";
 
 export type HostProblems = Pick<ClusterStatus, "engineProblem" | "clockOffsets">;
 
@@ -60,7 +60,7 @@ export class Supervisor {
   readonly highestPosition: HighestPosition;
   /** Whether all roles run in this process. */
   readonly isStandalone: boolean;
-  readonly #market: NamedMarket;
+  readonly #market: MarketDescription;
   readonly #watchdog: Watchdog | undefined;
   #processes: readonly SupervisedProcess[];
   readonly #onTimelineEvent: (event: TimelineEvent) => void;
@@ -68,7 +68,7 @@ export class Supervisor {
   readonly #started: PromiseWithResolvers<void> = Promise.withResolvers();
   #links = noLinkRules;
   #drainingSinceMs: number | undefined;
-  readonly #watchers = new Map<Watcher, WatchLevel>();
+  readonly #watchers = new Map<WatcherKind, WatchLevel>();
   /** This host's current order replicas. Undefined until the market's list of replicas first changes. */
   #localReplicas: readonly ServiceAddress[] | undefined;
   /** The order replicas of the other hosts. */
@@ -82,7 +82,7 @@ export class Supervisor {
    * so that the watchdog can recognise the processes (watchdog.ts).
    */
   constructor(
-    market: NamedMarket,
+    market: MarketDescription,
     run: string,
     plans: readonly ProcessPlan[],
     highestPosition: HighestPosition,
@@ -241,7 +241,7 @@ export class Supervisor {
     this.emit("supervisor", { kind: "warning", message: `this host is ${on ? "" : "no longer "}draining` });
   }
 
-  setWatched(level: WatchLevel, by: Watcher = "here"): void {
+  setWatched(level: WatchLevel, by: WatcherKind = "here"): void {
     if (level === (this.#watchers.get(by) ?? "off")) return;
     this.#watchers.set(by, level);
     for (const process of this.#processes) this.#sendWatchLevel(process);
@@ -309,7 +309,7 @@ export class Supervisor {
     };
   }
 
-  async collectDigests(): Promise<readonly NamedDigest[]> {
+  async collectDigests(): Promise<readonly ReplicaDigest[]> {
     const replicas = this.#processes.filter(({ plan }) => plan.role === "order");
     return await Promise.all(
       replicas.map(async (replica) => {
@@ -327,14 +327,14 @@ export class Supervisor {
     for (const process of this.#processes) process.disableRestart();
     for (const role of ["frontend", "catalog", "order"] as const) {
       const ofRole = this.#processes.filter(({ plan }) => plan.role === role);
-      await Promise.all(ofRole.map((process) => this.#stopInTime(process, stopTimeoutMs[role])));
+      await Promise.all(ofRole.map((process) => this.#stopOrWarn(process, stopTimeoutMs[role])));
     }
     await within(killTimeoutMs, this.highestPosition.written());
     await this.#watchdog?.close();
     await Promise.all(this.#processes.map(({ plan }) => plan.log.close()));
   }
 
-  async #stopInTime(process: SupervisedProcess, withinMs: number): Promise<void> {
+  async #stopOrWarn(process: SupervisedProcess, withinMs: number): Promise<void> {
     if ((await within(withinMs + killTimeoutMs, process.stop(withinMs))) !== "late") return;
     const message = `was killed but has not exited (pid ${process.pid}): it waits for a disk that does not respond`;
     this.emit(process.plan.name, { kind: "warning", message });

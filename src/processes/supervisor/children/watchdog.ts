@@ -25,14 +25,14 @@ const restartDelayMs = 200;
 const closeTimeoutMs = 1_000;
 
 export class Watchdog {
-  readonly #run: string;
+  readonly #runId: string;
   #shell: ChildProcess | undefined;
   #pids: readonly number[] = [];
   #closed = false;
 
   /** `run` is the random id that appears on the command line of every process that this supervisor starts. */
   constructor(run: string) {
-    this.#run = run;
+    this.#runId = run;
     this.#start();
   }
 
@@ -63,7 +63,7 @@ export class Watchdog {
 
   #start(): void {
     if (this.#closed) return;
-    const shell = spawn("/bin/sh", ["-c", watchdogScript, "bazaar-watchdog", this.#run], {
+    const shell = spawn("/bin/sh", ["-c", watchdogScript, "bazaar-watchdog", this.#runId], {
       stdio: ["pipe", "ignore", "ignore"],
       detached: true,
     });

@@ -106,14 +106,14 @@ export async function askSupervisor(
 }
 
 /** Sends a request to the supervisor of a subcommand's `--data` directory. A `refused` reply is thrown as `CommandFailure`. */
-export async function ask(data: string, request: ControlRequest): Promise<ControlReply> {
+export async function askSupervisorOrThrow(data: string, request: ControlRequest): Promise<ControlReply> {
   const reply = await askSupervisor(resolvePath(data), request);
   if (reply.kind === "refused") throw new CommandFailure(exitCodes.failure, reply.message);
   return reply;
 }
 
 export async function askStatus(data: string): Promise<ClusterStatus> {
-  const reply = await ask(data, { verb: "status" });
+  const reply = await askSupervisorOrThrow(data, { verb: "status" });
   if (reply.kind === "status") return reply.cluster;
   throw new CommandFailure(exitCodes.failure, "The supervisor did not return a status.");
 }

@@ -26,7 +26,7 @@ const isLinkRules = (value: unknown): value is LinkRules =>
  * For each kind of control request, the validators of its fields. `name`, `a` and `b` name a process, or a group such
  * as `followers`.
  */
-const requestFields = {
+const requestFieldValidators = {
   status: {},
   digests: {},
   /**
@@ -60,21 +60,21 @@ const requestFields = {
   down: {},
 } as const;
 
-export type ControlKind = keyof typeof requestFields;
+export type ControlKind = keyof typeof requestFieldValidators;
 
-type ValueOf<Check> = Check extends (value: unknown) => value is infer Value ? Value : never;
-type FieldsOf<Checks> = { readonly [Name in keyof Checks]: ValueOf<Checks[Name]> };
+type ValidatedType<Check> = Check extends (value: unknown) => value is infer Value ? Value : never;
+type ValidatedFields<Checks> = { readonly [Name in keyof Checks]: ValidatedType<Checks[Name]> };
 
 /**
  * `verb` is the kind of request. The field cannot be renamed, because supervisors and subcommands of other versions use
  * it.
  */
 export type ControlRequest<Kind extends ControlKind = ControlKind> = {
-  [K in Kind]: { readonly verb: K } & FieldsOf<(typeof requestFields)[K]>;
+  [K in Kind]: { readonly verb: K } & ValidatedFields<(typeof requestFieldValidators)[K]>;
 }[Kind];
 
 /** The response of an order replica to `check --deep`. */
-export interface NamedDigest {
+export interface ReplicaDigest {
   readonly name: string;
   /** Absent if the replica is not ready, or did not respond. */
   readonly digest?: StateDigest | DigestFailure;
@@ -82,7 +82,7 @@ export interface NamedDigest {
 
 export type ControlReply =
   | { readonly kind: "status"; readonly cluster: ClusterStatus }
-  | { readonly kind: "digests"; readonly digests: readonly NamedDigest[] }
+  | { readonly kind: "digests"; readonly digests: readonly ReplicaDigest[] }
   | { readonly kind: "metrics"; readonly processes: readonly ProcessMetrics[] }
   /** `message` says what was done. `level` is what a watcher will receive; older supervisors send none. */
   | { readonly kind: "done"; readonly message: string; readonly level?: WatchLevel }
@@ -122,7 +122,9 @@ export const controlLimits = {
 /** Parses a control request. Returns `undefined` if the line is not a valid request. */
 export function parseRequest(line: string): ControlRequest | undefined {
   const given = parseJsonObject(line) ?? {};
-  if (typeof given.verb !== "string" || !Object.hasOwn(requestFields, given.verb)) return undefined;
-  const checks = Object.entries<(value: unknown) => boolean>(requestFields[given.verb as ControlKind]);
+  if (typeof given.verb !== "string" || !Object.hasOwn(requestFieldValidators, given.verb)) return undefined;
+  const checks = Object.entries<(value: unknown) => boolean>(
+    requestFieldValidators[given.verb as ControlKind],
+  );
   return checks.every(([name, isValid]) => isValid(given[name])) ? (given as ControlRequest) : undefined;
 }

@@ -33,7 +33,7 @@ export function operatorToken(data: string): string | undefined {
 }
 
 /** Sends a request to the market's API. `path` is what follows `/api/`. */
-export type MarketRequest = (path: string, init?: RequestInit) => Promise<Response>;
+export type OperatorClient = (path: string, init?: RequestInit) => Promise<Response>;
 
 const slowReplyNoticeMs = 15_000;
 const olderSupervisorAdvice =
@@ -44,7 +44,7 @@ const olderSupervisorAdvice =
  * for the market's name for its items, such as `stocks`. The function prints a notice if a reply is slow, and gives up
  * after five minutes without data.
  */
-export async function createOperatorClient(data: string): Promise<MarketRequest> {
+export async function createOperatorClient(data: string): Promise<OperatorClient> {
   const url = await runningMarketUrl(data);
   const cluster = readClusterFile(resolve(data));
   const resource = cluster?.kind === "valid" ? cluster.file.market.resource : "stocks";
@@ -79,7 +79,7 @@ export async function requestAsOperator(
 }
 
 /** Sends one request with a JSON body, or none, and returns the reply's `data`. An error becomes a `CommandFailure`. */
-export async function callAsOperator<Data>(
+export async function requestJsonAsOperator<Data>(
   data: string,
   { method, path, body }: { readonly method: string; readonly path: string; readonly body?: object },
   ...advice: string[]

@@ -62,7 +62,7 @@ export function storeTokenHash(directory: string, tokenHash: string | undefined)
  * Whether the market will require a token if it listens on `host`. `forgets` means `--no-token`, which discards the
  * stored token hash.
  */
-export function hasToken(directory: string, host: string, forgets: boolean): boolean {
+export function requiresToken(directory: string, host: string, forgets: boolean): boolean {
   return (
     tokenFromEnvironment() !== undefined ||
     !isLoopback(host) ||
@@ -78,7 +78,7 @@ export function resolveTokens(directory: string, host: string, forgets: boolean)
   const given = tokenFromEnvironment();
   if (given !== undefined || forgets) storeTokenHash(directory, given && hash("sha256", given));
   if (given !== undefined) return { token: given };
-  if (!hasToken(directory, host, forgets)) return {};
+  if (!requiresToken(directory, host, forgets)) return {};
   const tokenFile = join(directory, "token");
   let token = readText(tokenFile);
   if (!token) {

@@ -87,13 +87,13 @@ export interface CertificateListener {
 
 export class CertificateFiles {
   readonly #paths: CertificatePaths;
-  readonly #first: Certificate;
+  readonly #initialCertificate: Certificate;
   #timer: NodeJS.Timeout | undefined;
   #isClosed = false;
 
   private constructor(paths: CertificatePaths, first: Certificate) {
     this.#paths = paths;
-    this.#first = first;
+    this.#initialCertificate = first;
   }
 
   /** Throws `CommandFailure` if the files cannot be used. */
@@ -113,11 +113,11 @@ export class CertificateFiles {
    * see it, so that a renewal has time to write both files.
    */
   watch({ use, warn }: CertificateListener, everyMs = pollEveryMs): void {
-    let seen: Certificate | Problem = this.#first;
-    let handled: Certificate | Problem = this.#first;
-    let inUse = new X509Certificate(this.#first.cert);
-    let found: Certificate | Problem = this.#first;
-    let used = this.#first;
+    let seen: Certificate | Problem = this.#initialCertificate;
+    let handled: Certificate | Problem = this.#initialCertificate;
+    let inUse = new X509Certificate(this.#initialCertificate.cert);
+    let found: Certificate | Problem = this.#initialCertificate;
+    let used = this.#initialCertificate;
     let warned: string | undefined;
     /**
      * Switches to the certificate that was last read from the files, or returns the reason why it cannot. If the new
@@ -150,7 +150,7 @@ export class CertificateFiles {
       warned = warning;
       if (!this.#isClosed) this.#timer = setTimeout(() => void poll(), everyMs).unref();
     };
-    use(this.#first);
+    use(this.#initialCertificate);
     void poll();
   }
 

@@ -32,7 +32,7 @@ export const engines = ["embedded", "etcd", "postgres", "course"] as const;
 export type Engine = (typeof engines)[number];
 
 /** Whether the log is kept in etcd or PostgreSQL, whose address must be given at every start. */
-export const isExternal = (engine: Engine): boolean => engine === "etcd" || engine === "postgres";
+export const isExternalEngine = (engine: Engine): boolean => engine === "etcd" || engine === "postgres";
 
 /** One order replica. Ids are never reused. */
 export interface ReplicaRecord {
@@ -91,7 +91,7 @@ export function replicasOf({ orders, replicas }: ClusterFile): readonly ReplicaR
   return replicas ?? Array.from({ length: orders }, (_, i) => ({ id: i + 1, standing: "member" }));
 }
 
-export function nextReplicaOf({ orders, nextReplica }: ClusterFile): number {
+export function nextReplicaIdOf({ orders, nextReplica }: ClusterFile): number {
   return nextReplica ?? orders + 1;
 }
 
@@ -119,7 +119,7 @@ export function marketHash(market: unknown): string {
     .digest("hex");
 }
 
-function formatProblem(format: unknown): string | undefined {
+function dataFormatProblem(format: unknown): string | undefined {
   if (format === dataFormat || format === largeDataFormat) return undefined;
   if (typeof format !== "number") return "must be a number";
   return `is ${format}, but this version of Bazaar supports formats up to ${largeDataFormat}; use the version that wrote it`;
@@ -140,7 +140,7 @@ export function parseClusterFile(text: string): ParsedClusterFile {
   const { format, cluster, engine, orders, market, marketHash: hash } = parsed as Record<string, unknown>;
   const problems: FileProblem[] = [];
   const add = (path: string, problem: string): number => problems.push({ path, problem });
-  const formatError = formatProblem(format);
+  const formatError = dataFormatProblem(format);
   if (formatError !== undefined) add("format", formatError);
   if (typeof cluster !== "string" || !/^[0-9a-f]{32}$/.test(cluster)) {
     add("cluster", "must be 32 hexadecimal digits");

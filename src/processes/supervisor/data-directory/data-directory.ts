@@ -18,7 +18,7 @@ import { present } from "../../../lib/assert.ts";
 import { usageFailure } from "../../../lib/command-line/command-failure.ts";
 import { OperatingFailure, systemErrorCode } from "../../../lib/failure.ts";
 import { writeDurably } from "../../../lib/files/durable-file.ts";
-import { makeDirectory, syncDirectory } from "../../../lib/files/sync-directory.ts";
+import { makeDirectoryDurably, syncDirectory } from "../../../lib/files/sync-directory.ts";
 import { readTextFile } from "../../../lib/files/text-file.ts";
 import { formatHash } from "../../../lib/hash128.ts";
 import type { MarketDefinition } from "../../../market/definition/definition.ts";
@@ -34,7 +34,7 @@ import {
   type Engine,
   type HostIdentity,
   isEditedMarket,
-  isExternal,
+  isExternalEngine,
   largeDataFormat,
   marketHash,
   type ParsedClusterFile,
@@ -81,7 +81,7 @@ export interface RequestedCluster {
 
 const creatingMarker = "creating";
 /** Matches the line of the `creating` marker file that names the market being created. */
-const marketLine = /^Its market: (".*")$/m;
+const marketLinePattern = /^Its market: (".*")$/m;
 const restoringMarker = "restoring";
 const secretFile = "secret";
 /** The name of the file with the commands that create a market with many initial items. */
@@ -138,7 +138,7 @@ function makePrivate(directory: string): void {
  */
 export function prepareDirectory(directory: string): void {
   withDirectoryErrors(directory, "Choose another directory with `bazaar up --data DIR`.", () => {
-    makeDirectory(directory, 0o700);
+    makeDirectoryDurably(directory, 0o700);
     const entries = readdirSync(directory);
     if (!entries.includes(clusterJson) && !entries.includes(creatingMarker))
       refuseOtherFiles(directory, entries);
@@ -149,7 +149,7 @@ export function prepareDirectory(directory: string): void {
 /** Create the directory if it does not exist. Throws `CommandFailure` if it contains anything but an interrupted restore. */
 export function prepareForRestore(directory: string): void {
   const entries = withDirectoryErrors(directory, "Choose another directory with --data DIR.", () => {
-    makeDirectory(directory, 0o700);
+    makeDirectoryDurably(directory, 0o700);
     return readdirSync(directory);
   });
   const advice = "Restore into an empty or new directory with --data DIR. Nothing was changed.";
@@ -238,7 +238,7 @@ export function readCluster(directory: string, requested: RequestedCluster): Ope
         : []),
       engine === (requested.engine ?? "embedded")
         ? "Leave the flag out to continue with this market, or create a new one with another --data DIR."
-        : `Start this market with --log ${engine}${isExternal(engine) ? "://HOST" : ""}, or create a new one with another --data DIR.`,
+        : `Start this market with --log ${engine}${isExternalEngine(engine) ? "://HOST" : ""}, or create a new one with another --data DIR.`,
     );
   }
   rmSync(join(directory, creatingMarker), { force: true });
@@ -257,7 +257,7 @@ export function readCluster(directory: string, requested: RequestedCluster): Ope
  * If an older version created the cluster, the file is written now. That version tried to load all items in one log
  * entry, which may have failed.
  */
-export function bootstrapFileOf(
+export function ensureBootstrapFile(
   directory: string,
   { engine, market }: ClusterFile,
   writeBootstrapFile: FileWriters["writeBootstrapFile"],
@@ -270,7 +270,7 @@ export function bootstrapFileOf(
 }
 
 /** Replace cluster.json. Durable when this returns. */
-export function rewriteCluster(directory: string, file: ClusterFile): void {
+export function writeClusterFile(directory: string, file: ClusterFile): void {
   writeDurably(join(directory, clusterJson), `${JSON.stringify(file, undefined, 2)}\n`);
 }
 
@@ -285,7 +285,7 @@ export function containsCluster(directory: string): boolean {
 export function refuseInterruptedCreation(directory: string, defaultMarket: MarketDefinition): void {
   const path = join(directory, creatingMarker);
   // Marker files written by older versions do not name the market.
-  const [, name] = existsSync(path) ? (marketLine.exec(readFileSync(path, "utf8")) ?? []) : [];
+  const [, name] = existsSync(path) ? (marketLinePattern.exec(readFileSync(path, "utf8")) ?? []) : [];
   if (name === undefined || name === JSON.stringify(defaultMarket.name)) return;
   throw usageFailure(
     `The creation of the market ${name} in ${directory} was interrupted.`,
@@ -334,7 +334,7 @@ async function buildCluster(
     ...others,
     ...(host && hostFields(host, bootstrapIds)),
   };
-  rewriteCluster(directory, file);
+  writeClusterFile(directory, file);
   rmSync(join(directory, marker.name), { force: true });
   return { file, secret };
 }

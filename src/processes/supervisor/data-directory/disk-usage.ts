@@ -101,11 +101,11 @@ export class DiskMonitor {
     // Allow only one measurement at a time, because on a hung disk each one would block a thread of Node's pool.
     this.#staleAtMs = Number.POSITIVE_INFINITY;
     const usage = await this.#measure().catch(() => undefined);
-    this.#latest = usage && { ...usage, ...this.#forecast(usage) };
+    this.#latest = usage && { ...usage, ...this.#estimateTimeUntilFull(usage) };
     this.#staleAtMs = this.#now() + measurementCacheMs;
   }
 
-  #forecast({ freeBytes }: DiskUsage): Pick<DiskUsage, "fullInSeconds"> {
+  #estimateTimeUntilFull({ freeBytes }: DiskUsage): Pick<DiskUsage, "fullInSeconds"> {
     const nowMs = this.#now();
     this.#history = this.#history.filter(({ atMs }) => nowMs - atMs <= fillRateWindow.maxMs);
     const last = this.#history.at(-1);

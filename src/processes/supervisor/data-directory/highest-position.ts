@@ -27,13 +27,13 @@ export function readHighestPosition(directory: string): number {
 export class HighestPosition {
   readonly #path: string;
   #value: number;
-  #written: number;
+  #writtenPosition: number;
   #writing: Promise<void> | undefined;
 
   constructor(directory: string) {
     this.#path = positionFilePath(directory);
     this.#value = readHighestPosition(directory);
-    this.#written = this.#value;
+    this.#writtenPosition = this.#value;
   }
 
   get value(): number {
@@ -55,11 +55,11 @@ export class HighestPosition {
 
   async #write(): Promise<void> {
     try {
-      while (this.#written < this.#value) {
+      while (this.#writtenPosition < this.#value) {
         const value = this.#value;
         await writeFile(`${this.#path}.tmp`, `${value}\n`, { mode: 0o600, flush: true });
         await rename(`${this.#path}.tmp`, this.#path);
-        this.#written = value;
+        this.#writtenPosition = value;
       }
     } catch (error) {
       // Ignore a full or failing disk, because the replicas report that. The write is retried when the position next

@@ -21,13 +21,13 @@ export function isClockOutlier(offsetsMs: readonly number[]): boolean {
 }
 
 /** The records of all running hosts, including this one. */
-type Hosts = readonly Pick<HostRecord, "reaches" | "candidates">[];
+type RunningHostRecords = readonly Pick<HostRecord, "reaches" | "candidates">[];
 
-const countHostsReaching = (id: number, hosts: Hosts): number =>
+const countHostsReaching = (id: number, hosts: RunningHostRecords): number =>
   hosts.filter(({ reaches }) => reaches?.includes(id)).length;
 
 /** Whether another replica that could lead is reachable from more hosts than `replica` is. */
-export function hasBetterConnectedCandidate(replica: number, hosts: Hosts): boolean {
+export function hasBetterConnectedCandidate(replica: number, hosts: RunningHostRecords): boolean {
   return hosts.some(({ candidates = [] }) =>
     candidates.some((id) => countHostsReaching(id, hosts) > countHostsReaching(replica, hosts)),
   );
@@ -37,7 +37,7 @@ export function hasBetterConnectedCandidate(replica: number, hosts: Hosts): bool
  * Whether a replica on another host could take over as leader. It must be reachable from at least as many hosts as each
  * of this host's replicas (`own`).
  */
-export function hasSuccessor(own: readonly number[], hosts: Hosts): boolean {
+export function hasSuccessor(own: readonly number[], hosts: RunningHostRecords): boolean {
   const needed = Math.max(0, ...own.map((id) => countHostsReaching(id, hosts)));
   return hosts.some(({ candidates = [] }) =>
     candidates.some((id) => !own.includes(id) && countHostsReaching(id, hosts) >= needed),

@@ -9,7 +9,7 @@ import { type HostRecord, hostKey, hostsPrefix } from "../data-directory/host-re
 const heartbeatIntervalMs = 1_000;
 /** A record that has not changed for this long is out of date. */
 export const recordStaleAfterMs = 3_000;
-const silentAfterMs = 5_000;
+const hostDownAfterMs = 5_000;
 /**
  * After a host has been silent for this long, it counts as abandoned. Trimming the log and upgrading the rules version
  * then no longer wait for its replicas.
@@ -55,7 +55,7 @@ export class HostRegistry {
   readonly #options: HostRegistryOptions;
   readonly #observationsByHost = new Map<string, HostObservation>();
   /** When the last successful read of the hosts' records began, on the monotonic clock. */
-  #readAt = neverMs;
+  #lastReadStartedAt = neverMs;
   #timer: NodeJS.Timeout | undefined;
   #closed = false;
 
@@ -66,7 +66,7 @@ export class HostRegistry {
   get others(): readonly KnownHost[] {
     const now = performance.now();
     return Array.from(this.#observationsByHost.values(), ({ record, changedAt, heardAt, clockOffsetMs }) => {
-      const isUp = now - heardAt < silentAfterMs;
+      const isUp = now - heardAt < hostDownAfterMs;
       const isCurrent = now - changedAt < recordStaleAfterMs;
       // If the other host was ever seen running, measure its silence with the local monotonic clock. Otherwise rely on
       // the timestamp in its record.
@@ -115,7 +115,7 @@ export class HostRegistry {
       for (const record of records) this.#observe(record);
       for (const name of this.#observationsByHost.keys())
         if (!records.some((record) => record.name === name)) this.#observationsByHost.delete(name);
-      this.#readAt = readAt;
+      this.#lastReadStartedAt = readAt;
     }
     for (const observed of this.#observationsByHost.values()) void this.#probeIfSilent(observed);
     if (!this.#closed) synced(self, this.others);
@@ -138,7 +138,7 @@ export class HostRegistry {
     } else if (observed.record.beat !== record.beat) {
       // Estimate the other host's clock offset, assuming that it wrote its record halfway between the previous read and
       // now.
-      const sinceMs = now - this.#readAt;
+      const sinceMs = now - this.#lastReadStartedAt;
       const clockOffsetMs = sinceMs < recordStaleAfterMs ? record.beat + sinceMs / 2 - Date.now() : undefined;
       Object.assign(observed, { record, changedAt: now, heardAt: now, clockOffsetMs });
     }

@@ -17,7 +17,7 @@ import {
   readMarketToJoin,
   readSharedTokenHash,
   requireUnusedLog,
-  shareToken,
+  storeSharedTokenHash,
 } from "./shared-market.ts";
 
 interface MarketCreator {
@@ -117,7 +117,7 @@ export class HostSetup {
   async shareToken(tokenHash: string | undefined): Promise<void> {
     const { url } = this.#flags;
     try {
-      if (tokenHash !== (await readSharedTokenHash(url))) await shareToken(url, tokenHash);
+      if (tokenHash !== (await readSharedTokenHash(url))) await storeSharedTokenHash(url, tokenHash);
     } catch (error) {
       // This host must start even if etcd or PostgreSQL is out of space and refuses the write. `bazaar status` shows
       // the refusal, and the next start tries again.
@@ -132,7 +132,7 @@ export class HostSetup {
   async #shouldCreateMarket(): Promise<boolean> {
     const { url, creator } = this.#flags;
     if (creator === undefined) return false;
-    if (creator.name === this.#name) {
+    if (creator.name === this.#hostName) {
       if (await hasMarket(url)) return false;
       if (!(await isRestored(url))) return true;
       throw usageFailure(
@@ -151,11 +151,11 @@ export class HostSetup {
     return false;
   }
 
-  get #name(): string {
+  get #hostName(): string {
     return this.#flags.name ?? (hostname().replace(/[^\w.-]/g, "-") || "host");
   }
 
   async #allocateIdentity(): Promise<HostIdentity> {
-    return { name: this.#name, number: await allocateHostNumber(this.#flags.url, this.#name) };
+    return { name: this.#hostName, number: await allocateHostNumber(this.#flags.url, this.#hostName) };
   }
 }

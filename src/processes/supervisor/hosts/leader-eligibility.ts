@@ -22,7 +22,7 @@ const poorlyConnectedRoundsMin = 3;
  * milder rating `last-resort` is not enough if that leader has already resigned recently. In later syncs the replicas
  * are rated `last-resort`, so that they can lead again if no other host takes over.
  */
-const handOverRound = 2;
+const drainRoundsBeforeHandover = 2;
 
 const leadershipObstacles = {
   wrongClock:
@@ -107,10 +107,12 @@ export class LeaderEligibility {
           : 0;
         this.#poorlyConnectedRounds.set(id, rounds);
         if (this.#obstacle !== undefined || !this.#hasFinishedDiscovery) return [id, "unfit"];
-        if (this.#drainRounds === handOverRound) return [id, "unfit"];
+        if (this.#drainRounds === drainRoundsBeforeHandover) return [id, "unfit"];
         return [
           id,
-          rounds >= poorlyConnectedRoundsMin || this.#drainRounds > handOverRound ? "last-resort" : "fit",
+          rounds >= poorlyConnectedRoundsMin || this.#drainRounds > drainRoundsBeforeHandover
+            ? "last-resort"
+            : "fit",
         ];
       }),
     );

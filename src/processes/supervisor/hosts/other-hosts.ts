@@ -9,7 +9,7 @@ import type { ProcessMetrics } from "../../../protocol/metrics.ts";
 import type { WatchLevel } from "../../../protocol/request-events.ts";
 import type { TimelineEvent } from "../../../protocol/timeline.ts";
 import type { HostStatus } from "../children/merge-host-statuses.ts";
-import type { NamedDigest } from "../control/control.ts";
+import type { ReplicaDigest } from "../control/control.ts";
 import { type ControlReply, type ControlRequest, digestTimeoutMs } from "../control/control.ts";
 import { askOverSocket, watchSupervisor } from "../control/control-client.ts";
 import type { HostRecord } from "../data-directory/host-record.ts";
@@ -33,7 +33,7 @@ export class OtherHosts {
 
   setHosts(hosts: readonly KnownHost[]): void {
     this.#hosts = hosts;
-    this.#followEvents();
+    this.#updateEventStreams();
   }
 
   setWatching(level: WatchLevel): void {
@@ -42,7 +42,7 @@ export class OtherHosts {
     // Reconnect to every host, because an open event stream cannot change its level of detail.
     for (const stop of this.#stopWatchingByHost.values()) stop();
     this.#stopWatchingByHost.clear();
-    this.#followEvents();
+    this.#updateEventStreams();
   }
 
   /** Fetches each host's status. The processes of a host that is down are omitted, because their state is unknown. */
@@ -55,7 +55,7 @@ export class OtherHosts {
     );
   }
 
-  async digests(): Promise<readonly NamedDigest[]> {
+  async digests(): Promise<readonly ReplicaDigest[]> {
     const replies = await this.askAll({ verb: "digests" }, digestTimeoutMs + 10 * responseTimeoutMs);
     return replies.flatMap((reply) => (reply.kind === "digests" ? reply.digests : []));
   }
@@ -89,7 +89,7 @@ export class OtherHosts {
   close(): void {
     this.#hosts = [];
     this.#watchLevel = "off";
-    this.#followEvents();
+    this.#updateEventStreams();
   }
 
   #connect({ address: host, controlPort: port }: HostRecord): Socket {
@@ -107,7 +107,7 @@ export class OtherHosts {
   }
 
   /** Keeps an event stream open to every host that is up, as long as a client on this host is watching events. */
-  #followEvents(): void {
+  #updateEventStreams(): void {
     const hostsToWatch = new Map(
       this.#watchLevel !== "off"
         ? this.#hosts.flatMap(({ record, isUp }) => (isUp ? [[record.name, record]] : []))

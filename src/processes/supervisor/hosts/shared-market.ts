@@ -7,9 +7,9 @@ import { createHash } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { CommandFailure, usageFailure } from "../../../lib/command-line/command-failure.ts";
 import { bootstrapLog } from "../../../replication/external/bootstrap-log.ts";
-import { isOtherMarketsLog } from "../../../replication/external/check-history.ts";
 import { openEngine } from "../../../replication/external/open-engine.ts";
 import type { Engine } from "../../../replication/external/port/engine.ts";
+import { isOtherMarketsLog } from "../../../replication/external/verify-log-history.ts";
 import { type ClusterFile, parseClusterFile } from "../data-directory/cluster-file.ts";
 import { newHostPosition } from "../data-directory/highest-position.ts";
 import { type HostRecord, hostKey, hostsPrefix } from "../data-directory/host-record.ts";
@@ -139,7 +139,7 @@ export async function beginLog(url: string, cluster: string): Promise<void> {
 }
 
 /** Stores the hash of the market's token for hosts that join later; `undefined` removes it. */
-export function shareToken(url: string, tokenHash: string | undefined): Promise<void> {
+export function storeSharedTokenHash(url: string, tokenHash: string | undefined): Promise<void> {
   return withEngine(url, (engine) =>
     tokenHash === undefined
       ? engine.removeRecord(tokenHashRecordKey)

@@ -44,7 +44,7 @@ const untilHealText = "until `heal`";
  * Builds a handler that runs `act` on each process that the request's `name` selects. The request is refused only if
  * `act` refuses for all of them.
  */
-function forEachProcess<Kind extends "kill" | "start" | "pause" | "resume" | "slow">(
+function multiProcessHandler<Kind extends "kill" | "start" | "pause" | "resume" | "slow">(
   act: (
     process: SupervisedProcess,
     request: ControlRequest<Kind>,
@@ -61,7 +61,7 @@ function forEachProcess<Kind extends "kill" | "start" | "pause" | "resume" | "sl
 }
 
 /** Builds a handler for a request whose `name` must select exactly one process. */
-function forSingleProcess<Kind extends "repair" | "member-remove">(
+function singleProcessHandler<Kind extends "repair" | "member-remove">(
   act: (name: string, market: ControlledMarket) => Promise<ControlReply>,
 ): Handler<Kind> {
   return async (market, request) => {
@@ -77,30 +77,30 @@ function forSingleProcess<Kind extends "repair" | "member-remove">(
 const handlers: { readonly [Kind in HandledKind]: Handler<Kind> } = {
   status: async ({ supervisor }) => ({ kind: "status", cluster: await supervisor.status() }),
   digests: async ({ supervisor }) => ({ kind: "digests", digests: await supervisor.collectDigests() }),
-  kill: forEachProcess((process, { stayDown }) => {
+  kill: multiProcessHandler((process, { stayDown }) => {
     const { name } = process;
     if (process.pid === undefined && !stayDown) return refused(`${name} is not running.`);
     process.kill(stayDown);
     return done(`${name} was killed${stayDown ? ` and stays down until \`start ${name}\`` : ""}`);
   }),
-  start: forEachProcess((process) => {
+  start: multiProcessHandler((process) => {
     const { name } = process;
     return process.restart() ? done(`${name} is starting`) : refused(`${name} is already running.`);
   }),
-  pause: forEachProcess(async (process) => {
+  pause: multiProcessHandler(async (process) => {
     const { name } = process;
     // Fetch the status now, so that `status` can show it while the process is paused.
     await process.ask("ask-status", {});
     if (process.pause()) return done(`${name} is paused until \`resume ${name}\``);
     return refused(`${name} is ${process.life}; only a ready process can be paused.`);
   }),
-  resume: forEachProcess((process) => {
+  resume: multiProcessHandler((process) => {
     const { name } = process;
     return process.resume()
       ? done(`${name} was resumed`)
       : refused(`${name} is ${process.life}, not paused.`);
   }),
-  slow: forEachProcess(async (process, { delayMs, loss }, supervisor) => {
+  slow: multiProcessHandler(async (process, { delayMs, loss }, supervisor) => {
     const { name } = process;
     process.emit({ kind: "link-slowed", delayMs, loss });
     await supervisor.setLinks(withSlowLinks(supervisor.links, { name, delayMs, loss }));
@@ -124,10 +124,10 @@ const handlers: { readonly [Kind in HandledKind]: Handler<Kind> } = {
     return done(`the links of ${affected.map(({ plan }) => plan.name).join(", ")} work again`);
   },
   "member-add": async ({ replicas }) => (await replicas?.add()) ?? refused(membershipUnavailableMessage),
-  "member-remove": forSingleProcess(
+  "member-remove": singleProcessHandler(
     async (name, { replicas }) => (await replicas?.remove(name)) ?? refused(membershipUnavailableMessage),
   ),
-  repair: forSingleProcess((name, { repairs }) => repairs.repair(name)),
+  repair: singleProcessHandler((name, { repairs }) => repairs.repair(name)),
   drain: async ({ supervisor }, { on }) => {
     const message = on
       ? "this host is draining"

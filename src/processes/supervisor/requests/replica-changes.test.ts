@@ -7,11 +7,11 @@ import {
   type ClusterFile,
   dataFormat,
   marketHash,
-  nextReplicaOf,
+  nextReplicaIdOf,
   parseClusterFile,
   replicasOf,
 } from "../data-directory/cluster-file.ts";
-import { ReplicaChanges, type ReplicaChangesHost, removeUnfinishedReplicas } from "./replica-changes.ts";
+import { ReplicaChanges, type ReplicaChangesOwner, removeUnfinishedReplicas } from "./replica-changes.ts";
 
 const market = { name: "fruit", resource: "products", currency: "USD", sides: ["buy"], items: [] } as const;
 const initialClusterFile: ClusterFile = {
@@ -24,9 +24,9 @@ const initialClusterFile: ClusterFile = {
 };
 
 /**
- * Builds a fake `ReplicaChangesHost` for the replicas in `file`. Any call that the test does not expect fails the test.
+ * Builds a fake `ReplicaChangesOwner` for the replicas in `file`. Any call that the test does not expect fails the test.
  */
-function createFakeHost(file: ClusterFile, given: Partial<ReplicaChangesHost> = {}): ReplicaChangesHost {
+function createFakeOwner(file: ClusterFile, given: Partial<ReplicaChangesOwner> = {}): ReplicaChangesOwner {
   const unasked = (): never => assert.fail("nothing is made");
   const supervisor = {
     add: unasked,
@@ -54,7 +54,7 @@ test("a cluster.json without a replica list has the initial replicas 1 to 3, and
     replicasOf(initialClusterFile).map(({ id }) => id),
     [1, 2, 3],
   );
-  assert.equal(nextReplicaOf(initialClusterFile), 4);
+  assert.equal(nextReplicaIdOf(initialClusterFile), 4);
 });
 
 test("at startup, a replica whose creation was interrupted is deleted, and its id is not reused", (t) => {
@@ -69,7 +69,7 @@ test("at startup, a replica whose creation was interrupted is deleted, and its i
   ] as const;
   const kept = removeUnfinishedReplicas(directory, { ...initialClusterFile, replicas, nextReplica: 6 });
   assert.deepEqual(replicasOf(kept), replicas.slice(0, 4));
-  assert.equal(nextReplicaOf(kept), 6);
+  assert.equal(nextReplicaIdOf(kept), 6);
   assert.deepEqual(
     [4, 5].map((id) => existsSync(join(directory, `order-${id}`))),
     [true, false],
@@ -80,7 +80,7 @@ test("at startup, a replica whose creation was interrupted is deleted, and its i
 
 test("adding a replica is refused if there are already seven", async () => {
   const replicas = [1, 2, 3, 5, 6, 8, 9].map((id) => ({ id, standing: "member" }) as const);
-  const changes = new ReplicaChanges(createFakeHost({ ...initialClusterFile, replicas, nextReplica: 10 }));
+  const changes = new ReplicaChanges(createFakeOwner({ ...initialClusterFile, replicas, nextReplica: 10 }));
   const reply = await changes.add();
   assert.ok(reply.kind === "refused");
   assert.match(reply.message, /There are 7 order replicas, and a group has at most 7/);
@@ -107,7 +107,7 @@ test("an interrupted removal of a replica is retried with a warning until cluste
   } as const;
   const told = Promise.withResolvers<readonly [string, string]>();
   const removed = Promise.withResolvers<readonly string[]>();
-  const host = createFakeHost(file, { directory });
+  const host = createFakeOwner(file, { directory });
   const changes = new ReplicaChanges({
     ...host,
     supervisor: {

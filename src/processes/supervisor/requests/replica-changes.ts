@@ -30,11 +30,11 @@ import type { Supervisor } from "../children/supervisor.ts";
 import { type ControlReply, done, orderReplicasMax, refused } from "../control/control.ts";
 import {
   type ClusterFile,
-  nextReplicaOf,
+  nextReplicaIdOf,
   type ReplicaRecord,
   replicasOf,
 } from "../data-directory/cluster-file.ts";
-import { orderReplicaName, rewriteCluster } from "../data-directory/data-directory.ts";
+import { orderReplicaName, writeClusterFile } from "../data-directory/data-directory.ts";
 import { firstProcessIdOfHost } from "../data-directory/host-record.ts";
 
 const pollMs = 100;
@@ -47,7 +47,7 @@ const replyTimeoutMs = 60_000;
 /** A membership change is refused if no majority of the new configuration responds for this long. */
 const noMajorityTimeoutMs = 2_000;
 
-export interface ReplicaChangesHost {
+export interface ReplicaChangesOwner {
   readonly directory: string;
   readonly supervisor: Pick<
     Supervisor,
@@ -84,19 +84,19 @@ export function removeUnfinishedReplicas(directory: string, file: ClusterFile): 
   for (const { id } of forming)
     rmSync(join(directory, orderReplicaName(id)), { recursive: true, force: true });
   const kept = { ...file, replicas: records.filter((record) => !forming.includes(record)) };
-  rewriteCluster(directory, kept);
+  writeClusterFile(directory, kept);
   return kept;
 }
 
 export class ReplicaChanges {
-  readonly #host: ReplicaChangesHost;
+  readonly #owner: ReplicaChangesOwner;
   #file: ClusterFile;
   #replicaAddresses: readonly ServiceAddress[];
   #busy = false;
   #closed = false;
 
-  constructor(host: ReplicaChangesHost) {
-    this.#host = host;
+  constructor(host: ReplicaChangesOwner) {
+    this.#owner = host;
     this.#file = host.file;
     this.#replicaAddresses = host.orders;
   }
@@ -108,7 +108,7 @@ export class ReplicaChanges {
   resume(): void {
     const pending = replicasOf(this.#file).filter(({ standing }) => standing !== "member");
     if (pending.length === 0) return;
-    void this.#exclusively(async () => {
+    void this.#runExclusively(async () => {
       for (const record of pending)
         while (!(await this.#continueChange(record)))
           await sleep(retryInterruptedChangeMs, undefined, { ref: false });
@@ -122,14 +122,14 @@ export class ReplicaChanges {
   async #continueChange({ id, standing }: ReplicaRecord): Promise<boolean> {
     if (this.#closed) return true;
     try {
-      if (standing === "joining") await this.#join(id);
-      else await this.#leave(id);
+      if (standing === "joining") await this.#addToGroup(id);
+      else await this.#removeFromGroup(id);
       return true;
     } catch (error) {
       if (systemErrorCode(error) === undefined) throw error;
       const change = standing === "joining" ? "addition" : "removal";
       const message = `its ${change} cannot be recorded and is retried: ${(error as Error).message}`;
-      this.#host.supervisor.emit(orderReplicaName(id), { kind: "warning", message });
+      this.#owner.supervisor.emit(orderReplicaName(id), { kind: "warning", message });
       return false;
     }
   }
@@ -146,13 +146,13 @@ export class ReplicaChanges {
       return refused(`${most}, because every replica slows orders down. To replace one, remove it first.`);
     }
     const { host } = this.#file;
-    if (host !== undefined && nextReplicaOf(this.#file) >= firstProcessIdOfHost(host.number + 1))
+    if (host !== undefined && nextReplicaIdOf(this.#file) >= firstProcessIdOfHost(host.number + 1))
       return refused(
         "No replica can be added on this host, because it has used up its range of replica ids. Add the replica on another host.",
       );
     return await this.#runWithReplyTimeout(async () => {
       const id = await this.#createReplica();
-      await this.#join(id);
+      await this.#addToGroup(id);
       return done(`${orderReplicaName(id)} was added and votes now`);
     }, "The new replica is still catching up. It becomes a voting member when that is done; see `status`.");
   }
@@ -164,13 +164,13 @@ export class ReplicaChanges {
       const names = replicasOf(this.#file).map(({ id }) => orderReplicaName(id));
       return refused(`${name} is not an order replica; the order replicas are ${names.join(", ")}.`);
     }
-    if (!this.#host.usesEmbeddedLog && replicasOf(this.#file).length === 1)
+    if (!this.#owner.usesEmbeddedLog && replicasOf(this.#file).length === 1)
       return refused(`${name} is the only order replica of this host. Add another one first.`);
     return await this.#runWithReplyTimeout(async () => {
       this.#recordStanding(record.id, "leaving");
-      const refusal = await this.#leave(record.id);
+      const refusal = await this.#removeFromGroup(record.id);
       if (refusal !== undefined) return refused(refusal);
-      const kept = `You can delete its directory ${join(this.#host.directory, name)}.`;
+      const kept = `You can delete its directory ${join(this.#owner.directory, name)}.`;
       return done(`${name} was removed and stopped. ${kept}`);
     }, `${name} will be removed as soon as a majority agrees; see \`status\`.`);
   }
@@ -183,11 +183,11 @@ export class ReplicaChanges {
     run: () => Promise<ControlReply>,
     timeoutMessage: string,
   ): Promise<ControlReply> {
-    const reply = await within(replyTimeoutMs, this.#exclusively(run));
+    const reply = await within(replyTimeoutMs, this.#runExclusively(run));
     return reply === "late" ? done(timeoutMessage) : reply;
   }
 
-  async #exclusively<T>(run: () => Promise<T>): Promise<T> {
+  async #runExclusively<T>(run: () => Promise<T>): Promise<T> {
     this.#busy = true;
     try {
       return await run();
@@ -198,8 +198,8 @@ export class ReplicaChanges {
 
   /** Create the directory of a new replica, and start its process. Returns its id. */
   async #createReplica(): Promise<number> {
-    const { directory, supervisor, format, layOut } = this.#host;
-    const id = nextReplicaOf(this.#file);
+    const { directory, supervisor, format, layOut } = this.#owner;
+    const id = nextReplicaIdOf(this.#file);
     const { address, plan, config } = await layOut(id, this.#replicaAddresses);
     const replicas: readonly ReplicaRecord[] = [...replicasOf(this.#file), { id, standing: "forming" }];
     this.#rewriteClusterFile({ ...this.#file, replicas, nextReplica: id + 1 });
@@ -218,7 +218,7 @@ export class ReplicaChanges {
     return id;
   }
 
-  async #join(id: number): Promise<void> {
+  async #addToGroup(id: number): Promise<void> {
     const replica = present(
       this.#replicaAddresses.find((order) => order.id === id),
       "the address of a replica",
@@ -231,7 +231,7 @@ export class ReplicaChanges {
   }
 
   /** Removes a replica. Returns the reason if that fails, and otherwise `undefined`. */
-  async #leave(id: number): Promise<string | undefined> {
+  async #removeFromGroup(id: number): Promise<string | undefined> {
     const refusal = await this.#requestUntilCommitted({ kind: "remove", id }, ({ members = [] }) =>
       members.some((member) => member.id === id) ? "ask" : "done",
     );
@@ -240,12 +240,12 @@ export class ReplicaChanges {
       this.#recordStanding(id, "member");
       return refusal;
     }
-    const { supervisor } = this.#host;
+    const { supervisor } = this.#owner;
     await supervisor.remove(orderReplicaName(id));
     this.#rewriteClusterFile({
       ...this.#file,
       replicas: replicasOf(this.#file).filter((record) => record.id !== id),
-      nextReplica: nextReplicaOf(this.#file),
+      nextReplica: nextReplicaIdOf(this.#file),
     });
     this.#replicaAddresses = this.#replicaAddresses.filter((order) => order.id !== id);
     supervisor.updateLocalReplicas(this.#replicaAddresses);
@@ -260,7 +260,7 @@ export class ReplicaChanges {
     change: MemberChange,
     nextStep: (leader: ProcessStatusRow) => "done" | "wait" | "ask",
   ): Promise<string | undefined> {
-    const { supervisor, usesEmbeddedLog } = this.#host;
+    const { supervisor, usesEmbeddedLog } = this.#owner;
     if (!usesEmbeddedLog) return undefined;
     let noMajoritySince: number | undefined;
     for (; !this.#closed; await sleep(pollMs)) {
@@ -294,11 +294,11 @@ export class ReplicaChanges {
 
   #recordStanding(id: number, standing: ReplicaRecord["standing"]): void {
     const replicas = replicasOf(this.#file).map((record) => (record.id === id ? { id, standing } : record));
-    this.#rewriteClusterFile({ ...this.#file, replicas, nextReplica: nextReplicaOf(this.#file) });
+    this.#rewriteClusterFile({ ...this.#file, replicas, nextReplica: nextReplicaIdOf(this.#file) });
   }
 
   #rewriteClusterFile(file: ClusterFile): void {
-    rewriteCluster(this.#host.directory, file);
+    writeClusterFile(this.#owner.directory, file);
     this.#file = file;
   }
 }

@@ -109,22 +109,19 @@ test("the etcd driver works with a server that requires a password", { skip }, a
     assert.match(String(errors[0]), /etcd does not answer/);
   });
 
-  await t.test(
-    "the etcd driver logs in again after etcd is wiped and recreated",
-    async (t) => {
-      const [engine, writing] = [openTestEngine(t, url, 500), openTestEngine(t, url)];
-      for (let i = 0; i < 30; i++) await writing.putRecord("filler", "");
-      const answers = (): Promise<boolean> =>
-        engine.read().then(
-          () => true,
-          () => false,
-        );
-      await until(answers);
-      await cluster.wipe(member);
-      cluster.startMember(member);
-      await cluster.waitUntilReady();
-      await enableAuthentication(cluster);
-      await until(answers);
-    },
-  );
+  await t.test("the etcd driver logs in again after etcd is wiped and recreated", async (t) => {
+    const [engine, writing] = [openTestEngine(t, url, 500), openTestEngine(t, url)];
+    for (let i = 0; i < 30; i++) await writing.putRecord("filler", "");
+    const answers = (): Promise<boolean> =>
+      engine.read().then(
+        () => true,
+        () => false,
+      );
+    await until(answers);
+    await cluster.wipe(member);
+    cluster.startMember(member);
+    await cluster.waitUntilReady();
+    await enableAuthentication(cluster);
+    await until(answers);
+  });
 });

@@ -24,14 +24,14 @@ const isTrueValue = (value: string): boolean => trueValues.includes(value.toLowe
 const booleanValueProblem = (value: string): string | undefined =>
   isTrueValue(value) || falseValues.includes(value.toLowerCase()) ? undefined : 'write "yes" or "no"';
 
-const tlsOptions: OptionRules = { tls: booleanValueProblem, ca: "text", cert: "text", key: "text" };
+const tlsOptionRules: OptionRules = { tls: booleanValueProblem, ca: "text", cert: "text", key: "text" };
 
-export const etcdOptions: OptionRules = { ...tlsOptions, compaction: ["external"] };
+export const etcdOptionRules: OptionRules = { ...tlsOptionRules, compaction: ["external"] };
 
-export const postgresOptions: OptionRules = {
+export const postgresOptionRules: OptionRules = {
   name: "text",
   replication: ["external"],
-  ...tlsOptions,
+  ...tlsOptionRules,
   ssl: booleanValueProblem,
   sslmode: tlsModes,
   sslrootcert: "text",
@@ -67,7 +67,7 @@ export function optionsProblem(options: UrlOptions, rules: OptionRules): string 
     const rule = Object.hasOwn(rules, key) ? rules[key] : undefined;
     if (rule === undefined) {
       const instead =
-        rules === postgresOptions && adviceForUnsupportedOptions.find(([keys]) => keys.test(key))?.[1];
+        rules === postgresOptionRules && adviceForUnsupportedOptions.find(([keys]) => keys.test(key))?.[1];
       return `has the unknown option "${key}"; ${instead || `remove it, or use one of ${Object.keys(rules).join(", ")}`}`;
     }
     if (rule === "text") continue;

@@ -7,7 +7,7 @@
  * `name` distinguishes the markets of one engine. `postgresql://` is the same as `postgres://`. The options are in
  * engine-options.ts.
  */
-import { etcdOptions, type OptionRules, optionsProblem, postgresOptions } from "./engine-options.ts";
+import { etcdOptionRules, type OptionRules, optionsProblem, postgresOptionRules } from "./engine-options.ts";
 
 export const engineSchemes = ["etcd", "postgres"] as const;
 export type EngineScheme = (typeof engineSchemes)[number];
@@ -30,9 +30,9 @@ interface SchemeRules {
 }
 
 const rulesByScheme: Readonly<Record<EngineScheme, SchemeRules>> = {
-  etcd: { port: 2379, options: etcdOptions, nameLength: 64 },
+  etcd: { port: 2379, options: etcdOptionRules, nameLength: 64 },
   // A market's name becomes a schema name. PostgreSQL truncates identifiers to 63 bytes, so longer names could collide.
-  postgres: { port: 5432, options: postgresOptions, nameLength: 63 },
+  postgres: { port: 5432, options: postgresOptionRules, nameLength: 63 },
 };
 const defaultName = "bazaar";
 const unescapedCharacterProblem =

@@ -33,11 +33,11 @@ export async function connectPostgres(endpoint: PostgresEndpoint, options: Conne
   const { tls, optionalTls } = options;
   const [first, second] = optionalTls === "allow" ? [undefined, tls] : [tls, undefined];
   try {
-    return await connectWith(first, endpoint, options);
+    return await attemptConnection(first, endpoint, options);
   } catch (cause) {
     const error = toPostgresError(endpoint, cause);
     if (optionalTls === undefined || (cause as Error).message === "timeout expired") throw error;
-    return await connectWith(second, endpoint, options).catch((secondCause: unknown) => {
+    return await attemptConnection(second, endpoint, options).catch((secondCause: unknown) => {
       const { message } = toPostgresError(endpoint, secondCause);
       if (message !== error.message) error.message += `; ${second ? "with" : "without"} TLS, ${message}`;
       throw error;
@@ -45,7 +45,7 @@ export async function connectPostgres(endpoint: PostgresEndpoint, options: Conne
   }
 }
 
-async function connectWith(
+async function attemptConnection(
   tls: ConnectionOptions | undefined,
   endpoint: PostgresEndpoint,
   options: ConnectOptions,

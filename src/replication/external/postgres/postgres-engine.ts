@@ -54,7 +54,7 @@ export class PostgresEngine implements Engine {
   }
 
   async read(): Promise<LogRecord | undefined> {
-    const [found] = await this.#runConfirmed<{ readonly record: string | null }>(
+    const [found] = await this.#runWithStandbyConfirmation<{ readonly record: string | null }>(
       `SELECT record, ${standbyNamesSql} FROM ${standbyConfirmationSql} LEFT JOIN ${this.#tables.state} ON true`,
     );
     if (typeof found?.record !== "string") return undefined;
@@ -67,7 +67,7 @@ export class PostgresEngine implements Engine {
     const { state, chunks } = this.#tables;
     // The UPDATE is a compare-and-swap. A concurrent write with the same sequence number waits for the row lock, and
     // then matches no row.
-    const [answer] = await this.#runConfirmed<{ readonly done: boolean }>(
+    const [answer] = await this.#runWithStandbyConfirmation<{ readonly done: boolean }>(
       `WITH replaced AS (
         UPDATE ${state} SET sequence = $1::bigint, record = $2 WHERE sequence = $1::bigint - 1 RETURNING sequence
       ), added AS (
@@ -91,7 +91,7 @@ export class PostgresEngine implements Engine {
    * that the server is still the primary. A deposed primary could return entries that were since replaced.
    */
   async chunks(after: LogIndex, maxBytes: number): Promise<readonly Chunk[]> {
-    const found = await this.#runConfirmed<{ readonly data: Buffer | null }>(
+    const found = await this.#runWithStandbyConfirmation<{ readonly data: Buffer | null }>(
       `SELECT data, ${standbyNamesSql} FROM ${standbyConfirmationSql} LEFT JOIN (
         SELECT last, data, sum(length(data)) OVER (ORDER BY last) - length(data) AS bytes_before
         FROM (SELECT last, data FROM ${this.#tables.chunks} WHERE last > $1 ORDER BY last LIMIT $2) AS next
@@ -103,7 +103,7 @@ export class PostgresEngine implements Engine {
 
   /** Deletes the log chunks up to the index `through`. Autovacuum later reclaims their space. */
   async removeChunks(through: LogIndex): Promise<void> {
-    await this.#runConfirmed(
+    await this.#runWithStandbyConfirmation(
       `WITH removed AS (DELETE FROM ${this.#tables.chunks} WHERE last <= $1) SELECT ${standbyNamesSql} FROM ${synchronousCommitSql}`,
       [through],
     );
@@ -131,7 +131,7 @@ export class PostgresEngine implements Engine {
   }
 
   async putRecord(key: string, value: string): Promise<void> {
-    await this.#runConfirmed(
+    await this.#runWithStandbyConfirmation(
       `WITH put AS (
         INSERT INTO ${this.#tables.texts} (key, value) VALUES ($1, $2)
         ON CONFLICT (key) DO UPDATE SET value = excluded.value
@@ -145,7 +145,7 @@ export class PostgresEngine implements Engine {
    * even if the key existed, because the existing row may be stored only on a deposed primary.
    */
   async addRecord(key: string, value: string): Promise<boolean> {
-    const [answer] = await this.#runConfirmed<{ readonly done: boolean }>(
+    const [answer] = await this.#runWithStandbyConfirmation<{ readonly done: boolean }>(
       `WITH added AS (
         INSERT INTO ${this.#tables.texts} (key, value) VALUES ($1, $2) ON CONFLICT DO NOTHING RETURNING key
       ) SELECT EXISTS (SELECT FROM added) AS done, ${standbyNamesSql} FROM ${standbyConfirmationSql}`,
@@ -155,14 +155,17 @@ export class PostgresEngine implements Engine {
   }
 
   async removeRecord(key: string): Promise<void> {
-    await this.#runConfirmed(
+    await this.#runWithStandbyConfirmation(
       `WITH removed AS (DELETE FROM ${this.#tables.texts} WHERE key = $1) SELECT ${standbyNamesSql} FROM ${synchronousCommitSql}`,
       [key],
     );
   }
 
   async records(prefix: string): Promise<ReadonlyMap<string, string>> {
-    const found = await this.#runConfirmed<{ readonly key: string | null; readonly value: string }>(
+    const found = await this.#runWithStandbyConfirmation<{
+      readonly key: string | null;
+      readonly value: string;
+    }>(
       `SELECT key, value, ${standbyNamesSql} FROM ${standbyConfirmationSql} LEFT JOIN ${this.#tables.texts} ON starts_with(key, $1)`,
       [prefix],
     );
@@ -194,7 +197,7 @@ export class PostgresEngine implements Engine {
    * The setting is read again after the commit. If it was cleared meanwhile, PostgreSQL has silently stopped waiting
    * for a standby.
    */
-  #runConfirmed<Row>(text: string, values: readonly unknown[] = []): Promise<readonly Row[]> {
+  #runWithStandbyConfirmation<Row>(text: string, values: readonly unknown[] = []): Promise<readonly Row[]> {
     return this.#withSession(async (session) => {
       const rows = await session.run<Row>(text, values);
       if (this.#replicatedExternally) return rows;

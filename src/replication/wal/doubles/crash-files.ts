@@ -8,7 +8,7 @@ import { dirname } from "node:path";
 import type { Random } from "../../../lib/random.ts";
 import { diskFullError } from "../disk-full.ts";
 import type { WalFile, WalFiles } from "../files.ts";
-import { CrashContent } from "./crash-content.ts";
+import { SimulatedFileContent } from "./simulated-file-content.ts";
 
 export type Operation = keyof WalFiles | keyof WalFile;
 
@@ -19,7 +19,7 @@ export type Operation = keyof WalFiles | keyof WalFile;
 export type CallScheduler = (operation: Operation, run: () => void) => void;
 
 /** The creation, renaming or removal of a file, which a power failure may undo until its directory is synced. */
-interface NameChange {
+interface DirectoryChange {
   readonly directory: string;
   undo(): void;
 }
@@ -30,8 +30,8 @@ const systemError = (code: string, message: string): Error =>
 export class CrashFiles implements WalFiles {
   readonly #random: Random;
   readonly #scheduleCall: CallScheduler;
-  readonly #contentsByPath = new Map<string, CrashContent>();
-  #unsyncedNameChanges: NameChange[] = [];
+  readonly #contentsByPath = new Map<string, SimulatedFileContent>();
+  #unsyncedDirectoryChanges: DirectoryChange[] = [];
   /** Increases with each simulated crash. Calls that were made before the last crash never settle. */
   #incarnation = 1;
   /** The file operations that were requested since the last crash, but have not been performed yet. */
@@ -83,9 +83,9 @@ export class CrashFiles implements WalFiles {
   /** Simulates a power failure: the process crashes, and unsynced data is lost at random. */
   losePower(): void {
     this.die();
-    const kept = Math.floor(this.#random() * (this.#unsyncedNameChanges.length + 1));
-    for (const change of this.#unsyncedNameChanges.slice(kept).reverse()) change.undo();
-    this.#unsyncedNameChanges = [];
+    const kept = Math.floor(this.#random() * (this.#unsyncedDirectoryChanges.length + 1));
+    for (const change of this.#unsyncedDirectoryChanges.slice(kept).reverse()) change.undo();
+    this.#unsyncedDirectoryChanges = [];
     for (const content of this.#contentsByPath.values()) content.losePower(this.#random);
   }
 
@@ -94,7 +94,7 @@ export class CrashFiles implements WalFiles {
     return [...this.#contentsByPath.keys()];
   }
 
-  #content(path: string): CrashContent {
+  #content(path: string): SimulatedFileContent {
     const content = this.#contentsByPath.get(path);
     if (content === undefined) throw systemError("ENOENT", `there is no file ${path}`);
     return content;
@@ -119,7 +119,7 @@ export class CrashFiles implements WalFiles {
   wipe(path: string): void {
     const isBelow = (name: string): boolean => name === path || name.startsWith(`${path}/`);
     // Drop the pending undo records under this path, so that a power failure cannot bring the deleted files back.
-    this.#unsyncedNameChanges = this.#unsyncedNameChanges.filter(
+    this.#unsyncedDirectoryChanges = this.#unsyncedDirectoryChanges.filter(
       ({ directory }) => directory !== path && !isBelow(directory),
     );
     for (const name of this.#contentsByPath.keys()) if (isBelow(name)) this.#contentsByPath.delete(name);
@@ -139,9 +139,9 @@ export class CrashFiles implements WalFiles {
   /** Replace all files by those of an `image`, fully synced. */
   restore(image: ReadonlyMap<string, Uint8Array>): void {
     this.#contentsByPath.clear();
-    this.#unsyncedNameChanges = [];
+    this.#unsyncedDirectoryChanges = [];
     for (const [path, bytes] of image) {
-      const content = new CrashContent();
+      const content = new SimulatedFileContent();
       content.write(bytes, 0);
       content.sync();
       this.#contentsByPath.set(path, content);
@@ -156,7 +156,7 @@ export class CrashFiles implements WalFiles {
     incarnation: number,
     operation: Operation,
     act: () => T,
-    content?: CrashContent,
+    content?: SimulatedFileContent,
   ): Promise<T> {
     return new Promise((resolve, reject) => {
       if (incarnation !== this.#incarnation || this.off) return;
@@ -184,7 +184,7 @@ export class CrashFiles implements WalFiles {
     });
   }
 
-  #setPathContent(path: string, content: CrashContent | undefined): NameChange {
+  #setPathContent(path: string, content: SimulatedFileContent | undefined): DirectoryChange {
     const before = this.#contentsByPath.get(path);
     if (content === undefined) this.#contentsByPath.delete(path);
     else this.#contentsByPath.set(path, content);
@@ -214,13 +214,13 @@ export class CrashFiles implements WalFiles {
       const there = this.#contentsByPath.get(path);
       if (there !== undefined && how === "new") throw systemError("EEXIST", `${path} exists`);
       if (there === undefined && how === "existing") throw systemError("ENOENT", `${path} does not exist`);
-      const content = there ?? new CrashContent();
-      if (there === undefined) this.#unsyncedNameChanges.push(this.#setPathContent(path, content));
+      const content = there ?? new SimulatedFileContent();
+      if (there === undefined) this.#unsyncedDirectoryChanges.push(this.#setPathContent(path, content));
       return this.#createFileHandle(incarnation, content);
     });
   }
 
-  #createFileHandle(incarnation: number, content: CrashContent): WalFile {
+  #createFileHandle(incarnation: number, content: SimulatedFileContent): WalFile {
     const write = (bytes: Uint8Array, position: number): void => {
       const more = position + bytes.length - content.length;
       if (more > 0 && this.capacity !== Number.POSITIVE_INFINITY && this.usedBytes + more > this.capacity) {
@@ -258,8 +258,10 @@ export class CrashFiles implements WalFiles {
         this.#setPathContent(to + name.slice(from.length), content),
       ]);
       // A simplification: renaming a directory makes earlier changes inside it permanent.
-      this.#unsyncedNameChanges = this.#unsyncedNameChanges.filter((change) => change.directory !== from);
-      this.#unsyncedNameChanges.push({
+      this.#unsyncedDirectoryChanges = this.#unsyncedDirectoryChanges.filter(
+        (change) => change.directory !== from,
+      );
+      this.#unsyncedDirectoryChanges.push({
         directory: dirname(to),
         undo: () => {
           for (const part of parts.reverse()) part.undo();
@@ -270,13 +272,15 @@ export class CrashFiles implements WalFiles {
 
   remove(path: string): Promise<void> {
     return this.#scheduleOperation(this.#incarnation, "remove", () => {
-      this.#unsyncedNameChanges.push(this.#setPathContent(path, undefined));
+      this.#unsyncedDirectoryChanges.push(this.#setPathContent(path, undefined));
     });
   }
 
   syncDirectory(path: string): Promise<void> {
     return this.#scheduleOperation(this.#incarnation, "syncDirectory", () => {
-      this.#unsyncedNameChanges = this.#unsyncedNameChanges.filter((change) => change.directory !== path);
+      this.#unsyncedDirectoryChanges = this.#unsyncedDirectoryChanges.filter(
+        (change) => change.directory !== path,
+      );
     });
   }
 

@@ -12,13 +12,13 @@ import { listMarketFolders, type MarketFolder } from "../restore/market-summary.
 import { readAcceptedLosses } from "../shipping/accepted.ts";
 import { readForkNote } from "../shipping/fork-note.ts";
 import {
-  clearVerdict,
   compareForNewMarket,
   compareOtherFolder,
   compareOwnFolder,
   compareReplicaLogs,
   type FolderVerdict,
   type LocalData,
+  nothingMissingVerdict,
   uncheckedVerdict,
 } from "./compare-folder.ts";
 import { listArchiveEnd } from "./compare-log.ts";
@@ -60,9 +60,9 @@ export interface ComparisonFinding extends ComparedLocation {
   readonly isForked?: boolean;
 }
 
-type Outcome = Omit<ComparisonFinding, keyof ComparedLocation | "of">;
+type ComparisonOutcome = Omit<ComparisonFinding, keyof ComparedLocation | "of">;
 
-const uncheckedOutcome = (error: unknown): Outcome => ({ verdict: uncheckedVerdict(error) });
+const uncheckedOutcome = (error: unknown): ComparisonOutcome => ({ verdict: uncheckedVerdict(error) });
 
 export const ownArchiveFolder = ({ storage, location }: ComparisonContext, id: string): MarketFolder => ({
   id,
@@ -88,21 +88,21 @@ async function examineOwnFolder(
   { location, notes, ignored }: ComparisonContext,
   folder: MarketFolder,
   data: LocalData,
-): Promise<Outcome> {
-  if (data.replicas.length === 0) return { verdict: clearVerdict };
+): Promise<ComparisonOutcome> {
+  if (data.replicas.length === 0) return { verdict: nothingMissingVerdict };
   // Read the archive before the log. Other hosts may append to both meanwhile, so in the opposite order the archive
   // could wrongly appear to be ahead.
   const listed = await listArchiveEnd(folder.objects, data.recentIndex).catch(uncheckedOutcome);
   if ("verdict" in listed) return listed;
   const end = lastArchivedIndex(listed);
   const found = end === 0 ? "contained" : await compareReplicaLogs(listed, data);
-  if (found === "contained") return { verdict: clearVerdict, isForked: false };
+  if (found === "contained") return { verdict: nothingMissingVerdict, isForked: false };
   // The value of `--ignore-archived` must include the archive's exact last log index. Otherwise a flag that was
   // forgotten in a start script could hide a later loss of data.
   if (ignored.includes(`${folder.id}@${end}`) || (await readForkNote(notes, location)) === end)
-    return { verdict: clearVerdict, isForked: true, end };
+    return { verdict: nothingMissingVerdict, isForked: true, end };
   if (found === "unknown" && (await readFolderNote(notes, folder)).clearThrough === end)
-    return { verdict: clearVerdict };
+    return { verdict: nothingMissingVerdict };
   return { ...(await compareOwnFolder(folder, listed, data, found === "forked")), end };
 }
 
@@ -128,7 +128,7 @@ async function examineOtherFolders(
       );
       return { ...folder, of: "other", ...outcome };
     });
-    return [{ ...whole, verdict: clearVerdict }, ...(await Promise.all(findings))];
+    return [{ ...whole, verdict: nothingMissingVerdict }, ...(await Promise.all(findings))];
   } catch (error) {
     return [{ ...whole, ...uncheckedOutcome(error) }];
   }
@@ -142,7 +142,7 @@ async function examineOtherFolder(
   comparison: ComparisonContext,
   folder: MarketFolder,
   noted: number,
-): Promise<Outcome> {
+): Promise<ComparisonOutcome> {
   const { notes, ignored, name, data } = comparison;
   const { id, objects } = folder;
   const exempt = lastIgnoredIndex(ignored, id);
@@ -151,19 +151,20 @@ async function examineOtherFolder(
     // Record the folder's last log index, so that the orders up to that index stay ignored when the operator next
     // starts without `--ignore-archived`.
     const end = await listArchiveEnd(objects, known).then(lastArchivedIndex, () => 0);
-    return { verdict: clearVerdict, ...(end > noted && { accepted: end }) };
+    return { verdict: nothingMissingVerdict, ...(end > noted && { accepted: end }) };
   }
-  if (((await readCurrentMetadata(objects))?.market ?? name) !== name) return { verdict: clearVerdict };
+  if (((await readCurrentMetadata(objects))?.market ?? name) !== name)
+    return { verdict: nothingMissingVerdict };
   if (data === undefined && exempt === 0) return { verdict: await compareForNewMarket(folder, name) };
   const listed = await listArchiveEnd(objects, known);
   const end = lastArchivedIndex(listed);
-  if (end <= known) return { verdict: clearVerdict };
+  if (end <= known) return { verdict: nothingMissingVerdict };
   const accepted = Math.max(
     Math.min(exempt, end),
     known === 0 ? await legacyAcceptedLossIndex(comparison, folder) : 0,
   );
   const outcome = { end, ...(accepted > noted && { accepted }) };
-  if (end <= accepted) return { ...outcome, verdict: clearVerdict };
+  if (end <= accepted) return { ...outcome, verdict: nothingMissingVerdict };
   const verdict = data
     ? await compareOtherFolder(folder, listed, data, Math.max(known, accepted))
     : await compareForNewMarket(folder, name);

@@ -18,7 +18,7 @@ import {
   classifyCommandsAfter,
   findMissingSales,
   hasSales,
-  type KnownSales,
+  type KnownChanges,
   type MissingSales,
 } from "./missing-sales.ts";
 
@@ -31,7 +31,7 @@ export type FolderVerdict =
   | { readonly kind: "unrelated"; readonly summary: MarketSummary };
 
 /** The resources that a comparison may use only while the market is stopped on all hosts. */
-export interface StoppedMarket {
+export interface StoppedMarketResources {
   readonly history: LocalHistory | undefined;
   /** Returns the path of a new temporary directory, in which the log of `folder` can be replayed. */
   scratchFor(folder: MarketFolder): string;
@@ -47,10 +47,10 @@ export interface LocalData {
   /** A log index near the end of the local log. The search for the archive's last segment starts there. */
   readonly recentIndex: number;
   /** Gives access to the stopped market's files. Resolves to `undefined` if the market is running on any host. */
-  ifStopped(): Promise<StoppedMarket | undefined>;
+  ifStopped(): Promise<StoppedMarketResources | undefined>;
 }
 
-export const clearVerdict: FolderVerdict = { kind: "clear" };
+export const nothingMissingVerdict: FolderVerdict = { kind: "clear" };
 
 /** Turns an error into the verdict "unchecked": a failed comparison must not keep the market from starting. */
 export const uncheckedVerdict = (error: unknown): FolderVerdict => ({
@@ -105,7 +105,7 @@ export async function compareOwnFolder(
   try {
     const stopped = await data.ifStopped();
     // No divergence is known, and this host has no complete history to compare with the archive. So report nothing.
-    if (!isForked && !stopped?.history?.isComplete) return { verdict: clearVerdict, isForked };
+    if (!isForked && !stopped?.history?.isComplete) return { verdict: nothingMissingVerdict, isForked };
     if (stopped?.history === undefined) return failed("the local log does not continue the archived log");
     const { has } = stopped.history;
     const known = { has, hasOriginal: has, carried: {}, acceptedIndex: 0 };
@@ -114,7 +114,7 @@ export async function compareOwnFolder(
     );
     if (hasSales(sales)) return { verdict: { kind: "missing", sales }, isForked: true };
     if (sales.problem !== undefined) return failed(sales.problem);
-    return { verdict: clearVerdict, isForked: isForked || sales.lacksChanges };
+    return { verdict: nothingMissingVerdict, isForked: isForked || sales.lacksChanges };
   } catch (error) {
     return failed(error);
   }
@@ -126,7 +126,9 @@ export async function compareOwnFolder(
  */
 export async function compareForNewMarket(folder: MarketFolder, name: string): Promise<FolderVerdict> {
   const summary = await summarizeIfNameMatches(folder, name);
-  return summary !== undefined && mayHaveSold(summary) ? { kind: "unrelated", summary } : clearVerdict;
+  return summary !== undefined && mayHaveSold(summary)
+    ? { kind: "unrelated", summary }
+    : nothingMissingVerdict;
 }
 
 /**
@@ -143,17 +145,17 @@ export async function compareOtherFolder(
   if (acceptedIndex > 0) {
     const inventory = { ...end, segments: await listSegments(objects, acceptedIndex) };
     if ((await classifyCommandsAfter({ objects, inventory }, acceptedIndex)) === "harmless")
-      return clearVerdict;
+      return nothingMissingVerdict;
   }
   const [own, other] = [data.origin, await readArchivedOrigin(objects)];
   if (other === undefined)
     return await compareUnidentifiedFolder(await openArchivedMarket(folder), data, acceptedIndex);
-  if (other.market !== own.market) return clearVerdict;
+  if (other.market !== own.market) return nothingMissingVerdict;
   const shared = other.cluster === own.cluster ? Number.POSITIVE_INFINITY : lastCommonPosition(own, other);
   if (shared === undefined) {
     const summary = await summarizeMarket(folder, other.market);
     if (summary.orders > 0 || summary.hasHolds) return { kind: "unrelated", summary };
-    if (summary.isExact) return clearVerdict;
+    if (summary.isExact) return nothingMissingVerdict;
   }
   const verdict = await compareByReplay(folder, data, shared ?? 0, acceptedIndex);
   const isSuccessor =
@@ -195,7 +197,7 @@ async function compareByReplay(
   const { restorations } = data.origin;
   const [archive, stopped] = [await openArchivedMarket(folder), await data.ifStopped()];
   const history = stopped?.history?.isComplete ? stopped.history : undefined;
-  const known: KnownSales = {
+  const known: KnownChanges = {
     // Without a complete local history, assume that the local data has every change up to position `shared`. Also skip
     // any change that a restore copied from another market: it is counted when that market's folder is compared.
     has: history?.has ?? ((position) => position <= shared),
@@ -205,7 +207,7 @@ async function compareByReplay(
   };
   const sales = await findMissingSales(archive, known, stopped && (() => stopped.scratchFor(folder)));
   if (hasSales(sales)) return { kind: "missing", sales };
-  if (sales.problem === undefined) return clearVerdict;
+  if (sales.problem === undefined) return nothingMissingVerdict;
   const isSelling =
     sales.end.position >= shared &&
     (await classifyCommandsAfter(archive, Math.max(sales.end.index, acceptedIndex))) === "selling";

@@ -2,7 +2,7 @@
 import { type JournalChange, schema } from "../../../app/schema.ts";
 import { formatHash } from "../../../lib/hash128.ts";
 import { position } from "../../../lib/units.ts";
-import { carriedFromOf } from "../../../market/changes/actor.ts";
+import { positionBeforeRestore } from "../../../market/changes/actor.ts";
 import type { ChangeRow } from "../../../market/changes/change.ts";
 import type { HistoryBranches } from "../../../protocol/restoration.ts";
 import { ArchiveFailure } from "../objects/objects.ts";
@@ -27,7 +27,7 @@ export interface MissingSales {
 
 export const hasSales = ({ orders, holds, others }: MissingSales): boolean => orders + holds + others > 0;
 
-export interface KnownSales {
+export interface KnownChanges {
   readonly has: HasChange;
   /**
    * A restore may have copied a change from another market into the archived one. This tells whether the local data has
@@ -79,7 +79,7 @@ export async function classifyCommandsAfter(
  */
 export async function findMissingSales(
   archive: ArchivedMarket,
-  known: KnownSales,
+  known: KnownChanges,
   scratch: (() => string) | undefined,
 ): Promise<ArchiveDifference> {
   const newest = archive.inventory.copies.at(-1);
@@ -110,7 +110,7 @@ export async function findMissingSales(
 async function countMissingChanges(
   archive: ArchivedMarket,
   end: NewestState,
-  known: KnownSales,
+  known: KnownChanges,
 ): Promise<ArchiveDifference> {
   const after = Math.max(
     await lastSharedPosition(end, known.has),
@@ -139,9 +139,9 @@ async function countMissingChanges(
  */
 function isKnownAtOtherPosition(
   row: ChangeRow<JournalChange>,
-  { hasOriginal, carried }: KnownSales,
+  { hasOriginal, carried }: KnownChanges,
 ): boolean {
-  const original = carriedFromOf(row);
+  const original = positionBeforeRestore(row);
   if (original === undefined) return isFromRestore(row) || branchesContain(carried, row.position);
   return branchesContain(carried, original) || hasOriginal(original, row.at);
 }

@@ -6,7 +6,7 @@
 import { randomUUID } from "node:crypto";
 import { isoTime } from "../../../lib/iso-time.ts";
 import { ArchiveFailure, listKeys, type MarketObjects } from "../objects/objects.ts";
-import { raiseWarning, readNote, readStandingWarnings, writeNote } from "../shipping/local-notes.ts";
+import { raiseWarning, readNote, readUnacknowledgedWarnings, writeNote } from "../shipping/local-notes.ts";
 
 const markersFolder = "markers/";
 const markerNoteKey = "marker.json";
@@ -33,7 +33,8 @@ export async function checkFolderMarker(
   const note = await readNote<MarkerNote>(notes, markerNoteKey);
   const known = note?.folder === folder ? note : undefined;
   if (known !== undefined) {
-    const isAcknowledged = known.vanished !== undefined && (await readStandingWarnings(notes)).size === 0;
+    const isAcknowledged =
+      known.vanished !== undefined && (await readUnacknowledgedWarnings(notes)).size === 0;
     const markers = await listKeys(objects, markersFolder);
     if (markers.includes(known.marker)) {
       // Once the operator has acknowledged the warning, forget the marker of the folder that vanished. That folder may

@@ -6,7 +6,7 @@ import type { ArchiveSurvey } from "../../../protocol/archive.ts";
 import { ChunkEncoder } from "../../backup/chunks.ts";
 import type { MarketOrigin } from "../../backup/metadata.ts";
 import { MemoryObjects } from "../objects/objects.test-support.ts";
-import { describeSegment, encodeSegment } from "../objects/segment.ts";
+import { buildSegmentDescriptor, encodeSegment } from "../objects/segment.ts";
 import { listArchiveInventory } from "./inventory.ts";
 import { maintainArchive } from "./maintain-archive.ts";
 
@@ -19,7 +19,7 @@ class TestArchive {
   async archiveNextEntry(): Promise<void> {
     const entry = { index: logIndex(++this.index), term: term(1), payload: new Uint8Array(0) };
     const bytes = await encodeSegment({ entries: [entry], stateHash: undefined });
-    await this.objects.put(describeSegment(this.index, entry, Date.now()).key, bytes);
+    await this.objects.put(buildSegmentDescriptor(this.index, entry, Date.now()).key, bytes);
   }
 
   maintain(): Promise<void> {

@@ -14,7 +14,7 @@ import {
 } from "../objects/full-copy.ts";
 import { hasSameContent, type MarketObjects, putVerified } from "../objects/objects.ts";
 import { keyBeforeSegment, segmentsFolder } from "../objects/segment.ts";
-import { endCopyRequest, isCopyRequested } from "../shipping/copy-request.ts";
+import { clearCopyRequest, isCopyRequested } from "../shipping/copy-request.ts";
 import type { MaintenanceRun } from "../shipping/maintenance-schedule.ts";
 import { type ArchiveExamination, examineArchive } from "./examination.ts";
 import { type MaintenanceFindings, readFindings, resetFindings, writeFindings } from "./findings.ts";
@@ -142,7 +142,7 @@ async function writeMetadataAndDueCopy(
     throw error;
   }
   report((await examineArchive(objects, findings, through, now())).survey);
-  if (isRequested) await endCopyRequest(notes);
+  if (isRequested) await clearCopyRequest(notes);
   // Ignore a failure: the storage provider may refuse a second write to the same object so soon. Losing these results
   // only means that the next maintenance run has more to read.
   await writeFindings(objects, findings).catch(() => {});

@@ -11,7 +11,7 @@ import { retryIfPruned } from "../objects/pruned.ts";
 import { keyBeforeSegment } from "../objects/segment.ts";
 import { findArchiveDamage } from "../restore/check-archive.ts";
 import { isCopyRequested, requestCopy } from "../shipping/copy-request.ts";
-import { readStandingWarnings } from "../shipping/local-notes.ts";
+import { readUnacknowledgedWarnings } from "../shipping/local-notes.ts";
 import { countRestoredOrders, isArchiveHealthy, SimulatedMarket } from "../simulated-market.test-support.ts";
 import { resetFindings } from "./findings.ts";
 import { checkFolderMarker } from "./folder-marker.ts";
@@ -170,7 +170,7 @@ test("unmounting the archive's volume raises a warning, even if an older archive
   const counts: number[] = [];
   for (const objects of [mountPoint, volume, volume, mountPoint]) {
     await checkFolderMarker(objects, notes, "archive/c");
-    const warnings = await readStandingWarnings(notes);
+    const warnings = await readUnacknowledgedWarnings(notes);
     counts.push(warnings.size);
     for (const key of warnings.keys()) await notes.delete(key);
   }
@@ -221,7 +221,7 @@ test("the warning about a vanished archive folder lasts until it is acknowledged
     assert.deepEqual(warnings(), [1, 1, 1]);
     await assertWhole();
     toggleMount();
-    for (const key of (await readStandingWarnings(market.notes)).keys()) await market.notes.delete(key);
+    for (const key of (await readUnacknowledgedWarnings(market.notes)).keys()) await market.notes.delete(key);
     await market.run(13);
     assert.deepEqual(warnings(), [0, 0, 0]);
     await assertWhole();

@@ -37,7 +37,7 @@ export const quickRetries: RetryPolicy = { forMs: 500, attempts: 1 };
 const throttlingRetries: RetryPolicy = { forMs: 4_000, attempts: 1 };
 
 const backoffMs = { first: 100, most: 5_000 } as const;
-const delayNoticeMs = 2_000;
+const reportDelayAfterMs = 2_000;
 /**
  * The timeout of one attempt is `ms`, plus the time to transfer the request's bytes at the minimum rate `bytesPerMs`.
  */
@@ -46,7 +46,7 @@ const attemptTimeout = { ms: 10_000, bytesPerMs: 100 } as const;
 const transientErrorCodes = /^(RequestTimeout|IncompleteBody|BadDigest|OperationAborted)$/;
 const credentialErrorCodes =
   /^(ExpiredToken|TokenRefreshRequired|InvalidToken|InvalidAccessKeyId|SignatureDoesNotMatch)$/;
-const interruptionCodes = /ECONNRESET|EPIPE|ETIMEDOUT|EAI_AGAIN|UND_ERR_SOCKET|Timeout/;
+const transientNetworkErrorCodes = /ECONNRESET|EPIPE|ETIMEDOUT|EAI_AGAIN|UND_ERR_SOCKET|Timeout/;
 
 /**
  * Returns the text of every XML element with this name, without unescaping it. Bazaar's object keys contain no
@@ -78,7 +78,7 @@ export class S3Client {
   readonly #retries: RetryPolicy;
   readonly #credentials: Credentials;
   #signer: { readonly keys: object; readonly client: AwsClient } | undefined;
-  #hasAnswered = false;
+  #hasServerEverAnswered = false;
 
   constructor(bucket: Bucket, retries: RetryPolicy) {
     this.#bucket = bucket;
@@ -104,7 +104,7 @@ export class S3Client {
         this.#credentials.invalidate();
       } else if (retries === undefined || (elapsedMs >= retries.forMs && attempt >= retries.attempts))
         throw failure;
-      if (elapsedMs >= delayNoticeMs) {
+      if (elapsedMs >= reportDelayAfterMs) {
         onDelay?.(failure.message);
         onDelay = undefined;
       }
@@ -122,7 +122,7 @@ export class S3Client {
       const signal = AbortSignal.timeout(attemptTimeout.ms + Math.ceil(bytes / attemptTimeout.bytesPerMs));
       // Do not follow redirects: a request's signature is valid for one host only.
       const response = await fetch(signed, { signal, redirect: "manual" });
-      this.#hasAnswered = true;
+      this.#hasServerEverAnswered = true;
       const body = Buffer.from(await response.arrayBuffer());
       return response.ok ? body : this.#parseErrorResponse(signed.method, response, body);
     } catch (error) {
@@ -133,7 +133,7 @@ export class S3Client {
           : new ArchiveFailure(`${url} does not answer: ${message || code}`, error);
       // If the server has never answered, its address, its certificate or the AWS profile is probably wrong. Report
       // that without retrying for long.
-      const isTransient = this.#hasAnswered || interruptionCodes.test(`${code} ${name}`);
+      const isTransient = this.#hasServerEverAnswered || transientNetworkErrorCodes.test(`${code} ${name}`);
       return { failure, retries: isTransient ? this.#retries : quickRetries };
     }
   }

@@ -54,7 +54,7 @@ export function keyBeforeSegment(last: number): string {
   return `${segmentsFolder}${digits.slice(0, 10)}/${digits.slice(10, 13)}/${digits}`;
 }
 
-export function describeSegment(first: number, last: LogEntry, atMs: number): Segment {
+export function buildSegmentDescriptor(first: number, last: LogEntry, atMs: number): Segment {
   const fingerprint = entryFingerprint(last);
   const key = `${keyBeforeSegment(last.index)}-${first}-${atMs}-${fingerprint}.gz`;
   return { key, first, last: last.index, atMs, fingerprint };
@@ -150,7 +150,7 @@ export async function decodeSegment(segment: Segment, bytes: Uint8Array): Promis
       });
     const stateHash = reader.string() || undefined;
     const last = entries.at(-1);
-    if (last === undefined || describeSegment(first, last, segment.atMs).key !== segment.key)
+    if (last === undefined || buildSegmentDescriptor(first, last, segment.atMs).key !== segment.key)
       throw new Error("its entries do not match its file name");
     return { entries, stateHash };
   } catch (error) {

@@ -5,7 +5,7 @@
 
 import {
   type ChangeGroup,
-  carrierOf,
+  carryOverHandlerFor,
   orderNumberOf,
   textsUnlessErased,
 } from "../../../app/carried-changes.ts";
@@ -14,7 +14,7 @@ import { findLocation } from "../../../market/stock/locations.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { type LaterChange, readChangeOrigins, type UncarriedChange } from "./later-changes.ts";
 import type { ReplayedMarket } from "./replay.ts";
-import { runAsRestorer } from "./rewind.ts";
+import { applyRestoreCommand } from "./rewind.ts";
 
 type CarryOutcome = "carried" | UncarriedChange["reason"];
 export type CarryOutcomes = Map<LaterChange, CarryOutcome>;
@@ -39,7 +39,8 @@ export async function carryOverChanges(
 ): Promise<CarryOutcomes> {
   const outcomes: CarryOutcomes = new Map();
   for (const later of sortForCarryOver(changes)) {
-    const isUndone = undo.has(carrierOf(later.change).group) || undo.has(`${orderNumberOf(later.change)}`);
+    const isUndone =
+      undo.has(carryOverHandlerFor(later.change).group) || undo.has(`${orderNumberOf(later.change)}`);
     outcomes.set(later, isUndone ? "undone" : await applyCarriedChange(restored, later));
   }
   return outcomes;
@@ -49,7 +50,7 @@ export function summarizeCarryOver(outcomes: CarryOutcomes): CarryOverSummary {
   const counts = new Map<ChangeGroup, number>();
   const uncarried: UncarriedChange[] = [];
   for (const [{ change, row }, reason] of outcomes) {
-    const { group } = carrierOf(change);
+    const { group } = carryOverHandlerFor(change);
     if (reason === "carried" || reason === "possible-duplicate")
       counts.set(group, (counts.get(group) ?? 0) + 1);
     if (reason !== "carried")
@@ -103,7 +104,7 @@ export async function applyCarriedChange(
   // Reuse the change's original time, so that reports show a refund on the day on which it happened.
   const { at, changes } = later.row;
   if (location !== undefined && findLocation(market, location.name) === undefined)
-    await runAsRestorer(
+    await applyRestoreCommand(
       restored,
       { kind: "add-location", name: location.name, sells: location.sells },
       { at },
@@ -112,7 +113,7 @@ export async function applyCarriedChange(
   const state = present((await store.ordersNumbered([order]))[0], "a surviving order");
   const origins = later.target === undefined ? [] : await readChangeOrigins(restored, order);
   const target = [...origins].find(([, origin]) => origin === later.target)?.[0];
-  const { command, isExact } = carrierOf(change).copy(change, { market, state, changes, target });
+  const { command, isExact } = carryOverHandlerFor(change).copy(change, { market, state, changes, target });
   const note = textsUnlessErased(changes.find((each) => each.kind === "acted")?.note, state)?.reference;
   const by = { carriedFrom: later.origin, ...(note !== undefined && { note }) };
   if (command === undefined) return isExact ? "carried" : "conflict";
@@ -125,7 +126,7 @@ export async function applyCarriedChange(
   // idempotency key.
   const isWhole = isExact && !(change.kind === "units-returned" && change.exchangedFor !== undefined);
   const body = isWhole ? request?.body : undefined;
-  const isAccepted = await runAsRestorer(restored, { ...command, ...(id && { id }), by }, { at, body });
+  const isAccepted = await applyRestoreCommand(restored, { ...command, ...(id && { id }), by }, { at, body });
   if (!isAccepted || !isExact) return "conflict";
   return mayBeDuplicate(later, state) ? "possible-duplicate" : "carried";
 }

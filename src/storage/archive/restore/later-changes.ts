@@ -10,13 +10,13 @@
 import {
   type CarriedChange,
   carriedKinds,
-  carrierOf,
+  carryOverHandlerFor,
   isCarried,
   orderNumberOf,
 } from "../../../app/carried-changes.ts";
 import { type JournalChange, schema } from "../../../app/schema.ts";
 import { type OrderNumber, type Position, position } from "../../../lib/units.ts";
-import { carriedFromOf } from "../../../market/changes/actor.ts";
+import { positionBeforeRestore } from "../../../market/changes/actor.ts";
 import type { ChangeRow } from "../../../market/changes/change.ts";
 import { hasOrder } from "../../../market/state/order-numbers.ts";
 import { findLocation, type Location } from "../../../market/stock/locations.ts";
@@ -60,7 +60,7 @@ export interface UncarriedChange {
     | "possible-duplicate";
 }
 
-export const originalPosition = (row: ChangeRow): Position => carriedFromOf(row) ?? row.position;
+export const originalPosition = (row: ChangeRow): Position => positionBeforeRestore(row) ?? row.position;
 
 /** Maps the position of each change of an order to its origin: the position at which that change first happened. */
 export async function readChangeOrigins(
@@ -101,7 +101,7 @@ export async function findLaterChanges(
     if (!hasOrder(moment.market, order)) continue;
     const [state] = await source.store.ordersNumbered([order]);
     if (state === undefined || !(await orderSurvivesRestore(moment, state))) continue;
-    const carrier = carrierOf(change);
+    const carrier = carryOverHandlerFor(change);
     const [referred, name] = [carrier.target?.(change, state), carrier.location?.(change)];
     const target =
       referred === undefined ? undefined : (await readChangeOrigins(source, order)).get(referred);

@@ -5,7 +5,7 @@ import { marketState } from "../../../market/state/market.ts";
 import { countWithNoun } from "../../../protocol/process-events.ts";
 import type { Restoration } from "../../../protocol/restoration.ts";
 import { readFirstAndLastChunks } from "../../backup/chunks.ts";
-import { readContents, readOrigin } from "../../backup/metadata.ts";
+import { decodeBackupContents, decodeMarketOrigin } from "../../backup/metadata.ts";
 import { checkBackup } from "../../backup/restore.ts";
 import { MemoryStore } from "../../store/memory-store.ts";
 import { listArchiveInventory } from "../maintenance/inventory.ts";
@@ -83,8 +83,8 @@ export async function summarizeMarket(
   for (const copy of copies.toReversed()) {
     const ends = await readFirstAndLastChunks(openCopyAsFile(objects, copy)).catch(() => undefined);
     if (ends === undefined) continue;
-    const { market, restorations } = readOrigin(ends.first);
-    const sold = await countOrders({ objects, inventory }, copy, readContents(ends.last).orders);
+    const { market, restorations } = decodeMarketOrigin(ends.first);
+    const sold = await countOrders({ objects, inventory }, copy, decodeBackupContents(ends.last).orders);
     return { ...known, name: market, restorations, ...sold };
   }
   return { ...known, orders: 0, isExact: false };

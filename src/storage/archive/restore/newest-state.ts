@@ -10,7 +10,7 @@ import { CommandFailure, exitCodes } from "../../../lib/command-line/command-fai
 import type { Position } from "../../../lib/units.ts";
 import type { ChangeRow } from "../../../market/changes/change.ts";
 import type { ChangesFilter } from "../../../market/state/changes-page.ts";
-import { replaceMarket } from "../../../market/state/market.ts";
+import { replaceMarketState } from "../../../market/state/market.ts";
 import { withNewStore } from "../../backup/new-store.ts";
 import type { Store } from "../../store/port.ts";
 import { decodeRange } from "../../store/row-ranges.ts";
@@ -68,7 +68,7 @@ export async function withNewestState<Result>(
     const end = await replayArchive(archive, copy, Number.POSITIVE_INFINITY, store);
     if (end.problem !== undefined) {
       // Reload the market from the store, because an entry that threw may have been partly applied in memory.
-      replaceMarket(end.market, present((await store.load()).state, "the replayed state"));
+      replaceMarketState(end.market, present((await store.load()).state, "the replayed state"));
     }
     return await use(end);
   };

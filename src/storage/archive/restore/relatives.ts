@@ -6,7 +6,7 @@
 import { dirname, resolve } from "node:path";
 import type { Restoration } from "../../../protocol/restoration.ts";
 import { BackupDamaged, readChunks } from "../../backup/chunks.ts";
-import { type MarketOrigin, readOrigin } from "../../backup/metadata.ts";
+import { decodeMarketOrigin, type MarketOrigin } from "../../backup/metadata.ts";
 import { restoredAtMs } from "../../backup/restored-state.ts";
 import { lastArchivedIndex, listArchiveInventory } from "../maintenance/inventory.ts";
 import { listCopies, openCopyAsFile } from "../objects/full-copy.ts";
@@ -115,7 +115,7 @@ export async function readArchivedOrigin(objects: MarketObjects): Promise<Market
   for (const copy of (await listCopies(objects)).copies.toReversed()) {
     try {
       for await (const { kind, bytes } of readChunks(openCopyAsFile(objects, copy)))
-        if (kind === "description") return readOrigin(bytes);
+        if (kind === "description") return decodeMarketOrigin(bytes);
     } catch (error) {
       if (!(error instanceof BackupDamaged)) throw error;
     }

@@ -28,7 +28,7 @@ import {
   type ReplayedMarket,
   replayArchive,
 } from "./replay.ts";
-import { applyProtectingCommands, runAllAsRestorer, runAsRestorer } from "./rewind.ts";
+import { applyProtectingCommands, applyRestoreCommand, applyRestoreCommands } from "./rewind.ts";
 import { refuseShippedRequests } from "./shipped-requests.ts";
 import { commandsToSkipUsedNumbers } from "./used-numbers.ts";
 import { type WriteOffResult, writeOffParcels } from "./write-off-parcels.ts";
@@ -124,9 +124,9 @@ export async function fillFromArchive(
   const restored = { ...moment, market: restoreMarket(state) };
   // End any unfinished item import first. It locks the stock, and its new items must get their ids before the next step
   // skips the ids that the lost history had used.
-  if (histories.length > 0) await runAllAsRestorer(restored, endImport(restored.market));
+  if (histories.length > 0) await applyRestoreCommands(restored, endImport(restored.market));
   await applyProtectingCommands(restored, commands);
-  const corrections = await applyCorrections(restored, histories, known, restore.undo ?? new Set());
+  const corrections = await reconcileDroppedHistories(restored, histories, known, restore.undo ?? new Set());
   const carriedThrough = maxPerKey(histories.map(({ branches }) => branches));
   return {
     state: marketState(restored.market),
@@ -143,7 +143,7 @@ export async function fillFromArchive(
  * Carries over shipments, refunds and other order changes from the dropped histories to the restored market. Skips the
  * positions in `known`, which an earlier restore has handled, and whatever the operator listed in `undo`.
  */
-async function applyCorrections(
+async function reconcileDroppedHistories(
   restored: ReplayedMarket,
   histories: readonly KeptHistory[],
   known: HistoryBranches,
@@ -164,12 +164,12 @@ async function applyCorrections(
   // Writing off the shipped units of dropped orders may require freeing reserved units first. Pause offers meanwhile,
   // so that waiting lists do not take those units. The market makes any postponed offers when it starts.
   const pausesOffers = later.length + parcels.length > 0 && mayMakeOffers(restored.market);
-  if (pausesOffers) await runAsRestorer(restored, { kind: "set-offers", isPaused: true });
+  if (pausesOffers) await applyRestoreCommand(restored, { kind: "set-offers", isPaused: true });
   const outcomes = await carryOverChanges(restored, later, undo);
   // Write off the shipped units of dropped orders only now, after later cancellations were repeated. A dropped order
   // may have bought units that such a cancellation frees.
   const writtenOff = await writeOffParcels(restored, { parcels, abandonedHolds }, outcomes);
-  if (pausesOffers) await runAsRestorer(restored, { kind: "set-offers", isPaused: false });
+  if (pausesOffers) await applyRestoreCommand(restored, { kind: "set-offers", isPaused: false });
   await refuseShippedRequests(restored, parcels);
   const { counts, uncarried } = summarizeCarryOver(outcomes);
   return {

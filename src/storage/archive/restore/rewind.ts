@@ -134,7 +134,7 @@ async function adoptRules(restored: ReplayedMarket, version: number): Promise<vo
     await appendEntry(restored, { at: restored.atMs, commands: [{ kind: "adopt-rules", version }] });
 }
 
-interface RestorerOptions {
+interface ApplyRestoreCommandOptions {
   /** The command's time. The default is the time of the restore point, so that no scheduled sale begins or ends. */
   readonly at?: number;
   /** The rules version to which the market is upgraded before the command runs. */
@@ -146,10 +146,10 @@ interface RestorerOptions {
 /**
  * Applies a command to the restored market, recording the restore as its actor. Returns whether the market accepted it.
  */
-export async function runAsRestorer<Given extends AnyCommand>(
+export async function applyRestoreCommand<Given extends AnyCommand>(
   restored: ReplayedMarket,
   command: Given,
-  { at = restored.atMs, rules = correctionsSince, body }: RestorerOptions = {},
+  { at = restored.atMs, rules = correctionsSince, body }: ApplyRestoreCommandOptions = {},
 ): Promise<boolean> {
   await adoptRules(restored, rules);
   const signed: AnyCommand = { ...command, by: { ...command.by, ...restoreActor } };
@@ -158,11 +158,11 @@ export async function runAsRestorer<Given extends AnyCommand>(
 }
 
 /** Applies the commands in order, ignoring refusals. */
-export async function runAllAsRestorer(
+export async function applyRestoreCommands(
   restored: ReplayedMarket,
   commands: Iterable<AnyCommand>,
 ): Promise<void> {
-  for (const command of commands) await runAsRestorer(restored, command);
+  for (const command of commands) await applyRestoreCommand(restored, command);
 }
 
 /**
@@ -175,7 +175,7 @@ export async function applyProtectingCommands(
 ): Promise<void> {
   const rules = commands.reduce((most, command) => Math.max(most, requiredRules(command)), accessSince);
   for (const command of commands) {
-    const isAccepted = await runAsRestorer(restored, command, { rules });
+    const isAccepted = await applyRestoreCommand(restored, command, { rules });
     assert(isAccepted, () => `the restored market refuses ${command.kind}`);
   }
 }

@@ -5,7 +5,7 @@
 
 import type { DroppedParcel } from "./dropped-parcels.ts";
 import type { ReplayedMarket } from "./replay.ts";
-import { runAsRestorer } from "./rewind.ts";
+import { applyRestoreCommand } from "./rewind.ts";
 
 /**
  * Handles orders that were shipped, but that the restore drops. It stores a refusal for each order's request, so that a
@@ -18,11 +18,11 @@ export async function refuseShippedRequests(
   // Process the parcels by ascending order number. The reply to a batch's first order must be stored first, because
   // only that reply holds the hash of the whole batch.
   for (const { order: number, hold, request } of parcels.toSorted((a, b) => a.order - b.order)) {
-    if (hold !== undefined) await runAsRestorer(restored, { kind: "keep-shipped-hold", hold, number });
+    if (hold !== undefined) await applyRestoreCommand(restored, { kind: "keep-shipped-hold", hold, number });
     else if (request !== undefined) {
       const { body, ...keyed } = request;
       const id = { kind: "client", ...keyed, earlier: [] } as const;
-      await runAsRestorer(restored, { kind: "keep-shipped-key", id, number }, { body });
+      await applyRestoreCommand(restored, { kind: "keep-shipped-key", id, number }, { body });
     }
   }
 }

@@ -8,7 +8,7 @@ import { orderNumber } from "../../../lib/units.ts";
 import { orderPlaced } from "../../../market/changes/order-changes.ts";
 import type { Market } from "../../../market/state/market.ts";
 import { newOrderNumber } from "../../../market/state/order-numbers.ts";
-import { smallWork, workPerTurn } from "../../../market/values/work.ts";
+import { singleItemWork, workPerTurn } from "../../../market/values/work.ts";
 import { readEntriesAfter } from "./later-entries.ts";
 import type { ArchivedMarket, ReplayedMarket } from "./replay.ts";
 
@@ -16,17 +16,17 @@ import type { ArchivedMarket, ReplayedMarket } from "./replay.ts";
  * The most orders that one log entry can hold. It follows from the leader's limit on an entry's estimated processing
  * cost.
  */
-const ordersPerEntryMax = workPerTurn / smallWork;
+const ordersPerEntryMax = workPerTurn / singleItemWork;
 /**
  * A restore skips the order numbers that unreadable log entries may have used, but no more than this many in total. The
  * limit exists because the order index requires numbers below 2^32.
  */
-const unreadOrdersMax = 100_000_000;
+const unreadableOrdersSkippedMax = 100_000_000;
 /**
  * The fraction of the market's item limit that a restore may fill with placeholder items; the rest stays free for new
  * items. The placeholders prevent reuse of the dropped items' ids.
  */
-const itemLimitShareMax = 0.9;
+const placeholderItemShareMax = 0.9;
 /**
  * The most item ids that one `skip-items` command may mark as used. The limit ensures that the command's changes fit on
  * one page of the change feed.
@@ -54,7 +54,10 @@ export async function findUsedNumbers(archive: ArchivedMarket, end: ReplayedMark
     nextOrder += entry.commands.filter((each) => schema.kindOf(each).changes.includes(orderPlaced)).length;
     lastItem += entry.commands.filter(({ kind }) => kind === "add-item").length;
   }
-  return { nextOrder: nextOrder + Math.min(unread * ordersPerEntryMax, unreadOrdersMax), lastItem };
+  return {
+    nextOrder: nextOrder + Math.min(unread * ordersPerEntryMax, unreadableOrdersSkippedMax),
+    lastItem,
+  };
 }
 
 /** Returns the commands that make `market` skip the order numbers and item ids that were already assigned. */
@@ -66,7 +69,7 @@ export function commandsToSkipUsedNumbers(
   const next = orderNumber(Math.max(0, ...used.map(({ nextOrder }) => nextOrder)));
   const commands: Command[] = next > newOrderNumber(market) ? [{ kind: "skip-orders", next }] : [];
   const lastItem = Math.max(0, ...used.map((each) => each.lastItem));
-  const room = Math.max(market.items.length, Math.floor(itemLimitShareMax * market.rules.itemsMax));
+  const room = Math.max(market.items.length, Math.floor(placeholderItemShareMax * market.rules.itemsMax));
   if (lastItem > room)
     warn(
       `The market is near its limit of items, so ids above ${room}, which belonged to items that the restore dropped, may be given to new items. Look items up by name or sku instead of by id.`,

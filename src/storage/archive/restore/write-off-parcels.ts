@@ -26,7 +26,7 @@ import { schema } from "../../../app/schema.ts";
 import type { ItemId } from "../../../lib/units.ts";
 import { defaultLocation, stockAt, stockByLocation } from "../../../market/items/item-stock.ts";
 import { itemWithId } from "../../../market/state/market.ts";
-import { partsOf } from "../../../market/tables/order-line.ts";
+import { linePartsOf } from "../../../market/tables/order-line.ts";
 import { applyCarriedChange, type CarryOutcomes } from "./carry.ts";
 import {
   type DroppedParcel,
@@ -36,7 +36,7 @@ import {
 } from "./dropped-parcels.ts";
 import type { LaterChange, UncarriedChange } from "./later-changes.ts";
 import type { ReplayedMarket } from "./replay.ts";
-import { runAllAsRestorer, runAsRestorer } from "./rewind.ts";
+import { applyRestoreCommand, applyRestoreCommands } from "./rewind.ts";
 
 export interface WriteOffResult {
   readonly units: number;
@@ -77,18 +77,18 @@ export async function writeOffParcels(
     if (excess) parcels.push(excess);
   }
   if (parcels.length === 0) return { units: 0, endedHolds: 0, uncarried: [] };
-  await runAllAsRestorer(restored, endExpiredHolds(market));
+  await applyRestoreCommands(restored, endExpiredHolds(market));
   const active = activeHolds(market);
   const holdsBefore = active.size;
   for (const { hold } of parcels)
-    if (hold !== undefined) await runAllAsRestorer(restored, endHold(market, hold));
+    if (hold !== undefined) await applyRestoreCommands(restored, endHold(market, hold));
   const all = parcels.flatMap((parcel) =>
     parcel.parts.map((part) => ({ ...part, parcel, left: part.quantity })),
   );
 
   const abandoned = releasableHeldUnits(
     dropped.abandonedHolds.flatMap((id) => active.get(id) ?? []),
-    ({ hold }) => runAllAsRestorer(restored, endHold(market, hold)),
+    ({ hold }) => applyRestoreCommands(restored, endHold(market, hold)),
   );
   const byShelf = Map.groupBy(abandoned, ({ id, location = defaultLocation }) => `${id} ${location}`);
   for (const shortage of all)
@@ -97,7 +97,7 @@ export async function writeOffParcels(
 
   const uncovered = all.filter(({ left }) => left > 0);
   const others = releasableHeldUnits([...active.values()], ({ hold }) =>
-    runAllAsRestorer(restored, withdrawHold(market, hold)),
+    applyRestoreCommands(restored, withdrawHold(market, hold)),
   );
   const byItem = Map.groupBy(
     [...others, ...unitsOfUndoneChanges(restored, outcomes), ...abandoned],
@@ -132,7 +132,7 @@ async function coverShortage(
   reserves: ReleasableUnits[] = [],
 ): Promise<void> {
   for (;;) {
-    for (const location of locations) await takeFreeUnits(restored, shortage, location);
+    for (const location of locations) await writeOffFreeUnits(restored, shortage, location);
     if (shortage.left === 0 || reserves.length === 0) return;
     await reserves.pop()?.release();
   }
@@ -143,7 +143,7 @@ const sellingLocations = ({ market }: ReplayedMarket, id: ItemId): readonly stri
     .filter(({ isAside }) => !isAside)
     .map(({ location }) => location);
 
-async function takeFreeUnits(
+async function writeOffFreeUnits(
   restored: ReplayedMarket,
   shortage: PendingWriteOff,
   location: string,
@@ -153,7 +153,7 @@ async function takeFreeUnits(
   if (units === 0) return;
   const by = { note: `Shipped with order ${parcel.order} before a restore` };
   if (
-    await runAsRestorer(restored, {
+    await applyRestoreCommand(restored, {
       kind: "edit-item",
       item: { kind: "id", id },
       location,
@@ -168,7 +168,7 @@ const releasableHeldUnits = (
   holds: readonly HoldRow[],
   end: (hold: HoldRow) => Promise<void>,
 ): readonly ReleasableUnits[] =>
-  holds.flatMap((hold) => partsOf(hold.lines).map((part) => ({ ...part, release: () => end(hold) })));
+  holds.flatMap((hold) => linePartsOf(hold.lines).map((part) => ({ ...part, release: () => end(hold) })));
 
 /**
  * Lists the units that could be freed by reapplying changes, such as cancellations, that the operator left out of the

@@ -9,24 +9,25 @@ import {
   type ArchiveWarning,
   archiveLagMaxMs,
 } from "../../../protocol/archive.ts";
-import { isSourceFailure } from "../../../protocol/recovery-advice.ts";
+import { isBackupSourceFailure } from "../../../protocol/recovery-advice.ts";
 import { listCopies } from "../objects/full-copy.ts";
 import type { MarketObjects } from "../objects/objects.ts";
 import { isCopyRequested } from "./copy-request.ts";
 import { readForkNote } from "./fork-note.ts";
-import { readAcknowledgedLosses, readNote, readStandingWarnings, writeNote } from "./local-notes.ts";
+import { readAcknowledgedLosses, readNote, readUnacknowledgedWarnings, writeNote } from "./local-notes.ts";
 import { type MaintenanceRunner, MaintenanceSchedule } from "./maintenance-schedule.ts";
-import { Shipper, type ShipperHost } from "./shipper.ts";
+import { Shipper, type ShipperOwner } from "./shipper.ts";
 
 const syncNotesEveryMs = 1_000;
 
-export interface ArchiverHost extends Pick<ShipperHost, "log" | "keptBytes" | "applied" | "writtenByLeader"> {
+export interface ArchiverOwner
+  extends Pick<ShipperOwner, "log" | "keptBytes" | "applied" | "writtenByLeader"> {
   /** The replica's name. */
   readonly name: string;
   warn(message: string): void;
 }
 
-interface ArchiverPorts extends MaintenanceRunner {
+interface ArchiverDependencies extends MaintenanceRunner {
   readonly objects: MarketObjects;
   readonly notes: MarketObjects;
 }
@@ -46,8 +47,8 @@ interface LagNote {
 export class Archiver {
   readonly shipper: Shipper;
   readonly #location: string;
-  readonly #host: ArchiverHost;
-  readonly #ports: ArchiverPorts;
+  readonly #owner: ArchiverOwner;
+  readonly #dependencies: ArchiverDependencies;
   readonly #maintenance: MaintenanceSchedule;
   readonly #lagNoteKey: string;
   readonly #savedLagLoaded: Promise<void>;
@@ -59,10 +60,14 @@ export class Archiver {
   #reportedDamage: string | undefined;
   #lastSeenCopyAtMs: number | undefined;
 
-  constructor({ location, keepDays }: Omit<ArchiveConfig, "data">, host: ArchiverHost, ports: ArchiverPorts) {
+  constructor(
+    { location, keepDays }: Omit<ArchiveConfig, "data">,
+    host: ArchiverOwner,
+    ports: ArchiverDependencies,
+  ) {
     this.#location = location;
-    this.#host = host;
-    this.#ports = ports;
+    this.#owner = host;
+    this.#dependencies = ports;
     this.#maintenance = new MaintenanceSchedule(keepDays, ports);
     this.shipper = new Shipper({
       ...host,
@@ -91,11 +96,11 @@ export class Archiver {
 
   /** Logs a warning for each new archive failure or damaged object, and runs the archive's maintenance if it is due. */
   async maintain(): Promise<void> {
-    const { log, warn } = this.#host;
+    const { log, warn } = this.#owner;
     const { problem, damaged, fullCopyAtMs } = this.status;
     if (problem !== undefined && !this.#wasFailing)
       warn(
-        `The archive ${this.#location} ${isSourceFailure(problem) ? "gets no full copy" : "is not written"}: ${problem}`,
+        `The archive ${this.#location} ${isBackupSourceFailure(problem) ? "gets no full copy" : "is not written"}: ${problem}`,
       );
     this.#wasFailing = problem !== undefined;
     if (damaged !== undefined && damaged !== this.#reportedDamage)
@@ -115,14 +120,14 @@ export class Archiver {
    * full copy. Also saves there how far the archive is behind, for the next start.
    */
   async syncNotes(): Promise<void> {
-    const { notes, now } = this.#ports;
+    const { notes, now } = this.#dependencies;
     if (now() < this.#nextNotesSyncMs) return;
     this.#nextNotesSyncMs = Number.POSITIVE_INFINITY;
     try {
       const known = this.#warnings;
-      this.#warnings = await readStandingWarnings(notes);
+      this.#warnings = await readUnacknowledgedWarnings(notes);
       for (const [key, { title, meaning, advice }] of this.#warnings)
-        if (!known.has(key)) this.#host.warn(`The archive ${title}. ${meaning} ${advice}`);
+        if (!known.has(key)) this.#owner.warn(`The archive ${title}. ${meaning} ${advice}`);
       this.#maintenance.hasUncomparedFolder = [...this.#warnings.values()].some(
         ({ isProvisional }) => isProvisional,
       );
@@ -139,12 +144,12 @@ export class Archiver {
   async close(timeout: Promise<void>): Promise<void> {
     await Promise.race([this.shipper.flush(), timeout]);
     await this.#saveLag(0).catch(() => {});
-    if (this.shipper.lagMs > 0 && this.#host.log.leadership.leading)
-      this.#host.warn(
+    if (this.shipper.lagMs > 0 && this.#owner.log.leadership.leading)
+      this.#owner.warn(
         `The archive ${this.#location} lacks the market's newest changes. They will be archived when the market runs again.`,
       );
-    if (this.#host.log.leadership.leading && (await Promise.race([this.#hasNoFullCopy(), timeout])))
-      this.#host.warn(
+    if (this.#owner.log.leadership.leading && (await Promise.race([this.#hasNoFullCopy(), timeout])))
+      this.#owner.warn(
         `The archive ${this.#location} has no full copy of this market yet, so the market cannot be restored from it. Keep the data directory, start the market again, and run \`bazaar archive copy\`.`,
       );
   }
@@ -152,12 +157,12 @@ export class Archiver {
   /** Whether the archive has no full copy. Resolves to `false` if the archive cannot be listed. */
   async #hasNoFullCopy(): Promise<boolean> {
     if (this.status.fullCopyAtMs !== undefined) return false;
-    const listed = await listCopies(this.#ports.objects).catch(() => undefined);
+    const listed = await listCopies(this.#dependencies.objects).catch(() => undefined);
     return listed?.copies.length === 0;
   }
 
   async #loadSavedLag(): Promise<void> {
-    const lag = await readNote<LagNote>(this.#ports.notes, this.#lagNoteKey).catch(() => undefined);
+    const lag = await readNote<LagNote>(this.#dependencies.notes, this.#lagNoteKey).catch(() => undefined);
     if (lag !== undefined) this.shipper.resumeLag(lag.through, Math.max(0, Date.now() - lag.sinceMs));
     this.#savedLag = lag;
   }
@@ -168,14 +173,14 @@ export class Archiver {
    */
   async #saveLag(usualMs: number): Promise<void> {
     await this.#savedLagLoaded;
-    const { notes } = this.#ports;
+    const { notes } = this.#dependencies;
     const { lagMs, cursor } = this.shipper;
     if (this.#savedLag !== undefined && (lagMs === 0 || cursor > this.#savedLag.through)) {
       await notes.delete(this.#lagNoteKey);
       this.#savedLag = undefined;
     }
     if (this.#savedLag !== undefined || lagMs <= usualMs) return;
-    const lag = { through: this.#host.applied().index, sinceMs: Date.now() - lagMs };
+    const lag = { through: this.#owner.applied().index, sinceMs: Date.now() - lagMs };
     await writeNote(notes, this.#lagNoteKey, lag);
     this.#savedLag = lag;
   }

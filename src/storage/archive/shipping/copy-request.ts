@@ -13,4 +13,4 @@ export const requestCopy = (notes: MarketObjects): Promise<void> =>
 export const isCopyRequested = async (notes: MarketObjects): Promise<boolean> =>
   (await getIfPresent(notes, copyRequestKey)) !== undefined;
 
-export const endCopyRequest = (notes: MarketObjects): Promise<void> => notes.delete(copyRequestKey);
+export const clearCopyRequest = (notes: MarketObjects): Promise<void> => notes.delete(copyRequestKey);

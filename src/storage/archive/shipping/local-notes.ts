@@ -57,7 +57,7 @@ export const withdrawWarning = (notes: MarketObjects, name: string): Promise<voi
  * is recorded as accepted.
  */
 export async function acknowledgeWarnings(notes: MarketObjects): Promise<readonly ArchiveWarning[]> {
-  const warnings = await readStandingWarnings(notes);
+  const warnings = await readUnacknowledgedWarnings(notes);
   for (const [key, { accepts }] of warnings) {
     if (accepts !== undefined) await writeAcceptedLoss(notes, accepts.id, accepts.index);
     await notes.delete(key);
@@ -66,7 +66,7 @@ export async function acknowledgeWarnings(notes: MarketObjects): Promise<readonl
 }
 
 /** Reads the archive warnings that the operator has not acknowledged yet, keyed by file name. */
-export async function readStandingWarnings(
+export async function readUnacknowledgedWarnings(
   notes: MarketObjects,
 ): Promise<ReadonlyMap<string, ArchiveWarning>> {
   const warnings = new Map<string, ArchiveWarning>();

@@ -7,7 +7,7 @@ import type { LogEntry } from "../../../replication/log/port.ts";
 import { MemoryObjects } from "../objects/objects.test-support.ts";
 import { ArchiveFailure } from "../objects/objects.ts";
 import { contiguousSegmentsAfter, decodeSegment, listSegments } from "../objects/segment.ts";
-import { Shipper, type ShipperHost } from "./shipper.ts";
+import { Shipper, type ShipperOwner } from "./shipper.ts";
 
 /** A fake replica group: one committed log, and replicas that apply it, ship it to an archive and compact it. */
 class FakeReplicaGroup {
@@ -36,11 +36,11 @@ class FakeReplicaGroup {
       stats: state,
       read: async (from: number) =>
         from <= state.compacted ? undefined : this.entries.slice(from - 1, Math.min(from + 4, state.applied)),
-    } as unknown as ShipperHost["log"];
+    } as unknown as ShipperOwner["log"];
     const check = (): void => {
       if (this.shouldFail()) throw new ArchiveFailure("no answer");
     };
-    const objects: ShipperHost["objects"] = {
+    const objects: ShipperOwner["objects"] = {
       async put(key, bytes) {
         check();
         await group.objects.put(key, bytes);

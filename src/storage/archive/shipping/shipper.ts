@@ -20,8 +20,8 @@ import type { OperatedLog } from "../../../replication/log/operated-log.ts";
 import type { LogEntry } from "../../../replication/log/port.ts";
 import { type MarketObjects, putVerified } from "../objects/objects.ts";
 import {
+  buildSegmentDescriptor,
   contiguousSegmentsAfter,
-  describeSegment,
   encodeSegment,
   entryFingerprint,
   isSegmentIntact,
@@ -62,7 +62,7 @@ const unarchivedEntriesMax = 500_000;
 const divergedHistoryProblem =
   "the archive has another history of this market, because the data directory was copied or replaced by an older one. The next start lists any archived sales that this data lacks. To continue with this data, give --archive a new location";
 
-export interface ShipperHost {
+export interface ShipperOwner {
   readonly objects: Pick<MarketObjects, "put" | "get" | "list">;
   readonly log: Pick<OperatedLog, "read" | "leadership" | "lastIndex" | "stats">;
   /** The log retains unarchived entries only while its size is below this many bytes. */
@@ -83,7 +83,7 @@ export interface ShipperHost {
 }
 
 export class Shipper {
-  readonly #host: ShipperHost;
+  readonly #owner: ShipperOwner;
   readonly #commandBacklog = new ArchiveBacklog();
   readonly #tickBacklog = new ArchiveBacklog();
   /**
@@ -114,8 +114,8 @@ export class Shipper {
   #failure: { readonly message: string; readonly atMs: number } | undefined;
   #runningRound: Promise<void> | undefined;
 
-  constructor(host: ShipperHost) {
-    this.#host = host;
+  constructor(host: ShipperOwner) {
+    this.#owner = host;
     this.#cursor = host.applied().index;
     this.#commandBacklog.add(this.#cursor, host.now());
   }
@@ -142,23 +142,23 @@ export class Shipper {
    * The age of the oldest command that may still be unarchived. Ticks, which the leader adds every second, are ignored.
    */
   get lagMs(): number {
-    return this.#commandBacklog.ageMs(this.#hasFoundArchiveEnd ? this.#cursor : -1, this.#host.now());
+    return this.#commandBacklog.ageMs(this.#hasFoundArchiveEnd ? this.#cursor : -1, this.#owner.now());
   }
 
   get problem(): string | undefined {
-    const { leadership, lastIndex } = this.#host.log;
+    const { leadership, lastIndex } = this.#owner.log;
     const isAhead = !this.#isVerified && leadership.leading && this.#cursor > lastIndex;
     return this.#hasDiverged || isAhead ? divergedHistoryProblem : this.#failure?.message;
   }
 
   /** Notes that a log entry now waits to be archived. Call this for each entry that the replica has applied. */
   add(index: LogIndex, hasCommands: boolean): void {
-    (hasCommands ? this.#commandBacklog : this.#tickBacklog).add(index, this.#host.now());
+    (hasCommands ? this.#commandBacklog : this.#tickBacklog).add(index, this.#owner.now());
   }
 
   /** Makes the next `poll` archive every entry that has been applied so far, without the usual delay. */
   skipDelay(): void {
-    this.#urgentThrough = this.#host.applied().index;
+    this.#urgentThrough = this.#owner.applied().index;
   }
 
   /**
@@ -166,7 +166,7 @@ export class Shipper {
    * had already waited `lagMs` when this replica started.
    */
   resumeLag(through: number, lagMs: number): void {
-    this.#commandBacklog.prepend(through, this.#host.now() - lagMs);
+    this.#commandBacklog.prepend(through, this.#owner.now() - lagMs);
   }
 
   /**
@@ -174,7 +174,7 @@ export class Shipper {
    * `flushed` is the last entry that the store has made durable.
    */
   compactable(flushed: LogIndex): LogIndex {
-    const { log, keptBytes } = this.#host;
+    const { log, keptBytes } = this.#owner;
     if (this.#hasDiverged || log.stats.bytes >= keptBytes || flushed - this.#cursor > unarchivedEntriesMax)
       return flushed;
     // Keep the last archived entry (at `#cursor`) too, so that it can be compared with the archive to detect a diverged
@@ -187,7 +187,7 @@ export class Shipper {
    * failed, and never rejects.
    */
   poll(): Promise<void> {
-    const isResting = this.#host.now() < (this.#failure?.atMs ?? Number.NEGATIVE_INFINITY) + retryMs;
+    const isResting = this.#owner.now() < (this.#failure?.atMs ?? Number.NEGATIVE_INFINITY) + retryMs;
     if (!isResting && (!this.#hasFoundArchiveEnd || this.#failure !== undefined || this.#isDue()))
       this.#startRound(false);
     return this.#runningRound ?? Promise.resolve();
@@ -202,10 +202,10 @@ export class Shipper {
 
   #isDue(): boolean {
     if (this.#cursor < this.#urgentThrough) return true;
-    const waitMs = this.#host.log.leadership.leading ? shippingDelays.leaderMs : shippingDelays.followerMs;
+    const waitMs = this.#owner.log.leadership.leading ? shippingDelays.leaderMs : shippingDelays.followerMs;
     return (
       this.lagMs >= waitMs ||
-      this.#tickBacklog.ageMs(this.#cursor, this.#host.now()) >= waitMs + shippingDelays.tickMs
+      this.#tickBacklog.ageMs(this.#cursor, this.#owner.now()) >= waitMs + shippingDelays.tickMs
     );
   }
 
@@ -217,7 +217,7 @@ export class Shipper {
       })
       .catch((error: unknown) => {
         // Only record the error: a failure of the archive must never stop the replica.
-        this.#failure = { message: (error as Error).message, atMs: this.#host.now() };
+        this.#failure = { message: (error as Error).message, atMs: this.#owner.now() };
         this.#lastListedMs = Number.NEGATIVE_INFINITY;
       })
       .finally(() => {
@@ -226,15 +226,15 @@ export class Shipper {
   }
 
   async #ship(isFlush: boolean): Promise<void> {
-    const { log, now, applied } = this.#host;
-    if (!this.#hasFoundArchiveEnd && (await this.#host.isForked?.())) {
+    const { log, now, applied } = this.#owner;
+    if (!this.#hasFoundArchiveEnd && (await this.#owner.isForked?.())) {
       this.#hasDiverged = true;
       return;
     }
     const knowsEnd = this.#isVerified && this.lagMs < shippingDelays.followerMs;
     if (!isFlush && !log.leadership.leading) await this.#skipEntriesArchivedByLeader();
     else if (isFlush || !knowsEnd || now() >= this.#lastListedMs + listingIntervals.leaderMs)
-      await this.#followArchive();
+      await this.#listAndAdvanceCursor();
     const goal = applied().index;
     const isWanted = isFlush || this.#isDue();
     while (this.isVerified && this.#cursor < goal && (isWanted || this.#segmentsAfterGap.length > 0)) {
@@ -248,7 +248,7 @@ export class Shipper {
    * leader's answer cannot be relied on, or entries are still overdue for archiving, it lists the archive itself.
    */
   async #skipEntriesArchivedByLeader(): Promise<void> {
-    const { log, now, writtenByLeader } = this.#host;
+    const { log, now, writtenByLeader } = this.#owner;
     const { term } = log.leadership;
     const written = await writtenByLeader();
     const chain = contiguousSegmentsAfter(
@@ -264,7 +264,7 @@ export class Shipper {
       this.#lastListedSegment = this.#lastSegment;
       if (!this.#isDue()) return;
     }
-    const listed = await this.#followArchive(written);
+    const listed = await this.#listAndAdvanceCursor(written);
     this.#sharedStorageTerm = listed.some(({ key }) => key === chain.at(-1)?.key) ? term : undefined;
   }
 
@@ -272,8 +272,8 @@ export class Shipper {
    * Lists the archive's newest segments, advances `#cursor` (the last archived log index) past them, and returns them.
    * `readBack` has the object keys of segments that need no further verification.
    */
-  async #followArchive(readBack: readonly string[] = []): Promise<readonly Segment[]> {
-    const { objects, log, now, applied, onGap } = this.#host;
+  async #listAndAdvanceCursor(readBack: readonly string[] = []): Promise<readonly Segment[]> {
+    const { objects, log, now, applied, onGap } = this.#owner;
     const isStart = !this.#hasFoundArchiveEnd;
     let segments: readonly Segment[];
     if (this.#hasFoundArchiveEnd)
@@ -308,7 +308,7 @@ export class Shipper {
    * have crashed before doing so.
    */
   async #verifyUnreadSegments(segments: readonly Segment[]): Promise<void> {
-    const { objects, onGap } = this.#host;
+    const { objects, onGap } = this.#owner;
     for (const segment of segments.slice(-recentSegmentsMax)) {
       const bytes = await objects.get(segment.key).catch(() => undefined);
       if (bytes === undefined || !(await isSegmentIntact(segment, bytes))) return onGap(undefined);
@@ -327,7 +327,7 @@ export class Shipper {
       this.#isVerified = false;
     }
     this.#segmentsAfterGap = segments.filter(({ last }) => last > this.#cursor);
-    if (this.#isVerified || this.#cursor > this.#host.applied().index) return;
+    if (this.#isVerified || this.#cursor > this.#owner.applied().index) return;
     const [own] = (this.#lastSegment && (await this.#readLog(this.#cursor, 1))) ?? [];
     this.#hasDiverged = own !== undefined && entryFingerprint(own) !== this.#lastSegment?.fingerprint;
     this.#isVerified = true;
@@ -338,7 +338,7 @@ export class Shipper {
    * reports a gap.
    */
   async #writeNextSegment(): Promise<void> {
-    const { objects, applied, onGap } = this.#host;
+    const { objects, applied, onGap } = this.#owner;
     const { index, stateHash } = applied();
     const through = this.#segmentsAfterGap.reduce<number>(
       (least, { first }) => Math.min(least, first - 1),
@@ -356,7 +356,7 @@ export class Shipper {
       return;
     }
     const timed = entries.findLast(({ payload }) => payload.length > 0);
-    const segment = describeSegment(
+    const segment = buildSegmentDescriptor(
       first,
       last,
       timed ? batchTime(timed.payload) : (this.#lastSegment?.atMs ?? 0),
@@ -387,7 +387,7 @@ export class Shipper {
   }
 
   async #readLog(from: number, maxBytes: number): Promise<readonly LogEntry[] | undefined> {
-    const entries = await this.#host.log.read(logIndex(from), maxBytes);
+    const entries = await this.#owner.log.read(logIndex(from), maxBytes);
     if (entries?.length === 0) throw new OperatingFailure("unavailable", "the log cannot be read");
     return entries;
   }

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { ArchiveConfig } from "../../../protocol/archive.ts";
 import { isUrl, openArchive } from "../objects/location.ts";
 import { objectsInFolder } from "../objects/objects.ts";
-import { Archiver, type ArchiverHost } from "./archiver.ts";
+import { Archiver, type ArchiverOwner } from "./archiver.ts";
 import { openArchiveNotes } from "./local-notes.ts";
 import { runMaintenanceProcess } from "./maintenance-process.ts";
 
@@ -39,7 +39,7 @@ export interface RunningArchiver extends Pick<Archiver, "shipper" | "status"> {
   close(): Promise<void>;
 }
 
-export function startArchiver(config: ArchiveConfig, cluster: string, host: ArchiverHost): RunningArchiver {
+export function startArchiver(config: ArchiveConfig, cluster: string, host: ArchiverOwner): RunningArchiver {
   const stopped = new AbortController();
   const archiver = new Archiver(config, host, {
     objects: objectsInFolder(openArchive(config.location, process.env), `${cluster}/`),

@@ -15,7 +15,7 @@ import { orderNumber } from "../../../lib/units.ts";
 import { assertSameState } from "../../store/conformance.test-support.ts";
 import { openMemoryStore } from "../../store/memory-store.ts";
 import { appendEntryRange, sampleRows } from "../../store/sample-entries.test-support.ts";
-import { setStoreAside } from "../open-sqlite-store.ts";
+import { quarantineStore } from "../open-sqlite-store.ts";
 import { prepareQueries } from "../queries.ts";
 import {
   createFilledDatabase,
@@ -275,13 +275,13 @@ describe("a damaged SQLite store", () => {
   });
 
   it("a database can be quarantined on request, but not while its store is open", async () => {
-    assert.equal(setStoreAside(scratch.dir), undefined);
+    assert.equal(quarantineStore(scratch.dir), undefined);
     await createFilledDatabase(scratch, 5);
     const store = await scratch.open();
-    assert.throws(() => setStoreAside(scratch.dir), failsWithWrongData(/in use/));
+    assert.throws(() => quarantineStore(scratch.dir), failsWithWrongData(/in use/));
     await store.close();
     writeFileSync(mark(), "left");
-    assert.equal(setStoreAside(scratch.dir)?.file, `${storeFile(scratch.dir)}.set-aside-1`);
+    assert.equal(quarantineStore(scratch.dir)?.file, `${storeFile(scratch.dir)}.set-aside-1`);
     assert.ok(!existsSync(mark()));
     const { store: anew, setAside } = await scratch.openWithDetails({
       create: true,

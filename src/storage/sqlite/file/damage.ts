@@ -34,7 +34,7 @@ export interface QuarantinedFile {
 /** The database file of the store in `dir`. */
 export const storeFile = (dir: string): string => join(dir, "orders.sqlite");
 
-export const markFile = (dir: string): string => `${storeFile(dir)}.damaged`;
+export const damageMarkPath = (dir: string): string => `${storeFile(dir)}.damaged`;
 const refillNoteFile = (dir: string): string => `${storeFile(dir)}.refilling`;
 
 /** The file name suffixes of the database itself, of its write-ahead log, and of SQLite's index of that log. */
@@ -55,7 +55,7 @@ export function damageFoundEarlier(dir: string): string | undefined {
 }
 
 function readDamageMark(dir: string): string | undefined {
-  const mark = markFile(dir);
+  const mark = damageMarkPath(dir);
   return existsSync(mark) ? readFileSync(mark, "utf8") : undefined;
 }
 
@@ -68,7 +68,7 @@ const fileSizeOrZero = (file: string): number => statSync(file, { throwIfNoEntry
 export function markDamaged(dir: string, { message }: StoreDamage): void {
   // It is harmless if this marker file cannot be written: the damage will be found again when the database is next
   // read.
-  tryDurableChange(dir, () => writeFileSync(markFile(dir), message, { flush: true }));
+  tryDurableChange(dir, () => writeFileSync(damageMarkPath(dir), message, { flush: true }));
 }
 
 /**
@@ -117,7 +117,7 @@ export function endRefilling(dir: string): void {
  * Moves the database in `dir` aside, as if it were damaged. The next start creates an empty one. Returns `undefined` if
  * there is no database. Throws `OperatingFailure("wrong-data")` if the directory is in use.
  */
-export function setStoreAside(dir: string): QuarantinedFile | undefined {
+export function quarantineStore(dir: string): QuarantinedFile | undefined {
   const lock = lockDirectory(dir);
   try {
     return quarantineFiles(dir, new StoreDamage("it was set aside by request"));
@@ -150,8 +150,8 @@ export function quarantineFiles(dir: string, damage: StoreDamage): QuarantinedFi
     for (const suffix of existing) renameSync(file + suffix, aside + suffix);
     syncDirectory(dir);
   }
-  if (existsSync(markFile(dir))) {
-    rmSync(markFile(dir));
+  if (existsSync(damageMarkPath(dir))) {
+    rmSync(damageMarkPath(dir));
     syncDirectory(dir);
   }
   return begun !== undefined || existing.length > 0 ? setAside : undefined;

@@ -6,7 +6,7 @@
 import { join } from "node:path";
 import Database from "better-sqlite3";
 import { OperatingFailure } from "../../../lib/failure.ts";
-import { makeDirectory } from "../../../lib/files/sync-directory.ts";
+import { makeDirectoryDurably } from "../../../lib/files/sync-directory.ts";
 
 export interface DirectoryLock {
   release(): void;
@@ -23,7 +23,7 @@ const heldLocks = new Set<Database.Database>();
  * this process or another, has the lock.
  */
 export function lockDirectory(dir: string): DirectoryLock {
-  makeDirectory(dir);
+  makeDirectoryDurably(dir);
   const file = join(dir, "lock.sqlite");
   const database = new Database(file, { timeout: 0 });
   try {

@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { constants, copyFile, open } from "node:fs/promises";
 import Database from "better-sqlite3";
-import { makeDirectory, syncDirectory } from "../../../lib/files/sync-directory.ts";
+import { makeDirectoryDurably, syncDirectory } from "../../../lib/files/sync-directory.ts";
 import { storeFile } from "./damage.ts";
 
 /**
@@ -31,7 +31,7 @@ export async function copyStore(from: string, to: string): Promise<void> {
  * Durable when the promise resolves.
  */
 export async function duplicateStoreForReplica(from: string, to: string, replica: number): Promise<void> {
-  makeDirectory(to);
+  makeDirectoryDurably(to);
   const file = storeFile(to);
   await copyFile(storeFile(from), file, constants.COPYFILE_EXCL | constants.COPYFILE_FICLONE);
   const database = new Database(file);

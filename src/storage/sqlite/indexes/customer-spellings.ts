@@ -10,7 +10,7 @@ import { hashOfText } from "./order-runs.ts";
 const insertSpellingSql = "INSERT OR IGNORE INTO customer_spellings";
 
 /** The hash of the customer's normalised name, or `null` if the name is already normalised. */
-function keyHashIfVariant(customer: string): number | null {
+function normalisedHashIfDifferent(customer: string): number | null {
   const key = customerKey(customer);
   return key === customer ? null : hashOfText("customer", key);
 }
@@ -18,7 +18,7 @@ function keyHashIfVariant(customer: string): number | null {
 export function spellingWriter(database: Database.Database): (customer: string, order: number) => void {
   const add = database.prepare(`${insertSpellingSql} VALUES (?, ?)`);
   return (customer, order) => {
-    const hash = keyHashIfVariant(customer);
+    const hash = normalisedHashIfDifferent(customer);
     if (hash !== null) add.run(hash, order);
   };
 }
@@ -26,7 +26,7 @@ export function spellingWriter(database: Database.Database): (customer: string, 
 /** Returns a function that deletes an order's row from `customer_spellings`. It is used when the customer is erased. */
 export function spellingRemover(database: Database.Database): (customer: string, order: number) => void {
   const remove = database.prepare("DELETE FROM customer_spellings WHERE hash = +? AND number = +?");
-  return (customer, order) => remove.run(keyHashIfVariant(customer), order);
+  return (customer, order) => remove.run(normalisedHashIfDifferent(customer), order);
 }
 
 /**
@@ -34,7 +34,7 @@ export function spellingRemover(database: Database.Database): (customer: string,
  * scans all orders.
  */
 export function backfillCustomerSpellings(database: Database.Database): void {
-  database.function("hash_if_misspelled", (customer) => keyHashIfVariant(String(customer)));
+  database.function("hash_if_misspelled", (customer) => normalisedHashIfDifferent(String(customer)));
   // The hash is NULL if the customer's name is already in normalised form. `INSERT OR IGNORE` skips those orders, which
   // need no row.
   database.exec(

@@ -6,7 +6,7 @@ import type { Command } from "../../../app/schema.ts";
 import { present } from "../../../lib/assert.ts";
 import { integerBetween, seededRandom } from "../../../lib/random.ts";
 import { logIndex, orderNumber, position, term } from "../../../lib/units.ts";
-import { quarterMs } from "../../../market/revenue/revenue-sums.ts";
+import { quarterHourMs } from "../../../market/revenue/revenue-sums.ts";
 import { integritySince } from "../../../market/versions.ts";
 import { findAllOrders } from "../../store/all-pages.test-support.ts";
 import { copyNextRange, copyWholeSnapshot } from "../../store/copying.test-support.ts";
@@ -63,7 +63,7 @@ async function assertMatchesMemoryStore(store: Store, entryCount: number): Promi
       assert.deepEqual(await findAllOrders(store, filter), expected);
     }
   }
-  const bounds = [0, Math.ceil(at / quarterMs) + 1];
+  const bounds = [0, Math.ceil(at / quarterHourMs) + 1];
   assert.deepEqual(await store.revenue(bounds), await model.revenue(bounds));
 }
 

@@ -51,12 +51,12 @@ const deletedBlocksMin = 40;
  * Reads the next block of a sorted index run: the first block that begins after the index entry `after`. An entry is
  * the hash of an indexed value, and the offset (`place`) of its order within the run.
  */
-type NextBlock = (after: readonly [hash: number, place: number]) => Uint8Array | undefined;
+type ReadNextBlock = (after: readonly [hash: number, place: number]) => Uint8Array | undefined;
 
 /** Iterates in ascending order over the entries of one run that is being merged. */
 class RunCursor {
   readonly run: IndexRun;
-  readonly #nextBlock: NextBlock;
+  readonly #nextBlock: ReadNextBlock;
   /**
    * Index entries store an order's number as an offset from the first order of their run. Adding this value converts an
    * offset in the input run to an offset in the merged run.
@@ -71,7 +71,7 @@ class RunCursor {
   hash = -1;
   place = -1;
 
-  constructor(run: IndexRun, first: number, nextBlock: NextBlock) {
+  constructor(run: IndexRun, first: number, nextBlock: ReadNextBlock) {
     this.run = run;
     this.#placeOffset = run.first - first;
     this.#nextBlock = nextBlock;
@@ -126,7 +126,7 @@ export function runMerger(
     )
     .pluck();
   const blocks = blockWriter(database);
-  const remove = blockRemover(database);
+  const remove = obsoleteBlockRemover(database);
   /** Merges in progress, keyed by the level of their inputs. */
   const merges = new Map<number, RunMerge>();
 
@@ -166,7 +166,7 @@ export function runMerger(
         merge = start(level, runs);
         merges.set(level, merge);
       }
-      const moved = moveEntries(merge, left, blocks.put);
+      const moved = mergeNextEntries(merge, left, blocks.put);
       blocks.end();
       if (moved < left) finish(level, merge);
       left -= moved;
@@ -186,7 +186,7 @@ const hasSameInputs = ({ inputs }: RunMerge, runs: readonly IndexRun[]): boolean
  * Copies up to `count` entries from the input runs into the merged run, and returns how many it copied. A result below
  * `count` means that the merge is complete.
  */
-function moveEntries(
+function mergeNextEntries(
   { id, inputs }: RunMerge,
   count: number,
   put: (run: number, hash: number, place: number) => void,
@@ -209,7 +209,9 @@ function moveEntries(
  * Returns a function that deletes up to `blocks` blocks of obsolete runs: those that are neither searched nor being
  * written by a merge.
  */
-function blockRemover(database: Database.Database): (blocks: number, written: ReadonlySet<number>) => void {
+function obsoleteBlockRemover(
+  database: Database.Database,
+): (blocks: number, written: ReadonlySet<number>) => void {
   const dead = database.prepare("SELECT id FROM order_runs WHERE live = 0 ORDER BY id").pluck();
   const removeBlocks = database.prepare(
     "DELETE FROM order_blocks WHERE id IN (SELECT id FROM order_blocks WHERE run = +? ORDER BY hash, place LIMIT +?)",

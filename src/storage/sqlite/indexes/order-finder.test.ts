@@ -30,7 +30,7 @@ describe("the order finder", () => {
   /**
    * Asserts that the SQLite indexes find the same orders as the in-memory `model`, for several ranges of order numbers.
    */
-  async function findsAllOf(model: Store): Promise<void> {
+  async function assertIndexesMatchModel(model: Store): Promise<void> {
     const orders = (await findAllOrders(model, { limit: 100_000 })).map(({ order }) => order);
     const database = openForReading(scratch.file);
     try {
@@ -73,7 +73,7 @@ describe("the order finder", () => {
     const [store, model] = [await scratch.open(), openMemoryStore()];
     appendEntryRange(sampleRows(), 0, 300, [store, model]);
     await store.flush();
-    await findsAllOf(model);
+    await assertIndexesMatchModel(model);
   });
 
   longTest(
@@ -84,14 +84,14 @@ describe("the order finder", () => {
       appendEntryRange(withRulesVersion1(entries), 0, 100, [store, model]);
       await store.flush();
       assert.equal(formatOf(), 3);
-      await findsAllOf(model);
+      await assertIndexesMatchModel(model);
       const ofCustomer = { customer: "customer 1", limit: 1_000 };
       assert.deepEqual(await findAllOrders(store, ofCustomer), await findAllOrders(model, ofCustomer));
       for (let from = 100; from < 300; from += 50) {
         appendEntryRange(entries, from, from + 50, [store, model]);
         await store.flush();
         assert.equal(formatOf(), 5);
-        await findsAllOf(model);
+        await assertIndexesMatchModel(model);
         for (const filter of [{ customer: "customer 1" }, { reference: "reference 2" }, { item: 2 }]) {
           const limited = { ...filter, limit: 1_000 };
           assert.deepEqual(await findAllOrders(store, limited), await findAllOrders(model, limited));
@@ -116,11 +116,11 @@ describe("the order finder", () => {
       database.close();
       store = await scratch.open();
       assert.equal(formatOf(), 4);
-      await findsAllOf(model);
+      await assertIndexesMatchModel(model);
       appendEntryRange(entries, 100, 200, [store, model]);
       await store.flush();
       assert.equal(formatOf(), 5);
-      await findsAllOf(model);
+      await assertIndexesMatchModel(model);
       assert.deepEqual((await store.digest()).problems, []);
     },
   );
@@ -138,10 +138,10 @@ describe("the order finder", () => {
         appendEntryRange(entries, had, 200, [source]);
         await copyWholeSnapshot(await source.openSnapshot(), await store.beginCopy());
         assert.equal(formatOf(), 5);
-        await findsAllOf(source);
+        await assertIndexesMatchModel(source);
         appendEntryRange(entries, 200, 300, [store, source]);
         await store.flush();
-        await findsAllOf(source);
+        await assertIndexesMatchModel(source);
       }
     },
   );

@@ -18,7 +18,7 @@ import type Database from "better-sqlite3";
 import { ByteReader, ByteWriter } from "../../../lib/bytes.ts";
 import { addCash, type CashTotals, cashTotals } from "../../../market/revenue/cash-totals.ts";
 import { type ExactSum, toExactSum } from "../../../market/revenue/exact-sum.ts";
-import { ItemSums } from "../../../market/revenue/item-sums.ts";
+import { SalesByItem } from "../../../market/revenue/item-sums.ts";
 import { addTotals, type RevenueSums, type RevenueTotals } from "../../../market/revenue/revenue-sums.ts";
 import { addTaxTotals, type TaxEntry, zeroTaxTotals } from "../../../market/revenue/tax-totals.ts";
 
@@ -37,7 +37,7 @@ export interface RevenueWatermark {
  * Sales by item are summed over time spans at four levels: 15 minutes, 4 hours, 64 hours and about 43 days. Each span
  * combines this many spans of the level below. The fan-out and the number of levels are part of the file format.
  */
-const spansPerLevel = 16;
+const spanFanOut = 16;
 const topSpanLevel = 3;
 
 /** When one time span has this many rows of sums, they are merged into one row. */
@@ -103,11 +103,11 @@ export function storedRevenueReader(database: Database.Database): StoredRevenue 
    */
   function* items(level: number, first: number, end: number): Iterable<Uint8Array> {
     const own = (from: number, to: number) => pieces.iterate(level, from, to) as Iterable<Uint8Array>;
-    const [upperFirst, upperEnd] = [Math.ceil(first / spansPerLevel), Math.floor(end / spansPerLevel)];
+    const [upperFirst, upperEnd] = [Math.ceil(first / spanFanOut), Math.floor(end / spanFanOut)];
     if (level === topSpanLevel || upperFirst >= upperEnd) return yield* own(first, end);
-    yield* own(first, upperFirst * spansPerLevel);
+    yield* own(first, upperFirst * spanFanOut);
     yield* items(level + 1, upperFirst, upperEnd);
-    yield* own(upperEnd * spansPerLevel, end);
+    yield* own(upperEnd * spanFanOut, end);
   }
 
   return {
@@ -152,7 +152,7 @@ export function revenueAdder(
   const getPieces = database.prepare(`SELECT sums ${ofSpan}`).pluck();
   const removePieces = database.prepare(`DELETE ${ofSpan}`);
   const insertPiece = database.prepare("INSERT INTO item_sales (level, span, sums) VALUES (?, ?, ?)");
-  const itemSums = new ItemSums();
+  const itemSums = new SalesByItem();
   const merge = (pieces: readonly Uint8Array[]): Uint8Array =>
     pieces.length === 1 ? (pieces[0] as Uint8Array) : itemSums.merge(pieces);
 
@@ -205,7 +205,7 @@ export function revenueAdder(
     }));
     for (let level = 0; level <= topSpanLevel; level++) {
       if (level > 0) {
-        const upper = Map.groupBy(spans, ({ span }) => Math.floor(span / spansPerLevel));
+        const upper = Map.groupBy(spans, ({ span }) => Math.floor(span / spanFanOut));
         spans = Array.from(upper, ([span, parts]) => ({
           span,
           piece: merge(parts.map(({ piece }) => piece)),

@@ -11,7 +11,7 @@ import { returnsIn } from "../../../market/changes/order-changes.ts";
 import { zeroCashTotals } from "../../../market/revenue/cash-totals.ts";
 import { toExactSum } from "../../../market/revenue/exact-sum.ts";
 import type { PeriodBounds, RevenueReport } from "../../../market/revenue/revenue-report.ts";
-import { quarterMs } from "../../../market/revenue/revenue-sums.ts";
+import { quarterHourMs } from "../../../market/revenue/revenue-sums.ts";
 import type { RowChanges } from "../../../market/state/state.ts";
 import { StoredRowCache } from "../../../market/state/stored-rows.ts";
 import { findAllChanges } from "../../store/all-pages.test-support.ts";
@@ -62,7 +62,7 @@ function randomEntries(
   const random = seededRandom(seed);
   const between = (least: number, most: number): number => integerBetween(random, least, most);
   const [market, stored] = [emptyMarket(), new StoredRowCache(schema)];
-  let [at, keys] = [firstQuarter * quarterMs, 0];
+  let [at, keys] = [firstQuarter * quarterHourMs, 0];
   const applied = (commands: readonly Command[]): RowChanges => {
     const { rows } = apply(market, { at, commands }, stored);
     stored.remember(rows);
@@ -108,7 +108,7 @@ function randomEntries(
   } as const;
   const all = [applied([{ kind: "found", rules: latestRules, definition }])];
   while (all.length < entries) {
-    if (random() < 0.3) at += Math.round((1.5 * random() - 0.5) * quartersPerJump * quarterMs);
+    if (random() < 0.3) at += Math.round((1.5 * random() - 0.5) * quartersPerJump * quarterHourMs);
     all.push(applied(Array.from({ length: between(1, 6) }, command)));
   }
   return all;
@@ -125,7 +125,7 @@ function naiveReport(entries: readonly RowChanges[], bounds: PeriodBounds): Reve
     .map(() => ({ revenueMinor: 0n, orders: 0n, units: 0n, returnedMinor: 0n, returnedUnits: 0n }));
   const items = itemPrices.map((_, i) => ({ id: i + 1, units: 0n, revenueMinor: 0n }));
   for (const { number, side, at, lines } of entries.flatMap(({ orders }) => orders)) {
-    const period = periods[bounds.findLastIndex((bound) => bound * quarterMs <= at)];
+    const period = periods[bounds.findLastIndex((bound) => bound * quarterHourMs <= at)];
     if (period === undefined || side !== "buy") continue;
     if (!cancelled.has(number)) period.orders++;
     const returned = (returns.get(number) ?? []).flatMap((row) => row.lines);
@@ -143,7 +143,7 @@ function naiveReport(entries: readonly RowChanges[], bounds: PeriodBounds): Reve
   }
   const cash = periods.map(() => ({ ...zeroCashTotals(), refundedMinor: 0n }));
   const refund = (at: number, amount: number): void => {
-    const period = cash[bounds.findLastIndex((bound) => bound * quarterMs <= at)];
+    const period = cash[bounds.findLastIndex((bound) => bound * quarterHourMs <= at)];
     if (period !== undefined) period.refundedMinor += BigInt(amount);
   };
   for (const { number, side, lines, totalMinor } of entries.flatMap(({ orders }) => orders)) {
@@ -181,7 +181,7 @@ test("a revenue report equals a plain sum over all orders, despite clock jumps, 
   const check = (seed: number, quartersPerJump: number, stored: number): void => {
     const random = seededRandom(seed + 1);
     const entries = randomEntries(seed, { entries: 70, quartersPerJump, linesMax: 3 });
-    const quarters = entries.flatMap(({ orders }) => orders.map(({ at }) => Math.floor(at / quarterMs)));
+    const quarters = entries.flatMap(({ orders }) => orders.map(({ at }) => Math.floor(at / quarterHourMs)));
     const nearOrder = (): number =>
       present(quarters[integerBetween(random, 0, quarters.length - 1)], "an order") +
       integerBetween(random, -1, 1);

@@ -8,10 +8,10 @@ import { position as toPosition } from "../../../lib/units.ts";
 import { orderEventsIn } from "../../../market/changes/event-changes.ts";
 import { changesAsOf } from "../../../market/changes/order-changes.ts";
 import {
+  type OrderForRevenue,
+  type RefundForRevenue,
   RevenueSums,
   refundsForRevenue,
-  type SummedOrder,
-  type SummedRefund,
 } from "../../../market/revenue/revenue-sums.ts";
 import { countParts } from "../../../market/tables/order-line.ts";
 import type { OrderRow, OrderState } from "../../../market/tables/rows.ts";
@@ -62,7 +62,7 @@ export const emptySumsFrom = (
 });
 
 /** Adds an order to the sums. It must be the first order that is not summed yet. */
-export function addNextOrder(unsummed: UnsummedRevenue, number: number, order: SummedOrder): void {
+export function addNextOrder(unsummed: UnsummedRevenue, number: number, order: OrderForRevenue): void {
   unsummed.sums.addOrder(order);
   unsummed.mark.nextOrder = number + 1;
   unsummed.work += countParts(order.lines);
@@ -77,7 +77,7 @@ type OrderColumns = readonly [
   details: string | null,
 ];
 
-function orderFromColumns([side, at, lines, , totalMinor, details]: OrderColumns): SummedOrder {
+function orderFromColumns([side, at, lines, , totalMinor, details]: OrderColumns): OrderForRevenue {
   return {
     side,
     at,
@@ -90,7 +90,7 @@ function orderFromColumns([side, at, lines, , totalMinor, details]: OrderColumns
 interface RefundedOrder {
   readonly state: OrderState;
   /** The order's refunds, keyed by the position at which each was made. */
-  readonly refunds: ReadonlyMap<number, SummedRefund>;
+  readonly refunds: ReadonlyMap<number, RefundForRevenue>;
 }
 
 /**

@@ -129,7 +129,7 @@ export function searchFinder(database: Database.Database): SearchFinder {
  * Returns a function that yields the journal rows that may mention a customer, oldest first. It searches after the
  * position `after`, and within `bounds`.
  */
-export function journalFinder(
+export function customerJournalFinder(
   database: Database.Database,
 ): (customer: string, after: number, bounds: StateBounds) => Iterable<JournalRow> {
   const extent = searchIndexCoverageReader(database);

@@ -8,7 +8,7 @@ import type { Outcome, StoredReply } from "../../../market/state/reply.ts";
 import type { OrderDetails } from "../../../market/tables/order-details.ts";
 import type { OrderLine } from "../../../market/tables/order-line.ts";
 import type { CancellationRow, OrderRow, OrderState, ReturnRow } from "../../../market/tables/rows.ts";
-import type { AnswerId } from "../../../market/values/request-id.ts";
+import type { StoredReplyId } from "../../../market/values/request-id.ts";
 
 /**
  * Writes a 128-bit hash into `bytes`, most significant byte first, so that SQLite's `hex()` returns the same text as
@@ -152,7 +152,7 @@ export interface AnswerColumns {
   readonly reply: string | null;
 }
 
-export function answerFromColumns(id: AnswerId, row: AnswerColumns): StoredReply {
+export function answerFromColumns(id: StoredReplyId, row: AnswerColumns): StoredReply {
   return {
     id,
     body: hashFromBlob(row.body),

@@ -145,13 +145,13 @@ export class EntryGroup {
     for (const answer of rows.answers) this.#addAnswer(answer);
     for (const { session, sequence } of rows.forgotten) {
       if (this.#sessionAnswers.get(session)?.delete(sequence)) this.weight--;
-      else this.#deleteWrittenReply(session, sequence);
+      else this.#queueReplyDeletion(session, sequence);
     }
     // Give every entry a weight of at least 1, even a mere tick, so that the write buffer cannot grow without limit.
     this.weight++;
   }
 
-  #deleteWrittenReply(session: SessionId, sequence: number): void {
+  #queueReplyDeletion(session: SessionId, sequence: number): void {
     const range = this.#repliesToDelete.at(-1);
     if (range?.session === session && range.last + 1 === sequence) range.last = sequence;
     else this.#repliesToDelete.push({ session, first: sequence, last: sequence });

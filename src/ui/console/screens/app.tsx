@@ -5,14 +5,14 @@ import { findProblems } from "../../model/problems.ts";
 import type { ViewState } from "../../model/view-state.ts";
 import type { Api, MarketApi, OfficeNavigation, Scope } from "../../office/office.ts";
 import { WhenLoaded } from "../../office/pieces.tsx";
-import { allowedSellScreens, SellArea, sellScreenAt } from "../../office/sell.tsx";
+import { allowedOfficeScreens, officeScreenAt, SellArea } from "../../office/sell.tsx";
 import type { ConsoleActions } from "../../shared/actions.ts";
 import { plural } from "../../shared/format.ts";
-import { useLoaded } from "../../shared/market-data.ts";
+import { useAsyncData } from "../../shared/market-data.ts";
 import { type NavigationGroup, PageLayout } from "../../shared/page-layout.tsx";
 import { MissingPermission, type ScreenProps } from "../../shared/parts.tsx";
-import { BreakScreen } from "./break-screen.tsx";
 import { ClusterScreen } from "./cluster-screen.tsx";
+import { FaultInjectionScreen } from "./fault-injection-screen.tsx";
 import { LessonsScreen } from "./lessons-screen.tsx";
 import { OrderScreen } from "./order-screen.tsx";
 import { PromisesScreen } from "./promises-screen.tsx";
@@ -35,7 +35,7 @@ const clusterScreens: readonly Screen[] = [
 
 const learnScreens: readonly Screen[] = [
   { path: "/lessons", title: "Lessons", Page: LessonsScreen },
-  { path: "/break", title: "Break it", Page: BreakScreen },
+  { path: "/break", title: "Break it", Page: FaultInjectionScreen },
   { path: "/promises", title: "Promises", Page: PromisesScreen },
   { path: "/shop", title: "Two buyers", Page: ShopScreen },
 ];
@@ -84,7 +84,7 @@ const consoleScopes = ({ rights }: ViewState): readonly Scope[] =>
   rights.control ? ["read", "checkout", "stock"] : ["read"];
 
 function ConsoleSellArea({ state, actions, api, place }: AppProps & { readonly place: string }): JSX.Element {
-  const loaded = useLoaded("caller", async () => (await api.request<Api["Caller"]>("GET", "caller")).data);
+  const loaded = useAsyncData("caller", async () => (await api.request<Api["Caller"]>("GET", "caller")).data);
   const addresses: OfficeNavigation = {
     href: (to) => hrefWithToken(sellPath(to)),
     go: (to) => actions.go(sellPath(to)),
@@ -117,7 +117,7 @@ export function App(props: AppProps): JSX.Element {
   const [, first = "", detail] = /^\/([a-z-]*)(?:\/(\d+))?/.exec(path) ?? [];
   const screen =
     [...clusterScreens, ...learnScreens].find((each) => each.path === `/${first}`) ?? clusterScreens[0];
-  const current = place === undefined ? screen : sellScreenAt(place, consoleScopes(state)).screen;
+  const current = place === undefined ? screen : officeScreenAt(place, consoleScopes(state)).screen;
   const [tone, summary] = healthSummary(state, connection);
   const kinds = state.cluster === undefined ? [] : accessStatus(state.cluster).kinds;
   const area = (
@@ -135,7 +135,7 @@ export function App(props: AppProps): JSX.Element {
   // Hide the Learn area by default if the market requires API keys, because such a market sells real goods.
   const isForLearning = state.rights.lab || kinds.includes("open");
   const areas = [
-    area("Sell", allowedSellScreens(consoleScopes(state)), sellPath),
+    area("Sell", allowedOfficeScreens(consoleScopes(state)), sellPath),
     area("Cluster", clusterScreens),
     ...(isForLearning ? [area("Learn", learnScreens)] : []),
   ];

@@ -14,7 +14,7 @@ const severityText = {
 } as const;
 
 /** `isPast` is true if the screen replays an earlier cluster status. The screen then offers no fixes. */
-interface ClusterSnapshot {
+interface ReplayModeProps {
   readonly isPast: boolean;
 }
 
@@ -22,7 +22,7 @@ function ProblemRow({
   problem,
   isPast,
   ...props
-}: ScreenProps & ClusterSnapshot & { readonly problem: Problem }): JSX.Element {
+}: ScreenProps & ReplayModeProps & { readonly problem: Problem }): JSX.Element {
   const { severity, title, meaning, remedy } = problem;
   return (
     <li class={`problem ${severity}`}>
@@ -48,7 +48,7 @@ function healthyClusterText(cluster: ClusterStatus): string {
   return `${cluster.leader} leads in term ${cluster.term}. ${failures}`;
 }
 
-function Problems(props: ScreenProps & ClusterSnapshot & { readonly cluster: ClusterStatus }): JSX.Element {
+function Problems(props: ScreenProps & ReplayModeProps & { readonly cluster: ClusterStatus }): JSX.Element {
   const { state, actions, cluster, isPast } = props;
   const problems = findProblems(cluster);
   if (problems.length === 0)

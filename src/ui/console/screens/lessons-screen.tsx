@@ -6,7 +6,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { LessonProgress } from "../../model/lesson-progress.ts";
-import { useLoaded } from "../../shared/market-data.ts";
+import { useAsyncData } from "../../shared/market-data.ts";
 import { ActionButton, MissingPermission, type ScreenProps, Section } from "../../shared/parts.tsx";
 import { type LessonText, lessonTexts } from "./lesson-texts.ts";
 
@@ -111,7 +111,7 @@ function Lesson({ state, actions, lesson, number, progress, reload }: LessonProp
 
 export function LessonsScreen(props: ScreenProps): JSX.Element {
   const { state, actions } = props;
-  const { data, failure, reload } = useLoaded("lessons", async () => {
+  const { data, failure, reload } = useAsyncData("lessons", async () => {
     return state.rights.lab ? ((await actions.ask("lab/lessons")) as readonly LessonProgress[]) : [];
   });
   return (

@@ -6,7 +6,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { explainOrderDelay, type OrderTrace, slowOrderMs } from "../../model/trace.ts";
 import { formatDuration, formatInteger, formatTimeOfDay, plural } from "../../shared/format.ts";
-import { formatMoney, type Order, useLoaded } from "../../shared/market-data.ts";
+import { formatMoney, type Order, useAsyncData } from "../../shared/market-data.ts";
 import { EmptyState, LinkButton, type ScreenProps, Section, Table } from "../../shared/parts.tsx";
 import { eventRows } from "./timeline-screen.tsx";
 
@@ -106,7 +106,7 @@ function orderTraceSteps(trace: OrderTrace, frontends: readonly string[]): reado
 
 function OrderTraceView(props: ScreenProps & { readonly number: string }): JSX.Element {
   const { state, actions, number } = props;
-  const { data, failure } = useLoaded(
+  const { data, failure } = useAsyncData(
     number,
     async () => (await actions.ask(`trace/${number}`)) as OrderTrace,
   );

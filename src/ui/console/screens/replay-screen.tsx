@@ -9,7 +9,7 @@ import {
   type Recording,
 } from "../../model/recording.ts";
 import { formatInteger, formatRate, formatTimeOfDay } from "../../shared/format.ts";
-import { useLoaded } from "../../shared/market-data.ts";
+import { useAsyncData } from "../../shared/market-data.ts";
 import {
   ActionButton,
   EmptyState,
@@ -126,7 +126,7 @@ export function Replay(props: ScreenProps & { readonly recording: Recording }): 
 
 export function ReplayScreen(props: ScreenProps): JSX.Element {
   const { actions } = props;
-  const { data, failure, reload } = useLoaded(
+  const { data, failure, reload } = useAsyncData(
     "recording",
     async () => (await actions.ask("recording")) as Recording,
   );

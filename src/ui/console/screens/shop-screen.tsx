@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { type ApiError, plainMessage } from "../../model/plain-message.ts";
+import { type ApiError, userFacingErrorMessage } from "../../model/error-message.ts";
 import { formatDuration, formatInteger, plural } from "../../shared/format.ts";
 import {
   formatMoney,
@@ -12,7 +12,7 @@ import {
   loadItems,
   type Order,
   unwrapReply,
-  useLoaded,
+  useAsyncData,
 } from "../../shared/market-data.ts";
 import {
   ActionButton,
@@ -108,7 +108,9 @@ function BuyerWindow({ state, actions, buyer, item, results, buy, tell }: BuyerW
 }
 
 const replyErrorMessage = (body: unknown): string =>
-  plainMessage((body as { error?: ApiError } | null)?.error ?? { message: "The market did not answer." });
+  userFacingErrorMessage(
+    (body as { error?: ApiError } | null)?.error ?? { message: "The market did not answer." },
+  );
 
 /** The units that the "Leave only one" button removed from stock, remembered so that they can be put back. */
 interface RemovedStock {
@@ -123,7 +125,11 @@ export function ShopScreen(props: ScreenProps): JSX.Element {
   const [chosen, setChosen] = useState<string>();
   const [removed, setRemoved] = useState<RemovedStock>();
   const [results, setResults] = useState<ResultsByBuyer>({ Ana: [], Ben: [] });
-  const { data: items, failure, reload } = useLoaded(resource, () => loadItems(actions, resource), refreshMs);
+  const {
+    data: items,
+    failure,
+    reload,
+  } = useAsyncData(resource, () => loadItems(actions, resource), refreshMs);
   const item = items?.find(({ name }) => name === chosen) ?? items?.[0];
   if (item === undefined)
     return (

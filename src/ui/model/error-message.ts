@@ -46,7 +46,7 @@ const withFormLabels = (message: string): string =>
     .replace(/\b[a-z]+[A-Z][A-Za-z]+\b/g, (name) => formLabelsByField[name] ?? name)
     .replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, (time) => new Date(time).toLocaleString());
 
-export function plainMessage({ reason = "", message }: ApiError): string {
+export function userFacingErrorMessage({ reason = "", message }: ApiError): string {
   const [first = "", ...others] = withFormLabels(message).split(/(?<=[.?]) (?=[A-Z`])/);
   return (
     messagesByReason[reason] ??

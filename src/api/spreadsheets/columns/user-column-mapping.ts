@@ -9,7 +9,7 @@ import { type ItemColumn, itemColumns } from "./item-columns.ts";
  * Maps an item field to the heading, or the 1-based column number, that the user chose for it. An empty string means
  * that the field is not imported, whatever the headings say.
  */
-export type NamedColumns = ReadonlyMap<ItemColumn, string>;
+export type UserColumnMapping = ReadonlyMap<ItemColumn, string>;
 
 /** Returns the column's name as it is typed on the command line, such as `max-per-order`. */
 export const columnOptionName = (column: ItemColumn): string => itemColumns[column][0].replaceAll(" ", "-");
@@ -26,7 +26,7 @@ export function columnFlag(column: ItemColumn, heading = "HEADING"): string {
  * Parses the values of `--column`, such as `price=Regular price`. On error it returns a message that begins with the
  * word `column`.
  */
-export function readNamedColumns(texts: readonly string[]): NamedColumns | string {
+export function parseUserColumnMapping(texts: readonly string[]): UserColumnMapping | string {
   const named = new Map<ItemColumn, string>();
   for (const text of texts) {
     const [, name = "", heading = ""] = /^([^=]*)=(.*)$/s.exec(text) ?? [];

@@ -167,7 +167,7 @@ function FaultControls(props: ScreenProps & { readonly cluster: ClusterStatus })
   );
 }
 
-export function BreakScreen(props: ScreenProps): JSX.Element {
+export function FaultInjectionScreen(props: ScreenProps): JSX.Element {
   const { cluster, samples } = props.state;
   if (cluster === undefined) return <EmptyState>Waiting for the market …</EmptyState>;
   const flows = (samples.at(-1)?.ordersPerSecond ?? 0) > 0;

@@ -29,7 +29,7 @@ export type DrawnLines = Pick<Operation, "item" | "quantity" | "lines"> & {
   readonly drawn: readonly OrderedLine[];
 };
 
-export interface RandomTrading {
+export interface ModelMarket {
   nextNumber(): number;
   nextPosition(): number;
   itemOf(line: OrderedLine): ModelItem;

@@ -10,7 +10,7 @@ import { NodeHttpContext } from "../../http/request/http-context.ts";
 import { httpLimits } from "../../http/request/limits.ts";
 import { createMetrics } from "../../http/request/metrics.ts";
 import { liveLimits } from "./limits.ts";
-import { encodeEvent, OpenPages, type StreamConnection } from "./open-pages.ts";
+import { encodeEvent, type StreamConnection, StreamConnections } from "./stream-connections.ts";
 
 const rawRequest = "GET / HTTP/1.1\r\nHost: a\r\n\r\n";
 
@@ -18,7 +18,7 @@ const rawRequest = "GET / HTTP/1.1\r\nHost: a\r\n\r\n";
 async function connectOneClient(t: TestContext) {
   let nowMs = 0;
   const now = (): number => nowMs;
-  const pages = new OpenPages(now);
+  const pages = new StreamConnections(now);
   const source = { event: encodeEvent("first") };
   const caller = {
     actor: undefined,

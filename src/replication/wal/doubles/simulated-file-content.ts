@@ -11,7 +11,7 @@ const undoBufferBytesMax = 16 * 1024;
 /** A special offset in `#unsyncedSectors`, which means that the sector's old content is all zeros. */
 const allZerosOffset = -1;
 
-export class CrashContent {
+export class SimulatedFileContent {
   #bytes = new Uint8Array(0);
   #length = 0;
   /** Maps each sector written since the last sync to the offset in `#undoBuffer` of its old content. */

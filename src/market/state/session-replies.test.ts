@@ -2,10 +2,16 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { position, sessionId, ticks } from "../../lib/units.ts";
-import type { HashedAnswer } from "./session-answers.ts";
-import { addAnswer, allAnswers, emptyAnswers, findAnswer, removeAnswer } from "./session-answers.ts";
+import type { ReplyWithHash } from "./session-replies.ts";
+import {
+  addSessionReply,
+  allSessionReplies,
+  emptySessionReplies,
+  findSessionReply,
+  removeSessionReply,
+} from "./session-replies.ts";
 
-function makeStoredReply(sequence: number): HashedAnswer {
+function makeStoredReply(sequence: number): ReplyWithHash {
   const reply = {
     kind: "refused",
     position: position(1),
@@ -31,21 +37,21 @@ test("a session's ring buffer of stored replies behaves like a map, for consecut
   const steps = fc.array(fc.tuple(fc.boolean(), sequence), { maxLength: 600, size: "max" });
   fc.assert(
     fc.property(steps, (list) => {
-      const [answers, model] = [emptyAnswers(), new Map<number, HashedAnswer>()];
+      const [answers, model] = [emptySessionReplies(), new Map<number, ReplyWithHash>()];
       for (const [adding, at] of list) {
-        assert.equal(findAnswer(answers, at), model.get(at));
+        assert.equal(findSessionReply(answers, at), model.get(at));
         if (adding && !model.has(at)) {
           const one = makeStoredReply(at);
-          addAnswer(answers, one);
+          addSessionReply(answers, one);
           model.set(at, one);
         } else if (!adding) {
-          assert.equal(removeAnswer(answers, at), model.get(at));
+          assert.equal(removeSessionReply(answers, at), model.get(at));
           model.delete(at);
         }
         assert.equal(answers.size, model.size);
       }
       const ascending = [...model.values()].sort((a, b) => a.sequence - b.sequence);
-      assert.deepEqual(allAnswers(answers), ascending);
+      assert.deepEqual(allSessionReplies(answers), ascending);
     }),
     { numRuns: 50 },
   );

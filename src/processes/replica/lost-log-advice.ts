@@ -28,7 +28,7 @@ export const isOnlyCopy = ({ engine, orders }: Pick<OrderConfig, "engine" | "ord
  * Returns the advice for a standalone market that finds its database damaged while it runs. The process must exit at
  * once, so the advice is written without checking the log.
  */
-export function damageAdvice({ message }: Error, config: OrderConfig): string {
+export function damagedDatabaseAdvice({ message }: Error, config: OrderConfig): string {
   return [
     `${message}.`,
     "The next start rebuilds the database by itself if the log was never compacted, or with --auto-restore. Otherwise:",
@@ -37,7 +37,7 @@ export function damageAdvice({ message }: Error, config: OrderConfig): string {
 }
 
 /** Tells the operator how to rescue a market whose log is lost. `problem` says what is wrong with the log. */
-export function rescueAdvice(problem: string, config: OrderConfig, market: Market): string {
+export function lostLogAdvice(problem: string, config: OrderConfig, market: Market): string {
   const refusal = `${problem} The market does not continue from this log, because it would sell the same units again.`;
   return `${refusal}\n${restoreSteps(config, market)}`;
 }

@@ -13,7 +13,7 @@ export type AddRowWarning = (sentence: string) => void;
 
 const listedLinesMax = 10;
 
-export class FileNotes {
+export class WarningCollector {
   readonly #linesByWarning = new Map<string, { readonly lines: number[]; count: number; last: number }>();
 
   add(line: number, sentence: string): void {

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { plainMessage } from "./plain-message.ts";
+import { userFacingErrorMessage } from "./error-message.ts";
 
 test("API errors shown in the browser omit advice about routes and flags, and keep advice that a shopkeeper can follow", () => {
-  const plain = (message: string, reason = "other") => plainMessage({ reason, message });
+  const plain = (message: string, reason = "other") => userFacingErrorMessage({ reason, message });
   assert.doesNotMatch(plain("No leader; use ?consistency=stale.", "unavailable"), /consistency/);
   assert.match(
     plain("availableFrom (2027-02-01T09:00:00.000Z) is late"),

@@ -17,7 +17,11 @@ export const isOtherMarketsLog = (record: LogRecord, cluster: string): boolean =
  * market, or lacks `applied`, the last entry that the store has applied. Any other error means that the check was
  * inconclusive.
  */
-export async function checkHistory(engine: Engine, cluster: string, applied: EntryId): Promise<LogRecord> {
+export async function verifyLogHistory(
+  engine: Engine,
+  cluster: string,
+  applied: EntryId,
+): Promise<LogRecord> {
   const record = await engine.read();
   if (record === undefined) throw new LostLog(`The log in etcd or PostgreSQL is gone. ${possibleCausesText}`);
   if (isOtherMarketsLog(record, cluster))

@@ -19,7 +19,7 @@ import { AccessGate } from "./gate.ts";
 const openMarketAdvice =
   "Anybody can order without paying. For a real sale use `bazaar access shop` (docs/access.md).";
 
-export class Gatekeeper implements BackgroundHooks {
+export class AccessMaintenance implements BackgroundHooks {
   readonly gate: AccessGate;
   readonly accessCopy: AccessCopy;
   readonly #context: RouteContext;

@@ -5,7 +5,6 @@
  */
 
 import { requestLimits } from "../../market/values/request-limits.ts";
-import type { AddRowWarning } from "./cells/file-notes.ts";
 import {
   htmlToPlainText,
   removeInvisibleCharacters,
@@ -13,17 +12,18 @@ import {
   toSingleLine,
 } from "./cells/fitted-text.ts";
 import { stripIdDecimals } from "./cells/spoiled-codes.ts";
+import type { AddRowWarning } from "./cells/warning-collector.ts";
 import { nameKey } from "./columns/exported-item.ts";
 import type { ColumnCells } from "./columns/item-columns.ts";
 import { optionsLabel, type RowCells, shortenWithWarning, textCharactersMax } from "./columns/item-row.ts";
 import { applyRestrictions } from "./columns/restrictions.ts";
 import { appendCodeToName, scannedCharactersMax } from "./item-names.ts";
 import { readRowOptions } from "./shops/row-layout.ts";
-import type { ShopRow } from "./shops/shop-format.ts";
+import type { CellByHeading } from "./shops/shop-format.ts";
 import type { ShopHeader } from "./shops/shop-header.ts";
 import type { TableHeader } from "./table-header.ts";
-import { type TableLayout, tableLayout } from "./table-layout.ts";
-import { tableVariant } from "./table-variant.ts";
+import { detectTableLayout, type TableLayout } from "./table-layout.ts";
+import { buildTableVariant } from "./table-variant.ts";
 import { withoutNumberMarker } from "./xlsx/workbook-cells.ts";
 
 const htmlTagPattern = /<\/(?:p|div|span|li|ul|b|i|a|strong|em|h\d|td)>|<(?:p|br ?\/?)>/i;
@@ -33,7 +33,7 @@ const unparsableOptionsWarning =
 
 const rowNameKey = (name: string): string => shortenText(nameKey(toSingleLine(name)));
 
-export class PlainRows {
+export class GenericRowConverter {
   readonly #header: TableHeader;
   readonly layout: TableLayout;
   /** Whether the file is Bazaar's own export, whose rows need no adjustment. */
@@ -45,7 +45,7 @@ export class PlainRows {
 
   constructor(header: TableHeader) {
     this.#header = header;
-    this.layout = tableLayout(header);
+    this.layout = detectTableLayout(header);
     this.#isExport = header.columns.has("exported");
   }
 
@@ -102,7 +102,7 @@ export class PlainRows {
       else if (this.layout.places.length > 0) {
         identity = {
           ...identity,
-          variant: tableVariant(name, options, row(...this.layout.handle)),
+          variant: buildTableVariant(name, options, row(...this.layout.handle)),
         };
       }
     }
@@ -113,7 +113,7 @@ export class PlainRows {
     return { ...given, cells, identity };
   }
 
-  #cellLookup(record: readonly string[]): ShopRow {
+  #cellLookup(record: readonly string[]): CellByHeading {
     return (...headings) =>
       record[headings.map(this.layout.shop.placeOf).find((place) => place !== undefined) ?? -1] ?? "";
   }

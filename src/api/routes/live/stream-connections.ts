@@ -42,7 +42,7 @@ export const endOfStreamEvent = encodeEvent('{"items":[]}');
 
 const heartbeatComment = Buffer.from(":\n\n");
 
-export class OpenPages {
+export class StreamConnections {
   readonly counts = { events: 0, dropped: 0 };
   /**
    * While this is set, each connection is closed after it has been sent an event. Browsers reconnect when a stream
@@ -50,7 +50,7 @@ export class OpenPages {
    */
   endsStreams = false;
   readonly #now: () => number;
-  readonly #pages = new Set<StreamConnection>();
+  readonly #connections = new Set<StreamConnection>();
   /** The connections that are waiting for their first event. They are served before those in `#awaitingUpdate`. */
   readonly #awaitingFirstEvent = new Set<StreamConnection>();
   readonly #awaitingUpdate = new Set<StreamConnection>();
@@ -62,7 +62,7 @@ export class OpenPages {
   }
 
   get size(): number {
-    return this.#pages.size;
+    return this.#connections.size;
   }
 
   /**
@@ -84,9 +84,9 @@ export class OpenPages {
       sent: undefined,
       writtenMs: 0,
     };
-    this.#pages.add(page);
+    this.#connections.add(page);
     const { socket } = http.request;
-    const drop = (): void => this.#drop(page);
+    const drop = (): void => this.#destroyConnection(page);
     // Also drop the connection if it sends more data: further requests would pile up behind a reply that never ends.
     socket.on("close", drop).on(clientEndedEvent, drop).on("data", drop);
     return page;
@@ -99,7 +99,7 @@ export class OpenPages {
 
   /** Answers a connection with an error instead of a stream. Only valid before anything has been sent on it. */
   refuse(page: StreamConnection, why: Problem, headers?: string[]): void {
-    if (this.#remove(page)) respondProblem(page.http, why, headers);
+    if (this.#unregisterConnection(page)) respondProblem(page.http, why, headers);
   }
 
   /** Schedules a write to this connection, because its stream has a new event or it needs a heartbeat. */
@@ -110,22 +110,26 @@ export class OpenPages {
   tick(nowMs: number): void {
     if (nowMs < this.#nextCheckAtMs) return;
     this.#nextCheckAtMs = nowMs + liveLimits.checkMs;
-    for (const page of this.#pages) {
+    for (const page of this.#connections) {
       if (page.sent === undefined) continue;
       const silentMs = nowMs - page.writtenMs;
       if (isWriteBlocked(page) && silentMs >= httpLimits.unreadReplyMs) {
         this.counts.dropped++;
-        this.#drop(page);
-      } else if (page.sent !== page.source.event || silentMs >= liveLimits.heartbeatMs || this.#mustEnd(page))
+        this.#destroyConnection(page);
+      } else if (
+        page.sent !== page.source.event ||
+        silentMs >= liveLimits.heartbeatMs ||
+        this.#mustCloseConnection(page)
+      )
         this.scheduleWrite(page);
     }
   }
 
   /** Ends all streams. Connections that have not been sent anything yet receive the error `why`. */
   close(why: Problem): void {
-    for (const page of this.#pages) {
+    for (const page of this.#connections) {
       if (page.sent === undefined) this.refuse(page, why);
-      else this.#end(page);
+      else this.#closeGracefully(page);
     }
   }
 
@@ -154,7 +158,7 @@ export class OpenPages {
     const { http, source, headers } = page;
     const { request, response, caller } = http;
     if (headers === undefined) {
-      if (this.#mustEnd(page)) return this.#end(page);
+      if (this.#mustCloseConnection(page)) return this.#closeGracefully(page);
       if (isWriteBlocked(page)) return undefined;
     } else {
       const lacking = caller.lacks(page.allow);
@@ -172,25 +176,25 @@ export class OpenPages {
     page.sent = source.event;
     page.writtenMs = this.#now();
     if (source.event !== endOfStreamEvent && request.method !== "HEAD") return undefined;
-    this.#remove(page);
+    this.#unregisterConnection(page);
     return void response.end();
   }
 
-  #mustEnd(page: StreamConnection): boolean {
+  #mustCloseConnection(page: StreamConnection): boolean {
     return this.endsStreams || !mayWatch(page);
   }
 
-  #end(page: StreamConnection): void {
-    if (isWriteBlocked(page)) this.#drop(page);
-    else if (this.#remove(page)) page.http.response.end();
+  #closeGracefully(page: StreamConnection): void {
+    if (isWriteBlocked(page)) this.#destroyConnection(page);
+    else if (this.#unregisterConnection(page)) page.http.response.end();
   }
 
-  #drop(page: StreamConnection): void {
-    if (this.#remove(page)) page.http.request.socket.destroy();
+  #destroyConnection(page: StreamConnection): void {
+    if (this.#unregisterConnection(page)) page.http.request.socket.destroy();
   }
 
-  #remove(page: StreamConnection): boolean {
-    if (!this.#pages.delete(page)) return false;
+  #unregisterConnection(page: StreamConnection): boolean {
+    if (!this.#connections.delete(page)) return false;
     this.#awaitingFirstEvent.delete(page);
     this.#awaitingUpdate.delete(page);
     page.onClosed(page);

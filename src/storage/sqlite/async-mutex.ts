@@ -1,5 +1,5 @@
 /** An asynchronous mutex: lets callers work one after another, in the order in which they asked. */
-export class Turns {
+export class AsyncMutex {
   #lastTurn: Promise<void> = Promise.resolve();
 
   /** Waits until all earlier turns have ended. Resolves to a function that the caller must call to end its own turn. */
