@@ -107,7 +107,7 @@ test("updating a Markdown page replaces the table under the matching heading, an
   assert.equal(upsertTable(upsertTable(page, table), table), upsertTable(page, table));
 });
 
-test("a results table is inserted under its heading if that has no table yet, or appended to the page if the heading is missing", () => {
+test("a new results table is inserted under its heading, or at the end of the page if the heading is missing", () => {
   assert.equal(upsertTable("## Orders\n", table), upsertTable("", table));
   assert.equal(upsertTable("# Page\n", table), `# Page\n\n${formatAsMarkdownSection(table)}`);
 });

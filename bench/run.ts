@@ -68,7 +68,7 @@ const options = {
 const unknownNames =
   values.only?.filter((name) => !listBenchmarkNames(benchmarkGroups, headline).includes(name)) ?? [];
 if (unknownNames.length > 0)
-  exitWithError(`no benchmark ${unknownNames.join(", ")}; --list shows their names`);
+  exitWithError(`there is no benchmark named ${unknownNames.join(", ")}; --list shows the valid names`);
 const isHeadlineOnly = values.only === undefined;
 const chosenGroups = selectBenchmarks(
   benchmarkGroups,

@@ -81,7 +81,7 @@ export async function runTestFiles(files: readonly string[], limitMs: number): P
   };
   const end = (): void => {
     if (results() === current.results)
-      fail("holds no test", "A file that tests nothing must not look like one that passed.");
+      fail("the file ran no tests", "Every test file must run at least one test. Add one, or delete the file.");
     tally.seconds[current.file] = (performance.now() - current.atMs) / 1_000;
   };
   for await (const { type, data } of run({
@@ -104,7 +104,7 @@ export async function runTestFiles(files: readonly string[], limitMs: number): P
       if (data.nesting === 0 && data.name === program) {
         if (type === "test:pass") continue;
         fail(
-          "its process failed",
+          "the test process failed",
           limit.signal.aborted ? `killed after ${limitMs / 1_000} s` : formatTestError(data.details.error),
           unfinished > 0 ? current.file : files.join(" "),
         );
@@ -118,14 +118,14 @@ export async function runTestFiles(files: readonly string[], limitMs: number): P
       } else if (type === "test:pass") {
         if (!isSuite) tally.passed++;
       } else if (failedByItself(data.details.error)) {
-        fail(title || "outside its tests", formatTestError(data.details.error));
+        fail(title || "the file failed outside of any test", formatTestError(data.details.error));
       } else if (!isSuite) {
         tally.failed++;
       }
     }
   }
   clearTimeout(timer);
-  if (unfinished > 0) fail("its process ended early", `Unfinished: ${files.slice(-unfinished).join(" ")}`);
+  if (unfinished > 0) fail("the test process exited before all of its test files had finished", `Unfinished: ${files.slice(-unfinished).join(" ")}`);
   end();
   if (tally.failed > 0 && output !== "") {
     const lines = output.trimEnd().split("\n").slice(-outputLinesMax);

@@ -32,7 +32,7 @@ test("the history checker accepts a history recorded from a correct service, and
   assert.equal(verdict.complete, true);
 });
 
-test("the checker accepts a history with lost connections and unknown outcomes", async (t) => {
+test("the history checker reports no violation when lost connections leave the outcome of some orders unknown", async (t) => {
   let posts = 0;
   let lostKey: string | undefined;
   const { report, verdict } = await shopAndVerify(

@@ -164,7 +164,7 @@ describe("the PostgreSQL baseline with a synchronous standby", { skip: !hasPostg
     assert.equal((await answer).status, 200);
   });
 
-  test("the hold benchmark runs without errors, and reports no more operations than the units it took from stock", {
+  test("the benchmark of holds runs without errors, and does not count more holds than it actually made", {
     skip: !hasWrk(),
   }, async () => {
     const { operations, errors } = await hotItemHoldLoad(2)({ ...server(), secret }, 1);

@@ -84,7 +84,7 @@ const verifyAndMinimize = ({ header, operations }: Recording) =>
     smallest: true,
   });
 
-test("minimizing an illegal history preserves its violation, and never invents an initial stock", () => {
+test("shrinking an invalid history of operations keeps it invalid for the same reason, without changing its initial stock", () => {
   for (const { name, history, rejectedBy: broken } of badHistories) {
     for (const rule of broken as readonly CheckerRule[]) {
       const small = minimizeViolation(history, { rule, message: "", operations: [] });
@@ -98,7 +98,7 @@ test("minimizing an illegal history preserves its violation, and never invents a
   }
 });
 
-test("the report on a minimized illegal history mentions all of its initial quantities, limits and refusal reasons", async () => {
+test("the report of a consistency violation includes the initial stock, limits and refusal reasons needed to understand it", async () => {
   for (const { name, history } of badHistories) {
     const result = await verifyAndMinimize(history);
     assert(result.kind === "illegal" && result.smallest !== undefined, name);

@@ -82,7 +82,7 @@ test("the checker rejects a history in which a later order gets a lower order nu
   assert.match(verdict.contradictions[0]?.violation.message ?? "", /began after order 4 .* got the number 3/);
 });
 
-test("the linearizability search checks each item separately, so it accepts a list that shows two items as of different moments", () => {
+test("the linearizability checker examines each item separately, so it does not require a list of items to be an atomic snapshot", () => {
   const rows = [
     { item: "A", quantity: 9, volume: 1 },
     { item: "B", quantity: 10, volume: 0 },
@@ -181,7 +181,7 @@ test("a failed linearizability search reports the longest valid sequence, its st
   assert.match(picture, /^client 2 .*\|-*[A-E]-*\|/m);
 });
 
-test("a linearizability failure report shows an unanswered order just before the first read that saw its effect", () => {
+test("the report of a linearizability violation lists an order that got no reply just before the first read that reflects that order", () => {
   const lost: Operation = { ...purchaseOperation("A", 0, 1, 0), end: null, status: null };
   const { number: _, ...unknown } = lost;
   const operations = [

@@ -72,7 +72,7 @@ test("the legend under a violation's timeline describes cancellations, item chan
   assert.match(text, /^. \* query FishCo buy 2 #0 → status 200, position 5, not cancelled/m);
 });
 
-test("invalid lines are reported with their line number and reason, and no verdict is given", async () => {
+test("the consistency checker rejects a history file with invalid lines, and gives the line number and reason for each", async () => {
   const result = await verifyLines(
     headerLine,
     orderLine,
@@ -151,7 +151,7 @@ test("`verifyHistory` rejects with ENOENT if the history file does not exist", a
   await assert.rejects(verifyHistory("/nonexistent/history.jsonl"), { code: "ENOENT" });
 });
 
-test("a history without log positions is checked only by the linearizability search", async () => {
+test("a request history that records no log positions is still checked for linearizability", async () => {
   const header = {
     complete: true,
     positions: false,
@@ -167,7 +167,7 @@ test("a history without log positions is checked only by the linearizability sea
   assert.equal(await judged({ ...header, positions: true }, order, read(6)), "unreadable");
 });
 
-test("a history that fails only the linearizability search is reported as illegal, with its longest valid sequence of operations", async () => {
+test("the report on a history that is not linearizable shows the longest valid sequence of operations", async () => {
   const gone = readLine.replace(`"status":200,"position":5`, `"status":404`).replace(/,"value".*/, "}");
   const result = await verifyLines(headerLine, orderLine, gone);
   assert(result.kind === "illegal");
@@ -180,7 +180,7 @@ test("a history that fails only the linearizability search is reported as illega
   assert.match(formatVerdict(result), /order FishCo buy 2 .* +quantity 98, volume 2, 1 order\n/);
 });
 
-test("the minimized history that is returned for the first violation is itself rejected when verified again", async () => {
+test("`verifyHistory` shrinks a history with a stale read to two operations that still fail verification", async () => {
   const others = [11, 12, 13].map((start) => readLine.replace(`"start":20`, `"start":${start}`));
   const source = Readable.from([[headerLine, orderLine, ...others, staleReadLine].join("\n")]);
   const result = await verifyHistory(source, { smallest: true });
@@ -240,7 +240,7 @@ test("the minimized history for a wrong read keeps the last correct read and the
   ]);
 });
 
-test("a minimized history keeps the orders and automatic restocks that explain a stock violation", async () => {
+test("when a history with an impossible stock level is minimized, the orders and automatic restocks that prove the error are kept", async () => {
   assert.deepEqual(await minimizedReportOperations([-90, 10, -6, -5]), ["quantity 10", "buy 6", "buy 5"]);
   const restock = { when: 0, to: 100 };
   assert.deepEqual(await minimizedReportOperations([-100, -5, 100], { restock }), [
@@ -251,7 +251,7 @@ test("a minimized history keeps the orders and automatic restocks that explain a
   ]);
 });
 
-test("the report of a minimized history still states the `maxPerOrder` limit that was exceeded", async () => {
+test("after the checker shrinks a failing history, its report still names the `maxPerOrder` limit that was exceeded", async () => {
   const source = Readable.from([`{"complete":false,"rules":{"maxPerOrder":1}}\n${orderLine}\n${readLine}`]);
   const text = formatVerdict(await verifyHistory(source, { smallest: true }));
   assert.match(text, /reduced to 1 operation:\n {2}The market's rules: maxPerOrder 1\n\nquantity-limit/);

@@ -25,7 +25,7 @@ function violatedRules(recording: Recording): string[] {
 
 for (const unrecorded of [0, 0.3]) {
   const what = unrecorded === 0 ? "complete" : "open";
-  test(`minimizing a legal ${what} history never makes it illegal`, () => {
+  test(`removing operations to minimize a valid ${what} history never introduces a violation`, () => {
     let tried = 0;
     let shrunk = 0;
     for (let seed = 0; seed < seedCount; seed++) {

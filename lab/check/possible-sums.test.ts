@@ -11,7 +11,7 @@ test("`PossibleSums` contains exactly the sums of the subsets of the added quant
   assert.equal(sums.has(2.5), false);
 });
 
-test("once there are too many sums to track, `PossibleSums` reports every integer up to the total as possible", () => {
+test("when there are too many subset sums to store, `PossibleSums` assumes that any integer up to the total can be a sum", () => {
   const sums = new PossibleSums();
   for (let bit = 0; bit < 20; bit++) sums.add(2 * 2 ** bit);
   assert.equal(sums.has(3), true);

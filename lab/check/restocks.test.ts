@@ -66,7 +66,7 @@ test("stock that reappears after selling out is a violation if the history's hea
   assert.equal((await verifySteps(["buy 10", "restock", "read 10"], undefined)).kind, "illegal");
 });
 
-test("the verdict says that an item's stock was not checked exactly if its automatic restocks cannot be inferred", async () => {
+test("if the history checker cannot infer an item's automatic restocks, its verdict lists that item as not fully checked", async () => {
   const unclear: readonly (readonly [readonly Step[], object])[] = [
     [["buy 7", "unknown 3", "restock", "read 10"], refillToTenWhenEmpty],
     [["buy 10", "restock", "sell 1", "read 11"], refillToTenWhenEmpty],

@@ -116,7 +116,7 @@ test("if a server's API is not the expected one, `shop` prints its reply and poi
   assert.match(stderr, /answers, but not as expected: GET .* 200 \{"stock":5\}\n.*your-own-server\.md/);
 });
 
-test("without --dialect, the report of `shop` quotes the body of a malformed reply to an order", async (t) => {
+test("if a server's reply to an order is malformed, `shop` quotes that reply in its report, even without --dialect", async (t) => {
   const service = await startFakeService({
     fault: ({ method }) => (method === "POST" ? { kind: "body", body: '{"id":\n7}' } : undefined),
   });
@@ -208,7 +208,7 @@ test("an invalid mapping file is refused with a message that names the wrong fie
     [Buffer.from('{"items": [], "items": []}'), /items appears twice/],
     [Buffer.from("{'items': []}"), /is not JSON: .*line 1/],
     [Buffer.from("[".repeat(20_000) + "]".repeat(20_000)), /nested more than 32/],
-    [Buffer.alloc(70_000, " "), /more than 64 KiB/],
+    [Buffer.alloc(70_000, " "), /larger than 64 KiB/],
   ] as const) {
     await assert.rejects(chooseDialect(writeMappingFile(content)), { exitCode: 2, message });
   }

@@ -29,7 +29,7 @@ async function readMappingFile(path: string): Promise<string> {
   });
   if (bytes.length > maxMappingFileBytes)
     throw usageFailure(
-      `${path} has more than ${maxMappingFileBytes / 1024} KiB, the limit for a mapping.`,
+      `${path} is larger than ${maxMappingFileBytes / 1024} KiB, the limit for a --dialect mapping file.`,
       mappingAdvice,
     );
   const saved = decodeTextFile(bytes);

@@ -39,13 +39,13 @@ export async function loseDisk(
   const [name, ...others] = resolveProcessNames(given, cluster);
   const row = cluster.processes.find((each) => each.name === name);
   if (row === undefined || row.role !== "order" || others.length > 0)
-    throw new Error("Choose one order replica.");
+    throw new Error("Disk loss can be simulated only for a single order replica. Choose one order replica.");
   const { replicas, connected } = quorumStatusOf(cluster);
   // Refuse unless all replicas work. With a lost disk and another replica down, the cluster could not recover by
   // itself, and orders could be lost.
   if (replicas < 3 || connected < replicas)
     throw new Error(
-      "Heal everything first: a disk can be lost safely only if the market has at least three replicas, and all of them work.",
+      "Simulating a lost disk is safe only if the market has at least three replicas, and all are healthy. Undo the other faults, or add replicas first.",
     );
   await askSupervisorOrThrow(directory, { verb: "kill", name: row.name, stayDown: true });
   await eventually(`${row.name} to be down`, async () => {
@@ -79,6 +79,6 @@ export async function injectFault(directory: string, given: unknown): Promise<st
     return await loseDisk(directory, fault.name);
   const request = parseRequest(JSON.stringify(given ?? null));
   if (request === undefined || !allowedRequests.has(request.verb))
-    throw new Error("The console knows no such fault.");
+    throw new Error("The console cannot inject this fault: its kind is not supported, or its fields are invalid.");
   return await sendControlRequest(directory, request);
 }

@@ -28,8 +28,8 @@ export function openLab(directory: string, options: ShopperOptions): ConsoleLab 
   let isAttacking = false;
   const runLesson = async (number: unknown): Promise<unknown> => {
     if (typeof number !== "number" || lessons[number - 1] === undefined)
-      throw new Error("There is no such lesson.");
-    if (isAttacking) throw new Error("Another lesson is under way.");
+      throw new Error(`There is no such lesson. Choose one from 1 to ${lessons.length}.`);
+    if (isAttacking) throw new Error("Another lesson is under way. Wait for it to finish, then try again.");
     isAttacking = true;
     try {
       await runLessonScript({ directory, ...options }, number);
@@ -52,7 +52,7 @@ export function openLab(directory: string, options: ShopperOptions): ConsoleLab 
       if (path === "lessons") return await lessonProgress(directory, false);
       if (path === "lesson")
         return await runLesson((body as { readonly number?: unknown } | undefined)?.number);
-      throw new Error("The console knows no such request.");
+      throw new Error("The console's lab has no endpoint at this path. Check the URL of the request.");
     },
   };
 }

@@ -212,7 +212,7 @@ export class Shoppers {
     const names = items.filter(({ uses }) => uses === undefined).map(({ name }) => name);
     if (hasQueues && names.length === 0)
       throw new Error(
-        "no item can be ordered without taking stock from a sale or a waiting list. Add another item.",
+        "the simulated buyers have nothing to order, because they do not take stock from a sale or a waiting list. Add an item that has neither.",
       );
     const shop = startShop({
       ...(hasQueues && { items: names }),

@@ -32,7 +32,7 @@ test("without violations, the console shows no guarantee as broken, and shows un
   assert.deepEqual(brokenGuarantees({}), []);
 });
 
-test("each kind of violation marks only its own guarantee as broken, and comes with the history that shows it", () => {
+test("each kind of violation marks the corresponding guarantee as broken, and no other guarantee", () => {
   const violations = [{ rule: "lost-order", history: "order 3 …" }] as const;
   assert.deepEqual(brokenGuarantees({ violations }), ["durable"]);
   assert.equal(judgePromises({ ...cleanFindings, violations })[0]?.history, "order 3 …");
@@ -46,7 +46,7 @@ test("each kind of violation marks only its own guarantee as broken, and comes w
   assert.deepEqual(brokenGuarantees({ states: { kind: "different", position: 7, hashes } }), ["identical"]);
 });
 
-test("the console expects client errors only if most replicas are down, or a front-end is paused or cut off", () => {
+test("the console treats failed requests as expected only if most replicas are down, or a front-end is paused or disconnected", () => {
   assert.equal(areClientErrorsExpected(makeClusterStatus()), false);
   assert.equal(areClientErrorsExpected(makeClusterStatus({ "order-1": { life: "down" } })), false);
   assert.equal(

@@ -73,7 +73,7 @@ class LinkEnd implements Link {
     clearTimeout(asked.timer);
     if (kind === frameKinds.reply) asked.resolve(content as Reply);
     else if (kind === frameKinds.failed) asked.reject(new NoAnswer(String(content)));
-    else throw new DecodeError(`a frame of kind ${kind}`);
+    else throw new DecodeError(`expected a reply frame or a failure frame, but received a frame of kind ${kind}`);
   }
 
   rejectPendingRequests(): void {
@@ -116,7 +116,7 @@ function parseFrameJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    throw new DecodeError("a body that is not JSON");
+    throw new DecodeError("the body of a received frame is not valid JSON");
   }
 }
 
@@ -223,7 +223,7 @@ export function listen(
           line.receiveFrame(kind, body);
           return;
         }
-        if (kind !== helloFrame.kind) throw new DecodeError(`a frame of kind ${kind} before the hello`);
+        if (kind !== helloFrame.kind) throw new DecodeError(`a connection must begin with a hello frame, but the peer sent a frame of kind ${kind}`);
         const hello = readHello(body, cluster);
         connection.setPeerName(hello.name);
         visitor = greet(hello, line);

@@ -99,7 +99,7 @@ export class DemoClient {
     if (shown?.quantity === expected) return;
     const { name } = this.itemDefinition(item);
     throw new Error(
-      `The stock of "${name}" must be ${expected}, but the reply shows ${shown?.quantity ?? "none"}.`,
+      `The demo expected the stock of "${name}" to be ${expected}, but the reply shows ${shown?.quantity ?? "none"}.`,
     );
   }
 
@@ -108,9 +108,9 @@ export class DemoClient {
     const quantity = Math.min(units, this.dialect.quantityMax ?? units);
     const { value, steps } = await this.sendCall(this.dialect.order, { name: item, quantity, type: side });
     const number = this.orders.length;
-    if (typeof value !== "object") throw new Error("The order had to succeed, but it failed.");
+    if (typeof value !== "object") throw new Error("The demo expected this order to succeed, but the market did not accept it.");
     if ((value.number ?? number) !== number)
-      throw new Error(`The order must have the number ${number}, but has ${value.number}.`);
+      throw new Error(`The demo expected order number ${number}, but the reply shows ${value.number}.`);
     this.orders.push({ number, side, quantity, name: this.itemDefinition(item).name });
     this.addStock(item, side === "buy" ? -quantity : quantity);
     const applied = present(eventsOfKind(steps, "entry-applied").at(-1), "the commit in the order's trace");

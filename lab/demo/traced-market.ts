@@ -129,7 +129,7 @@ export class TracedMarket {
    */
   expect(holds: boolean, statement: string): void {
     this.#printEvents(this.#takeUnprintedEvents());
-    if (!holds) throw new Error(`A check of the demo failed. It expected: ${statement}`);
+    if (!holds) throw new Error(`The demo failed, because this expectation was not met: ${statement}`);
     this.#transcript.pass(statement);
   }
 

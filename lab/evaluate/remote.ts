@@ -128,7 +128,7 @@ async function detectCachedMarket(
   }, cacheHitTimeoutMs);
   if (markets.length === 2 && cached.size !== 1) {
     throw usageFailure(
-      `Both markets have their cache ${cached.size === 0 ? "off" : "on"}, so no order was placed.`,
+      `Both markets have their cache ${cached.size === 0 ? "off" : "on"}, but the experiment compares a market that caches with one that does not. No order was placed.`,
       "Start exactly one of them with `--cache off`, or give only one --url.",
     );
   }
@@ -154,7 +154,7 @@ async function announceAndMeasure(
 
 export async function evaluateRemote(trial: RemoteEvaluationOptions): Promise<RemoteEvaluation> {
   const { urls, token, quick } = trial;
-  if (urls.length > 2) throw usageFailure("Give --url once, or twice for markets with and without a cache.");
+  if (urls.length > 2) throw usageFailure("--url was given more than twice. Give it once to measure one market, or twice to compare a market that has a cache with one that has none.");
   const options = { connections: workloadClientCount, deadlineMs, ...(token !== undefined && { token }) };
   const connections = urls.map((url) => ({
     url,

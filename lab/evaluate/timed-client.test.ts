@@ -3,13 +3,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { averageTimes, parseTierTimes } from "./timed-client.ts";
 
-test("`parseTierTimes` includes the `catalog` and `order` durations of a Server-Timing header in the front-end's time", () => {
+test("`parseTierTimes` computes the front-end's total time by adding up the durations in a Server-Timing header", () => {
   const read = parseTierTimes("frontend;dur=0.5, order;dur=1, catalog;dur=2", 4);
   assert.deepEqual(read, { catalog: 2, order: 1, frontend: 3.5, client: 4 });
   assert.deepEqual(parseTierTimes("frontend;dur=0.003", 1), { frontend: 0.003, client: 1 });
 });
 
-test("`averageTimes` counts 0 ms for a tier that one request skipped, and omits a tier that no request reached", () => {
+test("`averageTimes` counts a cache hit as 0 ms in the catalog, and gives no average for a tier that no request reached", () => {
   const miss = { catalog: 2, frontend: 3, client: 5 };
   const hit = { frontend: 1, client: 3 };
   assert.deepEqual(averageTimes([miss, hit]), { catalog: 1, frontend: 2, client: 4 });

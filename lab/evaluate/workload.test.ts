@@ -32,7 +32,7 @@ test("the latency workload counts a stale look-up, a lost order and an altered o
     assert.equal((await runWorkloadWithFaults({ [call]: () => reply })).mismatches, 1);
 });
 
-test("the latency workload stops and counts an error when a request gets no answer, and throws when an order is refused", async () => {
+test("the latency benchmark records an unanswered order as an error, but throws if an order is refused", async () => {
   const failure = new ClientFailure("unreachable", "no reply", { definite: true });
   const { errors, firstError, requests } = await runWorkloadWithFaults({
     order: () => Promise.reject(failure),

@@ -80,7 +80,7 @@ export async function runWorkload(
     if (reply.kind === "refused") {
       const message = `An order of ${JSON.stringify(item)} was refused (${reply.reason}), so there is no report.`;
       throw new CommandFailure(exitCodes.failure, message, [
-        "Use a market without sales, limits and other buyers.",
+        "Run the evaluation on a market that has no sale with a queue, no purchase limits and no other buyers.",
       ]);
     }
     lastOrderPositions.set(item, reply.facts.position ?? 0);

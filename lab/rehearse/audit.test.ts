@@ -56,7 +56,7 @@ test("the audit of a sale rehearsal accounts for every unit and every payment wh
   });
 });
 
-test("the rehearsal audit adds restocked units to the balance, and does not count a cancelled order as sold", () => {
+test("the stock audit after a rehearsed sale accounts for restocked units, and does not count a cancelled order as sold", () => {
   const changes = [
     ...consistentEvidence.changes,
     { kind: "order-cancelled", stock: [{ id: 1, quantity: 4 }] },
@@ -73,8 +73,8 @@ test("the rehearsal audit adds restocked units to the balance, and does not coun
 });
 
 const discrepancies: readonly (readonly [Partial<AuditEvidence>, string])[] = [
-  [{ after: [hallItem(5)] }, "Hall had 10 units, but 4 were sold and 5 are left"],
-  [{ after: [hallItem(6, 2)] }, "2 units of Hall are still held"],
+  [{ after: [hallItem(5)] }, "the stock of Hall does not add up: there were 10 units, but 4 were sold and 5 are left"],
+  [{ after: [hallItem(6, 2)] }, "2 units of Hall are still held after the rehearsal; expected none"],
   [
     { changes: [{ ...orderPlacedChange, stock: [] }, refundDueChange] },
     "the change feed says that 10 units of Hall are left, but the item has 6",
@@ -84,15 +84,15 @@ const discrepancies: readonly (readonly [Partial<AuditEvidence>, string])[] = [
   [{ orders: [order, { ...order, number: 8 }] }, "ann has 2 orders"],
   [{ orders: [{ ...order, totalMinor: 91 }] }, "order 7 costs 91, but 90 was paid"],
   [{ payments: [latePayment] }, "order 7 has no payment"],
-  [{ payments: [firstPayment] }, "a refund is due for hold b, for which nobody paid"],
-  [{ changes: [orderPlacedChange] }, "the hold of late has 0 orders and 0 refunds"],
+  [{ payments: [firstPayment] }, "the change feed says that a refund is due for hold b, but nobody paid for that hold"],
+  [{ changes: [orderPlacedChange] }, "the hold for payment late should have either one order or one refund, but has 0 orders and 0 refunds"],
   [
     { changes: [orderPlacedChange, refundDueChange, refundDueChange] },
-    "the hold of late has 0 orders and 2 refunds",
+    "the hold for payment late should have either one order or one refund, but has 0 orders and 2 refunds",
   ],
   [
     { payments: [{ ...firstPayment, conclusions: ["ordered", "refund"] }, latePayment] },
-    'the shop was told "ordered", "refund" for first, but the market has "ordered"',
+    `settling payment first should always return "ordered", as the market's records show, but it returned "ordered", "refund"`,
   ],
 ];
 

@@ -50,7 +50,7 @@ test("each simulated buyer reuses its own connection, and opens a new one if tha
   assert.deepEqual(api.connections, { opened: 5, peak: 2, refused: 1 });
 });
 
-test("at its connection limit, the rehearsal's pool closes the connection that has been idle longest", async (t) => {
+test("when the simulated buyers' connection pool is full, it closes the connection that has been idle longest", async (t) => {
   const { api, connectionsOf } = await startFakeFrontend(t, 2);
   assert.deepEqual(await connectionsOf("a", "b", "a", "c", "a", "b"), [0, 1, 0, 2, 0, 3]);
   await Promise.all([..."defgh"].map((browser) => connectionsOf(browser)));

@@ -38,7 +38,7 @@ async function fetchOrdersAfter(client: BazaarClient, number: number): Promise<O
 async function fetchSale(client: BazaarClient, name: string): Promise<SaleState> {
   const result = await client.sale(name);
   if (result.kind === "missing")
-    throw rehearsalFailure("the sale no longer exists in the copy of the market");
+    throw rehearsalFailure("the sale has disappeared from the rehearsal's temporary market");
   return result.sale;
 }
 

@@ -64,7 +64,7 @@ async function runCopySubcommand(words: readonly string[], signal: AbortSignal):
   );
   if (code === 0) return;
   const why = stderr.replace(/^bazaar: /, "").trim();
-  throw new CommandFailure(exitCodes.failure, `The market could not be copied: ${why}`);
+  throw new CommandFailure(exitCodes.failure, `The market could not be copied for the rehearsal: ${why}`);
 }
 
 /**

@@ -44,7 +44,7 @@ async function chooseSaleSettings(
     const what = options.sale === undefined ? "several sales" : `no sale ${JSON.stringify(options.sale)}`;
     throw usageFailure(
       `The market has ${what}.`,
-      `Choose one with --sale NAME (it has: ${names}), or items with --item NAME.`,
+      `Choose a sale with --sale NAME, or choose items with --item NAME. The market's sales: ${names}.`,
     );
   }
   if (sale !== undefined) {
@@ -143,7 +143,7 @@ export async function prepareGoods(client: BazaarClient, options: RehearsalOptio
   else if (offered.every(({ quantity }) => quantity === 0))
     throw usageFailure(
       "The items of the sale are not in stock.",
-      "Give each of them units in the copy with --units N.",
+      "Pass --units N to give each item N units for the rehearsal. Your real stock does not change.",
     );
   return { terms, names: offered.map(({ name }) => name) };
 }

@@ -40,7 +40,7 @@ test("random order quantities stay within the configured range, and include both
   assert.deepEqual([...seen].sort(), [3, 4, 5]);
 });
 
-test("two clients of one run choose different items, and a client never sells in a market that only allows buying", () => {
+test("each simulated shopper makes its own random choices, within the kinds of order that the market allows", () => {
   const items = (client: number): string[] => {
     const choices = createRandomChoices(defaultShopOptions, client, itemNames, noMarketLimits);
     return Array.from({ length: 50 }, () => choices.item());

@@ -34,7 +34,7 @@ test("in session mode, a client looks items up, orders, and verifies each of its
   assert.equal(shopExitCode(report), 0);
 });
 
-test("in session mode, a client that finds an item out of stock does not order it", async (t) => {
+test("a client of `bazaar shop` does not order an item after a look-up shows that the item is out of stock", async (t) => {
   const { url } = await startTestService(t, { quantity: 0 });
   const report = await startShop({ url, clients: 1, iterations: 5, p: 1 }).done;
   assert.equal(report.requests.lookup?.count, 5);
@@ -56,7 +56,7 @@ test("`shop` counts orders refused for insufficient stock by their reason, and n
   assert.equal(shopExitCode(report), 0);
 });
 
-test("after the market refuses one sell order as not allowed, the simulated clients only buy", async (t) => {
+test("simulated clients stop sending sell orders once the market answers that it allows only buying", async (t) => {
   const {
     url,
     market: { orders },
@@ -242,7 +242,7 @@ test("`shop --record` writes a header and one history line for each look-up, ord
   assert.equal(count("query"), report.requests.query?.count);
 });
 
-test("in search mode, clients search by topic if items have topics, and otherwise by name", async (t) => {
+test("in search mode, `bazaar shop` searches by topic if the items have topics, and otherwise by name", async (t) => {
   const paths = async (options: FakeOptions): Promise<ReadonlySet<string>> => {
     const { url, requests } = await startTestService(t, options);
     const report = await startShop({ url, clients: 1, iterations: 20, mode: "search" }).done;

@@ -69,11 +69,11 @@ function selectItems(
 ): readonly ReportedItem[] {
   if (firstMissing !== undefined && (requested !== undefined || listed.length === 0))
     throw new RangeError(
-      `an item was not found; check its name, and the path of look-ups in ${service}: ${firstMissing}`,
+      `an item was not found; check its name, and the URL path that ${service} uses to look items up. Request and reply: ${firstMissing}`,
     );
   if (requested === undefined) {
     if (listed.length === 0)
-      throw new RangeError(`${service} has no items to shop for; name some, or add some`);
+      throw new RangeError(`${service} lists no items to shop for; specify the names of the items to buy, or add items to the service`);
     return listed;
   }
   return requested.map((name) => {
@@ -95,7 +95,7 @@ function withoutBundles(chosen: readonly ReportedItem[], areNamed: boolean): rea
   const bundle = chosen.find(({ uses }) => uses !== undefined);
   if (bundle === undefined || (items.length > 0 && !areNamed)) return items;
   throw new RangeError(
-    `${bundle.name} uses other items, so a recording of its orders cannot be verified; shop for items that are not bundles, or without a recording`,
+    `${bundle.name} uses other items, so a recording of its orders cannot be verified; choose items that are not bundles, or leave out --record`,
   );
 }
 
@@ -110,7 +110,7 @@ function buildHistoryHeader(
   const initial = items.map(({ name, quantity, volume = 0, priceMinor }) => {
     if (quantity < 0)
       throw new RangeError(
-        `${name} is already oversold, with ${quantity} units; reset the server's stock before you record`,
+        `${name} is already oversold: its stock is ${quantity}. Reset the server's stock before you use --record`,
       );
     return { item: name, quantity, volume, ...(priceMinor !== undefined && { priceMinor }) };
   });

@@ -44,7 +44,7 @@ test("simulating the unsafe course protocol finds lost orders, doubled orders an
   assert.match(formatSearch(result, options), /VIOLATIONS FOUND, as expected/);
 });
 
-test("the course protocol loses no orders or stock under the crashes that its design allows for, but loses stock under arbitrary crashes", async () => {
+test("the published course's replication protocol loses no stock under the crashes it was designed for, but does under arbitrary ones", async () => {
   const options = { from: 1, seeds: 30, seconds: 5, faults: true, workers: 1 };
   const assumed = await searchViolations({ ...options, model: "assumed" });
   assert.equal(assumed.histories, options.seeds);
@@ -89,7 +89,7 @@ test("the checker accepts runs of the course protocol that have no faults and no
   assert.ok(isExpectedSearchResult(result, options));
 });
 
-test("the bug search in the course protocol fails if it misses a known violation, or finds a violation in a fault-free run", () => {
+test("the search for the course system's known bugs fails if it misses one, or reports one when no faults were injected", () => {
   const none = { histories: 1, rejected: 1, operations: 1, counts: {}, proofs: [], realSeconds: 1 };
   const options = { from: 1, seeds: 1, seconds: simulatedSeconds };
   const underFaults = { ...options, faults: true };

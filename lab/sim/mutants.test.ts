@@ -20,7 +20,7 @@ for (const mutant of mutants) {
   });
 }
 
-test("applying a mutant throws if its text is missing from the file or occurs twice, and so does looking up an unknown mutant", () => {
+test("injecting a deliberate bug throws if the bug's name is unknown, or the code to replace does not occur exactly once", () => {
   const mutant = { name: "one", rule: "", file: "a.ts", from: "a", to: "b" };
   assert.equal(applyMutant(mutant, "a.ts", "-a-"), "-b-");
   assert.equal(applyMutant(mutant, "other.ts", "-a-"), "-a-");

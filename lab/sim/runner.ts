@@ -40,7 +40,7 @@ class WorkerProcess {
     });
     this.#child.on("message", (answer: TaskResult) => this.#pendingResult?.resolve(answer));
     this.#child.on("exit", (code, signal) => {
-      this.#pendingResult?.reject(new Error(`a worker ended by ${signal ?? `code ${code}`}`));
+      this.#pendingResult?.reject(new Error(`a simulation worker exited with ${signal ?? `code ${code}`} before it finished its task`));
     });
   }
 

@@ -93,7 +93,7 @@ function withStaticImports(file: string, text: string): string {
 export function withSimulatedClock(file: string, text: string): string {
   if (nondeterministicCallPattern.test(text))
     throw new Error(
-      `${file} uses ${nondeterministicCallPattern.exec(text)?.[0]}, which the simulator does not replace`,
+      `${file} uses ${nondeterministicCallPattern.exec(text)?.[0]}, which would make simulations non-deterministic; use a source of time or randomness that the simulator controls`,
     );
   const taken = replacedGlobals.filter((name) => {
     const used = new RegExp(String.raw`\b${name}\b`).test(text);

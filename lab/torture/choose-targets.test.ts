@@ -58,7 +58,7 @@ test("a fault never hits a process that is down or under another fault, and is s
   );
 });
 
-test("every fault target matches a process, and each fault declares whether it affects processes, links, disk space or clocks", () => {
+test("every target that a fault can be aimed at matches at least one process in the cluster", () => {
   for (const target of Object.keys(rolesByTarget) as FaultTarget[]) {
     assert.ok(possibleTargetNames(target, clusterStatus("order-3")).size > 0, target);
   }

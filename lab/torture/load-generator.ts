@@ -274,7 +274,7 @@ export class LoadGenerator {
     while (answered.length < target) {
       if (this.#failure !== undefined) throw this.#failure;
       if (performance.now() > until)
-        throw new Error(`${orders} more orders were not answered within ${withinMs} ms`);
+        throw new Error(`expected the market to answer ${orders} more orders within ${withinMs} ms, but it answered fewer`);
       await sleep(5);
     }
   }

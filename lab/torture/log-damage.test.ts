@@ -55,7 +55,7 @@ test("`flipBit` changes exactly one bit in one segment of a replica's log", (t) 
   }
 });
 
-test("`tearLog` truncates one log segment, and removes at most 40 bytes of data if that segment is the last", (t) => {
+test("the fault injector `tearLog` truncates exactly one log file, and never cuts more than 40 bytes of data from the newest file", (t) => {
   let deep = 0;
   for (let seed = 0; seed < 50; seed++) {
     const directory = createReplicaDirectory(t);

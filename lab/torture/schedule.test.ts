@@ -50,7 +50,7 @@ test("the faults of one round never hit the same resource, and damage the disks 
   );
 });
 
-test("the schedule always waits for recovery after a round that damages a disk, and only sometimes after other rounds", () => {
+test("the fault schedule always lets the market recover after disk damage, but only sometimes after other faults", () => {
   const rounds = drawRounds(1, 500);
   const damaging = rounds.filter(({ faults }) => faults.some(({ kind }) => damagesDisk(kind)));
   assert.ok(damaging.length > 0);
@@ -73,7 +73,7 @@ test("scheduled faults have start times and durations within their limits, and e
   }
 });
 
-test("the schedule uses every kind of fault before using any kind a third time, and includes overlapping faults", () => {
+test("the fault schedule includes every kind of fault at least once before any kind occurs a third time", () => {
   const rounds = drawRounds(3, 60);
   const counts = new Map<string, number>();
   for (const { kind } of rounds.flatMap(({ faults }) => faults)) {

@@ -99,7 +99,7 @@ export class Shop {
   /** Applies one command as a log entry of its own, and returns the reply. */
   runOne(command: Command): Reply {
     const [reply] = this.run([command]).replies;
-    if (reply === undefined) throw new Error("a command without a reply");
+    if (reply === undefined) throw new Error("expected the command to produce a reply, but it produced none");
     return reply;
   }
 

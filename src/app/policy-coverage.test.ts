@@ -126,7 +126,7 @@ holdCoverage satisfies EntryForEachPolicy<
 
 // A coverage list says how each policy of a command is enforced on the other commands that create holds or orders. The
 // compiler cannot tell two policies of the same type apart, so this test compares them at run time.
-test("the policy coverage lists for the commands `hold`, `place` and `confirm-hold` match policies.ts", () => {
+test("the lists of policies expected for `hold`, `place` and `confirm-hold` match the policies registered in policies.ts", () => {
   const table: Readonly<Record<string, readonly unknown[]>> = policies.commands;
   const lists = { hold: holdCoverage, place: orderCoverage, "confirm-hold": confirmationCoverage };
   for (const [command, entries] of Object.entries(lists)) {
@@ -141,7 +141,7 @@ test("the policy coverage lists for the commands `hold`, `place` and `confirm-ho
   }
 });
 
-test("no commands create holds or orders except the six whose policies this file checks", () => {
+test("the six commands that this file tests are the only ones that can create a hold or an order", () => {
   const creations = new Set<unknown>([holdMade, holdOffered, orderPlaced]);
   const creators = schema.commands.filter(({ changes }) => changes.some((change) => creations.has(change)));
   assert.deepEqual(creators.map(({ name }) => name).sort(), [

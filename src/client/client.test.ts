@@ -33,7 +33,7 @@ test("a client without the `resource` option discovers the URL path of the marke
   assert.equal(service.requests.filter(({ path }) => path.startsWith("/api/-/")).length, 1);
 });
 
-test("if a proxy blocks `/cluster` on an older service, the client finds the URL path for items by trying the built-in markets' paths", async (t) => {
+test("if a proxy blocks `/cluster` on an older market, the client finds the items' URL by trying known paths such as `/stocks`", async (t) => {
   const { service } = await startClientAndService(t, {
     fault: ({ path }) => (path === "/api/cluster" ? { kind: "status", status: 403 } : undefined),
   });
@@ -50,14 +50,14 @@ function clientWithFastClock(t: TestContext, url: string): BazaarClient {
   return client;
 }
 
-test("if `/cluster` keeps answering 503, the client finds the URL path for items by trying the built-in markets' paths", async (t) => {
+test("the client discovers that items are served at /stocks even if /cluster keeps answering 503", async (t) => {
   const { service } = await startClientAndService(t, {
     fault: ({ path }) => (path === "/api/cluster" ? { kind: "status", status: 503 } : undefined),
   });
   assert.equal(await clientWithFastClock(t, service.url).resource(), "stocks");
 });
 
-test("if `/cluster` fails and no built-in market's path works, the client asks `/cluster` again for the URL path for items", async (t) => {
+test("the client retries `/cluster` to discover where items are served, if the first request fails and the standard paths return 404", async (t) => {
   const cluster = { market: "garden", resource: "plants", leader: null, term: 1, processes: [] };
   const { service } = await startClientAndService(t, {
     fault: ({ path }) => {
@@ -300,7 +300,7 @@ test("a 404 for an unknown route throws, instead of reporting a missing item", a
   await assert.rejects(client.changeItem("FishCo", { delta: 1 }), { code: "bad-reply", definite: true });
 });
 
-test("if the service says that an order's idempotency key has expired, the client fails with `outcome-unknown`", async (t) => {
+test("the client fails with `outcome-unknown` if the market answers that the order's idempotency key has expired", async (t) => {
   const { client } = await startClientAndService(t, {
     fault: () => ({
       kind: "status",

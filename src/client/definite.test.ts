@@ -34,7 +34,7 @@ test("after an error reply from a proxy, whatever its status, the client reports
     }
 });
 
-test("an error from Bazaar itself means that the order had no effect, unless an earlier attempt got a proxy's error", async (t) => {
+test("when Bazaar refuses an order, the client reports that it certainly had no effect, unless an earlier attempt ended in a proxy error", async (t) => {
   const reasons = { unauthorized: 401, "request-timeout": 408, "too-many-requests": 429, unavailable: 503 };
   for (const [reason, status] of Object.entries(reasons)) {
     const { client } = await startScriptedClient(

@@ -24,7 +24,7 @@ test("`isRefused` narrows a refusal's type to the fields of its reason", async (
     assert.equal(amountOverLimit(await client.order(teaOrder)), expected);
 });
 
-test("the `Refused` type accepts a reason that the client does not know, and a caller's interface can extend the type", async (t) => {
+test("the client returns a refusal with an unknown reason as an ordinary `Refused` result", async (t) => {
   interface Logged extends Refused {
     readonly shop: string;
   }

@@ -65,7 +65,7 @@ test("`settlePayment` reports `paid-twice` only if the service confirms that ano
     await assert.rejects(client.settlePayment("h", payment), { code: "undecided" });
 });
 
-test("`settlePayment` throws on a reply that means neither an order nor a refund", async (t) => {
+test("`settlePayment` throws unless the reply says either that the payment created an order or that it must be refunded", async (t) => {
   const cases: readonly (readonly [FakeAnswer, string])[] = [
     [okAnswer(order), "undecided"],
     [refusalAnswer(404, "hold-not-found"), "undecided"],

@@ -50,7 +50,7 @@ export function integer<T extends number = number>(low: number, high: number, wh
     write: (writer, value) => writer.varint(value),
     read(reader) {
       const value = reader.varint();
-      if (value < low || value > high) throw new DecodeError(`${what} of ${value} is not in ${low}…${high}`);
+      if (value < low || value > high) throw new DecodeError(`${what} must be from ${low} to ${high}, but the decoded value is ${value}`);
       return value as T;
     },
   };
@@ -80,7 +80,7 @@ export function choice<const T extends string | boolean>(values: readonly T[]): 
     read(reader) {
       const index = reader.u8();
       if (index >= values.length)
-        throw new DecodeError(`index ${index} is out of range for a choice of ${values.length} values`);
+        throw new DecodeError(`the encoded enum index ${index} is out of range: it must be less than ${values.length}`);
       return values[index] as T;
     },
   };
@@ -151,7 +151,7 @@ export function optional<T>(bit: number, codec: Codec<T>): OptionalCodec<T> {
     read(reader, flags = 0) {
       if ((flags & bit) === 0)
         throw new DecodeError(
-          `the flag bits ${flags} describe an optional field, but mark that field as absent`,
+          `a record has inconsistent flags (${flags}): an optional field is marked as absent, but bits of its value are set`,
         );
       return codec.read(reader, flags);
     },
@@ -307,7 +307,7 @@ function readWideFlags(reader: ByteReader): number {
   const low = reader.u8();
   if (low < secondFlagByteBit) return low;
   const high = reader.u8();
-  if (high === 0) throw new DecodeError("the second byte of flags is present, but has no flag set");
+  if (high === 0) throw new DecodeError("invalid encoding: the second flag byte is zero, but it must be omitted when none of its flags is set");
   return (high << 8) | (low - secondFlagByteBit);
 }
 
@@ -337,7 +337,7 @@ export function record<F extends AnyFields>(what: string, fields: F): Codec<Reco
   const isWide = known > 0xff;
   const readFlags = (reader: ByteReader): number => {
     const flags = isWide ? readWideFlags(reader) : reader.u8();
-    if (flags & ~known) throw new DecodeError(`${what} has unknown flags ${flags}`);
+    if (flags & ~known) throw new DecodeError(`the encoding of ${what} sets flag bits that this version does not know (flags: ${flags})`);
     return flags;
   };
   const flagsOf: string[] = [];
@@ -425,7 +425,7 @@ export function variants<T>(
   cases: Readonly<Record<number, Codec<T>>>,
 ): Codec<T> {
   const unknown = (code: number): never => {
-    throw new DecodeError(`${what} of unknown kind ${code}`);
+    throw new DecodeError(`cannot decode ${what}, because its type code ${code} is unknown`);
   };
   const each = (call: string): string =>
     Object.keys(cases)

@@ -14,7 +14,7 @@ function reportWrite(changes: WriteLatencyMonitor, nowMs: number, tookMs: number
   return changes.isContended(nowMs);
 }
 
-test("write contention is reported after one slow write, and ends when writes stop or have been fast for 10 s", () => {
+test("`WriteLatencyMonitor` reports contention from the first slow write until writes stop or have been fast for 10 seconds", () => {
   const changes = new WriteLatencyMonitor();
   assert.equal(changes.isContended(0), false);
   assert.deepEqual([reportWrite(changes, 0, 1), reportWrite(changes, 0, slowMs)], [false, true]);
@@ -25,7 +25,7 @@ test("write contention is reported after one slow write, and ends when writes st
   );
 });
 
-test("when all writes stay equally slow, that latency becomes the new normal, and contention is no longer reported", () => {
+test("the write latency monitor stops reporting writes as slow once their latency has stayed the same for long enough", () => {
   const { fastestRememberedMs: periodMs, slowFactor } = pacingLimits;
   const changes = new WriteLatencyMonitor();
   const isSlow = (nowMs: number, tookMs: number): boolean => reportWrite(changes, nowMs, tookMs);
@@ -35,11 +35,11 @@ test("when all writes stay equally slow, that latency becomes the new normal, an
   );
 });
 
-test("a write of 100 ms counts as contention, even if there is no faster write to compare it with", () => {
+test("`WriteLatencyMonitor` counts a 100 ms write as slow, even if it has measured no earlier writes", () => {
   assert.ok(reportWrite(new WriteLatencyMonitor(), 0, alwaysSlowMs));
 });
 
-test("heavy background work counts as contention only while individual orders or other writes are arriving", () => {
+test("heavy background work is throttled only while individual orders or other writes are arriving", () => {
   const changes = new WriteLatencyMonitor();
   changes.recordHeavyWork(0);
   assert.equal(reportWrite(changes, 1, 1), false);
@@ -99,6 +99,6 @@ for (const [name, nowMs, queue, factor] of pauseCases)
   test(`the pause between steps of background work has the expected length in this case: ${name}`, () =>
     assert.equal(pauseAfterStepMs(nowMs, 1, 1, queue), factor));
 
-test("the pause between steps is shortened so that a nearly finished batch completes on time", () => {
+test("background work shortens its pause between steps if the full pause would make it finish late", () => {
   assert.equal(pauseAfterStepMs(700, 700, 700, [unfinishedBatch(50)]), patienceMs - 700 - 50);
 });

@@ -52,7 +52,7 @@ test("a command that adopts an older rules version has no effect", () => {
   assert.equal(shop.market.earlierKeysUntil, 0);
 });
 
-test("the values of rules version 1 are unchanged since its release, and later rules are switched off in versions 1 to 8", () => {
+test("rules version 1 still has the limits that it was released with, and newer rules do not apply to older versions", () => {
   const released = {
     version: 1,
     answerLifetimeTicks: 2_592_000,

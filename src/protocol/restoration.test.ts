@@ -6,7 +6,7 @@ const firstRestore = { backupPosition: 500, backupOrders: 100, resumedAfter: 1_0
 const secondRestore = { backupPosition: 1_000_300, backupOrders: 250, resumedAfter: 2_000_000 };
 const restorations = [firstRestore, secondRestore];
 
-test("after a restore, only the log positions that the restore skipped count as lost", () => {
+test("`isLostPosition` is true only for log positions between a restored backup and the point where the market resumed", () => {
   const lost = [501, 7_000, 1_000_000, 1_000_301, 2_000_000];
   const kept = [0, 500, 1_000_001, 1_000_300, 2_000_001, 9_000_000];
   assert.deepEqual(

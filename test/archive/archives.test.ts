@@ -74,7 +74,7 @@ test("a market's backup archive can be stored in S3, and restored from there", {
     );
   });
 
-  await t.test("orders continue while S3 hangs, and --archive-keep deletes old files", async (part) => {
+  await t.test("an S3 outage does not block orders, and afterwards backups older than --archive-keep are still deleted", async (part) => {
     const market = await startMarket(part, archived("s3://shop/kept", "--archive-keep", "0.0001"));
     const sell = async () =>
       (await call(`${market.url}/orders`, { body: { name: "FishCo", quantity: 1, type: "sell" } })).status;

@@ -154,7 +154,7 @@ describe("the chart's pods", { skip: skipWithoutPodman }, () => {
       assert.equal(inForce[name].source, "file");
   });
 
-  test("a Helm release on etcd and S3 keeps its orders through a lost volume, an upgrade and a restore into a new release", {
+  test("a market deployed with Helm, etcd and S3 loses no orders when a volume is lost, or when the market is upgraded or restored", {
     skip: skipWithoutEtcd || skipWithoutS3,
   }, async (t) => {
     const etcd = await EtcdCluster.start(1);

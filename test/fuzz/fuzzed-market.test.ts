@@ -10,7 +10,7 @@ function recordStockChange(ledger: ConfirmedChanges, delta: number, headers: Rec
   );
 }
 
-test("the fuzzer counts a stock change even if it sees only a replayed reply for it", () => {
+test("the fuzzer counts a stock change even if only the reply to a retry confirms it", () => {
   const ledger = new ConfirmedChanges();
   recordStockChange(ledger, 5, { "idempotency-key": "one", "idempotent-replayed": "true" });
   assert.equal(ledger.stockDelta(2), 5);

@@ -30,7 +30,7 @@ const regressionSeeds = {
 const newSeeds = Array.from({ length: byDepth(1, 1, 100) }, (_, i) => testSeed + i);
 
 for (const seed of new Set([...byDepth([], [], Object.values(regressionSeeds)), ...newSeeds])) {
-  test(`random copies, restores and restarts of a data directory never sell a unit twice, or make \`up\` refuse current data (seed ${seed})`, async (t) => {
+  test(`no unit is sold twice when a data directory is randomly copied and restored between restarts (seed ${seed})`, async (t) => {
     const world = new OperatorWorld(temporaryDirectory(t));
     await runHistory(world, seed).catch((cause: unknown) => {
       const replay = `BAZAAR_TEST_SEED=${seed} BAZAAR_TEST_DEPTH=quick node --test test/operators/histories.test.ts`;

@@ -28,7 +28,7 @@ test("a single-replica market can be recovered when its log is compacted and its
   const data = market.path;
 
   await t.test(
-    "a backup that uses a scratch directory saves the orders from both a replica's database and its log",
+    "a backup that keeps its temporary files on another disk contains every order, and deletes those files afterwards",
     async () => {
       const [log, otherDisk] = [present((await listReplicaLogs(data))[0], "the log"), temporaryDirectory(t)];
       const output = new FullCopyWriter(new MemoryObjects());

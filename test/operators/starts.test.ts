@@ -49,7 +49,7 @@ function truncateNewestFile(pattern: string): void {
   truncateSync(present(globSync(pattern).sort().at(-1), pattern), 5);
 }
 
-test("`up` refuses a data directory that lacks archived orders, and the suggested override stops working when more orders are archived", async (t) => {
+test("`up` refuses a data directory that lacks archived orders, unless the operator has accepted the loss of all those orders", async (t) => {
   const { world, market, id, snapshot, up } = await setUpArchivedMarket(t);
   await world.run(market, ["sold", "sold", "refunded", "archive"]);
   const refusal = await up(snapshot);
@@ -75,7 +75,7 @@ test("`up` refuses an old copy of a data directory that lacks an archived order,
   assert.equal(folder.facts.length, 2, "nothing was written into the folder");
 });
 
-test("`up` refuses a data directory that lacks a hold recorded in the archive, until that hold is released", async (t) => {
+test("`bazaar up` refuses to start from outdated data as long as the archive has an open hold that the data lacks", async (t) => {
   const { world, market, snapshot, up } = await setUpArchivedMarket(t);
   const commit = async (command: object): Promise<void> => {
     const office = await BoxOffice.open(market.path);
@@ -116,7 +116,7 @@ test("if the archive is damaged, `up` still refuses an outdated data directory, 
   }
 });
 
-test("if the archive's newest full copy is damaged, `up` uses an older copy to report how many orders are missing locally", async (t) => {
+test("`bazaar up` reports how many archived orders the local data lacks, even if the archive's newest full backup is damaged", async (t) => {
   const { world, market, folder, snapshot, up } = await setUpArchivedMarket(t);
   await world.run(market, ["sold", "full-copy"]);
   truncateNewestFile(join(folder.path, "copies/*/part-*"));
@@ -124,7 +124,7 @@ test("if the archive's newest full copy is damaged, `up` uses an older copy to r
   assert.deepEqual(globSync(join(snapshot.path, "*.tmp")), []);
 });
 
-test("`up` refuses an outdated data directory even if the newer orders remain only in a restored market's archive", async (t) => {
+test("`up` refuses to start from an outdated data directory, even if the only evidence of newer orders is in the archive of a restored market", async (t) => {
   const { world, market, folder, snapshot, up } = await setUpArchivedMarket(t);
   await world.run(market, ["sold", "archive", "refunded", "archive"]);
   await world.run(await world.restore(folder, folder.moments[1]), ["archive"]);
@@ -134,7 +134,7 @@ test("`up` refuses an outdated data directory even if the newer orders remain on
   assert.match(await readWarningTitles(market), /has a newer restore/);
 });
 
-test("`up` starts a market restored to an earlier time, but refuses it once the original market has archived a new order", async (t) => {
+test("`bazaar up` refuses to start a restored copy of a market if the original has taken another order since the restore", async (t) => {
   const { world, market, folder, up } = await setUpArchivedMarket(t);
   await world.run(market, ["sold", "sold", "archive"]);
   const rewound = await world.restore(folder, folder.moments[0]);
@@ -144,7 +144,7 @@ test("`up` starts a market restored to an earlier time, but refuses it once the 
   assert.match(await up(rewound), / 1 order until/);
 });
 
-test("`up` reports missing orders once an unreadable archive folder becomes readable, even if the earlier warning was acknowledged", async (t) => {
+test("dismissing a warning about an unreadable archive does not stop `bazaar up` from later reporting orders found only in that archive", async (t) => {
   const { world, folder, up } = await setUpArchivedMarket(t);
   world.setUnreadable(folder, true);
   const created = world.addEmptyDirectory();
@@ -196,7 +196,7 @@ test("`up` warns about a missing archive at every start, even if the operator ha
   assert.equal(await readWarningTitles(market), "");
 });
 
-test("`up` starts a market that lacks archived orders if the operator approved their loss under version 0.4", async (t) => {
+test("`up` still honours an operator's decision, recorded by Bazaar 0.4, to start a market without some of its archived orders", async (t) => {
   const { world, market, folder, id, up } = await setUpArchivedMarket(t);
   await world.run(market, ["sold", "archive"]);
   const rewound = await world.restore(folder, folder.moments[0]);

@@ -31,7 +31,7 @@ test("a market that loses all its data under load is restored from its archive w
   assert.equal(again.code, 0, again.stderr);
 });
 
-test("a restore to just before a wrong import brings back the old prices, but keeps later key revocations and erasures", async (t) => {
+test("a point-in-time restore undoes a mistaken price import, but does not bring back revoked API keys or erased customers", async (t) => {
   const archive = temporaryDirectory(t);
   const market = await startMarket(t, { standalone: true, words: ["--archive", archive] });
   const buy = async (customer: string) =>

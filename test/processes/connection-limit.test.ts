@@ -123,7 +123,7 @@ fullTest(
   },
 );
 
-test("two front-ends refuse connections only while all their existing connections are busy", async (t) => {
+test("a market with two front-ends refuses new connections only while both are at their connection limit", async (t) => {
   const market = await startMarket(t, { openFilesMax, frontends: 2, orders: 1, catalogs: 0 });
   const { url, port } = market;
   const max = await metricTotal(url, "bazaar_connections_max", 2);

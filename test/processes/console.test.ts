@@ -227,7 +227,7 @@ test("a violated guarantee is shown with the replies that prove the violation", 
   await other.close();
 });
 
-test("an order's trace shows its log entry, and the cache invalidation sent to the front-end that held a lease", {
+test("an order's trace in the console shows the log append and the invalidation of the front-end's cache", {
   skip,
 }, async () => {
   // Retry, because the faults injected by earlier tests can leave the front-end without a cache lease for some seconds.

@@ -54,7 +54,7 @@ test("`bazaar demo` passes, and its output shows a cache miss, replication, a ca
 test("`bazaar demo` fails if an injected bug makes the front-end's cache stale", async (t) => {
   const output = await runDemo(t, ["--dialect", "asterix"], "stale-cache");
   assert.match(output, /← 200 \{"data":\{"transaction_number":0,/);
-  assert.match(output, /✗ The stock of "FishCo" must be \d+, but the reply shows \d+\./);
+  assert.match(output, /✗ The demo expected the stock of "FishCo" to be \d+, but the reply shows \d+\./);
 });
 
 test("`bazaar demo` fails if an injected bug makes all replicas lose an order", async (t) => {

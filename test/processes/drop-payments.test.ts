@@ -21,7 +21,7 @@ const dayMs = 86_400_000;
 
 test("the example shop refuses currencies whose smallest unit differs between Stripe and Bazaar", () => {
   for (const currency of ["ISK", "UGX", "MGA", "KWD"])
-    assert.throws(() => stripeCurrency(currency), /another unit/);
+    assert.throws(() => stripeCurrency(currency), /different numbers of decimal places/);
   assert.deepEqual(
     ["EUR", "JPY"].map((code) => formatMoney(14_950, stripeCurrency(code))),
     ["€149.50", "¥14,950"],
@@ -249,7 +249,7 @@ test("the example shop turns every payment into one order or one refund", async 
   );
 
   await t.test(
-    "an order records Stripe's shipping, discount and address, and each refund recorded in Bazaar is paid once through Stripe",
+    "each refund recorded in Bazaar is paid through Stripe exactly once, for an order with a shipping fee and a discount",
     async () => {
       const { session, order, number } = await buy("card&code=TEN&name=Ada&line1=1+High+St");
       assert.partialDeepStrictEqual(order, {
@@ -297,7 +297,7 @@ test("the example shop turns every payment into one order or one refund", async 
   );
 
   await t.test(
-    "an exchange for a cheaper item refunds the difference, and an unpaid exchange surcharge is deducted from a later refund",
+    "refunds after an exchange never include a price difference that the buyer has not paid",
     async () => {
       const { session, number } = await buy();
       const cheaper = await exchange(number, 12_000);
@@ -308,7 +308,7 @@ test("the example shop turns every payment into one order or one refund", async 
   );
 
   await t.test(
-    "an exchange for a more expensive item is charged once, and a return refunds both payments",
+    "a buyer who exchanges for a more expensive item pays the difference only once, and gets it back on returning the item",
     async () => {
       const { buyer, session, number } = await buy();
       const dearer = await exchange(number, 16_900);
@@ -324,7 +324,7 @@ test("the example shop turns every payment into one order or one refund", async 
   );
 
   await t.test(
-    "the buyer is asked to pay for exchanges only when the total owed reaches Stripe's minimum charge",
+    "a buyer who exchanges goods is asked to pay the price difference only once it reaches Stripe's minimum charge",
     async () => {
       const { buyer, number } = await buy();
       const dearer = await exchange(number, 14_930);
@@ -335,7 +335,7 @@ test("the example shop turns every payment into one order or one refund", async 
   );
 
   await t.test(
-    "while a bank debit for an exchange's price difference is pending, the buyer cannot pay again unless the debit fails",
+    "a buyer cannot pay for an exchange a second time while their bank debit is still pending",
     async () => {
       const { buyer, session, number } = await buy();
       const dearer = await exchange(number, 16_900);
@@ -478,7 +478,7 @@ test("the example shop turns every payment into one order or one refund", async 
       standIn.isThrottled = (request) => request.includes("/payment_intents/") && ++lookups === 2;
       shop = await startShop();
       await shop.says(/^mail to last/m);
-      assert.match(shop.output.stderr, /will be tried again/);
+      assert.match(shop.output.stderr, /could not process the change feed/);
       assert.equal(
         shop.output.stdout.match(/thank you for order 0$/gm)?.length,
         1,

@@ -78,7 +78,7 @@ test("docs/run-a-sale.md lists the example shop's real flags and environment var
 test("the example shop's start script refuses an existing data directory or an invalid flag with exit code 2", async (t) => {
   const directory = temporaryDirectory(t);
   for (const [words, message] of [
-    [[], /exists, but each start needs a new market/],
+    [[], /exists, but the demo creates a new market each time/],
     [["--crowd", "many"], /--crowd must be an integer/],
   ] as const) {
     const program = startDropProgram("demo/start.ts", ["--data", directory, ...words]);

@@ -57,7 +57,7 @@ test("when a market's data directory is lost but its archive exists, `up` does n
   await waitUntilArchiveCaughtUp(market);
 
   await t.test(
-    "a start with an empty data directory is refused if the archived market has a hold, but allowed if it has sold nothing",
+    "a market refuses to start with an empty data directory once its archive contains an open hold",
     async () => {
       await runStartGuard(emptyStart());
       dataOf(await call(`${market.url}/holds`, { body: { name: "FishCo", quantity: 1 } }));
@@ -128,7 +128,7 @@ test("when a market's data directory is lost but its archive exists, `up` does n
   );
 
   await t.test(
-    "--auto-restore fails on an empty or missing archive, and does not continue an operator's interrupted restore",
+    "--auto-restore fails if the archive is empty or missing, or if a manual restore was left unfinished",
     async () => {
       await assert.rejects(runAutoRestore(emptyStart(temporaryDirectory(t))), /never creates one/);
       await assert.rejects(runAutoRestore(emptyStart(`${archive}.missing`)), /cannot read the archive/);
@@ -139,7 +139,7 @@ test("when a market's data directory is lost but its archive exists, `up` does n
   );
 
   await t.test(
-    "if the archive looked empty at startup and another market appears in it later, the operator is warned once",
+    "the operator is warned once if another market's data appears in an archive that looked empty at startup",
     async () => {
       const start = emptyStart(temporaryDirectory(t));
       const notes = openArchiveNotes(start.data);
@@ -159,7 +159,7 @@ test("when a market's data directory is lost but its archive exists, `up` does n
   // warning, and outdated-data.test.ts checks that the archive is read again later.
   if (isFullDepth) {
     await t.test(
-      "a new market warns that units may be sold twice if its archive becomes readable after startup and holds another market's orders",
+      "a new market that started while its archive was unreadable warns of overselling when it later finds another market's orders there",
       async (t) => {
         const mount = market.file("mount");
         const second = await startMarket(t, { standalone: true, words: ["--archive", join(mount, "shop")] });
@@ -174,7 +174,7 @@ test("when a market's data directory is lost but its archive exists, `up` does n
   }
 
   await t.test(
-    "with etcd, the first host refuses to create a new market if the archive holds one, and `--auto-restore` restores that one",
+    "with etcd, a new cluster refuses to start if the archive already contains a market, unless `--auto-restore` is given",
     { skip: !hasEtcd && "etcd is not installed" },
     async (t) => {
       const etcd = await EtcdCluster.start(1);
@@ -191,7 +191,7 @@ test("when a market's data directory is lost but its archive exists, `up` does n
   );
 
   await t.test(
-    "`--auto-restore` completes its own interrupted restore, and restores the newest archived market after a second data loss",
+    "`--auto-restore` recovers every order, even if its previous attempt failed or the data is lost a second time",
     async () => {
       const damaged = copyOfArchive();
       for (const path of globSync(`${damaged}/*/log/*/*/*`)) truncateSync(path, 5);

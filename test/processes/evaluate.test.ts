@@ -107,7 +107,7 @@ fullTest(
     assert.match(page, /<dt>Command<\/dt><dd>bazaar evaluate --quick --json<\/dd>/);
     assert.deepEqual(findLeftovers(markets), []);
 
-    await t.test("a browser shows the report without an error", { skip: skipWithoutChromium }, async (t) => {
+    await t.test("the evaluation report loads in a browser without errors", { skip: skipWithoutChromium }, async (t) => {
       const browser = await launchChromium();
       t.after(() => browser.close());
       const address = pathToFileURL(join(report, "index.html")).href;

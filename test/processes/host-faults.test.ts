@@ -18,7 +18,7 @@ const waitTimeoutMs = 40_000;
 const fetchMetrics = async ({ url }: Market): Promise<string> => (await call(`${url}/metrics`)).body;
 const statusOutput = async (host: Market): Promise<string> => (await host.run("status")).stdout;
 
-test("a market on three hosts with its log in etcd handles clock, network, etcd and host failures", {
+test("a market on three hosts that keeps its log in etcd survives faults in clocks, the network, etcd and whole hosts", {
   skip: (!hasEtcd && "etcd is not installed") || whyCannotSetClock,
 }, async (t) => {
   const etcd = await startEtcd(t, 1);
@@ -46,7 +46,7 @@ test("a market on three hosts with its log in etcd handles clock, network, etcd 
     );
 
   await t.test(
-    "a host whose clock is a year ahead stops leading, is reported, and does not affect sale dates",
+    "if the leader's clock jumps a year ahead, another host takes over, and no item goes on or off sale early",
     async () => {
       const tomorrow = new Date(Date.now() + daySeconds * 1_000).toISOString();
       for (const [name, field] of [
@@ -112,7 +112,7 @@ test("a market on three hosts with its log in etcd handles clock, network, etcd 
         assert.ok(blamedInRow < 3, `blamed: ${silentHosts}`);
         return blamedInRow === 0 && performance.now() - downAt > 7_000;
       });
-      assert.match(await statusOutput(b), /^requests to the engine that keeps the log fail: .*etcd/m);
+      assert.match(await statusOutput(b), /^requests to etcd or PostgreSQL are failing: .*etcd/m);
       await waitForMetricLine(b.url, /^bazaar_engine_failing\{process="order-21".*\} 1$/m);
       assert.equal((await call(`${b.url}/readyz`)).status, 503);
       assert.ok(warnings() - before < 10, `${warnings() - before} warnings`);
@@ -120,7 +120,7 @@ test("a market on three hosts with its log in etcd handles clock, network, etcd 
       await allReady([a, b, c]);
       await eventually(
         "the engine not to be named",
-        async () => !(await statusOutput(b)).includes("requests to the engine"),
+        async () => !(await statusOutput(b)).includes("requests to etcd or PostgreSQL"),
         waitTimeoutMs,
       );
     },

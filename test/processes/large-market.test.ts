@@ -13,7 +13,7 @@ const items = Array.from({ length: itemCount }, (_, i) => ({
   quantity: 10,
 }));
 
-test("a market with 2,500 initial items is created over several log entries, and refuses to restart with a different market file", async (t) => {
+test("a market created with 2,500 items restarts with its stock intact, but not with a market file that lists different items", async (t) => {
   const definition = { name: "large", resource: "goods", items };
   const market = await startMarket(t, { orders: 1, catalogs: 1, definition });
   const last = dataOf(await call(`${market.url}/goods/${itemCount}`));

@@ -146,7 +146,7 @@ test("after PostgreSQL is rolled back to an older dump, no replica becomes leade
   if (isFullDepth) await runSuggestedRecovery(t, a, "order-1", urlOf("second"));
 });
 
-test("after PostgreSQL is rolled back to an older dump, a host stops selling when a host that has the lost entries rejoins", {
+test("after PostgreSQL is restored from an old dump, the market stops selling once a rejoining host reveals that log entries were lost", {
   skip: skipWithoutPostgres,
 }, async (t) => {
   const postgres = await PostgresCluster.start("single");
@@ -174,7 +174,7 @@ test("after PostgreSQL is rolled back to an older dump, a host stops selling whe
   await assertSellsNothing(b);
 });
 
-test("a market's only replica refuses to run from an outdated directory, but can be recovered if only its log is lost", async (t) => {
+test("a market's only replica refuses to start if its data directory was replaced by an older copy", async (t) => {
   const market = await startMarket(t, { orders: 1, catalogs: 0 });
   const directory = market.replicaDirectory("order-1");
   const replaceBy = async (copy: string): Promise<void> => {

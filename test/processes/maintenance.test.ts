@@ -99,7 +99,7 @@ test("on three hosts under load, no order fails while the leader's host is drain
 });
 
 if (isFullDepth) {
-  test("a draining host fails its readiness check, still serves requests, and leads only while no other host can", {
+  test("a host that is being drained for maintenance still serves requests, but runs the leader only if no other host can", {
     skip,
   }, async (t) => {
     const url = await startSingleEtcd(t);

@@ -556,7 +556,7 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
   );
 
   await t.test(
-    "the back office lists orders placed before their item required shipping, and importing tracking numbers fulfils later orders",
+    "after an item is marked as requiring shipping, the back office lists its earlier orders separately, and its new orders can be shipped",
     async () => {
       await api("POST", "shoes", { name: "LP", priceMinor: 2000, quantity: 9 });
       await api("POST", "shoes", { name: "Box", priceMinor: 3000, uses: [{ name: "LP", units: 1 }] });

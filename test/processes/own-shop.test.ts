@@ -248,7 +248,7 @@ test("the example programs of docs/own-shop.md work as documented, even while le
   const paid = (totalMinor: number, isRefunded = false): string =>
     `(${JSON.stringify({ reference: "payment-17", totalMinor, version: 1, isRefunded })})`;
   await t.test(
-    "the example server.mjs refunds a payment from an earlier attempt if the basket's total has grown since",
+    "the example server.mjs refunds a payment and places no order if the basket's total increased after the buyer paid",
     async () => {
       assert.deepEqual(await checkOut('console.log("charged")', "basket.hold.totalMinor", "650", paid(650)), {
         said: "650 cents returned\nthe basket is gone\n",
@@ -257,7 +257,7 @@ test("the example programs of docs/own-shop.md work as documented, even while le
     },
   );
   await t.test(
-    "the example server.mjs turns a payment from an earlier attempt into an order, even if the hold was released since",
+    "the example server.mjs creates an order if an earlier checkout attempt was already paid, even though its hold has been released",
     async () => {
       const released = "(await buyer.releaseHold(basket.hold.id)).hold.id";
       const { said, orders } = await checkOut(

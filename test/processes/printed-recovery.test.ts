@@ -309,7 +309,7 @@ fullTest(
     await operator.stop();
     assert.match(
       (await operator.run("restore", backupFiles.recent, "--keep-log")).stderr,
-      /Give the same --log/,
+      /Pass the same --log/,
     );
     await operator.run("restore", backupFiles.recent, "--keep-log", "--log", url);
     await operator.up(`--log ${url}`);

@@ -119,7 +119,7 @@ for (const name of ["nginx", "caddy"] as const) {
     );
 
     await t.test(
-      "through the proxy, encoded item names and the Host header arrive unchanged, and anonymous callers can only read items",
+      "the proxy forwards URL-encoded item names and the Host header unchanged",
       async () => {
         const item = `${name} 1/2%?`;
         parseOkReply(await asShop("/stocks", JSON.stringify({ name: item, priceMinor: 5, quantity: 1 })));

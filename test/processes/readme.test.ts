@@ -95,7 +95,7 @@ longTest(
     await once(server, "listening");
     const address = server.address();
     const port = typeof address === "object" ? address?.port : undefined;
-    const isKept = /npm did not pass on --port\.\s+.*`npm start -- --port …`/;
+    const isKept = /npm did not pass --port on to bazaar\.\s+.*`npm start -- --port …`/;
     const refusals = [
       [`npm start -- --port ${port}`, /taken[\s\S]*`npm start -- --port N`/],
       [`npm start --port ${port}`, isKept],

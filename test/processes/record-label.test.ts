@@ -181,7 +181,7 @@ test("a music shop sells a limited edition through the back office, from adding 
   );
 
   await t.test(
-    "a packer exports orders for shipping labels, is warned about missing tracking numbers, and ships two orders",
+    "a warehouse worker can export orders for shipping labels, and mark them as shipped by importing tracking numbers",
     async () => {
       await click("Sign out");
       await signIn(keys.fulfill);

@@ -299,7 +299,7 @@ for (const [name, directoryOf] of [
   ["log alone", (market: Market, victim: string) => join(market.replicaDirectory(victim), "log")],
 ] as const) {
   if (name === "log alone" && !isFullDepth) continue;
-  test(`a replica whose ${name} was emptied does not count towards a majority until all other replicas have answered it`, async () => {
+  test(`a replica whose ${name} was emptied does not count towards a majority until it has heard from every other replica`, async () => {
     const { market, ledger } = recoveryFixture();
     await ledger.placeOrders(200);
     await market.untilHealthy();

@@ -116,7 +116,7 @@ test("`up` refuses a port that is in use, and flags that contradict the existing
   assert.equal((await market.status()).market, "garden");
 });
 
-test("`up --dialect` refuses an incompatible market, and warns if items that the dialect's clients expect are missing", async (t) => {
+test("`up` refuses a market that is incompatible with the API selected by --dialect, but only warns about missing items", async (t) => {
   const fresh = join(temporaryDirectory(t), "data");
   const asked = await bazaar("up", "--data", fresh, "--dialect", "asterix", "--market", "toys");
   assertRefused(asked, 'needs a market that has stocks and takes orders to buy and sell; "toys" has');
@@ -187,7 +187,7 @@ test("a failed start removes supervisor.json and the control socket's temporary 
   assert.deepEqual(readdirSync(temporary), []);
 });
 
-test("`up` retries an interrupted market creation only if the flags name the same market", async (t) => {
+test("after the creation of a market was interrupted, `up` tries again, but refuses to create a different market in that directory", async (t) => {
   const toys = present(builtinMarkets.get("toys"), "a market that is not the default");
   const market = await startMarket(t, {
     ...singleReplicaOptions,

@@ -58,7 +58,7 @@ test("`bazaar sale` and `bazaar rehearse` refuse invalid arguments, and say how 
     [["sale", "stop", "drop"], 2, /Usage/],
     [["sale", "create", "drop", "--item", "Cap", "--data", market().data], 1, /There is no item "Cap".\n$/],
     [["rehearse", "--data", temporaryDirectory(t)], 2, /no market in .* to copy[\s\S]*--market stocks/],
-    [["rehearse", "--greedy", "0.7"], 2, /--greedy 0.7 and --leave 0.333 are shares of the buyers/],
+    [["rehearse", "--greedy", "0.7"], 2, /--greedy 0.7 and --leave 0.333 add up to more than 1/],
     [["rehearse", "--market", "stock"], 2, /Did you mean --market stocks/],
   ] as const;
   for (const [words, code, message] of cases) {
@@ -119,7 +119,7 @@ test("`restore --check` lists the sale that a restore would pause, and the comma
   assert.match((await bazaar("restore", file, "--check")).stdout, /^sales +drop; .*`sale resume NAME`$/m);
 });
 
-test("rehearsing a stopped market leaves its files unchanged, and Ctrl-C removes the temporary copy", async (t) => {
+test("interrupting `bazaar rehearse` with Ctrl-C deletes its temporary files and leaves the market's data unchanged", async (t) => {
   await market().stop();
   const { data } = market();
   const contents = (): readonly string[] =>

@@ -62,7 +62,7 @@ async function testReleasedDataDirectory(
   );
 
   await t.test(
-    "a market with data from a released version still gives the recorded replies after a rules upgrade and the loss of one replica's database",
+    "a market with data from an earlier release gives the same replies as that release, even after a replica loses its database",
     async () => {
       rmSync(join(market.replicaDirectory("order-1"), "orders.sqlite"));
       held.release();
@@ -76,7 +76,7 @@ async function testReleasedDataDirectory(
 
   if (format === 7)
     await t.test(
-      "the sales report includes the tax refunded by returns, refunds and cancellations in a released version's data",
+      "the sales report shows the correct refunded tax for orders stored by an earlier release",
       async () => {
         const { body } = await call(`${market.url}/reports/sales?from=2026-12-27&to=2026-12-27`);
         const taxes = [{ included: true, collectedMinor: 638, refundedMinor: 513, netMinor: 125 }];

@@ -79,7 +79,7 @@ function remainingStock(sold: Readonly<Record<TicketType, number>>): Readonly<Re
   return { Hall: seats, Early: early, Regular: seats, Family: Math.floor(seats / seatsPerTicket.Family) };
 }
 
-test("three ticket types that share a hall's seats sell exactly its capacity, with no stale read, although the leader is killed twice", async (t) => {
+test("three ticket types that share a hall's seats sell out without overselling, even though the leader is killed twice", async (t) => {
   const clients = (await market().frontendUrls()).map((url) => createClient(t, url));
   const clientOf = (i: number): BazaarClient => present(clients[i % 2], "a front-end");
   /**

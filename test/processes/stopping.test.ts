@@ -119,7 +119,7 @@ for (const [i, [name, isTerminal, tell]] of stopMethods.entries()) {
   }
 }
 
-test("the market stops when only npx receives SIGTERM", async (t) => {
+test("a market started through npx stops when SIGTERM is sent to the npx process alone", async (t) => {
   const running = await startInTerminal(
     t,
     "exec npx --no-install bazaar up --port 0 --orders 1 --catalogs 1",

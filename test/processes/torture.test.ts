@@ -48,7 +48,7 @@ test("`bazaar torture` finds no violated guarantee under any kind of fault, and 
 test("`bazaar torture` refuses an unknown fault name, and its help lists all valid names", async () => {
   const { code, stderr } = await bazaar("torture", "--faults", "kill,flood");
   assert.equal(code, 2);
-  assert.match(stderr, /There is no fault flood/);
+  assert.match(stderr, /There is no fault named flood/);
   const { stdout } = await bazaar("torture", "--help");
   for (const kind of allFaultKinds) assert.match(stdout, new RegExp(kind));
 });

@@ -77,7 +77,7 @@ test("a market with little free disk space skips its warm-up, and takes orders",
   );
 });
 
-test("a replica that is paused when the warm-up ends closes its scratch files after it is resumed", async (t) => {
+test("a replica that is paused during the startup warm-up closes the warm-up's temporary files once it is resumed", async (t) => {
   // Do not wait for the preferred replica to become leader, because the warm-up could be over by then.
   const market = await startMarket(t, { ...warmUpOptions, orders: 3 }, { awaitsLeader: false });
   const { pid } = await market.process("order-1");
@@ -95,7 +95,7 @@ test("a replica that is paused when the warm-up ends closes its scratch files af
   assert.equal((await market.process("order-1")).pid, pid);
 });
 
-test("the temporary catalog and front-end of the warm-up stop and release their ports, even while waiting for a replica", async () => {
+test("a temporary catalog and front-end release their ports when stopped, even if they are still waiting for a replica", async () => {
   const address = async () => ({ host: "127.0.0.1", port: await choosePort() });
   const common = {
     id: 1,

@@ -15,7 +15,7 @@ import {
 import { isRequestEvent } from "../../src/protocol/request-events.ts";
 import { registerCleanup, startMarket, temporaryDirectory } from "./market.test-support.ts";
 
-test("`watch --requests` shows each request's steps only to the watcher that asked, and omits text that clients sent", async (t) => {
+test("`bazaar watch --requests` prints the steps of each request without revealing customer names or other client input", async (t) => {
   const market = await startMarket(t, { words: ["--standalone", "--dialect", "asterix"] });
   const timeline = await market.watch();
   const watcher = spawn(process.execPath, [bazaarScriptPath, "watch", "--requests", "--data", market.data]);

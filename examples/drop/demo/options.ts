@@ -42,7 +42,7 @@ export function readOptions(): Options | undefined {
     );
   if (values.stripe && !(/^[sr]k_test_/.test(key) && secret))
     throw new Error(
-      "--stripe needs a test key (sk_test_…) in STRIPE_SECRET_KEY, and STRIPE_WEBHOOK_SECRET. Live keys are refused, " +
+      "--stripe needs a test key (sk_test_…) in STRIPE_SECRET_KEY, and a signing secret in STRIPE_WEBHOOK_SECRET. Live keys are refused, " +
         "because the demo's market and its orders are temporary.",
     );
   return {

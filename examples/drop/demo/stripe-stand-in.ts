@@ -100,7 +100,7 @@ export class StripeStandIn {
     const all = [...this.sessions.values()];
 
     if (pathname.startsWith("/v1/") && request.headers.authorization !== `Bearer ${this.secretKey}`)
-      return errorReply(401, "secret_key_required", "This is not the stand-in's key.");
+      return errorReply(401, "secret_key_required", "The API key is missing or wrong. Send the secret key of this Stripe mock as a Bearer token.");
     if (this.isThrottled(`${request.method} ${pathname}`))
       return errorReply(429, "rate_limit", "Too many requests.");
     switch (route) {
@@ -152,7 +152,7 @@ export class StripeStandIn {
       case "POST /payments/":
         return this.#handlePaymentListAction(session, form.get("action"));
       default:
-        return errorReply(404, "resource_missing", `The stand-in does not know ${route}.`);
+        return errorReply(404, "resource_missing", `This Stripe mock does not implement ${route}.`);
     }
   }
 

@@ -31,7 +31,7 @@ async function reconcileOrderPayment(
 ): Promise<Purchase | undefined> {
   const purchase = await loadPurchase(market, number);
   if (purchase === undefined)
-    console.error(`settle order ${number} by hand: it ${event}, and its payment is unknown`);
+    console.error(`settle order ${number} by hand: it ${event}, but the shop cannot find its payment`);
   else await refundExcess(purchase, `order ${number} ${event}`);
   return purchase;
 }
@@ -139,7 +139,7 @@ export async function followChanges(market: BazaarClient): Promise<never> {
         after = error.next;
         continue;
       }
-      console.error(`the changes after ${after} will be tried again: ${error}`);
+      console.error(`the shop could not process the change feed after position ${after}, and will try again: ${error}`);
       await sleep(retryDelayMs);
     }
   }

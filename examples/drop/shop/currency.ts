@@ -13,7 +13,7 @@ const mismatchedUnitCurrencies = ["ISK", "UGX", "MGA"];
 export function stripeCurrency(currency: string): string {
   if (mismatchedUnitCurrencies.includes(currency) || threeDecimalCurrencies.includes(currency))
     throw new Error(
-      `This shop cannot charge ${currency}, because Stripe may count it in another unit than Bazaar. ` +
+      `This shop cannot charge in ${currency}, because Stripe and Bazaar may use different numbers of decimal places for it. ` +
         "Use another currency, or convert every amount to and from Stripe.",
     );
   return currency.toLowerCase();

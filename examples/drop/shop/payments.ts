@@ -151,7 +151,7 @@ async function orderOrRefund(
   if (earlier[0] !== undefined && (await findOrderByPayment(market, reference)) === undefined) {
     if (sumRefundAmounts(earlier) >= grandTotalMinor) return refundOutcome(earlier[0]);
     console.error(
-      `settle ${reference} by hand: it is partly refunded, and no order has this payment as its reference`,
+      `settle payment ${reference} by hand: the buyer has no order for it, but only part of the money was refunded`,
     );
     return "refund-failed";
   }
@@ -178,5 +178,5 @@ async function recordExchangePayment(
   if (state !== "failed") expireSessions(reference);
   const noted = first && (await market.changeOrder(first.number, { metadata }, `${state}-${id}`));
   if (noted?.kind === "changed") return outcome;
-  throw new Error(`settle ${id} by hand: ${noted?.message ?? `no order has the reference ${reference}`}`);
+  throw new Error(`settle payment ${id} by hand, because it could not be recorded on the original order: ${noted?.message ?? `no order has the reference ${reference}`}`);
 }

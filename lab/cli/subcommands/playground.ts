@@ -31,7 +31,7 @@ export async function run({ out }: FlagsOf<"playground">): Promise<ExitCode> {
   try {
     if (existsSync(out) && !isPlaygroundFile(out))
       throw usageFailure(
-        `${out} exists and is not a playground, so it is not replaced.`,
+        `${out} exists and is not an HTML file that this command generated, so it is not replaced.`,
         chooseOtherFileAdvice,
       );
     makeDirectoryDurably(dirname(out));

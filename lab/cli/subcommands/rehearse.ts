@@ -30,7 +30,7 @@ function buyerSharesFromFlags(flags: Flags): BuyerShares {
     if (names.reduce((sum, name) => sum + flags[name], 0) <= 1 + 1e-9) continue;
     const given = names.map((name) => `--${name} ${flags[name]}`).join(" and ");
     throw usageFailure(
-      `${given} are shares of the buyers, and add up to more than 1.`,
+      `${given} add up to more than 1, but each is the fraction of buyers in a separate group.`,
       "Lower them until their sum is at most 1.",
     );
   }

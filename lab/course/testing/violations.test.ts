@@ -73,7 +73,7 @@ test("a restarted follower copies the orders that it missed", async () => {
   await assertHistoryAccepted(client);
 });
 
-test("the leader sends an order to one follower after the other, and answers the client only after both have acknowledged it", async () => {
+test("the leader copies an order to its two followers in turn, and answers the client only after both have acknowledged the copy", async () => {
   const { world, client } = await startWorldAndClient();
   const answerOf = (to: string) =>
     world.delayMessage({ leg: "answers", from: "order-3", to, kind: "record" });
@@ -114,7 +114,7 @@ for (const leg of ["asks", "answers"] as const) {
   });
 }
 
-test("a leader that restarts unnoticed by the front-end still replicates new orders, and sends old ones to a lagging replica", async () => {
+test("a restarted leader still replicates old and new orders to a follower, even if the front-end did not notice the restart", async () => {
   const { world, client } = await startWorldAndClient();
   for (const follower of ["order-1", "order-2"]) world.kill(follower);
   await client.order(1, buy(1));
@@ -128,7 +128,7 @@ test("a leader that restarts unnoticed by the front-end still replicates new ord
   );
 });
 
-test("an order is not resent if the leader reports that the catalog did not answer", async () => {
+test("the front-end does not retry an order that failed because the leader got no answer from the catalog", async () => {
   const { world } = await startWorldAndClient();
   world.loseMessage({ leg: "answers", from: "order-3", to: "catalog", kind: "trade" });
   await assert.rejects(world.frontEnd.order(buy(4)), /no answer from the catalog/);
@@ -159,7 +159,7 @@ test("1b. a lost order's number is reused, so a query for it shows another clien
   await assertHistoryRejected(client, "order buy 4 by 1", "query #0 by 1");
 });
 
-test("1c. after crashes alone, a query shows the wrong order, because a restarted old leader has another order with that number", async () => {
+test("1c. an order look-up returns the wrong order after crashes lead two leaders to assign the same order number", async () => {
   const { world, client } = await startWorldAndClient();
   const unsent = world.delayMessage({ leg: "asks", from: "order-3", to: "order-2", kind: "record" });
   const resent = world.delayMessage({ leg: "asks", from: "frontend", to: "order-2", kind: "trade" });

@@ -34,7 +34,7 @@ function checkHoldsAgainstLimits(
   );
 }
 
-test("the invariant check fails if a buyer's active holds together exceed `unitsPerBuyer`, unless the market has open access", () => {
+test("the invariant check fails if a buyer holds more than `unitsPerBuyer` units in a market that requires authentication", () => {
   assert.equal(
     checkHoldsAgainstLimits("shop", [
       [0, 2, 3],
@@ -53,7 +53,7 @@ test("the invariant check fails if a buyer's active holds together exceed `units
   assert.equal(checkHoldsAgainstLimits("open", [[0, 9, 5]]), "");
 });
 
-test("the invariant check fails if a buyer's holds of an item together last longer than `secondsPerItem` without a long enough break", () => {
+test("the invariant check fails if a buyer exceeds the time limit `secondsPerItem` by holding an item several times in quick succession", () => {
   assert.equal(
     checkHoldsAgainstLimits("shop", [
       [0, 4, 1],

@@ -65,7 +65,7 @@ test("the change feed checker requires each change to be attributed to the API k
     assert.match(findWrongAuthor([orderByWebKey], calls) ?? "", /wrong author/);
 });
 
-test("the change feed checker rejects a successful anonymous read only if the market was certainly private throughout the read", () => {
+test("the checker reports a successful anonymous read as a violation only if the market was known to be private for the whole read", () => {
   const change: RecordedCall = { ...orderCall, by: operatorAuthor, method: "PATCH", url: "/access" };
   const changes: RecordedCall[] = [
     { ...change, start: 10, end: 20, position: 1 },

@@ -49,7 +49,7 @@ test("the hold invariant fails if an item's held units differ from its active ho
   );
 });
 
-test("the journal check fails unless each hold is made once, ends at most once, and matches its stored state", () => {
+test("the invariant check reports a hold that was created twice, ended twice, or differs from its recorded history", () => {
   const problem = (...state: Parameters<typeof buildReplicaRows>): string =>
     findHoldJournalViolation(buildReplicaRows(...state)) ?? "none";
   const ended: JournalChange = { kind: "hold-ended", hold: releasedHold };
@@ -65,7 +65,7 @@ test("the journal check fails unless each hold is made once, ends at most once, 
   assert.match(problem(lamp, confirmedHold, [holdMadeEntry, ordered], [dearer]), /became another order/);
 });
 
-test("the journal check compares a hold's `marks.sales` field with the journal only after the hold has ended", () => {
+test("the invariant check reports a hold that differs from its recorded changes, but ignores `marks.sales` while the hold is active", () => {
   const marks = { sales: [position(2)] };
   const ended: JournalChange = { kind: "hold-ended", hold: releasedHold };
   assert.equal(

@@ -79,7 +79,7 @@ const falsifications: Readonly<
 };
 
 for (const [what, { rule, change }] of Object.entries(falsifications)) {
-  test(`the position checker and the linearizability checker reject a history in which a hold's confirmation reports ${what}`, () => {
+  test(`the consistency checkers detect a falsified reply in which a hold's confirmation reports ${what}`, () => {
     let [noticed, named, searched] = [0, 0, 0];
     const seeds = 40;
     for (let seed = 0; seed < seeds; seed++) {
@@ -112,7 +112,7 @@ for (const [what, { rule, change }] of Object.entries(falsifications)) {
   });
 }
 
-test("the history checkers usually reject a history with holds in which one read shows one unit too few", () => {
+test("the consistency checkers detect an off-by-one stock reading in most random histories that include holds", () => {
   let [told, noticed, searched] = [0, 0, 0];
   for (let seed = 0; seed < 60; seed++) {
     const random = seededRandom(seed);
@@ -137,7 +137,7 @@ test("the history checkers usually reject a history with holds in which one read
   assert(noticed > 0.8 * told && searched > 0.6 * told, `${noticed} and ${searched} of ${told}`);
 });
 
-test("the history minimizer never turns a valid history with holds into one that violates a rule", () => {
+test("shrinking a valid history of hold operations does not introduce a consistency violation", () => {
   for (const unrecorded of [0, 0.3]) {
     for (let seed = 0; seed < 6; seed++) {
       const random = seededRandom(seed);

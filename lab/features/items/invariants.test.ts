@@ -6,7 +6,7 @@ import { findSupplyViolation } from "./invariants.ts";
 
 const definition = { items: [{ name: "Lamp", priceMinor: 5, quantity: 10 }] };
 
-test("the invariant check fails if an item's `supplied` count differs from the total in the journal", () => {
+test("the invariant check fails if an item's `supplied` count is not its initial stock plus its recorded stock adjustments", () => {
   const more = { ...lamp, supplied: 12 };
   const change: JournalChange = { kind: "item-changed", item: more, delta: 2 };
   assert.equal(findSupplyViolation(fakeReplicaRows({ items: [lamp] }), definition), undefined);

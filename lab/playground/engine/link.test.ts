@@ -48,6 +48,6 @@ test("a playground link from another version, with an unknown story, or of exces
       () => decodeLink("0.5", `story=${name}`),
       /^Refusal: This link names a story that does not exist/,
     );
-  assert.throws(() => decodeLink("0.5", "x".repeat(1e6)), /more than 8000 characters/);
+  assert.throws(() => decodeLink("0.5", "x".repeat(1e6)), /at most 8000 characters/);
   assert.equal(encodeSampleLink({ actions: Array(1_000).fill(sampleRun.actions[0]) }), "");
 });

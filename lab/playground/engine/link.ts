@@ -69,7 +69,7 @@ const fieldsOfActionKind = (kind: string) =>
 /** Throws a `Refusal` if the action's kind or any of its values is not one that a link can encode. */
 export function checkAction(action: Action): void {
   const fields = fieldsOfActionKind(action.kind);
-  if (fields === undefined) throw new Refusal("There is no such action.");
+  if (fields === undefined) throw new Refusal(`The playground has no such action. The actions are: ${Object.keys(actionFields).join(", ")}.`);
   for (const [name, values] of fields)
     if (!values.includes(Reflect.get(action, name)))
       throw new Refusal(`The ${name} for “${action.kind}” must be one of: ${values.join(", ")}.`);
@@ -104,7 +104,7 @@ const damagedLinkError = (): Refusal =>
 export function decodeLink(version: string, link: string): RunRecord {
   if (link.length > linkLengthMax)
     throw new Refusal(
-      `This link has more than ${linkLengthMax} characters, so the playground did not make it. Copy it again.`,
+      `This link is too long: a playground link has at most ${linkLengthMax} characters. Copy the original link again.`,
     );
   if (link.startsWith("story="))
     return { seed: 1, story: parseStoryName(link.slice("story=".length)), actions: [], untilUs: 0 };
@@ -112,7 +112,7 @@ export function decodeLink(version: string, link: string): RunRecord {
   if (madeBy === undefined || withChecksum(checked) !== link) throw damagedLinkError();
   if (madeBy !== version)
     throw new Refusal(
-      `This link was made by version ${madeBy}, and would run differently in this version, ${version}. Open it in the playground that made it.`,
+      `This link was made by version ${madeBy} of the playground, and would not replay correctly in this version (${version}). Open the link in version ${madeBy}.`,
     );
   const untilUs = Number(until);
   const actions = words === "" ? [] : words.split("_").map(decodeAction);

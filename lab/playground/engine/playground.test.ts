@@ -128,7 +128,7 @@ longTest(
     );
 
     await t.test(
-      "when the course protocol processes an order twice, the playground suggests a look-up that reveals the violation",
+      "when the course system's protocol processes an order twice, the playground prompts the user to look up the item and see the error",
       async () => {
         await ask({ kind: "start", seed: 1 });
         await act(buyLamp, 35);
@@ -140,7 +140,7 @@ longTest(
     );
 
     await t.test(
-      "the playground allows at most 12 unanswered requests, also when it replays a link",
+      "the playground allows at most 12 pending requests, even in a run replayed from a shared link",
       async () => {
         await ask({ kind: "start", seed: 1 });
         await act({ kind: "kill", target: "frontend-1" });
@@ -148,12 +148,12 @@ longTest(
         await assert.rejects(act(lookUpLamp), /12 of your requests are unanswered/);
         const actions = Array.from({ length: 600 }, () => ({ atUs: 0, action: buyLamp }));
         const link = encodeLink("test", { seed: 1, story: undefined, actions, untilUs: 1e6 }) ?? "";
-        await assert.rejects(ask({ kind: "open", link }), /impossible run/);
+        await assert.rejects(ask({ kind: "open", link }), /cannot be carried out/);
       },
     );
 
     await t.test(
-      "a link to a playground run replays the same story and the same injected faults",
+      "opening the link to a playground run replays that run exactly, including its injected faults",
       async () => {
         let view = await play("reply-lost", 5);
         const actions: readonly Action[] = [
@@ -178,7 +178,7 @@ longTest(
       async () => {
         const before = await ask({ kind: "start", seed: 1, story: "leader-dies" });
         await assert.rejects(ask({ kind: "open", link: "v=test&seed" }), /damaged/);
-        await assert.rejects(ask({ kind: "start", seed: 0.5 }), /seed must be an integer/);
+        await assert.rejects(ask({ kind: "start", seed: 0.5 }), /seed must be a non-negative integer/);
         await assert.rejects(act({ kind: "crowd", buyers: 11 }), /must be one of/);
         await assert.rejects(act(buyLamp), /Finish the story/);
         assert.deepEqual(await ask({ kind: "advance", ms: 100 }), before);

@@ -60,7 +60,7 @@ export class Playground {
 
   async #start(record: RunRecord): Promise<PlaygroundRun> {
     if (!Number.isSafeInteger(record.seed) || record.seed < 0)
-      throw new Refusal("The seed must be an integer from 0 up.");
+      throw new Refusal("The seed must be a non-negative integer.");
     this.close();
     const run = new PlaygroundRun(record);
     this.#run = run;

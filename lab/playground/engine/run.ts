@@ -62,7 +62,7 @@ export class PlaygroundRun {
     checkAction(action);
     this.#assertTimeRemains();
     if (this.#actions.length >= runLimits.actions)
-      throw new Refusal(`A run takes at most ${runLimits.actions} actions. Start a new one.`);
+      throw new Refusal(`This playground run has reached its limit of ${runLimits.actions} actions. Start a new run.`);
     const obstacle = this.#reasonToRefuse(action);
     if (obstacle !== undefined) throw new Refusal(obstacle);
     this.#isReplaying = false;
@@ -109,7 +109,7 @@ export class PlaygroundRun {
     if (isStuck || isOver) this.#isReplaying = false;
     if (isStuck)
       throw new Refusal(
-        "This link describes an impossible run, so its replay has ended. Ask for the original link.",
+        "The replay has stopped, because the actions recorded in this link cannot be carried out. The link may have been altered: ask its sender for the original.",
       );
   }
 

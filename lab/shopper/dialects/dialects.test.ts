@@ -94,7 +94,7 @@ for (const dialect of dialectNamesUnderTest) {
   });
 }
 
-test("`shop` with the flask dialect orders the `stocks` market's items if the server lacks the dialect's default items", async (t) => {
+test("`bazaar shop` falls back to Bazaar's sample item names if a Flask server does not know the usual ones", async (t) => {
   const { report } = await shopAtFakeServer(t, "flask", {}, { names: ["FishCo", "BoarCo"] });
   assert(report.ordersPlaced > 20);
   assert.equal(shopExitCode(report), 0);
@@ -194,7 +194,7 @@ test("`shop --alone` refuses to start if an item's stock is already negative", a
   const oversold = replaceRepliesWithField("price", 200, { data: { quantity: -4, price: 1 } });
   await assert.rejects(
     shopAtFakeServer(t, "asterix", { alone: true }, oversold),
-    /already oversold, with -4 units/,
+    /already oversold: its stock is -4/,
   );
 });
 
@@ -281,7 +281,7 @@ for (const [what, field, status, body, exitCode, shown] of [
   });
 }
 
-test("an HTML 404 from a path that worked before counts as a refusal for an order, and as a lost order for a look-up", async (t) => {
+test("`bazaar shop` tolerates an HTML 404 when placing an order, but fails if it gets one when reading an order back", async (t) => {
   for (const [field, exitCode] of [
     [confirmationField, 0],
     ["number", 3],

@@ -116,7 +116,7 @@ test("a simulated disk gives the same latencies, and loses the same data in a po
   assert.notEqual(await run(8), first);
 });
 
-test("on a simulated disk, data whose sync failed can be lost despite a later sync, and the write-ahead log treats the failure as fatal", async () => {
+test("a simulated disk can lose data after a failed sync, so the write-ahead log treats a failed sync as fatal", async () => {
   let lost = 0;
   for (let seed = 1; seed <= 20; seed++) {
     const machine = new LogMachine(seed);

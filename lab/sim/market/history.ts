@@ -201,7 +201,7 @@ export class SimulatedMarketRun implements SimulatedRun {
       schedule.after(orderAnswerTimeoutMs, () => {
         if (!placed.isAnswered && !isOver())
           schedule.fail(
-            new Error(`an order waits for ${orderAnswerTimeoutMs} ms, although a majority of the disks work`),
+            new Error(`an order got no answer within ${orderAnswerTimeoutMs} ms, although a majority of the replicas have working disks`),
           );
       });
       this.#keepOrderingWithDeadline(isOver);

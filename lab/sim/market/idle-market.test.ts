@@ -116,7 +116,7 @@ for (const fault of leaderFaults)
     }
   });
 
-test("a leader that hangs in an idle market is replaced without any request", async () => {
+test("a hung leader is replaced even while the market receives no requests", async () => {
   for (const seed of seeds)
     assert.ok((await measureFailover(seed, "hung", 33_000, 2_500)).orderMs < 250, `seed ${seed}`);
 });

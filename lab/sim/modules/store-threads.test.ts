@@ -160,7 +160,7 @@ describe("a store on a simulated disk", () => {
     assert.deepEqual((await machine.open()).setAside, setAside);
   });
 
-  it("a read that finds a damaged database fails the store, and the next start quarantines the file", async () => {
+  it("after a read finds the database damaged, the store stops working, and the file is quarantined at the next start", async () => {
     await fill();
     const store = await machine.openStore();
     machine.disk.store.corrupt();

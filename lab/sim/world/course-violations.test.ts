@@ -63,7 +63,7 @@ test("an acknowledged order is reported as lost if a later query finds no order,
   assert.deepEqual(summarizeViolations(strangers, finalState), [["lost", [0, 1]]]);
 });
 
-test("an order that is logged under two numbers is reported as doubled, but only if a client saw the stock fall twice", () => {
+test("the checker reports an order as executed twice only if a client saw the stock fall twice, not just because it was logged twice", () => {
   const log = [loggedLampOrder(0, 1), loggedLampOrder(1, 4), loggedLampOrder(2, 4), loggedLampOrder(3, 16)];
   const finalState = { logs: [log, [loggedLampOrder(0, 1)], log], taken: new Map([["Lamp", 25]]) };
   const orders = [buyOperation("Lamp", 1, 0), buyOperation("Lamp", 4, 2), buyOperation("Lamp", 16, 3)];
@@ -73,7 +73,7 @@ test("an order that is logged under two numbers is reported as doubled, but only
   assert.deepEqual(summarizeViolations(orders, finalState), [], "nobody saw it");
 });
 
-test('the checker reports "unrecorded" if stock was taken without a logged order, and "refused but placed" if a refused order is in a log', () => {
+test('the checker detects stock that was deducted without an order, and an order that was stored despite being refused', () => {
   const refused: Operation = {
     client: 1,
     op: "order",

@@ -38,7 +38,7 @@ describe("a front-end that imitates the Flask stock bazaar", () => {
     assert.deepEqual(JSON.parse((await fetchReply(world, "/leader")).text), { leader: port });
   });
 
-  test("requests that match no route of the dialect, or lack the route's query parameter, are answered by the API", async () => {
+  test("requests that match none of the imitated system's routes are answered by Bazaar's own API", async () => {
     assert.equal((await world.get("/stocks/FishCo")).body.data.name, "FishCo");
     assert.equal((await world.get("/stocks?limit=3")).body.list.length, 3);
     assert.equal((await world.get("/orders")).status, 401);
@@ -218,7 +218,7 @@ test("an order with an unknown outcome gets a 500 whose headers give the reason 
   assert.equal(world.market.orders.length, 1);
 });
 
-test("each dialect keeps or closes the connection after a reply as its original server did, while /api requests keep it open", async (t) => {
+test("when imitating a published system, a front-end keeps HTTP connections alive only if that system did, except under /api", async (t) => {
   for (const [dialect, path, replies] of [
     ["asterix", "/orders/0", 2],
     ["toystore", "/orders/0", 1],

@@ -63,7 +63,8 @@ export class FileSources {
     const isToken = this.#hasUniqueIds && /\D/.test(id);
     const isTitle = !(this.#hasUniqueIds && id) && key === title && /[\s\p{Lu}]/u.test(key);
     if (system === "table" || key === "" || isTitle || (!variant && id === sku)) return undefined;
-    // Different shops use the same numeric ids, so a numeric id identifies a product only together with its title.
+    // Two merchants' files can use the same numeric id, so such an id identifies a product only together with its
+    // title. Shopify's keys are handles, even if they consist of digits.
     const isNumber = system !== "shopify" && /^(?:id:)?\d+$/.test(key);
     const hasOwnId = (isNumber || variant !== undefined) && /^.+$/.test(id);
     const values = variant?.options.map(({ value }) => value) ?? id.split("\n").slice(1);

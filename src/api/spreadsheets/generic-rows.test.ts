@@ -37,13 +37,13 @@ const adjustedTableCases: Readonly<
 };
 
 for (const [what, [file, rows, warning]] of Object.entries(adjustedTableCases))
-  test(`an import adjusts a generic spreadsheet's rows and warns if it finds: ${what}`, async () => {
+  test(`an import adjusts the affected rows and gives a warning if a spreadsheet contains ${what}`, async () => {
     const read = await summarizeFile(file);
     assert.deepEqual(read.rows, rows);
     assert.match(read.warnings.join("\n"), warning);
   });
 
-test("a row whose parent has its own price is imported under its own name, and not as a variant of that parent", async () => {
+test("a spreadsheet row is imported as a separate item, not as a variant, if the row named in its `parent` column has a price", async () => {
   const { rows, warnings } = await summarizeFile("name,sku,parent,size,price\nTop,T,,,5\nSmall top,T1,T,S,5");
   assert.deepEqual([rows, warnings], [["Top [T] 500", "Small top [T1] 500"], []]);
 });

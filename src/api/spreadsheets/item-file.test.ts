@@ -87,7 +87,7 @@ test("a price such as 1,234 gives an error that asks for the decimal mark, and i
   });
 });
 
-test("when an export is imported again, its unchanged prices show which decimal mark the file uses", async () => {
+test("re-importing an export resolves ambiguous prices such as 1.250 by comparing them with the exported prices", async () => {
   const dinars = { currency: "KWD", decimals: 3 } as const;
   const item = { id: itemId(1), name: "A", quantity: 1, volume: 0, supplied: 1, changed: position(1) };
   const before = (priceMinor: number): string => formatExportedCell({ ...item, priceMinor }, "here");
@@ -246,7 +246,7 @@ test("long descriptions are shortened and line breaks removed, with a warning", 
   assert.match(await firstProblem(`name\n"${"a".repeat(5_000_000)}"\n`), /^2: A quotation mark/);
 });
 
-test("a `product` column supplies the item's name if it stands alone, and its product if the file also has variant options", async () => {
+test("a `product` column is read as the item's name, unless the file also has a column of names or variant options", async () => {
   const first = async (file: string): Promise<unknown> => withoutLines(await readFileRows(file))[0];
   const options = [{ name: "size", value: "42" }];
   assert.deepEqual(await first("Product\nAir\n"), { name: "Air" });
@@ -268,7 +268,7 @@ test("a `product` column supplies the item's name if it stands alone, and its pr
   });
 });
 
-test("an import reads the `location` column only if the market has locations or the file lists an item at several", async () => {
+test("an import ignores the `location` column unless the market has locations or the file lists one item at several locations", async () => {
   const file = "name,price,location,quantity\nA,1,north,2\nB,1,,3\n";
   assert.deepEqual(withoutLines(await readFileRows(`${file}a,,Default,4\nA,1,south,0\n`))[0], {
     ...{ name: "A", priceMinor: 100, quantity: 4 },

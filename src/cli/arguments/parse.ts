@@ -134,7 +134,7 @@ export function rejectFlagsSwallowedByNpm(
   if (notPassedOn.length === 0) return;
   const names = notPassedOn.map((name) => `--${name}`).join(" and ");
   throw usageFailure(
-    `npm did not pass on ${names}.`,
+    `npm did not pass ${names} on to bazaar.`,
     `Put the flags of bazaar after a double dash: \`${commandToType(subcommand, environment)} --${notPassedOn[0]} …\`.`,
   );
 }

@@ -73,7 +73,7 @@ function parseTopLevelProperties(path: string, text: string): readonly Node[] {
       'Keys and strings need straight double quotes, backslashes must be doubled, and comments begin with "//".',
     );
   }
-  if (root?.type !== "object") throw usageFailure(`${path} is not an object.`, formatHint);
+  if (root?.type !== "object") throw usageFailure(`${path} must contain a JSON object.`, formatHint);
   return root.children ?? [];
 }
 

@@ -103,7 +103,7 @@ test("unrelated environment variables are ignored silently, but a misspelt setti
   );
 });
 
-test("subcommands other than `up` read only the data directory from environment variables and the settings file", async () => {
+test("the data directory is the only setting that subcommands other than `up` take from the environment or the settings file", async () => {
   const environment = {
     ...environmentWithSettingsFile({ data: "/srv/a", lab: true }),
     BAZAAR_PORT: "1",
@@ -123,7 +123,7 @@ test("subcommands other than `up` read only the data directory from environment 
   );
 });
 
-test("if --log and --join are both set, the one from the source with higher precedence wins, in `up` and `restore`", async () => {
+test("when the `log` and `join` settings conflict, a flag overrides the environment, and the environment overrides the settings file", async () => {
   const etcd = { engine: "etcd", url: "etcd://a" };
   const joins = { BAZAAR_JOIN: etcd.url, BAZAAR_ORDERS: "1", BAZAAR_HOST_NAME: "b" };
   await assertFlags("up --log embedded", joins, { join: undefined });
@@ -179,7 +179,7 @@ test("the error for an invalid setting names the environment variable or the lin
     ['{"data": ""}', /must not be empty/],
     ['{"data": "C:\\temp"}', /control character/],
     ["port: 1", /not JSON at line 1 column 1/],
-    ["[]", /not an object/],
+    ["[]", /must contain a JSON object/],
     ["\n", /is empty/],
     ["[".repeat(60_000), /nested too deeply/],
     [" ".repeat(70_000), /more than 64 KiB/],

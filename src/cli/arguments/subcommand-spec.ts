@@ -8,8 +8,8 @@ export interface SubcommandSpec<Given extends Flags = Flags> extends Subcommand<
   /** Marks a subcommand that only Bazaar itself runs. `--help` does not list it. */
   readonly internal?: true;
   /**
-   * Builds the request that the subcommand sends to the supervisor. A subcommand that defines this method has a `data`
-   * flag, and needs no module with a `run` function.
+   * Builds the request that the subcommand sends to the supervisor. A subcommand that defines this method must declare
+   * a `data` flag, and needs no module with a `run` function.
    */
   request?(operands: readonly string[], flags: FlagValues<Given>): ControlRequest;
 }

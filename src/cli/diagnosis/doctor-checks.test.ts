@@ -76,7 +76,7 @@ test("`doctor` reports a warning about a sale's settings as a notice, the lowest
   ]);
 });
 
-test("`doctor` reports no extra problem if it cannot read the access settings or the retired items", () => {
+test("`doctor` still finds a market healthy if its requests for the access settings and the retired items go unanswered", () => {
   assert.deepEqual(
     diagnose({ ...healthyFacts, access: "no answer", retiredItems: "no answer" }),
     diagnose(healthyFacts),
@@ -172,7 +172,7 @@ test("`doctor` reports each kind of fault exactly once, with the expected severi
     ],
     [
       factsWithFrontend({ engineProblem: "full" }),
-      "warning engine: Requests to the engine that keeps the log fail",
+      "warning engine: Requests to etcd or PostgreSQL are failing",
     ],
     [
       factsWithMetric("bazaar_connections_max", 896),

@@ -32,7 +32,7 @@ test("a host is drained once its front-ends have no requests in progress and, if
     assert.deepEqual(drainBlockers(cluster), pending);
 });
 
-test("draining a host waits five seconds for another host to announce that it can lead", () => {
+test("taking a host out of service waits up to five seconds for another host that can take over as leader", () => {
   const rows = { "order-1": { host: "b" }, "frontend-1": { requests: 0 } };
   const pendingAfter = (forMs: number) =>
     drainBlockers(makeClusterStatus(rows, { drain: { forMs, hasSuccessor: false } }));

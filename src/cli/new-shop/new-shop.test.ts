@@ -72,7 +72,7 @@ test("`init` overwrites no file, and leaves no partial shop after a failure", (t
   assert.equal(readFileSync(join(directory, "bazaar.json"), "utf8"), "mine");
 });
 
-test("starting without --config causes a warning only in a data directory that `init` prepared", (t) => {
+test("starting a shop from `init` without --config warns that its settings are unused, while other data directories get no warning", (t) => {
   const directory = createTempDirectory(t);
   assert.equal(unusedSettingsWarning(join(directory, "data")), undefined);
   writeShop(directory, shopChoices);

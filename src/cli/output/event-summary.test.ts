@@ -27,14 +27,14 @@ test("an idle market prints no events, although it commits a tick every second",
   assert.deepEqual(printedLines(ticks, 9_000), []);
 });
 
-test("a market-wide warning from two processes is shown once, but a warning about one process is shown for each process", () => {
+test("the same warning from two processes is printed once if it concerns the whole market, and twice otherwise", () => {
   const both = (event: Event) =>
     printedLines([eventAt(0, "frontend-1", event), eventAt(1, "frontend-11", event)]);
   assert.equal(both({ kind: "warning", message: "The market is open.", isShared: true }).length, 1);
   assert.equal(both({ kind: "warning", message: "refuses connections" }).length, 2);
 });
 
-test("an order's commit is shown immediately and only once, for the first replica that reports it", () => {
+test("the event summary prints one line for a committed order, although all three replicas report the commit", () => {
   const events = [
     eventAt(1_000, "order-2", commitEvent(11, 6)),
     eventAt(1_001, "order-1", commitEvent(11, 6)),
@@ -64,7 +64,7 @@ test("frequent cache invalidations are combined into one line, which appears aft
   ]);
 });
 
-test("cache invalidations are not shown if no front-end holds a cache lease", () => {
+test("the event summary omits cache invalidations that no front-end needed to receive", () => {
   const idle: Event = { kind: "items-invalidated", entries: 3, holders: 0 };
   assert.deepEqual(printedLines([eventAt(1_000, "order-1", idle)], 2_000), []);
 });
@@ -126,7 +126,7 @@ test("the event sorter orders events by their timestamps, even if an earlier eve
   assert.deepEqual(eventTimes(order.takeReady(110)), [5.1, 5.2]);
 });
 
-test("the event sorter buffers recent events, and `takeAll` returns them immediately in time order", () => {
+test("`EventSorter.takeAll` returns all buffered events in time order, even those that have only just arrived", () => {
   const order = new EventSorter();
   order.add(diskFullEventAt(1), 0);
   order.add(diskFullEventAt(90), 90);

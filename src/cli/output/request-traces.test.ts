@@ -74,7 +74,7 @@ test("traces are printed in the order in which requests were answered, even if a
   );
 });
 
-test("a pending request's trace is printed when its front-end exits; a trace whose first step is missing is dropped", () => {
+test("when a front-end exits, the traces of its unanswered requests are printed", () => {
   const traces = collectTraces(
     receivedStep,
     sentStep,

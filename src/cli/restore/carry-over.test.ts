@@ -140,7 +140,7 @@ longTest(
   },
 );
 
-test("a restore reports no gap in the archive when the newest full copy is newer than the archived log", async (t) => {
+test("a restore does not report missing log entries if the archive's latest full backup is more recent than its last log entry", async (t) => {
   const [shop] = await createShopWithOrders(t);
   await shop.run(tick);
   rmSync(shop.lastSegment);
@@ -151,7 +151,7 @@ test("a restore reports no gap in the archive when the newest full copy is newer
   );
 });
 
-test("after a restore, retrying a shipment, return or refund made after the restore point gets the stored reply", async (t) => {
+test("a shipment, return or refund made after the restore point is not applied twice when it is retried on the restored market", async (t) => {
   const [shop, moment] = await createShopWithOrders(t);
   const requests = [ship(0, oneUnit), returnUnits(1), refund(2, 100)];
   await shop.run(...requests);

@@ -56,7 +56,7 @@ export function incompatibleSourceFailure(
 const wrongMarketFailure = (source: string, { data, origin }: MarketToRebuild): CommandFailure =>
   usageFailure(
     `${source} belongs to another market: it has no copy of the market in ${data} (id ${origin.cluster}). Nothing was changed.`,
-    "Name a backup or the archive of this market. A restored market has a new id.",
+    "Use a backup or the archive of this market. If this market was created by a restore, use a backup taken since then, because the restore gave it a new id.",
   );
 
 /** Fills an empty store from a backup file or an archive. Throws `CommandFailure` if the source has no usable state of the market. */
@@ -145,7 +145,7 @@ async function loadFromArchiveFolder(
       folder.location,
       data,
       `cannot be replayed up to the point where the market's own log begins: ${problem}`,
-      "A market restored in that way would lack all later orders.",
+      "That new market would lack all orders placed after the point where the replay stopped.",
     );
   return { ...last, time: replayed.time };
 }

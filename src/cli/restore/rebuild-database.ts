@@ -52,8 +52,8 @@ export async function rebuildDatabases(
   const first = uncompactedLog ?? present(logs[0], "a replica");
   if (uncompactedLog !== undefined && uncompactedLog.base.index > 0)
     throw usageFailure(
-      `The log ${source} cannot rebuild the database by itself, because its entries up to ${uncompactedLog.base.index} have been compacted away.`,
-      "Name a backup or the archive.",
+      `The database cannot be rebuilt from the log ${source} alone, because the entries up to ${uncompactedLog.base.index} have been compacted away.`,
+      "Restore from a backup or the archive instead.",
     );
   if (isLogTruncated(first))
     throw new CommandFailure(

@@ -105,7 +105,7 @@ for (const [rules, afterRestore] of [
   [8, "notice"],
   [latestRules, "warning"],
 ] as const)
-  test(`rules version ${rules}: the status shows a ${afterRestore} for a sale that a restore paused, and a notice for one that an operator paused`, async (t) => {
+  test(`under rules version ${rules}, a sale that was paused automatically during a restore is reported as a ${afterRestore}`, async (t) => {
     const severities = ({ state }: ArchivedShop) =>
       sales.paused(state.market).map(({ severity = "warning" }) => severity);
     const change = (name: string, state: "running" | "paused"): Command => ({
@@ -181,7 +181,7 @@ test("after a restore, wrong and duplicate payments are still refused, and the c
   assert.deepEqual((await store.digest()).problems, []);
 });
 
-test("a restore reads past a damaged archive segment, so that order numbers are not reused and erased customers stay erased", async (t) => {
+test("a point-in-time restore neither reuses order numbers nor brings back erased customers, even if a later archive file is damaged", async (t) => {
   const shop = await ArchivedShop.create(t, latestRules);
   const moment = Date.now();
   await shop.run(hold(1), release(1), { ...buy("Lamp", 10), customer: "customer-1" }, settle(1));

@@ -90,7 +90,7 @@ function summarizeStock({ state: { market } }: ArchivedShop, name = "Lamp"): str
   ].join(", ");
 }
 
-test("a restore ends a hold whose units were shipped after the restore point, even if enough other units are in stock", async (t) => {
+test("a point-in-time restore releases a hold whose units were shipped later, even if there is enough stock to keep the hold", async (t) => {
   const oneUnit = { lines: [{ line: 0, quantity: 1 }] };
   const restored = await restoreDroppingCommands(
     t,
@@ -219,7 +219,7 @@ async function runForOutcomes(shop: ArchivedShop, ...commands: Command[]): Promi
   return (await shop.run(...commands)).map(text).join(", ");
 }
 
-test("if a restore drops an order that was already shipped, repeating its payment causes neither a refund nor a new order", async (t) => {
+test("retrying the payment for a shipped order that was lost in a restore creates neither a refund nor a new order", async (t) => {
   const payments = () => [settle(1), settle(2), settle(3), settle(4)];
   const restored = await restoreDroppingCommands(
     t,

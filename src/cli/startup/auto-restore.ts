@@ -77,7 +77,7 @@ export async function autoRestore(
       exitCodes.failure,
       `--auto-restore cannot read the archive ${start.location}: ${error.message}`,
       [
-        "No market was created. Start again when it can be read, or without --auto-restore if this is the market's first start.",
+        "No market was created. Try again once the archive is readable. If this is the market's first start, leave --auto-restore out.",
       ],
     );
   } finally {

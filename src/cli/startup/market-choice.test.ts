@@ -85,7 +85,7 @@ describe("the --market flag", () => {
     );
   });
 
-  test("the file that an existing market was created from is still accepted, even if validation has since become stricter", async () => {
+  test("an existing market still accepts its original definition file, even if that file would now be invalid for a new market", async () => {
     const market = {
       ...garden,
       currency: "EUE",

@@ -16,7 +16,7 @@ export function applyStandaloneFlags<Flags extends FlagsOf<"up">>(
   if (!flags.standalone) return { flags, settings };
   const refuse = (flag: string): never => {
     throw usageFailure(
-      `--standalone runs one front-end and one order replica on the embedded log, without catalogs, but --${flag} asks for something else.`,
+      `--${flag} conflicts with --standalone, which always runs one front-end, one order replica with the embedded log, and no catalogs.`,
       "Leave one of the two flags out.",
     );
   };

@@ -15,7 +15,7 @@ test("`up --guard-sells` is refused if the market has no token", () => {
   requireTokenFlags(flags(false), false);
 });
 
-test("`up` warns if the market has an API token, but sell orders do not require it", () => {
+test("`up` warns if an API token is configured but anyone can still sell units to the market without that token", () => {
   assert.match(unprotectedSellsWarning(stocks, false, true) ?? "", /--guard-sells/);
   assert.equal(unprotectedSellsWarning(stocks, true, true), undefined, "it is guarded");
   assert.equal(unprotectedSellsWarning(stocks, false, false), undefined, "there is no token");

@@ -23,12 +23,12 @@ export function requireCourseSupportsFlags(flags: FlagsOf<"up">): void {
     throw usageFailure(`\`--log course\` ${what}`);
   };
   if (flags.frontends > 1) refuse("supports only one front-end, because the front-end chooses the leader.");
-  if (flags["guard-sells"]) refuse("does not support tokens; leave --guard-sells out.");
+  if (flags["guard-sells"]) refuse("does not support authentication, which --guard-sells needs; leave --guard-sells out.");
   for (const { flag, feature, isIgnorable, default: unset } of featureSettings)
     if (!isIgnorable && Reflect.get(flags, flag) !== unset)
       refuse(`does not support ${feature}; leave --${flag} out.`);
-  if (flags["warm-up"]) refuse("has no warm-up; leave --warm-up out.");
-  if (flags["access-log"]) refuse("has no access log; leave --access-log out.");
+  if (flags["warm-up"]) refuse("does not support warming up at startup; leave --warm-up out.");
+  if (flags["access-log"]) refuse("does not support access logging; leave --access-log out.");
   if (flags["tls-cert"] !== undefined) refuse("does not support TLS; leave --tls-cert and --tls-key out.");
   if (flags["allow-origin"].length > 0)
     refuse("does not support requests from other origins; leave --allow-origin out.");

@@ -42,7 +42,7 @@ test("`up --print json` prints access log lines, and omits events that are from 
   ]);
 });
 
-test("when standard output stalls, access log lines are dropped before events, and the number of dropped lines is reported", async () => {
+test("when standard output stalls, `up` drops access log lines and reports how many, but keeps its other messages", async () => {
   const reads = Promise.withResolvers<void>();
   const { output, lines } = createCapturedOutput("info", (bytes) => reads.promise.then(() => bytes.length));
   for (let i = 0; i < 6; i++) output.requests(`${"x".repeat(1024 * 1024 - 1)}\n`, 0);
@@ -55,7 +55,7 @@ test("when standard output stalls, access log lines are dropped before events, a
   assert.deepEqual([all.length, ...records.map(({ event, count }) => count ?? event)], [6, 5, "stopping"]);
 });
 
-test("a write to a full pipe is retried without losing lines, and a failed write does not corrupt later lines", async (t) => {
+test("the output of `up` is retried if the pipe is full, and continues on a new line after a write fails partway", async (t) => {
   const emit = t.mock.method(process.stdout, "emit", () => true);
   const results = [2, systemError("EAGAIN"), 4, systemError("ENOSPC")];
   const { output, lines } = createCapturedOutput("info", async (bytes) => {

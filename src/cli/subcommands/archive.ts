@@ -50,7 +50,7 @@ async function requestFullCopyAndWait(data: string): Promise<void> {
     else if (performance.now() - lastHealthyMs > problemTimeoutMs) {
       const effect = isBackupSourceFailure(problem) ? "gets no full copy" : "is not written";
       throw new CommandFailure(exitCodes.failure, `The archive ${effect}: ${problem}`, [
-        "The market takes the copy as soon as it can. `bazaar status` shows the time of the newest copy.",
+        "The market will write the requested full copy to the archive once this problem is resolved. `bazaar status` shows the time of the newest copy.",
       ]);
     }
   }

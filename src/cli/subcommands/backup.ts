@@ -74,7 +74,7 @@ async function requireRunning(data: string): Promise<void> {
   } catch (error) {
     if (!(error instanceof NotRunning) || !containsCluster(resolve(data))) throw error;
     throw new CommandFailure(exitCodes.unreachable, error.message, [
-      "Start it, or copy the database of one stopped replica with --from NAME.",
+      "Start the market, or back up the database of one stopped replica with --from NAME.",
     ]);
   }
 }

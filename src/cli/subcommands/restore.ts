@@ -57,8 +57,8 @@ async function restoreKeepingLog(
     );
   if (usesEmbeddedLog(data) !== (engineUrl === undefined))
     throw usageFailure(
-      `--log does not match the place where the market in ${data} keeps its log (on its own disks, or in etcd or PostgreSQL).`,
-      "Give the same --log as for `up`.",
+      `The market in ${data} uses a different kind of log storage than --log specifies.`,
+      "Pass the same --log value that you use with `bazaar up`.",
     );
   const lock = lockDirectory(data);
   await rebuildDatabases(path, { data, engineUrl }, output).finally(() => lock.release());

@@ -71,7 +71,7 @@ test("a market that requires API keys refuses writes without a key or with a rev
   assert.equal(outcome(run(place, { key })), "unauthorized");
 });
 
-test("a retry may come from a different caller, but is refused if its note or buyer differs", () => {
+test("a request can be retried with a different API key, but not with a different note or buyer", () => {
   const { key, run } = shopWithApiKey();
   const again = { ...place, id: requestIdInSession(500) };
   assert.equal(requiredRules({ ...again, by: operator }), 6);
@@ -91,7 +91,7 @@ test("the number of API keys is limited, and revoking a key frees a slot", () =>
   assert.equal(outcome(run({ kind: "change-key", key: key.id, status: "revoked" })), "key-not-found");
 });
 
-test("replaying the command that `up --access` issued at startup does not undo a later change of the access mode", () => {
+test("a change of the access mode is not undone when the startup command from `up --access` is delivered again", () => {
   const { shop, run } = shopWithApiKey();
   const start: Command = { kind: "start-access", access: "private", run: 7 };
   shop.run([start]);
@@ -132,7 +132,7 @@ test("a hold beyond a buyer's unit limit is refused, and the same request succee
   assert.equal(outcome(run(more, buyer("ann"))), "hold");
 });
 
-test("a buyer who has used up the time limit for holding an item can hold it again only after a waiting period", () => {
+test("a buyer whose holds on an item have lasted `secondsPerItem` in total must wait before holding that item again", () => {
   const { run, buyer, hold, wait } = shopWithApiKey({ secondsPerItem: 100 });
   assert.equal(hold("ann", 60).seconds, 60);
   wait(61);
@@ -151,7 +151,7 @@ test("a buyer who has used up the time limit for holding an item can hold it aga
   assert.equal(hold("ann", 900).seconds, 100);
 });
 
-test("a hold that is released immediately uses only one second of the buyer's time limit", () => {
+test("a hold that is released immediately counts as only one second towards the total time that a buyer may hold the item", () => {
   const { shop, key, run, buyer, hold, wait } = shopWithApiKey({ secondsPerItem: 10 });
   for (let i = 0; i < 3; i++) {
     assert.equal(outcome(run({ kind: "confirm-hold", hold: hold("ann", 900).id }, { key })), "placed");
@@ -169,7 +169,7 @@ test("a hold that is released immediately uses only one second of the buyer's ti
   assert.equal(rowsOf(shop.market, buyerHoldsTable).size, 0);
 });
 
-test("a buyer cannot reset their time limit for holding an item by holding many other items", () => {
+test("a buyer who has used up the time allowed for holding one item cannot reset that limit by holding many other items", () => {
   const { run, buyer, hold, wait } = shopWithApiKey({ secondsPerItem: 20 });
   hold("ann", 20);
   wait(21);

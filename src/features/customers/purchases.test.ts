@@ -81,7 +81,7 @@ test("from rules version 5, erasing a customer covers every spelling of the name
   }
 });
 
-test("when the table of per-customer purchase counts is full, new customers are refused until obsolete counts are evicted", () => {
+test("if the table that tracks purchase limits is full, new customers cannot buy a limited item until obsolete rows are removed", () => {
   const endings: TermsChange[] = [{ retired: true }, { maxPerCustomer: null }, { availableUntil: at }];
   for (const ending of endings) {
     const { shop, setTerms, buy } = limitedShop();
@@ -96,7 +96,7 @@ test("when the table of per-customer purchase counts is full, new customers are 
   }
 });
 
-test("the oldest per-customer purchase counts of retired items are evicted first, even after a restart", () => {
+test("when too many purchase-limit counters are stored, the oldest counter of a retired item is deleted, even after a restart", () => {
   const { shop, setTerms, buy } = limitedShop();
   for (const name of ["Rope", "Lamp"]) {
     for (const customer of ["a", "b"]) buy(name, customer);

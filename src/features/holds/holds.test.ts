@@ -144,7 +144,7 @@ test("a retried request for a hold returns the original hold, even if the retry 
   assert.equal(shop.runOne({ ...command, ticks: 4 }).kind, "key-reused");
 });
 
-test("repeating a hold or an extension returns the stored reply, even if the operator's hold limits have changed", () => {
+test("retrying a request to create or extend a hold returns the original reply, even if the limits on holds have since been lowered", () => {
   const shop = openShop();
   const command = { ...hold(0, firstHoldId, 3, named("Lamp", 1)), id: idempotencyKeyId(7) };
   const longer = { ...extension(0, firstHoldId, 9), id: idempotencyKeyId(8) } as const;
@@ -208,14 +208,14 @@ test("metadata that is added to a hold counts towards the market's limit on the 
   assert.equal(reasonOf(annotate(2, "b")), "too-many-holds");
 });
 
-test("a market under rules version 3 refuses holds, and records no changes in its journal", () => {
+test("holds and the change feed are not yet available under rules version 3", () => {
   const shop = openShop(goods, 3);
   assert.equal(reasonOf(shop.runOne(hold(0, firstHoldId, 5, named("Lamp", 1)))), "too-many-holds");
   shop.run([tick, tick, tick]);
   assert.deepEqual(shop.journal, []);
 });
 
-test("a market restored from its state has the same active and ended holds, in the same order", () => {
+test("saving and restoring a market's state preserves its active and ended holds, and their ordering", () => {
   fc.assert(
     fc.property(fc.array(someCommand, { minLength: 1, maxLength: 60 }), (commands) => {
       const shop = openShop();

@@ -37,7 +37,7 @@ function settle(shop: Shop, word: number, searched = 0, recorded = 0, payment = 
   return reply.kind === "refused" ? reply.refusal.reason : reply.kind;
 }
 
-test("a late payment is refused as `hold-unloaded` if its hold has left memory and the command has no up-to-date copy", () => {
+test("a late payment for a hold that is no longer in memory is refused as `hold-unloaded`, unless the command includes the hold's current record", () => {
   const shop = openShop();
   shop.overrideRules({ endedHoldLinesMax: 1 });
   const recorded = holdAndRelease(shop, 1);
@@ -70,7 +70,7 @@ test("a refused payment does not extend the 30-day period for late payments", ()
   assert.equal(settle(shop, 1), "hold-not-found");
 });
 
-test("after a late payment, a restarted replica evicts ended holds in the same order as one that kept running", () => {
+test("a restart does not change which released holds a replica drops from memory first, even if one of them was paid late", () => {
   const shop = openShop();
   for (const word of [1, 2, 3]) holdAndRelease(shop, word);
   settle(shop, 1);

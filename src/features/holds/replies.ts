@@ -138,7 +138,7 @@ export const holdTooLong = refusal(
   "hold-too-long",
   16,
   { ticks: varint() },
-  ({ ticks }) => `${ticks} s at most`,
+  ({ ticks }) => `the hold may last at most ${ticks} s`,
 );
 
 /**
@@ -149,7 +149,7 @@ export const holdCannotGrow = refusal(
   "hold-cannot-grow",
   161,
   { ticks: varint() },
-  ({ ticks }) => `${ticks} s at most`,
+  ({ ticks }) => `units can be added only to a hold that expires within ${ticks} s`,
 );
 
 export const refundRefusal = refusal("refund-due", 120, { cause: text("a reason") }, ({ cause }) => cause);

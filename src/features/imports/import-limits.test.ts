@@ -24,7 +24,7 @@ const commitCommand = (parts: number) =>
   ({ kind: "commit-import", id: requestIdInSession(9), import: [1, 2, 3, 4], parts }) as const;
 const marketWithStores = { ...goods, locations, items: makeItems(30, { stocks }) };
 
-test("an import is applied in several smaller steps if its items have many locations, even across restarts", () => {
+test("an import of items with many locations is applied in small steps, and continues after a restart between steps", () => {
   let shop = openShop(marketWithStores);
   const late = editRows(1, { priceMinor: 3 });
   shop.run([
@@ -45,7 +45,7 @@ test("an import is applied in several smaller steps if its items have many locat
   );
 });
 
-test("an import is refused if its stock reductions exceed the size limit because the items have many locations", () => {
+test("an import that lowers the stock of items with many locations is refused if recording those changes would exceed the size limit", () => {
   const shop = openShop(marketWithStores);
   shop.overrideRules({ importRemovalCharactersMax: 10_000 });
   const { replies, items } = shop.run([
@@ -71,7 +71,7 @@ test("an import that edits a product's existing variants does not count them twi
   assert.equal(shop.runOne(stageImportCommand(requestIdInSession(1), 1, [add("One more")])).kind, "refused");
 });
 
-test("having many locations raises an order's estimated processing cost, and can make a market definition too large", () => {
+test("the estimated work to process an order is higher in a market with many stock locations", () => {
   assert.match(
     validateNewDefinition({ ...marketWithStores, items: makeItems(1_000, { stocks }) })[0]?.problem ?? "",
     /bazaar import/,

@@ -90,7 +90,7 @@ test("an import that moves stock to another location moves fewer units if some w
   assert.deepEqual([item?.quantity, item?.places?.[0]?.quantity], [9, 9]);
 });
 
-test("importing the same item from another shop system a second time is refused, even under a new name", () => {
+test("an import refuses to add a duplicate of an item from another shop platform, even under a different name", () => {
   const shop = openShop();
   const sourced = (name: string) => ({
     ...addItemRow(name),
@@ -127,7 +127,7 @@ test("if one row of an import is refused, the whole import is dropped and no ite
   }
 });
 
-test("an import is refused if it would remove units that were sold after it was planned", () => {
+test("an import that lowers an item's stock is refused if orders placed during the import leave too few units", () => {
   const shop = openShop();
   shop.run([firstPart, order(requestIdInSession(1), "buy", named("Lamp", 7))]);
   const reply = shop.runOne(commitCommand(1));
@@ -161,7 +161,7 @@ test("an import does not add units if the item was restocked after the import wa
   assert.equal(findItem(shop.market, lamp)?.quantity, 13);
 });
 
-test("an uploaded but uncommitted import blocks item edits and other imports, until it times out", () => {
+test("an unfinished import blocks item edits and other imports until it times out", () => {
   const shop = openShop();
   const edit = (sequence: number): Command => {
     return { kind: "change-item", id: requestIdInSession(sequence), item: lamp, priceMinor: 1 };

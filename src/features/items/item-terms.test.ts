@@ -78,7 +78,7 @@ test("a small backward step of the leader's clock does not undo the start or end
   assert.equal(buy(6, at + 1_500), "not-on-sale");
 });
 
-test("from rules version 5, the market's time moves back when a clock that was at least 30 seconds fast is corrected", () => {
+test("from rules version 5 on, the market's time follows the clock backwards if the clock is set back by 30 seconds or more", () => {
   const [day, year] = [86_400_000, 365 * 86_400_000];
   const shop = openShop(goods, 4);
   shop.runOne(editLampCommand(0, { terms: { availableUntil: at + day } }));
@@ -97,7 +97,7 @@ test("from rules version 5, the market's time moves back when a clock that was a
   }
 });
 
-test("a stocktake sets the units on hand, including held ones, and is refused if the expected number is out of date", () => {
+test("a stock count includes the units on hold, and is refused if its `expected` value differs from the recorded stock", () => {
   const shop = openShop();
   const hold = { hold: [1, 2, 3, 4], ticks: 9, ticksMax: 9, unitsMax: 9 } as const;
   shop.runOne({

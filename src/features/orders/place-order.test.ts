@@ -18,7 +18,7 @@ import type { LineRequest } from "./order-request.ts";
 
 const lampId = { kind: "id", id: itemId(1) } as const;
 
-test("a purchase reduces the stock, adds to the volume and stores the item's canonical name", () => {
+test("a purchase reduces the item's stock and increases its traded volume, even if the item's name is given in capitals", () => {
   const shop = openShop();
   const command = {
     ...order(requestIdInSession(0), "buy", named("LAMP", 3)),
@@ -52,7 +52,7 @@ test("a purchase reduces the stock, adds to the volume and stores the item's can
   });
 });
 
-test("a sell order adds stock and counts as volume", () => {
+test("a sell order increases both the item's stock and its trading volume", () => {
   const shop = openShop();
   assert.equal(shop.runOne(order(requestIdInSession(0), "sell", named("Lamp", 5))).kind, "placed");
   const item = findItem(shop.market, lampId);
@@ -233,7 +233,7 @@ test("a refused order does not affect the next order of the same item", () => {
   assert.equal(shop.runOne(order(requestIdInSession(1), "buy", named("Lamp", 10))).kind, "placed");
 });
 
-test("applying a log entry lists each changed item once, in its final state", () => {
+test("if one log entry changes an item several times, the list of changed items contains only the item's final state", () => {
   const shop = openShop();
   const { rows } = shop.run([
     order(requestIdInSession(0), "buy", named("Lamp", 1)),
@@ -250,7 +250,7 @@ test("applying a log entry lists each changed item once, in its final state", ()
   );
 });
 
-test("an item's row returned from applying one log entry is not mutated by later commands", () => {
+test("placing an order replaces the item object instead of mutating it", () => {
   const shop = openShop();
   const before = findItem(shop.market, lampId);
   const copy = structuredClone(before);

@@ -5,7 +5,7 @@ import { formatHash } from "../../lib/hash128.ts";
 import { orderNumber } from "../../lib/units.ts";
 import { counters } from "../../market/state/market.ts";
 
-test("the journal attributes a waiting-list offer to the command that freed its units", () => {
+test("when a cancellation frees units for a waiting customer, the resulting offer is recorded as an effect of that cancellation", () => {
   const shop = openShop();
   const by = { key: { id: 0, name: "local" } };
   const entry = {

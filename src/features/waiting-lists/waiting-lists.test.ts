@@ -34,7 +34,7 @@ for (const [rules, price] of [
   [salesSince, 5],
   [integritySince, 70],
 ])
-  test(`under rules version ${rules}, a waiting-list offer has the price ${price} when an import adds units and then raises the price from 5 to 70`, () => {
+  test(`if one import restocks an item and raises its price from 5 to 70, a waiting customer is offered it for ${price} under rules version ${rules}`, () => {
     const { shop, id, join } = soldOutShop(rules);
     shop.run([
       {
@@ -85,7 +85,7 @@ test("waiting-list entries for items that are no longer sold are evicted only wh
   assert.deepEqual(firstItems(), [1, 4, 5]);
 });
 
-test("a customer returns to their waiting-list place if the units offered to them under rules version 8 are written off", () => {
+test("a customer regains their place in a waiting list if their offered units are written off, even if the offer predates a rules upgrade", () => {
   const { shop, id, join, entries } = soldOutShop(salesSince);
   join(1, "ann");
   const { position, hold } = entries()[0] ?? assert.fail();
@@ -97,7 +97,7 @@ test("a customer returns to their waiting-list place if the units offered to the
   assert.partialDeepStrictEqual(entries(), [{ customer: "ann", rank: position, quantity: 1, ticks: 9 }]);
 });
 
-test("an erased customer does not return to the waiting list, whether their offered units are written off before or after the erasure", () => {
+test("writing off the units offered to a waiting customer does not put that customer back on the waiting list if their data is erased", () => {
   for (const isErasedFirst of [true, false]) {
     const { shop, id, join, entries } = soldOutShop();
     join(1, "ann");
@@ -122,7 +122,7 @@ test("when a customer is erased, the units offered to them go to the next waitin
   assert.doesNotMatch(JSON.stringify(shop.journal.at(-1)), /"ann"/);
 });
 
-test("erasing a customer a second time also cleans the journal rows that were written during the first erasure", () => {
+test("erasing a customer again removes their name from changes that were recorded during the first erasure", () => {
   const { shop, id, join, entries } = soldOutShop();
   const search = () =>
     shop.journal.filter((row) => JSON.stringify(row).includes('"ann"')).map((row) => row.position);

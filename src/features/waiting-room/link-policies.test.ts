@@ -59,7 +59,7 @@ function shopWithStagedRename(rules?: number): Shop {
   return shop;
 }
 
-test("from rules version 9, a product stays in its sale while an import that renames it is half applied", () => {
+test("from rules version 9, buyers cannot bypass a sale's queue while an import is renaming the product on sale", () => {
   for (const [rules, outcome] of [
     [8, "done"],
     [9, "not-admitted"],
@@ -85,7 +85,7 @@ test("an import cannot turn an item into a bundle if a buyer placed a hold on th
   });
 });
 
-test("an item cannot be held or added to a new sale while an import is turning it into a bundle, even after a restart", () => {
+test("while an import turns an item into a bundle, holds and new sales for that item are refused, even after a restart", () => {
   const first = openShop();
   first.run([...partsAddingComponent, commitCommand, { kind: "apply-import" }]);
   for (const shop of [new Shop(restoreMarket(marketState(first.market)), first), first]) {
@@ -96,7 +96,7 @@ test("an item cannot be held or added to a new sale while an import is turning i
   }
 });
 
-test("an unfinished dry run of an import is discarded by an item edit, a new sale or a real import, even after a restart", () => {
+test("an import's unfinished dry run is cancelled when somebody edits an item, creates a sale or starts a real import", () => {
   const part = (sequence: number) =>
     stageImportCommand(requestIdInSession(sequence), 0, [joinProductRow(2, "Old")]);
   const others: readonly Command[] = [

@@ -34,7 +34,7 @@ function sendReport(
     .find(({ id }) => id === given.webhook);
 }
 
-test("a webhook's delivery cursor starts at the log position of the webhook's creation, and never moves back", () => {
+test("a webhook's recorded delivery progress starts at the position where the webhook was created, and never moves backwards", () => {
   const shop = openShop();
   const webhook = addWebhook(shop, 0);
   assert.deepEqual(webhook, { id: position(3), url, at, delivered: position(3) });
@@ -49,7 +49,7 @@ test("a webhook's delivery cursor starts at the log position of the webhook's cr
   );
 });
 
-test("a webhook stays assigned to one front-end until that front-end releases it or sends no report for 15 ticks", () => {
+test("only one front-end delivers a webhook, until that front-end gives up the job or stops reporting its progress", () => {
   const shop = openShop({ ...goods, restock: { everyTicks: 1_000, when: 0, to: 1 } });
   const webhook = addWebhook(shop, 0).id;
   const claimant = (row = rowsOf(shop.market, webhooksTable).all()[0]): number | undefined =>
@@ -97,7 +97,7 @@ test("a webhook is marked as failed when deliveries have failed for the whole re
   assert.equal(sendReport(shop, 1, { webhook, error, isFinal: true })?.failure?.isFinal, true);
 });
 
-test("one successful delivery clears a webhook's failure, even if its delivery cursor has not advanced", () => {
+test("a webhook is no longer marked as failing after one successful delivery, even if its position in the change feed is unchanged", () => {
   const shop = openShop();
   const webhook = addWebhook(shop, 0).id;
   const error = "status 500";

@@ -251,7 +251,7 @@ for (const [what, cut] of [
   });
 }
 
-test("while a simulated network cut lasts, a refused connection attempt is not reported", async (t) => {
+test("connecting to a closed port over a simulated broken link gives no error until the link is repaired", async (t) => {
   const address = { host: "127.0.0.1", port: await unusedPort() };
   const behind = startRecordingDialer(t, { ...address, name: "b" });
   injectLinkRules(t, { cuts: [aToB, bToA] });

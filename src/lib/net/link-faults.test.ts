@@ -21,7 +21,7 @@ test("a one-way link cut blocks sending at one process and receiving at the othe
   assert.deepEqual(linkFaultBetween(bothWays, "a", "b"), { sending: cutFault, receiving: cutFault });
 });
 
-test("an injected delay is applied to both directions by the slow process only, not again by its peers", () => {
+test("when a process is given a network delay, that process delays what it sends and receives, and its peers add no further delay", () => {
   const rules: LinkRules = { ...noLinkRules, slows: [{ name: "a", delayMs: 30, loss: 0.1 }] };
   const slow = { cut: false, delayMs: 30, loss: 0.1 };
   assert.deepEqual(linkFaultBetween(rules, "a", "b"), { sending: slow, receiving: slow });
@@ -30,7 +30,7 @@ test("an injected delay is applied to both directions by the slow process only, 
   assert.deepEqual(linkFaultBetween(alsoCut, "a", "b"), { sending: slow, receiving: { ...slow, cut: true } });
 });
 
-test("setting link rules replaces the previous ones, and connection attempts hang if either direction is cut", () => {
+test("connecting to a peer hangs only while a simulated network fault cuts the link in either direction", () => {
   const faults = new LinkFaults(() => 0);
   assert.equal(faults.active, false);
   faults.set("a", { ...noLinkRules, cuts: [{ from: "b", to: "a" }] });

@@ -5,7 +5,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { present } from "../assert.ts";
 import { linkInMemory, MemorySocket, memoryPortAt } from "./memory-link.ts";
 
-test("an in-memory socket delivers written data asynchronously and in order, before it reports its close", async () => {
+test("an in-memory socket delivers all written data, asynchronously and in order, before emitting `close`", async () => {
   const socket = new MemorySocket();
   const received: string[] = [];
   socket.peer.on("data", (chunk) => received.push(`${chunk}`));
@@ -29,7 +29,7 @@ test("two memory sockets that keep answering each other do not starve the event 
   assert.equal(left, 0);
 });
 
-test("connecting to an in-memory port waits for a listener, and an attempt closed before then is never accepted", async () => {
+test("an in-memory port accepts pending connections once it has a listener, except those that were closed while waiting", async () => {
   const address = { host: "memory", port: 1 };
   linkInMemory(address);
   const port = present(memoryPortAt(address), "the port");

@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { itemId } from "../../lib/units.ts";
 import { createLinesSerializer } from "./lines-json.ts";
 
-test("the JSON cache for order lines never returns the text of a line that differs in any field", () => {
+test("order lines are serialized to the correct JSON even if different lines share a slot in the serializer's cache", () => {
   // Numbers that differ by a large power of two share a cache slot.
   const number = fc.constantFrom(1, 1 + 2 ** 16);
   const line = fc.record({

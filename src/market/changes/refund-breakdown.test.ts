@@ -62,7 +62,7 @@ test("a refund's breakdown includes the taxes of the lines or the shipping that 
   );
 });
 
-test("if the refund for a return is reversed, the next refund is attributed to the returned units", () => {
+test("after the refund for returned goods is reversed, the next refund is counted as paying for those goods", () => {
   assertBreakdowns(
     orderWithTwoTaxRates,
     [returnStep(1, 1650), "1000 0 500 0 A=100 B=50"],

@@ -40,7 +40,7 @@ const singleItemOrder: OrderRow = {
   at: Date.UTC(2026, 0, 2, 3, 4, 5, 6),
 };
 
-test("an order of one item also shows its name, quantity and price at the top level", () => {
+test("the JSON of a single-item order repeats the item's name, quantity and price as top-level fields", () => {
   const line = { id: 1, name: "tux", quantity: 2, price: 25.99, priceMinor: 2599 };
   assert.deepEqual(JSON.parse(createRenderer("USD").placed(singleItemOrder)), {
     number: 7,
@@ -70,7 +70,7 @@ test("an order with several lines shows its lines, reference and customer, but n
   for (const field of ["name", "quantity", "price"]) assert.ok(!(field in shown));
 });
 
-test("a cancelled order is rendered with its cancellation, but the reply to a retry of the original request still shows it as filled", () => {
+test("retrying an order returns the original reply, even though reading the order now shows it as cancelled", () => {
   const renderer = createRenderer("USD");
   const cancellation = {
     order: singleItemOrder.number,

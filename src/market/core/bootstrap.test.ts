@@ -37,7 +37,7 @@ test("a market bootstrapped by several commands has the items of the definition,
   assert.deepEqual(validateDefinition(shop.market.definition), []);
 });
 
-test("a command that adds initial items is ignored if they already exist, or if earlier initial items are still missing", () => {
+test("a batch of a market's initial items is ignored if it is a duplicate or arrives out of sequence", () => {
   const shop = new Shop();
   shop.runOne(bootstrapCommandAfter());
   const counts = [6, 3, 3, 0, 6, 6, 7].map((there) => {
@@ -47,7 +47,7 @@ test("a command that adds initial items is ignored if they already exist, or if 
   assert.deepEqual(counts, [3, 6, 6, 6, 7, 7, 7]);
 });
 
-test("a market restored from a state saved during its bootstrap is still incomplete, and can finish the bootstrap", () => {
+test("a market that was saved partway through loading its initial items can load the rest after a restore", () => {
   const shop = new Shop();
   shop.runOne(bootstrapCommandAfter());
   const restored = restoreMarket(marketState(shop.market));

@@ -140,7 +140,7 @@ test("replies and rows of every kind are the same after encoding and decoding", 
   assert.ok(kinds.size >= 17, [...kinds].join());
 });
 
-test("a refusal keeps the order of its fields, because the store writes it as JSON", () => {
+test("encoding and decoding a refusal does not reorder its fields", () => {
   const refusal = { reason: "item-not-found", line: 0, item: "Nix" } as const;
   const reply = { kind: "refused", position: position(1), refusal } as const;
   assert.equal(JSON.stringify(decodeReply(encodeReply(reply))), JSON.stringify(reply));
@@ -266,7 +266,7 @@ test("decoding accepts item names that would be rejected as new names, so that o
     assert.deepEqual(decodeCommand(encodeCommand(command)), command);
 });
 
-test("decoding rejects a replayed reply that contains another replayed reply", () => {
+test("decoding throws DecodeError if a reply of the kind `replayed` is nested inside another one", () => {
   const shop = openShop();
   const command = order(idempotencyKeyId(1), "buy", named("Nix", 1));
   shop.runOne(command);
@@ -279,7 +279,7 @@ test("decoding rejects a replayed reply that contains another replayed reply", (
   assert.ok(throwsDecodeError(() => decodeReply(bytes)));
 });
 
-test("a command's body hash changes with every field except the request id", () => {
+test("the hash of an order command depends on the order's contents, but not on its request id", () => {
   const command = order(requestIdInSession(0), "buy", named("Lamp", 1));
   assert.ok(equalHash(schema.bodyHash(command), schema.bodyHash({ ...command, id: idempotencyKeyId(5) })));
   const others = [

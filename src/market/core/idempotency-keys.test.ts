@@ -36,7 +36,7 @@ const singleOrderCommand = (line: LineRequest): CommandOf<"place"> =>
 const runEachForOutcome = (shop: Shop, commands: readonly CommandOf<"place">[]): readonly string[] =>
   commands.map((command) => shop.runOne(command).kind);
 
-test("repeating a batch of orders returns the stored replies, whether it is in one log entry or in several", () => {
+test("repeating a batch of orders places no new orders, even if the batch spans several log entries", () => {
   for (const alone of [true, false]) {
     const shop = openShop();
     const commands = batchCommands([lamp, rope, lamp]);
@@ -48,7 +48,7 @@ test("repeating a batch of orders returns the stored replies, whether it is in o
   }
 });
 
-test("retrying a partly applied batch places the missing orders, and replays the others", () => {
+test("retrying a partly placed batch of orders places only the missing ones, and returns the original replies for the rest", () => {
   const [first, second, third] = batchCommands([lamp, rope, lamp]) as [
     CommandOf<"place">,
     CommandOf<"place">,
@@ -87,7 +87,7 @@ test("a batch that reuses the idempotency key of a single order is refused", () 
   assert.equal(shop.runOne(singleOrderCommand(lamp)).kind, "replayed");
 });
 
-test("a batch's idempotency key can be reused for a new batch once the stored reply of its first order has expired", () => {
+test("the idempotency key of a batch of orders expires with the batch's first order, and can then be used for a new batch", () => {
   const shop = openShop();
   const [first, second] = batchCommands([lamp, rope]) as [CommandOf<"place">, CommandOf<"place">];
   shop.runOne(first);
@@ -118,7 +118,7 @@ test("replies stored under rules version 1 are still replayed after the market a
   assert.equal(shop.orders.length, 2);
 });
 
-test("a reloaded market keeps its rules version and the expiry time of idempotency keys from rules version 1", () => {
+test("after an upgrade from rules version 1, a reloaded market still knows when its older idempotency keys expire", () => {
   const shop = openShop(undefined, 1);
   shop.run([tick, { kind: "adopt-rules", version: 2 }, { kind: "adopt-rules", version: 2 }]);
   const { rules, earlierKeysUntil } = shop.market;

@@ -58,7 +58,7 @@ for (const [what, id] of [
     assert.equal(shop.lastRows?.answers.length, 0);
   });
 
-  test(`a refused order repeated with ${what} gets the stored refusal, even if it would now succeed`, () => {
+  test(`a refused order that is repeated with ${what} is refused again, even if there is now enough stock`, () => {
     const shop = openShop();
     const command = order(id, "buy", named("Lamp", 12));
     const refused = shop.runOne(command);
@@ -104,7 +104,7 @@ test("an idempotency key is remembered until the end of its retention time, and 
   assert.equal(next.runOne(command).kind, "replayed");
 });
 
-test("a request in an unknown session is refused as too old", () => {
+test("an order from a front-end session that the market does not know is refused with `too-old`", () => {
   const shop = openShop();
   assert.deepEqual(shop.runOne(order(requestIdInSession(0, 77), "buy", named("Lamp", 1))), {
     kind: "too-old",
@@ -122,7 +122,7 @@ test("once a front-end acknowledges a request's reply, the stored reply is delet
   assert.equal(shop.orders.length, 1);
 });
 
-test("the market keeps a request's stored reply while the front-end's acknowledgements list that request as unanswered", () => {
+test("the market keeps the reply to a request until the front-end confirms that it has received that reply", () => {
   const shop = openShop();
   shop.run([0, 1, 2].map((i) => order(requestIdInSession(i), "buy", named("Lamp", 1))));
   shop.runOne(acknowledgement(3, [1]));
@@ -135,7 +135,7 @@ test("the market keeps a request's stored reply while the front-end's acknowledg
   assert.equal(shop.runOne(order(requestIdInSession(1), "buy", named("Lamp", 1))).kind, "too-old");
 });
 
-test("a request that arrives late is still applied if the front-end has reported it as unanswered", () => {
+test("a request that arrives after newer requests is still applied if the front-end is waiting for its reply", () => {
   const shop = openShop();
   shop.runOne(acknowledgement(5, [3]));
   assert.equal(shop.runOne(order(requestIdInSession(3), "buy", named("Lamp", 1))).kind, "placed");
@@ -143,7 +143,7 @@ test("a request that arrives late is still applied if the front-end has reported
   assert.equal(shop.runOne(order(requestIdInSession(2), "buy", named("Lamp", 1))).kind, "too-old");
 });
 
-test("an outdated acknowledgement from a front-end cannot make a completed request run again", () => {
+test("a completed order request never runs again, even if its front-end later claims to be still waiting for the reply", () => {
   const shop = openShop();
   const command = order(requestIdInSession(3), "buy", named("Lamp", 1));
   shop.runOne(command);
@@ -154,26 +154,26 @@ test("an outdated acknowledgement from a front-end cannot make a completed reque
   assert.equal(shop.runOne(command).kind, "too-old");
 });
 
-test("an acknowledgement with a lower sequence number does not undo an earlier, higher one", () => {
+test("a request whose reply the front-end has acknowledged is still refused as too old after an outdated acknowledgement arrives", () => {
   const shop = openShop();
   shop.run([acknowledgement(5), acknowledgement(2)]);
   assert.equal(shop.runOne(order(requestIdInSession(4), "buy", named("Lamp", 1))).kind, "too-old");
   assert.equal(shop.runOne(order(requestIdInSession(5), "buy", named("Lamp", 1))).kind, "placed");
 });
 
-test("the market answers `done` when a front-end acknowledges replies for a session that does not exist", () => {
+test("acknowledging replies for an unknown front-end session is not an error", () => {
   const shop = openShop();
   assert.equal(shop.runOne(acknowledgement(9, [], 50)).kind, "done");
 });
 
-test("acknowledging the largest possible sequence number deletes the stored replies without looping over every lower number", () => {
+test("an acknowledgement with the largest possible sequence number deletes a session's stored replies without hanging", () => {
   const shop = openShop();
   shop.runOne(order(requestIdInSession(0), "buy", named("Lamp", 1)));
   shop.runOne(acknowledgement(Number.MAX_SAFE_INTEGER));
   assert.equal(shop.repliesBySession.size, 0);
 });
 
-test("a stored reply that one log entry both creates and deletes does not appear in that entry's row changes", () => {
+test("a reply is not written to the database if it is acknowledged in the same log entry that produced it", () => {
   const shop = openShop();
   const { rows } = shop.run([
     order(requestIdInSession(0), "buy", named("Lamp", 1)),
@@ -196,7 +196,7 @@ function formattedStateHash(shop: Shop): string {
     .join("");
 }
 
-test("a front-end's session expires with its stored replies once it has been idle for longer than their retention time", () => {
+test("the market discards the replies that it stored for a front-end once that front-end has been idle for the retention period", () => {
   const shop = openShop();
   shop.run([order(requestIdInSession(0), "buy", named("Lamp", 1)), { kind: "open-session" }]);
   const next = shopAfterTicks(shop, answerLifetimeTicks + 3_600 - (answerLifetimeTicks % 3_600) - 1);
@@ -207,7 +207,7 @@ test("a front-end's session expires with its stored replies once it has been idl
   assert.equal(next.runOne(order(requestIdInSession(1, 4), "buy", named("Lamp", 1))).kind, "placed");
 });
 
-test("a front-end's session does not expire when its idle time exactly equals the retention time of stored replies", () => {
+test("the market keeps a front-end's session open if the session has been idle for exactly the time limit", () => {
   const next = shopAfterTicks(openShop(), answerLifetimeTicks - 1);
   next.runOne(tick);
   assert.deepEqual(next.closedSessions, []);

@@ -69,7 +69,7 @@ function encodeAndVerify<T>(codec: Codec<T>, value: T): Uint8Array {
 const note = { kind: "note", text: "a", limit: 7 };
 const signedNote = { ...note, author: "b" };
 
-test("an encoded command starts with its type code, or with an alternative code if it uses fields added in a later version", () => {
+test("the first byte of an encoded command identifies its type, and has a different value if the command uses newer fields", () => {
   assert.deepEqual([...encodeAndVerify(schema.command, note)], [50, 1, 97, 7]);
   assert.deepEqual([...encodeAndVerify(schema.command, signedNote)], [150, 1, 97, 7, 1, 1, 98]);
   assert.equal(schema.kindOf(signedNote), notes.commands[0]);
@@ -82,7 +82,7 @@ test("the schema rejects command codes, reply codes and table names that no feat
   assert.throws(() => schema.tableNamed("cells"), /cells/);
 });
 
-test("the hash that identifies a repeated command covers its kind and all its fields, except those marked `excludeFromRetryHash`", () => {
+test("the hash used to recognise a retried command depends on the command's kind and on every field not marked `excludeFromRetryHash`", () => {
   const both = assembleWith(withOneCommand({}));
   const hashWith = (fields: object) => both.bodyHash({ ...note, ...fields });
   assert.deepEqual(hashWith({ limit: 8 }), hashWith({}));
@@ -109,13 +109,13 @@ test("stored replies of every kind survive encoding and decoding, and have disti
   assert.equal(schema.kindOfReply(refused).describe(refused), "refused, too-long: 9 letters");
 });
 
-test("a journal row can encode changes from both commands and periodic tasks", () => {
+test("changes made by commands and by periodic tasks can be encoded in the same change feed record", () => {
   const tick = { changes: [makeChange("ticked", 51)], affects: affectsNoItems, run() {} };
   const entries = [{ kind: "note-added" }, { kind: "ticked" }];
   encodeAndVerify(assembleWith({ tick }).journalRow, { position: position(1), at: 0, entries });
 });
 
-test("the latest rules version is the highest that any table, command or rule set declares", () => {
+test("declaring a table, command or rule for a newer rules version makes the schema support that version", () => {
   const next = schema.latestRules + 1;
   const newer = [
     { tables: [{ ...cellsTable, since: next }] },
@@ -126,7 +126,7 @@ test("the latest rules version is the highest that any table, command or rule se
   for (const version of [0, next]) assert.throws(() => schema.rulesOf(version), /unknown rules version/);
 });
 
-test("a rule keeps its value in later rules versions, until one of them changes it", () => {
+test("each rules version inherits the values of the previous version's rules, unless it overrides them", () => {
   const limits = [1, 2, 3, 4].map((version) => Reflect.get(schema.rulesOf(version), "notesMax"));
   assert.deepEqual(limits, [1, 1, 2, 2]);
 });
@@ -136,7 +136,7 @@ test("the schema lists the items and sessions tables first, then the features' t
   assert.deepEqual(names, ["items", "sessions", "cells", "values"]);
 });
 
-test("two commands may declare the same reply, refusal and change without a conflict", () => {
+test("two command types in the schema may share the same types of reply, refusal and change", () => {
   const shared = assembleWith(
     withOneCommand({ replies: [notedReply], refusals: [tooLongRefusal], changes: [noteAdded] }),
   );

@@ -82,7 +82,7 @@ const sidesCodec: Codec<readonly Side[]> = {
     if ((flags & sellFirstFlag) === 0) return [...buy, ...sell];
     if (buy.length + sell.length < 2)
       throw new DecodeError(
-        "the encoded market definition lists sell before buy, but does not allow both types of order",
+        "the encoded market definition is inconsistent: its sell-first flag is set, which is valid only if both buy and sell orders are allowed",
       );
     return ["sell", "buy"];
   },

@@ -123,7 +123,7 @@ function checkItem(problems: ProblemList, path: string, item: ItemDefinition): v
   if (item.hasNoStock && (!item.uses?.length || item.quantity > 0 || item.stocks !== undefined))
     problems.add(
       `${path}.uses`,
-      "is empty, or the item has units; an item without its own stock must have components and no quantity",
+      "must list at least one component, because the item has no stock of its own; such an item also cannot have a quantity or locations",
     );
   const locations = item.stocks?.map(({ location }) => location);
   if (locations !== undefined && hasRepeatedName([defaultLocation, ...locations]))
@@ -216,7 +216,7 @@ export function validateNewDefinition(definition: MarketDefinition): readonly De
     if (countStockCharacters(items.slice(first, first + itemsPerBootstrapCommand)) > stockCharactersMax)
       problems.add(
         `items[${first}]`,
-        `and the next ${itemsPerBootstrapCommand - 1} items have too many locations, uses and options for a market file; leave them out, and add them with \`bazaar import\``,
+        `starts a batch of up to ${itemsPerBootstrapCommand} items whose "locations", "uses" and "options" fields are too large in total; remove these items from the file, and add them later with \`bazaar import\``,
       );
   for (const [i, item] of items.entries()) {
     if (problems.found.length >= problemsMax) break;

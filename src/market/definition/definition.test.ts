@@ -302,7 +302,7 @@ for (const [what, [value, ...expected]] of Object.entries(invalidFiles)) {
   });
 }
 
-test("an existing market still matches the file that it was created from, even if this release would reject that file for a new market", () => {
+test("`isDefinitionOf` recognises the file that a market was created from, even if that file no longer passes validation", () => {
   const item = { priceMinor: 1_799, quantity: 1 };
   const bootstrapped: MarketDefinition = {
     name: "old  shop",
@@ -323,7 +323,7 @@ test("an existing market still matches the file that it was created from, even i
   assert.ok(!parseDefinition({ ...head, items }).ok);
 });
 
-test("a new market uses its currency's ISO decimals, and an older market keeps the decimals that it was created with", () => {
+test("a new market takes its currency's decimal places from ISO 4217, while an older market's decimal places do not change", () => {
   const parsed = parseDefinition({ ...validFile, currency: "CLF", items: [{ ...rose, price: 1.2345 }] });
   assert.ok(parsed.ok);
   assert.equal(parsed.definition.items[0]?.priceMinor, 12_345);

@@ -47,7 +47,7 @@ test("paging through a sorted item list returns each matching item once and in o
   );
 });
 
-test("a sorted item list with a text filter gives the right page when its computation is paused and resumed", () => {
+test("filtering and sorting a long list of items gives the correct result even if the work is paused and resumed", () => {
   const definitions = Array.from({ length: 5_000 }, (_, i) => {
     return { name: `${i % 2 ? "odd" : "even"} ${i}`, priceMinor: 1, quantity: 5_000 - i };
   });

@@ -119,7 +119,7 @@ test("a search finds the same items as a simple reference implementation", () =>
   );
 });
 
-test("an item search that yields to other work while items change returns the items that match when it finishes", () => {
+test("if items change while a search is paused, its results reflect the items as they are when the search finishes", () => {
   const manyBlocks = 40;
   const change = fc.record({ at: fc.nat(manyBlocks * itemsPerBlock - 1), texts: someTitleAndTopic });
   fc.assert(

@@ -35,6 +35,6 @@ test("a name with superfluous white space finds its item, unless another item ha
   assert.equal(lookUpByCleanName(table, { kind: "id", id: itemId(4) }), undefined);
 });
 
-test("`lookUpItem` finds no item if the name has extra white space, so that old orders replay with the same result", () => {
+test("`lookUpItem` does not trim white space from a name, because that would change the outcome of old orders when the log is replayed", () => {
   assert.equal(lookUpItem(tableOf("FishCo"), { kind: "name", name: "FishCo " }), undefined);
 });

@@ -202,7 +202,7 @@ test("state hashes are published at regular positions, and the last few are kept
   );
 });
 
-test("a state hash published in the middle of a log entry includes that entry's item changes so far", () => {
+test("the state hash is the same whether orders are applied in one log entry or in separate entries", () => {
   const [whole, parts] = [openShop(), openShop()];
   for (const shop of [whole, parts]) {
     shop.run(Array.from({ length: hashEveryCommands - 4 }, () => acknowledgement(0)));

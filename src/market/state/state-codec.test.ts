@@ -87,7 +87,7 @@ test("a market's latest state hashes, which replicas compare, survive encoding a
   assert.deepEqual(decodeWholeState(encodeWholeState(state)).counters.hashes, state.counters.hashes);
 });
 
-test("an encoded state that is truncated or has a flipped bit either throws DecodeError or can be restored", () => {
+test("decoding a corrupted market state either throws DecodeError or returns a state that loads without error", () => {
   fc.assert(
     fc.property(someCommands, fc.nat(), fc.integer({ min: 0, max: 7 }), (list, where, bit) => {
       const bytes = encodeWholeState(stateAfter(list));

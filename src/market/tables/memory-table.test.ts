@@ -74,7 +74,7 @@ test("removing all rows with one key prefix updates the state hash without rehas
   assert.deepEqual([stateHash.value(), hash.mock.callCount()], [[0, 0, 0, 0], 0]);
 });
 
-test("the rows of a table that is declared without a hash `code` do not affect the state hash", () => {
+test("if a table's declaration has no `code` field, the table's rows are left out of the market's state hash", () => {
   const memory = new MemoryTable(table({ ...cellsTable, code: undefined }), []);
   const stateHash = new HashSum([1, 2, 3, 4]);
   memory.put(cell(1, "a"), stateHash);

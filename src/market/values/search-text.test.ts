@@ -21,7 +21,7 @@ test("a search distinguishes accented from unaccented letters", () => {
   assert.notEqual(normalizeForSearch("Käse"), normalizeForSearch("Kase"));
 });
 
-test("upper and lower case have the same search form in every script", () => {
+test("`normalizeForSearch` gives the same result for the upper and lower case of a letter, in every alphabet", () => {
   for (let code = 0x20; code < 0x1_ff_ff; code++) {
     if (code >= 0xd800 && code < 0xe000) continue;
     const character = String.fromCodePoint(code).normalize("NFC");

@@ -25,7 +25,7 @@ function createDecoder() {
   return { frames, taken, failed, turn };
 }
 
-test("the decoder delivers a small frame at once and a large one in parts, and keeps the frames in order", async () => {
+test("a catalog decodes a large message from a replica in several steps, and later messages do not overtake it", async () => {
   const { frames, taken, turn } = createDecoder();
   frames.add({ kind: "change", change: { ...atIndex(1), rows: encodeTestRows(2) } });
   assert.deepEqual(taken, [["change", 2]]);
@@ -45,7 +45,7 @@ test("the decoder delivers a small frame at once and a large one in parts, and k
   );
 });
 
-test("a change with many rows is decoded over several event-loop turns and delivered in one piece", async () => {
+test("a catalog decodes a large update without blocking the event loop", async () => {
   const { frames, taken, turn } = createDecoder();
   frames.add({ kind: "change", change: { ...atIndex(1), rows: manyRows } });
   let turns = 0;

@@ -47,7 +47,7 @@ function assertServes(follower: FeedFollower, of: History, index: number): void 
   assert.deepEqual(servedRows(served), of.at(index).items);
 }
 
-test("a catalog serves nothing until all initial items have arrived, and then serves the state after each change", () => {
+test("a catalog answers no queries until it has received the full item list, and then keeps up with each change", () => {
   const of = createHistory();
   const follower = createFeedFollower(3, 4, silenceMs);
   assert.equal(follower.replica, 1);
@@ -131,7 +131,7 @@ test("a catalog switches replicas if changes or parts of the item list arrive ou
   }
 });
 
-test("a catalog accepts a new list of all items from a replica on the same connection", () => {
+test("a catalog replaces its items if the replica sends the full item list again on the same connection", () => {
   const of = createHistory();
   const follower = createFeedFollower(2, 0, silenceMs);
   sendAllItems(follower, of, 2);
@@ -173,7 +173,7 @@ test("a catalog switches replicas when no frame has arrived for longer than the 
   assert.equal(followedReplica(pass(1), follower), 0);
 });
 
-test("a catalog doubles its silence timeout, up to a limit, each time it switches to a replica that has no new changes", () => {
+test("a catalog waits twice as long before switching replicas again, up to a limit, if the last switch brought no new changes", () => {
   const of = createHistory();
   const follower = createFeedFollower(3, 0, silenceMs);
   const patience = (): number => {
@@ -214,7 +214,7 @@ test("when all replicas keep failing, the catalog's pause before reconnecting do
   assert.deepEqual(step(follower, { kind: "lost" }), { kind: "follow", afterMs: 0 });
 });
 
-test("the time that a catalog waits before reconnecting does not count as time in which the replica was silent", () => {
+test("a catalog's pause before reconnecting does not count towards its timeout for an unresponsive replica", () => {
   const follower = createFeedFollower(1, 0, silenceMs);
   for (let i = 0; i < 9; i++) step(follower, { kind: "lost" });
   assert.equal(step(follower, { kind: "elapsed", ms: silenceMs + 1_000 }).kind, "none");

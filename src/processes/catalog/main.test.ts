@@ -247,7 +247,7 @@ test("if its port is in use, a catalog fails to start and disconnects from its r
   while (world.feed(1).followers > 0) await new Promise(setImmediate);
 });
 
-test("a catalog reports which log position its pending reads wait for, but only to a replica that asked for such reports", async (t) => {
+test("a catalog tells a replica which log position its reads are waiting for, but only if the replica has asked to be told", async (t) => {
   const world = new World(t);
   await world.openFeeds(2);
   world.feed(1).asksForAwaited = false;

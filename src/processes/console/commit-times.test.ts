@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { CommitTimes } from "./commit-times.ts";
 
-test("a replica's commit time for a position is the time when it first reported reaching or passing that position", () => {
+test("the console shows a command as committed on a replica from the time that the replica first reported having reached it", () => {
   const times = new CommitTimes();
   times.add("order-1", 10, 1);
   times.add("order-2", 12, 2);

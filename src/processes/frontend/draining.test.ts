@@ -26,7 +26,7 @@ describe("a draining front-end", { concurrency: true, timeout: 25_000 }, () => {
     assert.deepEqual(await replies(), ["200 keep-alive", "200 keep-alive"]);
   });
 
-  test("a draining front-end counts a request as in progress until its reply, and does not count unused connections", async (t) => {
+  test("a draining front-end counts unanswered requests as work in progress, but not idle connections", async (t) => {
     const { port, frontend, setDraining } = await startWorldForTest(t);
     const unused = connect(port, "127.0.0.1");
     t.after(() => unused.destroy());
@@ -44,7 +44,7 @@ describe("a draining front-end", { concurrency: true, timeout: 25_000 }, () => {
     await until("the request to end", () => frontend.status().requests === 0);
   });
 
-  test("a draining front-end closes its open live-stock streams, and closes each new one after its first event", async (t) => {
+  test("a front-end that is shutting down closes its live stock streams, and sends only one event on any newly opened stream", async (t) => {
     const { url, setDraining } = await startWorldForTest(t);
     const earlier = await openLiveStream(`${url}/live?name=FishCo`);
     const event = await earlier.next();

@@ -84,7 +84,7 @@ describe("during a failover", () => {
     assert.equal((await fetchAnswer(`${world.url}/readyz`)).status, 503);
   });
 
-  test("stale reads skip replicas that have no market state yet, and fail with 503 if no replica has it", async () => {
+  test("reads with `consistency=stale` get 503 only if no replica has the required data yet", async () => {
     for (const id of [1, 2]) replica(id).hasNoMarket = true;
     for (const path of ["/stocks/FishCo", "/stocks", "/orders"])
       for (let i = 0; i < 3; i++)
@@ -181,7 +181,7 @@ test("a front-end fails to start with a clear error if its port is in use", asyn
   await once(server, "close");
 });
 
-test("a front-end that is stopping first answers its orders in flight, and then tells the market that those replies were delivered", async () => {
+test("before a front-end shuts down, it answers its pending orders and records in the log that they were answered", async () => {
   const world = await startWorld();
   const [replica] = world.replicas;
   assert.ok(replica !== undefined);

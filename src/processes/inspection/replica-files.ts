@@ -49,7 +49,7 @@ export function replicaFilesOf(data: string, name: string): ReplicaFiles {
   const parsed = readClusterFile(directory);
   if (parsed === undefined) throw new NotRunning(`There is no Bazaar data directory at ${directory}.`);
   if (parsed.kind === "invalid")
-    throw commandFailure(`${directory}/cluster.json is invalid; \`up\` shows the problems.`);
+    throw commandFailure(`${directory}/cluster.json is invalid. Run \`bazaar up\` on this data directory to see what is wrong with the file.`);
   const { cluster, engine } = parsed.file;
   if (engine === "course")
     throw usageFailure(
@@ -59,7 +59,7 @@ export function replicaFilesOf(data: string, name: string): ReplicaFiles {
   const replica = replicas.find(({ id }) => orderReplicaName(id) === name);
   if (replica === undefined) {
     const names = replicas.map(({ id }) => orderReplicaName(id)).join(", ");
-    throw usageFailure(`${name} is not an order replica in this data directory; it has ${names}.`);
+    throw usageFailure(`${name} is not an order replica in this data directory. Choose one of: ${names}.`);
   }
   return { directory: join(directory, name), identity: { cluster, replica: replicaId(replica.id) } };
 }

@@ -70,7 +70,7 @@ test("a replica routes connections for replication and connections for copying i
   }
 });
 
-test("a replica accepts submissions, reads and lease frames from a front-end, and rejects other frames", (t) => {
+test("a replica accepts only writes, reads and cache lease messages from a front-end", (t) => {
   const { calls, frame, acceptor } = connectAs(t, "frontend");
   frame(serviceFrames.submissions);
   frame(readRequests);
@@ -83,7 +83,7 @@ test("a replica accepts submissions, reads and lease frames from a front-end, an
   assert.deepEqual(calls, ["join", "submit", "read", "request", "acknowledge", "end", "leave"]);
 });
 
-test("a catalog must send one `follow` frame and then only `awaited` frames; the replica rejects anything else", (t) => {
+test("a replica rejects a catalog's messages if they are of the wrong type or arrive out of order", (t) => {
   const { calls, frame, acceptor } = connectAs(t, "catalog");
   assert.throws(() => frame(readRequests), DecodeError);
   assert.throws(() => frame(serviceFrames.awaited, 9), DecodeError);

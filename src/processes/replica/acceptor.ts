@@ -101,7 +101,7 @@ function acceptCatalog(connection: Connection, replica: Replica): ConnectionHand
       }
       if (kind !== serviceFrames.follow.kind)
         throw new DecodeError(`a catalog sent an unexpected frame of kind ${kind}`);
-      if (follows) throw new DecodeError("a catalog sent a second follow request");
+      if (follows) throw new DecodeError("a catalog subscribed to item updates twice on the same connection");
       follows = true;
       const { knownRules = 1, canReportAwaited } = serviceFrames.follow.read(body);
       link.knownRules = knownRules;

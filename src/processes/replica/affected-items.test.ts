@@ -100,11 +100,11 @@ function assertInvalidationsAreComplete(definition: typeof goods, command: fc.Ar
   );
 }
 
-test("the invalidation computed when an entry is appended includes every item that the entry later changes", () => {
+test("the cache invalidation for a new log entry covers every item that changes when the entry is applied", () => {
   assertInvalidationsAreComplete(goods, someCommand);
 });
 
-test("invalidations also include the items that an automatic restock changes after a purchase", () => {
+test("an item is invalidated in the caches when it is automatically restocked after a purchase", () => {
   const items = goods.items.map((item) => ({ ...item, quantity: 20 }));
   const purchase = fc
     .tuple(fc.integer({ min: 1, max: 1_000 }), fc.constantFrom(...items))
@@ -117,7 +117,7 @@ test("invalidations also include the items that an automatic restock changes aft
   assertInvalidationsAreComplete({ ...goods, items, restock: { everyTicks: 1, when: 19, to: 20 } }, command);
 });
 
-test("an entry's invalidation lists each ordered item once, even if the orders use its id and different spellings of its name", () => {
+test("an item is invalidated in the cache only once per log entry, even if several orders refer to it in different ways", () => {
   const commands = [
     order(requestIdInSession(1), "buy", named("rope", 1), named("Lamp", 1)),
     order(requestIdInSession(2), "sell", named("ROPE", 1)),
@@ -129,7 +129,7 @@ test("an entry's invalidation lists each ordered item once, even if the orders u
   });
 });
 
-test("opening a session, acknowledging replies and ordering an unknown item invalidate no cached item", () => {
+test("commands that change no item, such as an order for an unknown item, invalidate nothing in the cache", () => {
   const commands: Command[] = [
     { kind: "open-session" },
     acknowledgement(3),
@@ -180,7 +180,7 @@ test("an automatic restock invalidates only those cached items that are low on s
   assert.equal(restock().kind, "all");
 });
 
-test("when the changes of pending entries are unknown, a tick invalidates all cached items only if it triggers a restock", () => {
+test("a clock tick invalidates the whole item cache only if an automatic restock is due at that tick", () => {
   const every = goods.restock?.everyTicks;
   assert.equal(every, 3);
   const touches = [0, 1, 2, 3].map(
@@ -190,7 +190,7 @@ test("when the changes of pending entries are unknown, a tick invalidates all ca
   assert.equal(invalidationScope(market, [tick, tick, tick], nothingUnapplied, noOrderItems).kind, "all");
 });
 
-test("a cancellation invalidates the order's items, or all items if the leader does not know the order's items yet", () => {
+test("cancelling an order invalidates its items in the cache, or the whole cache if the leader cannot tell which items it contains", () => {
   const cancel: Command = { kind: "cancel", id: requestIdInSession(1), order: orderNumber(3) };
   const itemsOf = (command: Command) => ("order" in command && command.order === 3 ? [itemId(2)] : undefined);
   const unapplied = { ...nothingUnapplied, orders: 5 };
@@ -199,7 +199,7 @@ test("a cancellation invalidates the order's items, or all items if the leader d
   assert.equal(invalidationScope(market, [cancel, other], unapplied, itemsOf).kind, "all");
 });
 
-test("cancelling an order number that cannot exist yet invalidates no item", () => {
+test("cancelling an order that has not been placed yet invalidates no cached items", () => {
   const cancel: Command = { kind: "cancel", id: requestIdInSession(1), order: orderNumber(1) };
   const place = order(requestIdInSession(2), "buy", named("Lamp", 1));
   const one = { ...nothingUnapplied, orders: 1 };
@@ -225,7 +225,7 @@ test("an item update invalidates that item in the cache, and also all cached lis
   });
 });
 
-test("the command that creates a market invalidates all items", () => {
+test("the command that creates a market invalidates every item in the cache", () => {
   assert.equal(
     invalidationScope(
       market,
@@ -256,7 +256,7 @@ test("`OrderItemLookup` returns the items that a cancellation affects only after
   assert.equal(items.load(tick), undefined);
 });
 
-test("`OrderItemLookup` leaves an order's items unknown if the store lacks the order or is overloaded", async () => {
+test("`OrderItemLookup` returns undefined instead of throwing if the order is missing or the store is overloaded", async () => {
   const busy = {
     ordersNumbered: () => Promise.reject(new OperatingFailure("unavailable", "too many reads wait")),
   };
@@ -267,7 +267,7 @@ test("`OrderItemLookup` leaves an order's items unknown if the store lacks the o
   }
 });
 
-test("an invalidation can be acknowledged in advance only if its items are known, are not being renamed, and are in no bundle", () => {
+test("the shortcut for invalidating cached items is not used for bundle components, or while items are being added or renamed", () => {
   const shop = openShop().market;
   const toClaim = (
     ahead: Partial<typeof nothingUnapplied> = {},

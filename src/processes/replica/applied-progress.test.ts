@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { logIndex, position } from "../../lib/units.ts";
 import { AppliedProgress } from "./applied-progress.ts";
 
-test("advancing the applied index by many entries wakes the waiters for those entries, but not the waiters for later ones", async () => {
+test("applying many log entries at once wakes the callers waiting for those entries, but not callers waiting for later entries", async () => {
   const applied = new AppliedProgress(logIndex(3), position(10));
   const reached: string[] = [];
   for (const index of [3, 5, 90, 91]) {

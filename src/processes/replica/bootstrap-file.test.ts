@@ -21,7 +21,7 @@ const definition: MarketDefinition = {
   items: Array.from({ length: 2_500 }, (_, i) => ({ name: `item ${i}.`, priceMinor: i, quantity: i })),
 };
 
-test("the bootstrap file yields the command that loads the next initial items, however many are already loaded", async () => {
+test("loading a new market's initial items from the bootstrap file can resume after the items that are already loaded", async () => {
   writeFileSync(path, encodeBootstrapFile(definition));
   const read = createBootstrapFileReader(path);
   for (const there of [undefined, 2_000, 1_000]) {

@@ -75,26 +75,26 @@ export function createBootstrapFileReader(path: string): BootstrapCommandSource 
  */
 async function readCommand(file: FileHandle, existingItems: number | undefined): Promise<Command> {
   const header = new ByteReader(await readExactly(file, 0, headerBytes));
-  if (header.u32() !== formatVersion) throw new DecodeError("it has an unknown version");
+  if (header.u32() !== formatVersion) throw new DecodeError("this version of Bazaar does not support the file's format");
   const items = header.u32();
   const count = header.u32();
   const { size } = await file.stat();
-  if (items === 0 || count * lengthBytes > size) throw new DecodeError("its header is damaged");
+  if (items === 0 || count * lengthBytes > size) throw new DecodeError("the file's header is damaged");
   const table = new ByteReader(await readExactly(file, headerBytes, count * lengthBytes));
   const lengths = Array.from({ length: count }, () => hashBytes + table.u32());
   const start = headerBytes + count * lengthBytes;
   const end = start + sum(lengths);
-  if (end !== size) throw new DecodeError(`it has ${size} bytes instead of ${end}`);
+  if (end !== size) throw new DecodeError(`the file has ${size} bytes, but should have ${end} according to its header`);
   const commandIndex = existingItems === undefined ? 0 : existingItems / items;
   const length = lengths[commandIndex];
   if (length === undefined)
     throw new DecodeError(
-      `it has no batch of items that continues after the ${existingItems} items loaded so far`,
+      `loading cannot resume after ${existingItems} items, because no batch in the file starts at the next item`,
     );
   const bytes = await readExactly(file, start + sum(lengths.slice(0, commandIndex)), length);
   const hash = new ByteReader(bytes);
   const command = bytes.subarray(hashBytes);
-  if (hash128(command).some((word) => word !== hash.u32())) throw new DecodeError("it is damaged");
+  if (hash128(command).some((word) => word !== hash.u32())) throw new DecodeError("the file is damaged (a checksum does not match)");
   return decodeCommand(command);
 }
 
@@ -103,6 +103,6 @@ const sum = (lengths: readonly number[]): number => lengths.reduce((all, length)
 async function readExactly(file: FileHandle, offset: number, length: number): Promise<Uint8Array> {
   const bytes = new Uint8Array(length);
   const { bytesRead } = await file.read(bytes, 0, length, offset);
-  if (bytesRead < length) throw new DecodeError("it is truncated");
+  if (bytesRead < length) throw new DecodeError("the file is truncated");
   return bytes;
 }

@@ -53,7 +53,7 @@ function createFakeLog() {
 
 const itemNames = items.map(({ name }) => name);
 
-test("the leader appends each command that loads initial items once, and keeps at most four in flight", async () => {
+test("a new market's leader loads each initial item once, with at most four commands pending at a time", async () => {
   const { market, waiting, state, leader, applyNext } = createFakeLog();
   const { bootstrapper } = leader();
   bootstrapper.proceed();
@@ -71,7 +71,7 @@ test("the leader appends each command that loads initial items once, and keeps a
   );
 });
 
-test("a new leader resumes loading the initial items after the last applied command", async () => {
+test("a new leader continues loading the market's initial items where the previous leader left off", async () => {
   for (let applied = 0; applied <= 3; applied++) {
     const { market, waiting, leader, applyNext } = createFakeLog();
     const first = leader();
@@ -95,7 +95,7 @@ test("a new leader resumes loading the initial items after the last applied comm
   }
 });
 
-test("if the log refuses a bootstrap command, the leader retries at the next call of `proceed()`", async () => {
+test("the leader retries loading the market's initial items after a failed append to the log", async () => {
   const { market, state, leader, applyNext } = createFakeLog();
   const { bootstrapper } = leader();
   state.refuses = true;
@@ -111,7 +111,7 @@ test("if the log refuses a bootstrap command, the leader retries at the next cal
   assert.equal(market.items.length, items.length);
 });
 
-test("a leader that cannot read the initial items reports the problem once, and resumes the bootstrap when it can", async () => {
+test("a leader that cannot read a new market's initial items reports the error once, and loads them when they become readable", async () => {
   const { market, state, leader, applyNext } = createFakeLog();
   const { bootstrapper } = leader();
   state.unreadable = true;

@@ -112,7 +112,7 @@ function marketRows(shop: Shop): ItemRow[] {
   return [...shop.rowsOf(itemsTable).values()];
 }
 
-test("a catalog receives all items first, then the changed rows of every entry", (t) => {
+test("a catalog first receives all items, and then only the items that each log entry changes", (t) => {
   const { shop, feed, catalog, run } = createFeed(t);
   const { connection, link } = catalog();
   run(0);
@@ -188,7 +188,7 @@ test("a catalog that does not read from its connection is disconnected, while a 
   assert.equal(catalogStateFrom(well.connection).at?.index, 2);
 });
 
-test("front-ends that hold a lease receive the same encoded change as catalogs", (t) => {
+test("each change sent to the catalogs is also sent, byte for byte, to front-ends that hold a cache lease", (t) => {
   const { feed, holders, catalog, run } = createFeed(t);
   run(0);
   assert.equal(holders.sent.length, 0);
@@ -228,7 +228,7 @@ longTest(
   },
 );
 
-test("an older catalog limits the rules version that the replica reports as supported, even before the market is created", (t) => {
+test("a replica reports support for no newer rules version than its connected catalog knows, even before the market is created", (t) => {
   const market = emptyMarket();
   const leases = { held: false, broadcast: () => {} };
   const feed = new ChangeFeed({
@@ -247,7 +247,7 @@ test("an older catalog limits the rules version that the replica reports as supp
   assert.equal(feed.knownRules, latestRules);
 });
 
-test("a leader delays changes to send them to a catalog in bulk, unless a reader of that catalog waits for them", (t) => {
+test("the leader batches changes for a catalog, but sends them immediately if a read is waiting for them", (t) => {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const { shop, feed, catalog, run } = createFeed(t, 3, true);
   const { connection, link } = catalog();

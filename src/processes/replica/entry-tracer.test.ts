@@ -12,7 +12,7 @@ function collectStrings(value: unknown): readonly string[] {
   return typeof value === "object" && value !== null ? Object.values(value).flatMap(collectStrings) : [];
 }
 
-test("the trace of any command contains no client-supplied text, only kinds, refusal reasons and item names", () => {
+test("a command's trace contains no text supplied by the client, apart from item names", () => {
   fc.assert(
     fc.property(fc.array(someCommand, { minLength: 30, maxLength: 40 }), (all) => {
       const shop = openShop();

@@ -16,7 +16,7 @@ function append(leaderTerm: LeaderTerm, index: number, commands: readonly Comman
   leaderTerm.appended(logIndex(index), commands.length, writeSet);
 }
 
-test("the leader's safety check throws if an applied entry changed an item that was not invalidated", () => {
+test("the leader throws if a log entry changes an item whose cached copies were not invalidated", () => {
   const leaderTerm = new LeaderTerm(term(1), position(0));
   append(leaderTerm, 1, [order(requestIdInSession(0), "buy", named("Lamp", 1))]);
   assert.throws(
@@ -25,7 +25,7 @@ test("the leader's safety check throws if an applied entry changed an item that 
   );
 });
 
-test("the leader predicts the log position and counts the tick commands of entries that are appended but not yet applied", () => {
+test("the leader keeps track of the commands that it has appended to the log but not yet applied", () => {
   const leaderTerm = new LeaderTerm(term(4), position(10));
   append(leaderTerm, 7, [openSessionCommand, tick]);
   append(leaderTerm, 9, [tick]);
@@ -73,7 +73,7 @@ test("the leader's safety check throws if an entry is applied at a different pos
   assert.throws(() => leaderTerm.applied(logIndex(1), position(2), []), /expected entry 1 to end at 1/);
 });
 
-test("the leader's safety check throws if a later entry is applied before one that it appended", () => {
+test("the leader throws if log entries are applied out of order", () => {
   const leaderTerm = new LeaderTerm(term(1), position(0));
   append(leaderTerm, 1, [tick]);
   assert.throws(() => leaderTerm.applied(logIndex(2), position(1), []), /expected entry 1 to end/);

@@ -4,7 +4,7 @@ import { LeasePenalties, penaltyLimits } from "./lease-penalties.ts";
 
 const { penaltyMs, penaltyMsMax, resetAfterMs, namesMax } = penaltyLimits;
 
-test("a front-end that delays writes is refused a lease for a period that doubles with each penalty, up to a limit", () => {
+test("each time a front-end is penalized for delaying writes, it is denied a cache lease for twice as long, up to a limit", () => {
   const penalties = new LeasePenalties();
   assert.ok(penalties.allows("frontend-1", 0));
   let now = 0;
@@ -17,14 +17,14 @@ test("a front-end that delays writes is refused a lease for a period that double
   assert.ok(penalties.allows("frontend-2", now), "the others are not concerned");
 });
 
-test("penalizing a front-end that is already denied leases does not extend its penalty", () => {
+test("barring a front-end from caching while it is already barred does not extend the ban", () => {
   const penalties = new LeasePenalties();
   penalties.penalize("frontend-1", 0);
   penalties.penalize("frontend-1", penaltyMs / 2);
   assert.ok(penalties.allows("frontend-1", penaltyMs));
 });
 
-test("the time for which a slow front-end is denied leases is reset after a long period without penalties", () => {
+test("a front-end that is slow again after a long healthy period is barred from caching only as long as the first time", () => {
   const penalties = new LeasePenalties();
   penalties.penalize("frontend-1", 0);
   const later = penaltyMs + resetAfterMs + 1;
@@ -32,7 +32,7 @@ test("the time for which a slow front-end is denied leases is reset after a long
   assert.ok(penalties.allows("frontend-1", later + penaltyMs));
 });
 
-test("lease penalties are kept for a limited number of front-ends, and the oldest is dropped first", () => {
+test("when the list of front-ends that are denied a cache lease is full, the oldest one is removed", () => {
   const penalties = new LeasePenalties();
   for (let i = 0; i <= namesMax; i++) penalties.penalize(`frontend-${i}`, i);
   assert.ok(penalties.allows("frontend-0", namesMax));

@@ -70,7 +70,7 @@ function createTable() {
 
 const scope: InvalidationScope = { kind: "items", items: [itemId(5)] };
 
-test("a lease session starts at the latest appended log position, and renewing the lease does not change that start", () => {
+test("a cache lease starts at the leader's latest log position, and keeps that starting position when it is renewed", () => {
   const { state, events, frontend } = createTable();
   state.leaderTerm?.appended(
     logIndex(9),
@@ -88,7 +88,7 @@ test("a lease session starts at the latest appended log position, and renewing t
   assert.deepEqual(events, ["lease-granted frontend-1 1"]);
 });
 
-test("each front-end has its own lease session, and gets a new one if the old one cannot be renewed", () => {
+test("a front-end whose cache lease cannot be renewed gets a new one, without affecting another front-end's lease", () => {
   const { leases, events, frontend } = createTable();
   const [one, two] = [frontend("a"), frontend("b")];
   assert.deepEqual([one.ask(0)?.session, two.ask(0)?.session], [1, 2]);
@@ -104,14 +104,14 @@ test("each front-end has its own lease session, and gets a new one if the old on
   ]);
 });
 
-test("a replica that is not acting as leader ignores lease requests", () => {
+test("a replica that is not the leader ignores a front-end's request for a cache lease", () => {
   const { state, table, frontend } = createTable();
   state.leaderTerm = undefined;
   assert.equal(frontend("a").ask(0), undefined);
   assert.equal(table.held, false);
 });
 
-test("a lease request that was sent before the first grant arrived does not start a second lease session", () => {
+test("a front-end that repeats its request for a cache lease before the answer arrives is not granted a second lease", () => {
   const { state, frontend } = createTable();
   const one = frontend("a");
   assert.equal(one.ask(0)?.session, 1);
@@ -127,7 +127,7 @@ test("a lease request that was sent before the first grant arrived does not star
   assert.ok(one.ask(0) !== undefined);
 });
 
-test("a front-end that is slow to acknowledge an invalidation gets no lease until its penalty ends", () => {
+test("a front-end that is slow to acknowledge a cache invalidation is temporarily denied a cache lease", () => {
   const { state, table, frontend } = createTable();
   const one = frontend("a");
   one.ask(0);
@@ -141,7 +141,7 @@ test("a front-end that is slow to acknowledge an invalidation gets no lease unti
   assert.equal(one.ask(0)?.session, 2);
 });
 
-test("a lease holder that acknowledges only the first of two invalidations is penalized as slow", () => {
+test("a front-end cannot renew its cache lease after it fails to acknowledge the second of two invalidations in time", () => {
   const { state, table, frontend } = createTable();
   const one = frontend("a");
   one.ask(0);
@@ -165,7 +165,7 @@ test("a lease holder that acknowledges each invalidation in time keeps its lease
   }
 });
 
-test("an invalidation is sent at once to every lease holder, and not to other front-ends", () => {
+test("the leader sends cache invalidations only to front-ends that hold a cache lease", () => {
   const { table, frontend } = createTable();
   const [one, two, three] = [frontend("a"), frontend("b"), frontend("c")];
   one.ask(0);
@@ -191,7 +191,7 @@ test("a front-end whose lease has expired receives no more invalidations", () =>
   assert.deepEqual([table.held, events.at(-1)], [false, "lease-ended a 1"]);
 });
 
-test("the leader acts on acknowledgements and lease releases only if they belong to the holder's current lease session", () => {
+test("the leader ignores a front-end's acknowledgement or lease release unless it names that front-end's current cache lease", () => {
   const { leases, table, frontend } = createTable();
   const one = frontend("a");
   one.ask(0);
@@ -205,7 +205,7 @@ test("the leader acts on acknowledgements and lease releases only if they belong
   assert.equal(table.held, false);
 });
 
-test("when a front-end's connection closes, the leader still treats its lease as valid until it expires", () => {
+test("the leader does not end a front-end's cache lease early just because the connection has closed", () => {
   const { leases, table, frontend } = createTable();
   const one = frontend("a");
   one.ask(0);
@@ -213,7 +213,7 @@ test("when a front-end's connection closes, the leader still treats its lease as
   assert.deepEqual([leases.calls, [...leases.live], table.held], [[], [1], false]);
 });
 
-test("when the leader recalls its leases, it asks every holder to give up its lease, even one whose renewal it has just refused", () => {
+test("after asking a front-end to give up its cache lease, the leader keeps sending cache invalidations until the front-end does so", () => {
   const { leases, table, frontend } = createTable();
   const one = frontend("a");
   one.ask(0);
@@ -254,7 +254,7 @@ function tableWithClaim() {
   return { ...made, one, append };
 }
 
-test("the leader does not wait for a front-end that has acknowledged an invalidation in advance", () => {
+test("the leader treats a cache invalidation as acknowledged by a front-end that had already stopped serving the affected items", () => {
   const { leases, table, frontend, one, append } = tableWithClaim();
   const other = frontend("b");
   other.ask(0);
@@ -273,7 +273,7 @@ test("the leader does not wait for a front-end that has acknowledged an invalida
   );
 });
 
-test("the leader sends an invalidation as usual if the front-end's advance acknowledgement does not cover it", () => {
+test("the leader sends a front-end a cache invalidation unless the front-end has already invalidated all affected items", () => {
   const cases: readonly ((made: ReturnType<typeof tableWithClaim>) => void)[] = [
     ({ append }) => append(1, 5, 6),
     ({ table }) => table.invalidate(logIndex(1), position(41), scope),
@@ -302,7 +302,7 @@ test("the leader sends an invalidation as usual if the front-end's advance ackno
   }
 });
 
-test("a front-end's advance acknowledgement of a log entry takes effect only after it acknowledges the previous entry", () => {
+test("the leader counts a front-end's early acknowledgement of a cache invalidation only once the previous invalidation is acknowledged", () => {
   const { leases, state, table, one, append } = tableWithClaim();
   append(1, 6);
   append(2, 5);
@@ -313,7 +313,7 @@ test("a front-end's advance acknowledgement of a log entry takes effect only aft
   assert.equal(one.ask(1)?.session, 1);
 });
 
-test("after confirming its leadership, the leader grants the lease requests that it had to refuse, unless they are outdated", async () => {
+test("a leader that can grant cache leases again answers the waiting lease requests, and skips outdated ones", async () => {
   const { leases, state, table, frontend } = createTable();
   const [late, waiting, gone, repeated] = [frontend("a"), frontend("b"), frontend("c"), frontend("d")];
   leases.granting = false;

@@ -116,7 +116,7 @@ async function openEngineLog(
     log,
     acceptPeer: () => {
       throw new DecodeError(
-        "the peer has an embedded log, but this replica keeps its log on an external engine",
+        "the connecting replica uses the embedded log, but this replica keeps its log in etcd or PostgreSQL; all replicas must use the same --log setting",
       );
     },
     setReplicas: (replicas) => log.setMembers(idsOf(replicas)),

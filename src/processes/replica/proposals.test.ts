@@ -46,7 +46,7 @@ test("commands that arrive in the same event-loop turn are proposed as one log e
   assert.equal(decodeBatch((appended[0] as { payload: Uint8Array }).payload).commands.length, 3);
 });
 
-test("while two log entries await their commit, new commands are collected into one entry, which is appended after the next commit", async () => {
+test("commands that arrive while two log entries are uncommitted wait, and are then appended together as one entry", async () => {
   const { proposals, appended, add } = createProposals();
   for (const correlationId of [1, 2, 3, 4]) {
     add(correlationId);
@@ -59,7 +59,7 @@ test("while two log entries await their commit, new commands are collected into 
   assert.equal(decodeBatch((appended[2] as { payload: Uint8Array }).payload).commands.length, 2);
 });
 
-test("the leader's own periodic commands go ahead of clients' commands, and a newer `make-offers` replaces a queued one", async () => {
+test("the leader appends its own periodic commands to the log ahead of the clients' queued commands", async () => {
   const { proposals, appended, add } = createProposals();
   const tick: Command = { kind: "tick" };
   const offers = (id: number): Command => ({ kind: "make-offers", items: [itemId(id)] });
@@ -72,7 +72,7 @@ test("the leader's own periodic commands go ahead of clients' commands, and a ne
   );
 });
 
-test("`take()` returns a proposed entry with its submitters, and returns `undefined` the second time", async () => {
+test("`Proposals.take()` returns the requests that are waiting for a proposed log entry only once", async () => {
   const { proposals, appended, add } = createProposals();
   add(7, 8);
   await nextTurn();
@@ -95,7 +95,7 @@ test("when leadership ends, appended commands fail with `outcome-unknown`, and q
   assert.deepEqual(failed, ["1 outcome-unknown", "2 outcome-unknown", "3 not-leader"]);
 });
 
-test("if the log refuses an entry, its submitters get the log's failure code", async () => {
+test("if the log refuses an entry, every command in that entry fails with the log's error code", async () => {
   const { failed, add } = createProposals({ refuses: new OperatingFailure("unavailable", "full") });
   add(1, 2);
   await nextTurn();
@@ -140,7 +140,7 @@ test("many large orders are split, in sequence, over several log entries, so tha
   assert.deepEqual(commands, orders);
 });
 
-test("a command that refers to a large order counts as costly, so fewer such commands fit into a log entry and into the queue", async () => {
+test("fewer commands fit into a log entry or the leader's queue if the commands concern large orders", async () => {
   const { appended, failed, add } = createProposals({ parts: 1_000 });
   for (let correlationId = 0; correlationId < 2_000; correlationId++) add(correlationId);
   await nextTurn();

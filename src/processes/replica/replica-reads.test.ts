@@ -128,7 +128,7 @@ test("a page of items is cut at the byte limit and marked as incomplete, while a
   assert.deepEqual([small.more, decodeRows(small, itemsTable.row.read).length], [false, 1_000]);
 });
 
-test("a replica hides orders that are in its store but not yet in its applied state, as happens during a state copy", async () => {
+test("reads from a replica omit orders that the replica has stored but not yet applied", async () => {
   const host = largeMarket();
   const known = 5;
   const behind = { ...host, market: { ...host.market, nextOrder: orderNumber(known) } };
@@ -203,7 +203,7 @@ test("a replica that has no market yet refuses every read as unavailable", async
   }
 });
 
-test("an order search that times out with no match returns a cursor; an older front-end gets `unavailable` instead", async () => {
+test("an order search that times out before finding a match returns a cursor for continuing, if the front-end supports this", async () => {
   const host = largeMarket();
   const page: OrdersPage = { numbers: [], rows: new Uint8Array(), next: orderNumber(17) };
   const deadlines: number[] = [];

@@ -122,7 +122,7 @@ test("a leader bootstraps the market and then accepts commands", async (t) => {
   assert.deepEqual(reply, { kind: "session-opened", position: 2, session: 2 });
 });
 
-test("orders and webhook delivery results end a market's idle state, but a front-end's routine webhook report does not", async (t) => {
+test("an idle market is woken by an order or a webhook delivery result, but not by a webhook report with nothing new", async (t) => {
   // Remove the restock rule, because a restock would keep the market from being idle.
   const { restock: _restock, ...definition } = goods;
   const { logs, start } = createReplicaGroup(t, definition);
@@ -159,7 +159,7 @@ test("orders and webhook delivery results end a market's idle state, but a front
   }
 });
 
-test("a leader applies an order only after caching front-ends acknowledge its invalidation, and then sends them the changed items", async (t) => {
+test("the leader applies an order only after front-ends confirm that they have dropped the ordered item from their caches", async (t) => {
   const { logs, start } = createReplicaGroup(t);
   const member = start(replicaId(1));
   logs.elect(member.id);
@@ -329,7 +329,7 @@ async function installStateCopy({ store }: Pick<Member, "store">, copied: Copied
   return copied;
 }
 
-test("a replica that is behind the compacted log installs a copied state, answers waiting reads, and continues with later entries", async (t) => {
+test("a replica that needs log entries that were already compacted catches up by copying another replica's state", async (t) => {
   const { logs, start } = createReplicaGroup(t);
   const leader = start(replicaId(1));
   logs.elect(leader.id);
@@ -421,7 +421,7 @@ test("a replica compacts its log each time 64 more entries are durable in its st
   assert.ok((compacted[0] ?? 0) >= 64 && (compacted[1] ?? 0) >= (compacted[0] ?? 0) + 64);
 });
 
-test("a new leader waits one second before it appends its first tick", async (t) => {
+test("a new leader waits a full second before it appends its first clock tick to the log", async (t) => {
   const { logs, start, clock } = createReplicaGroup(t);
   clock.restore();
   const member = start(replicaId(1));
@@ -436,7 +436,7 @@ test("a new leader waits one second before it appends its first tick", async (t)
   assert.ok(passed > 950, `the first tick came after ${passed} ms`);
 });
 
-test("a new leader places an order at the next position, in a session that was opened under the previous leader", async (t) => {
+test("a front-end can keep placing orders after a change of leader without opening a new session", async (t) => {
   const { logs, start } = createReplicaGroup(t);
   const [one, two] = [start(replicaId(1)), start(replicaId(2))];
   logs.elect(one.id);
@@ -494,7 +494,7 @@ test("a follower delays entries to apply them in bulk, but applies them at once 
   assert.equal(await settle(), 0);
 });
 
-test("a follower applies entries at once if a catalog waits for them, or if the catalog does not report what it waits for", async (t) => {
+test("a follower applies log entries without delay whenever a catalog may be waiting for them", async (t) => {
   const { leader, follower, order } = await startLeaderAndFollower(t);
   const catalog = new CatalogLink(new FakeConnection());
   follower.replica.feed.follow(catalog);
@@ -505,7 +505,7 @@ test("a follower applies entries at once if a catalog waits for them, or if the 
   assert.deepEqual([await order(), await order(), await order()], [0, 0, 1]);
 });
 
-test("a follower applies a backlog without pausing, even if the log delivers it one entry at a time", async (t) => {
+test("a follower that is behind applies its pending log entries without pausing, even if it reads them one at a time", async (t) => {
   const { follower, order, settle } = await startLeaderAndFollower(t);
   follower.log.entriesPerBatch = 1;
   await order();

@@ -54,7 +54,7 @@ test("the leader proposes a new rules version only when all other replicas suppo
   assert.deepEqual(proposed, [adoptLatestRulesCommand]);
 });
 
-test("the leader does not ask other replicas for their rules version while one of its own front-ends or catalogs is too old", async () => {
+test("the leader does not start upgrading the rules version until its front-ends and catalogs support the new version", async () => {
   const { host, rulesUpgrade, questions, proposed, answered } = createUpgrade(1);
   await rulesUpgrade.proposeIfSupported();
   assert.equal(questions.length, 0);

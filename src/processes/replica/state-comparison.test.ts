@@ -33,7 +33,7 @@ test("different state hashes at one position are reported even if the replicas a
   assert.equal(found.kind === "different" && found.position, 1);
 });
 
-test("one replica that reports two different state hashes for the same position counts as a difference", () => {
+test("the comparison of replicas' states reports a mismatch even if the two conflicting hashes come from the same replica", () => {
   const found = compareStates(["order-1"], [hashAt("order-1", 7, "aa"), hashAt("order-1", 7, "bb")]);
   assert.equal(found.kind, "different");
 });
@@ -82,13 +82,13 @@ test("a replica has diverged if a majority of all replicas agrees on a different
   assert.equal(findDivergencePosition("order-1", one), undefined);
 });
 
-test("a replica's divergence is detected at an older position if no hash has a majority at the newest one", () => {
+test("if no majority agrees on the newest state hash, older hashes are used to identify the replica that diverged", () => {
   const one = clusterWithHashes(["a", "b"], ["x", "y"], ["a"]);
   assert.equal(findDivergencePosition("order-2", one), 1_024);
   assert.equal(findDivergencePosition("order-1", one), undefined);
 });
 
-test("no replica has diverged if all agree, or if no hash has a majority", () => {
+test("no replica is reported as diverged if all state hashes match, or if no hash is shared by a majority of the replicas", () => {
   assert.equal(findDivergencePosition("order-1", clusterWithHashes(["a", "b"], ["a"], [])), undefined);
   const split = clusterWithHashes(["a"], ["b"], []);
   assert.equal(findDivergencePosition("order-1", split), undefined);

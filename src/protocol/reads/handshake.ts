@@ -21,7 +21,7 @@ export function acceptAfterHello(
 ): ConnectionHandler {
   let acceptor: ConnectionHandler | undefined;
   const deadline = setTimeout(
-    () => connection.close(new Error("the peer sent no hello")),
+    () => connection.close(new Error("the peer connected, but did not send its handshake message in time")),
     helloTimeoutMs,
   ).unref();
   return {
@@ -31,7 +31,7 @@ export function acceptAfterHello(
         return;
       }
       if (kind !== helloFrame.kind)
-        throw new DecodeError(`the peer sent a frame of kind ${kind} before the hello`);
+        throw new DecodeError(`the peer sent a frame of kind ${kind} before its handshake message, which must come first`);
       const hello = readHello(body, cluster);
       connection.setPeerName(hello.name);
       acceptor = accept(hello);

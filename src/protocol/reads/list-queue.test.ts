@@ -131,7 +131,7 @@ test("a queued list query is not started if its requester has disconnected or it
   assert.deepEqual([gone.answers, late.answers], [[], ["2 unavailable"]]);
 });
 
-test("the list queries of a requester with unread replies are postponed, while other requesters are served", (t) => {
+test("list queries are postponed for a caller that has not read its earlier replies, while other callers are still served", (t) => {
   const { lists, pieces, takes, pass } = createTestQueue(t);
   const behind = new FakeRequester();
   behind.isBacklogged = true;

@@ -59,7 +59,7 @@ test("a wait for a log position fails as unavailable at its deadline, while wait
   assert.deepEqual(became, ["unavailable 1", "reached 2"]);
 });
 
-test("with 10,000 waits pending, a further wait for a position is rejected, and closing rejects all pending waits", async (t) => {
+test("at most 10,000 reads can wait for a log position at once, and the next one is rejected as unavailable", async (t) => {
   const { waiters, became, wait, pass } = createTestWaiters(t, 0);
   for (let i = 0; i < 10_000; i++) wait(1);
   wait(2);

@@ -554,5 +554,5 @@ export class EmbeddedLog implements ReplicatedLog {
 }
 
 function notLeaderFailure(): OperatingFailure {
-  return new OperatingFailure("not-leader", "This replica is not the leader, or no longer is.");
+  return new OperatingFailure("not-leader", "Only the leader can handle this request, and this replica is not currently the leader.");
 }

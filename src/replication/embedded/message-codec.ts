@@ -117,7 +117,7 @@ function indexAndValidateEntries({
   entries,
 }: Extract<Message, { kind: "append" }>): readonly Entry[] {
   if (entries.length > Number.MAX_SAFE_INTEGER - prevIndex)
-    throw new DecodeError("an entry has no valid index");
+    throw new DecodeError("the index of a received log entry exceeds the largest safe integer");
   return entries.map(({ term, kind, payload }, i) => {
     if (kind === "membership") decodeMembership(payload);
     return { index: logIndex(prevIndex + 1 + i), term, kind, payload };

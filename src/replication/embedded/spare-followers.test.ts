@@ -41,7 +41,7 @@ function setUpLeader(t: TestContext, count: number) {
   return { append, accept, pass, progress };
 }
 
-test("the leader delays and batches entries for the slower follower, until that follower overtakes the other one", (t) => {
+test("the leader sends entries immediately to whichever follower is faster, and in delayed batches to the slower one", (t) => {
   const { append, accept, pass } = setUpLeader(t, 2);
   assert.deepEqual([append(2), append(3), pass(8)], ["1:2", "1:3", "2:2 2:3"]);
   accept(2, 3);
@@ -49,7 +49,7 @@ test("the leader delays and batches entries for the slower follower, until that 
   assert.equal(append(5), "2:5");
 });
 
-test("the leader sends a new heartbeat, and the first entry after an idle period, to a slow follower without delay", (t) => {
+test("the leader never delays a heartbeat to a slow follower, nor the first entry after an idle period", (t) => {
   const { append, pass } = setUpLeader(t, 2);
   assert.deepEqual([append(2), append(undefined, 2)], ["1:2", "1:round 2:2 2:round"]);
   assert.equal(append(3, 3), "1:3 2:3");
@@ -57,7 +57,7 @@ test("the leader sends a new heartbeat, and the first entry after an idle period
   assert.equal(append(4, 3), "1:4 2:4");
 });
 
-test("the leader sends entries without delay to enough voters to form a majority", (t) => {
+test("the leader immediately sends new entries to as many followers as it needs for a majority", (t) => {
   const { append, progress } = setUpLeader(t, 4);
   assert.equal(append(2), "1:2 2:2");
   Object.assign(progress.get(replicaId(1)) ?? {}, { readiness: "recovering" });

@@ -78,7 +78,7 @@ test("at startup, a log that contains the store's last applied entry is opened u
   await wal.close();
 });
 
-test("a replica whose log is missing starts in recovery, with an empty log that continues after the store's last applied entry", async () => {
+test("a replica that has lost its log starts in recovery mode, and begins a new log after the last entry applied to its database", async () => {
   await writeLogAndClose([1, 1, 2], 3);
   await rm(directory.path, { recursive: true });
   const { wal, recovered, incarnation, lost } = await startTestLog({ applied: entryId(3, 2) });
@@ -96,7 +96,7 @@ test("a replica without peers does not start if its log is missing", async () =>
 });
 
 for (const hasNoPeers of [true, false])
-  test(`if a torn write cut applied entries from the log, a replica ${hasNoPeers ? "without" : "with"} peers continues the log after the last applied entry`, async () => {
+  test(`if a crash leaves its log shorter than its database, a replica ${hasNoPeers ? "without" : "with"} peers resumes from the last entry in the database`, async () => {
     await rm(directory.path, { recursive: true });
     await EmbeddedLog.format(
       directory.path,
@@ -117,7 +117,7 @@ for (const hasNoPeers of [true, false])
     );
   });
 
-test("an intact log that ends before the store's last applied entry is treated as lost and quarantined", async () => {
+test("at startup, a log that is behind the replica's database is moved aside and treated as lost, even if it is undamaged", async () => {
   await writeLogAndClose([1, 1, 2], 3);
   const { wal, recovered, lost } = await startTestLog({ applied: entryId(5, 2) });
   assert.ok(lost?.setAside !== undefined);
@@ -125,7 +125,7 @@ test("an intact log that ends before the store's last applied entry is treated a
   await wal.close();
 });
 
-test("a log is treated as lost if its entry at the store's applied index has a different term", async () => {
+test("a replica starts in recovery mode if its log and its database disagree about the term of the last applied entry", async () => {
   await writeLogAndClose([1, 1, 2], 3);
   const { wal, recovered } = await startTestLog({ applied: entryId(3, 1) });
   assert.equal(recovered.recovering, true);
@@ -153,7 +153,7 @@ test("after a crash while installing a snapshot, startup discards uncommitted lo
   await wal.close();
 });
 
-test("startup deletes an outdated snapshot-install marker (behind.json), so that it cannot hide a later loss of log entries", async () => {
+test("startup deletes an outdated behind.json file, which would otherwise keep the replica from noticing lost log entries", async () => {
   await writeLogAndClose([1, 1, 2], 3);
   await writeBehindMark(directory, 2);
   await (await startTestLog({ applied: entryId(3, 2) })).wal.close();
@@ -163,7 +163,7 @@ test("startup deletes an outdated snapshot-install marker (behind.json), so that
   await wal.close();
 });
 
-test("startup keeps the marker file `behind.json` if a snapshot was still being copied", async () => {
+test("a replica that restarts while copying a snapshot still remembers that it is behind the other replicas", async () => {
   await writeLogAndClose([1, 1, 2], 3);
   await writeBehindMark(directory, 9);
   await (await startTestLog({ applied: entryId(3, 2), copying: true })).wal.close();
@@ -182,7 +182,7 @@ test("if the vote file has a newer term than the log, startup keeps that vote an
   }
 });
 
-test("at startup, a vote that is missing from the log is restored from the vote file if both have the same term", async () => {
+test("startup recovers a replica's vote in the current term from the vote file if the log lacks that vote", async () => {
   await writeLogAndClose([1, 1, 2], undefined);
   await writeVote(directory, { term: term(2), votedFor: replicaId(1) });
   const { wal, recovered } = await startTestLog();
@@ -206,7 +206,7 @@ test("startup refuses a log directory that belongs to another replica, and leave
   assert.deepEqual(await readdir(directory.path), before);
 });
 
-test("a log that lost its newest membership entry is replaced by a new one, and the replica starts in recovery", async () => {
+test("a replica starts in recovery mode if its log has lost the latest change to the Raft membership", async () => {
   await writeLogAndClose([1, 1, 2], 3);
   await writeVote(directory, { term: term(2), votedFor: replicaId(3) }, entryId(4, 2));
   const { wal, recovered, lost } = await startTestLog({ applied: entryId(2, 1) });
@@ -215,7 +215,7 @@ test("a log that lost its newest membership entry is replaced by a new one, and 
   await wal.close();
 });
 
-test("a log is not treated as lost if its last membership entry is missing because a later leader overwrote it", async () => {
+test("startup does not report data loss when a later leader has overwritten the log's last membership change", async () => {
   const { wal: first } = await startTestLog();
   const payload = encodeMembership(bootstrapMembership([replicaId(2)]));
   const said: Entry = { index: logIndex(3), term: term(5), kind: "membership", payload };

@@ -85,7 +85,7 @@ test("`readVote` throws WalDamaged if both slots of the vote file are corrupt", 
   await assert.rejects(readVote(directory), WalDamaged);
 });
 
-test("the vote file keeps the membership entry's index and term when a new vote is written", async () => {
+test("recording a new vote does not erase the index and term of the last membership change, which are stored in the same file", async () => {
   const mark = { index: logIndex(7), term: term(2) };
   assert.equal(await readMembershipEntryId(directory), undefined);
   await writeVote(directory, { term: term(2), votedFor: replicaId(1) }, mark);

@@ -34,7 +34,7 @@ export async function openLogGroup(connect: () => CuttableEngine): Promise<LogGr
       onEvent: () => {},
       cluster,
       fitness: () => "fit" as const,
-      onWentBack: () => assert.fail("the engine went back"),
+      onWentBack: () => assert.fail("the external log engine unexpectedly reverted to an earlier state"),
     };
     let log: EngineLog | undefined;
     // Keep trying to open the log, because the test's engine may lose responses.

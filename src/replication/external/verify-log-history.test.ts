@@ -35,7 +35,7 @@ test("`verifyLogHistory` throws LostLog if the external log is gone, belongs to 
   );
 });
 
-test("bootstrapping replaces an existing log only if that log never had a leader", async () => {
+test("a new cluster may overwrite an existing log only if no leader has ever used that log", async () => {
   const shared = new MemoryEngine();
   const engine = shared.connect();
   for (const cluster of ["interrupted", "repeated", "repeated"]) await bootstrapLog(engine, cluster);

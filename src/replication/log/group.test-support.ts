@@ -42,5 +42,5 @@ export async function until<T>(find: () => T | undefined, isOver: () => boolean)
     if (found !== undefined) return found;
     await setImmediate();
   }
-  throw new Error("what was waited for did not come before the end");
+  throw new Error("the test ended before the condition passed to until() was met");
 }

@@ -35,7 +35,7 @@ class SingleMemberGroups {
   }
 }
 
-test("a conformance test is rerun with new replicas if the leader is deposed unexpectedly", async ({
+test("the test harness for replicated logs reruns a test on new replicas if the leader changes unexpectedly", async ({
   signal,
 }) => {
   const groups = new SingleMemberGroups();
@@ -49,20 +49,20 @@ test("a conformance test is rerun with new replicas if the leader is deposed une
   assert.deepEqual([groups.opened.length, groups.closed], [3, 3]);
 });
 
-test("a conformance test is not rerun if it crashes the leader on purpose", async ({ signal }) => {
+test("`runWithStableLeader` does not retry a test that crashes the leader on purpose", async ({ signal }) => {
   const groups = new SingleMemberGroups();
   await runWithStableLeader(groups.open, async (trial) => trial.crash(await trial.leader()), signal);
   assert.deepEqual([groups.opened.length, groups.closed], [1, 1]);
 });
 
-test("a failing conformance test is not rerun, and its replicas are shut down", async ({ signal }) => {
+test("a failed assertion in a log conformance test shuts down the test's replicas and is not retried", async ({ signal }) => {
   const groups = new SingleMemberGroups();
   const rule = async (): Promise<void> => assert.fail("broken");
   await assert.rejects(runWithStableLeader(groups.open, rule, signal), /broken/);
   assert.deepEqual([groups.opened.length, groups.closed], [1, 1]);
 });
 
-test("aborting a conformance test stops it from waiting, and shuts down its replicas", async () => {
+test("an aborted conformance test ends promptly and shuts down its replicas", async () => {
   const groups = new SingleMemberGroups();
   const outer = new AbortController();
   const begun = Promise.withResolvers<void>();

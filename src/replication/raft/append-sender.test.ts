@@ -19,7 +19,7 @@ test("a leader resumes replication at a follower's first reply, even after sever
   assert.equal(append?.entries[0]?.index, 2);
 });
 
-test("the leader discards entries that it has read from disk for a follower, if the follower needs different ones by then", () => {
+test("the leader does not send a follower entries read from disk if the follower asked for earlier ones during the read", () => {
   const replica = new Replica({ log: Array.from({ length: 2_000 }, () => 1) });
   replica.becomeLeader();
   const reject = (prev: number, hint: number) =>

@@ -14,7 +14,7 @@ function candidateWithSlowDisk(): Replica {
   return replica;
 }
 
-test("a candidate starts no new election while its vote requests are waiting for its disk", () => {
+test("a candidate starts no new election while it is still saving its own vote to disk", () => {
   const replica = candidateWithSlowDisk();
   for (let i = 0; i < 10; i++) replica.tick(500);
   assert.deepEqual(replica.takeSentMessages("vote-request"), []);
@@ -38,7 +38,7 @@ test("a candidate with a slow disk extends its election timeout to allow for equ
   assert.equal(replica.raft.role, "leader");
 });
 
-test("a voter does not campaign while its vote is waiting for its disk", () => {
+test("a replica does not start an election while its vote for another candidate is still being written to disk", () => {
   const replica = new Replica();
   replica.fastDisk = false;
   replica.receive("vote-request", 2, 1);
@@ -59,7 +59,7 @@ test("a candidate whose disk hung for 1,000 s campaigns again within seconds aft
   assert.equal(replica.raft.role, "pre-candidate");
 });
 
-test("a follower with a hung disk forgets a silent leader after the election timeout, but does not campaign", () => {
+test("a follower whose disk hangs treats a silent leader as gone after the election timeout, but does not start an election", () => {
   const replica = new Replica();
   replica.fastDisk = false;
   replica.receive("append", 2, 1);
@@ -85,7 +85,7 @@ test("a candidate ignores a vote that answers a request from before its restart"
   assert.equal(replica.raft.role, "candidate");
 });
 
-test("a learner abstains instead of refusing its vote when its log is newer than the candidate's", () => {
+test("a learner (non-voting replica) abstains, rather than voting no, if the candidate's log is behind its own", () => {
   const replica = new Replica();
   const members = bootstrapMembership(replica.raft.config.knownReplicas).map((member) =>
     member.id === 1 ? { ...member, role: "learner" as const } : member,
@@ -125,7 +125,7 @@ test("when all replicas start together, a replica delays its campaign so that th
   assert.equal(alone.raft.role, "leader");
 });
 
-test("at startup, a replica stops waiting for the highest-numbered replica to win if that one's log is behind, or a leader appears", () => {
+test("a starting replica stops postponing its own election once it hears from a leader, or learns that the preferred candidate has an outdated log", () => {
   for (const kind of ["vote-request", "append"] as const) {
     const replica = new Replica({ isCommonStart: true, log: [1, 1] });
     replica.receive(kind, 3, 2);

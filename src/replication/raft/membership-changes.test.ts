@@ -87,7 +87,7 @@ test("a new member stays a learner until its addition is committed and it has ca
   assert.deepEqual(voterIds(replica), [1, 2, 3, 4]);
 });
 
-test("if a follower does not know the membership, the leader does not count its acknowledgement, and appends the membership again", () => {
+test("a follower that does not know the group's members does not count towards a majority, and the leader appends the member list again", () => {
   const replica = establishedLeader();
   replica.propose();
   const { lastIndex } = replica.raft.log;
@@ -97,7 +97,7 @@ test("if a follower does not know the membership, the leader does not count its 
   assert.equal(replica.raft.log.membersFrom, lastIndex + 1);
 });
 
-test("removing a member is refused if the remaining majority would depend on a follower that needs a snapshot", () => {
+test("a replica cannot be removed if too few up-to-date replicas would remain to form a majority", () => {
   const replica = new Replica({ log: [1, 1] });
   replica.becomeLeader();
   acknowledge(replica, 2);

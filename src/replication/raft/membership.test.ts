@@ -59,7 +59,7 @@ test("decoding an invalid membership throws DecodeError", () => {
     assert.throws(() => decodeMembership(bytes), DecodeError);
 });
 
-test("`MembershipHistory` undoes a change when the log is truncated, and keeps the current members when it is compacted", () => {
+test("`MembershipHistory` reverts a membership change that is truncated from the log, but not one that is removed by compaction", () => {
   const [one, two, three] = [1, 2, 3].map((count) =>
     bootstrapMembership([1, 2, 3].slice(0, count).map(replicaId)),
   );

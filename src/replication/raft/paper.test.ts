@@ -212,7 +212,7 @@ test("§5.3: a follower passes a committed entry to the state machine only after
   assert.ok(replica.takeEffects().some((effect) => effect.kind === "deliver" && effect.through === 1));
 });
 
-test("§5.3: a follower that lacks the entry before the new ones rejects them", () => {
+test("§5.3: a follower rejects new entries if its log lacks the entry that precedes them", () => {
   const replica = new Replica({ log: [1, 1] });
   replica.receive("append", 2, 3, { prevIndex: logIndex(2), prevTerm: term(2), entries: [entry(3, 3)] });
   replica.receive("append", 2, 3, { prevIndex: logIndex(3), prevTerm: term(1), entries: [entry(4, 3)] });

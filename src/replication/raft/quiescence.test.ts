@@ -27,7 +27,7 @@ function quiescedFollower(commit = 1): Replica {
   return replica;
 }
 
-test("an idle leader suspends its heartbeats, and still steps down if no follower answers its next entry", () => {
+test("a leader that stopped sending heartbeats while idle still steps down if no follower acknowledges its next entry", () => {
   const replica = idleLeader();
   replica.propose();
   acknowledge(replica, 2);
@@ -42,7 +42,7 @@ test("an idle leader suspends its heartbeats, and still steps down if no followe
   assert.equal(replica.raft.role, "follower");
 });
 
-test("a leader suspends its heartbeats only when no cache lease is active, and grants no lease while they are suspended", () => {
+test("an idle leader's heartbeats are never suspended while a front-end has permission to answer from its cache", () => {
   const replica = idleLeader();
   replica.input({ kind: "lease", holder: 1, fresh: true });
   replica.input({ kind: "quiesce" });
@@ -67,7 +67,7 @@ test("a pre-vote request to an idle group wins no vote, and makes the leader res
   assert.deepEqual(sent, [["append", "append"], ["wake"]]);
 });
 
-test("while heartbeats are suspended, a follower campaigns only after it is woken or the suspension expires", () => {
+test("after an idle leader suspends its heartbeats, a follower starts an election only if it is woken or the suspension expires", () => {
   const [woken, alone] = [quiescedFollower(), quiescedFollower()];
   for (let i = 0; i < 10; i++) {
     woken.input({ kind: "wake" });

@@ -37,7 +37,7 @@ test("votes of learners do not count in an election", () => {
   assert.equal(tallyBallots([yes], makeMembership(1, 2)), "won");
 });
 
-test("an election that needs every voter's reply because of a torn write does not wait for learners", () => {
+test("a candidate whose log may have lost entries can win an election without the support of non-voting members", () => {
   assert.equal(tallyBallots([doubtful, no], makeMembership(1, 1)), "won");
   assert.equal(tallyBallots([doubtful, yes, no], makeMembership(2, 1)), "won");
 });

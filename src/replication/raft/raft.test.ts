@@ -34,7 +34,7 @@ test("after a restart, the commit index starts at the last entry that the store 
   assert.equal(createRestartedRaft(false, 1).commit, 1);
 });
 
-test("after a restart with a torn log, the commit index starts at 0 even if the store has applied entries", () => {
+test("a replica that restarts after an incomplete log write begins with commit index 0, even if it has already applied entries", () => {
   assert.equal(createRestartedRaft(true, 1).commit, 0);
   assert.equal(createRestartedRaft(true, 5).commit, 0);
 });

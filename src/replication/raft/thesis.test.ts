@@ -225,7 +225,7 @@ test("thesis 9.6: a follower that has recently heard from a leader ignores pre-v
   assert.deepEqual(replica.takeSentMessages("vote-reply"), []);
 });
 
-test("a leader that is the only voter does not accumulate records of heartbeat rounds", () => {
+test("the leader of a one-replica group does not leak memory with each heartbeat", () => {
   const replica = new Replica({ members: 1 });
   replica.tick(1);
   for (let i = 0; i < 100; i++) replica.tick(raftTimes.heartbeatMs);

@@ -11,7 +11,7 @@ function followerWithLeader(): Replica {
   return replica;
 }
 
-test("an idle follower may pause its tick timer after a heartbeat, but never past the election timeout", () => {
+test("an idle follower may sleep between heartbeats, but always wakes before its election timeout", () => {
   assert.equal(allowedTickSleepMs(new Replica().raft), 0);
   const replica = followerWithLeader();
   assert.equal(allowedTickSleepMs(replica.raft), raftTimes.electionTimeoutMinMs);
@@ -20,13 +20,13 @@ test("an idle follower may pause its tick timer after a heartbeat, but never pas
   assert.ok(replica.now < replica.raft.electionAt);
 });
 
-test("a follower no longer pauses its tick timer once the leader's process has exited", () => {
+test("once the leader's process has exited, an idle follower stops skipping Raft timer ticks", () => {
   const replica = followerWithLeader();
   replica.input({ kind: "peer-gone", peer: replicaId(2) });
   assert.equal(allowedTickSleepMs(replica.raft), 0);
 });
 
-test("a replica keeps ticking while a disk write is pending, and measures the write's duration from its start", () => {
+test("a replica keeps its timer running during a disk write, and tracks how long the write has been pending", () => {
   const replica = followerWithLeader();
   replica.fastDisk = false;
   replica.now += 90;
@@ -36,7 +36,7 @@ test("a replica keeps ticking while a disk write is pending, and measures the wr
   assert.equal(replica.raft.disk.pendingMs, 10);
 });
 
-test("a leader pauses its tick timer only while all entries are committed, and never past the next heartbeat", () => {
+test("a leader's timer may sleep until the next heartbeat, but only if all log entries are committed", () => {
   const replica = new Replica();
   replica.becomeLeader();
   assert.equal(allowedTickSleepMs(replica.raft), 0);

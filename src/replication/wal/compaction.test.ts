@@ -126,7 +126,7 @@ test("compaction keeps the log correct when entries in an old segment were overw
   await again.wal.close();
 });
 
-test("after a compaction, a torn last write loses entries but never the term or the vote", async () => {
+test("an incomplete write at the end of a compacted log never loses the replica's saved term or vote", async () => {
   let singles = 0;
   for (let groups = 8; groups < 24; groups++) {
     const { files, model } = await writeMultiSegmentLog(1, groups);

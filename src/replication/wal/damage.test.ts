@@ -121,7 +121,7 @@ test("a torn last write never loses the term or the vote, because they are writt
   await opened.wal.close();
 });
 
-test("an intact log is not mistaken for one with a torn tail", async () => {
+test("opening an undamaged log recovers every entry and truncates nothing", async () => {
   const { files, whole } = await writeTestLog(4);
   const { wal, recovered } = await openTestWal(files, dir, segmentBytes);
   await assertLogMatchesModel(wal, recovered, whole);
@@ -153,7 +153,7 @@ test("an incomplete write at the end of the log is removed, and reported as torn
   assert.ok(cuts > 70, `${cuts} of the places were torn`);
 });
 
-test("a last write with any one sector missing is cut off, even if it is the first write of its segment", async () => {
+test("opening the log discards the last write if one of its disk sectors is missing, even at the start of a file", async () => {
   for (const groups of [4, 5, 6, 7]) {
     const given = await writeTestLog(groups);
     const { files, image, last } = given;
@@ -182,7 +182,7 @@ test("the log reports no torn write if none of its last write reached the disk",
   await wal.close();
 });
 
-test("a flipped bit in the log's last write is treated as a torn tail", async () => {
+test("the log's last write is discarded as incomplete if one of its bits is flipped", async () => {
   const given = await writeTestLog(4);
   const { files, image, last } = given;
   for (let at = last.from; at < last.to; at += 5) {
@@ -254,7 +254,7 @@ test("reading entries that were corrupted after the log was opened throws WalDam
   await wal.close();
 });
 
-test("a torn last write is not mistaken for damage if its payload looks like a later write's header", async () => {
+test("an incomplete write at the end of the log is discarded without a corruption error, even if its payload resembles a valid write", async () => {
   const donor = await writeTestLog(4);
   const group = donor.files.bytes(donor.last.path).slice(donor.last.from, donor.last.to);
   const files = new CrashFiles(seededRandom(1));
@@ -293,7 +293,7 @@ test("if a segment's last write is missing but the next segment has later writes
   assert.deepEqual([damage.segment, damage.offset], [previous.name, previous.from]);
 });
 
-test("a torn write at the end of a segment is reported as damage if the next segment contains any data", async () => {
+test("an incomplete write at the end of a log file counts as corruption if the next log file is not empty", async () => {
   const { given, previous } = await writeLogIntoNewSegment();
   zeroBytes(given.files, given.last.path, 0, segmentBytes);
   given.files.bytes(given.last.path)[1_000] = 1;

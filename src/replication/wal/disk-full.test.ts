@@ -86,7 +86,7 @@ const nextEntryWrite = (model: LogModel, bytes: number) => ({
 });
 
 for (const tellsFree of [true, false]) {
-  test(`on a full disk, the log refuses entries until space is freed, but still stores hundreds of votes${tellsFree ? "" : ", even if free space is not reported"}`, async () => {
+  test(`on a full disk, the write-ahead log has no room for new entries but can still record hundreds of election votes${tellsFree ? "" : ", even if free space is not reported"}`, async () => {
     const files = await formatNewDisk();
     files.reportsFreeBytes = tellsFree;
     files.capacity = files.usedBytes + 40 * kib;
@@ -174,7 +174,7 @@ test("on a full disk, writes stay unacknowledged, and complete in order once spa
   await reopened.wal.close();
 });
 
-test("on a full disk, a write larger than a segment waits, and is dropped when the log is closed", async () => {
+test("a large write that is still waiting for disk space when the log closes is neither acknowledged nor stored", async () => {
   const files = await formatNewDisk();
   files.capacity = files.usedBytes + 1_100 * kib;
   const { wal, waits } = await openWithManualRetry(files);

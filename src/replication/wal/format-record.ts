@@ -115,7 +115,7 @@ export async function checkFormat(
   if (record === undefined) {
     return refuse(
       `has no ${formatFileName}: this log directory was never initialized, or its files were lost. The replica cannot use it, because it may have forgotten its votes.`,
-      "The other replicas continue without it until it gets a new log and recovers from them.",
+      "The other replicas continue meanwhile. This replica can rejoin once it has a new log and has copied their data.",
     );
   }
   if (record.version !== formatVersion) {

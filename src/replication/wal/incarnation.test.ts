@@ -13,7 +13,7 @@ import { LogDirectory } from "./log-directory.ts";
 
 const directory = "/replica";
 
-test("a replica's incarnation number increases at every start, despite crashes and lost writes", async () => {
+test("a replica's restart counter increases at every start, despite crashes and power failures", async () => {
   let deaths = 0;
   for (let seed = 1; seed <= 50; seed++) {
     const random = seededRandom(seed);
@@ -35,7 +35,7 @@ test("a replica's incarnation number increases at every start, despite crashes a
   assert.ok(deaths > 50, `${deaths} incarnations ended before they had their number`);
 });
 
-test("a corrupt incarnation file throws WalDamaged, instead of restarting the count at 1", async () => {
+test("a corrupt restart counter file causes a WalDamaged error, instead of resetting the counter to 1", async () => {
   const files = new CrashFiles(seededRandom(1));
   await initializeIncarnation(new LogDirectory(directory, files));
   await nextIncarnation(new LogDirectory(directory, files));
@@ -44,7 +44,7 @@ test("a corrupt incarnation file throws WalDamaged, instead of restarting the co
   await assert.rejects(nextIncarnation(new LogDirectory(directory, files)), WalDamaged);
 });
 
-test("a replica that lost its incarnation number gets a new, higher one that is derived from the wall clock", async () => {
+test("if a replica's restart counter is corrupted, the replica derives a new, higher value from the wall clock", async () => {
   const random = seededRandom(1);
   const files = new CrashFiles(random);
   await seedIncarnation(new LogDirectory(directory, files), 0, 5_000.7, random);
@@ -56,7 +56,7 @@ test("a replica that lost its incarnation number gets a new, higher one that is 
   assert.ok((await nextIncarnation(new LogDirectory(directory, files))) > first + 1);
 });
 
-test("a replica that repeatedly loses its incarnation number gets a different new number each time, even if the clock was set back", async () => {
+test("a replica never reuses a value of its restart counter, even if the counter is lost and the clock is set back", async () => {
   const random = seededRandom(1);
   const numbers: number[] = [];
   const known = 5_000_000;
@@ -74,7 +74,7 @@ test("a replica that repeatedly loses its incarnation number gets a different ne
   assert.equal(new Set(numbers).size, numbers.length);
 });
 
-test("a missing incarnation file throws WalDamaged, instead of restarting the count at 1", async () => {
+test("if the file with a replica's restart counter is missing, incrementing the counter throws WalDamaged instead of starting again at 1", async () => {
   await assert.rejects(
     nextIncarnation(new LogDirectory(directory, new CrashFiles(seededRandom(1)))),
     WalDamaged,

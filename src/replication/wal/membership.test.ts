@@ -55,7 +55,7 @@ test("a reopened log reports its initial membership, followed by each membership
   await wal.close();
 });
 
-test("a membership entry that was overwritten is no longer reported when the log is reopened", async () => {
+test("a reopened log ignores a change to the set of replicas if that change's entry was overwritten", async () => {
   const { wal } = await openTestWal(files, dir, segmentBytes);
   await writeEntries(wal, [entry(1, 1, 10), membershipEntry(2, membershipOf(1, 2))]);
   await writeEntries(wal, [entry(2, 2, 10)]);
@@ -77,7 +77,7 @@ test("the log keeps the current members when their membership entry is compacted
   await again.wal.close();
 });
 
-test("after a log reset, the write-ahead log reports no membership", async () => {
+test("resetting the write-ahead log discards its record of which replicas belong to the cluster", async () => {
   const { wal } = await openTestWal(files, dir, segmentBytes);
   await writeEntries(wal, [entry(1, 1, 10), membershipEntry(2, membershipOf(1, 2))]);
   await wal.reset({ index: logIndex(9), term: term(1) }, { term: term(1), votedFor: undefined });
@@ -87,7 +87,7 @@ test("after a log reset, the write-ahead log reports no membership", async () =>
   await again.wal.close();
 });
 
-test("a membership entry is acknowledged only after a second disk sync, so that it cannot be lost as a torn last write", async () => {
+test("the write-ahead log syncs twice before it acknowledges a membership change, so that crash recovery cannot discard the change", async () => {
   const { wal } = await openTestWal(files, dir, segmentBytes);
   const before = wal.stats.syncs;
   await writeEntries(wal, [entry(1, 1, 10), membershipEntry(2, membershipOf(1, 2)), entry(3, 1, 10)]);

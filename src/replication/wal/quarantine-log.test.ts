@@ -117,13 +117,13 @@ test("a quarantined log stays quarantined after a power failure", async () => {
   }
 });
 
-test("a damaged log is replaced by an empty one that is marked as recovering and has a higher incarnation number", async () => {
+test("a damaged log is replaced at startup by an empty log in recovery mode", async () => {
   const files = await diskWithDamagedLog(1);
   await simulateStartup(files);
   await expectRecoveringLog(files);
 });
 
-test("a replacement log's incarnation number is above those of the quarantined logs, even if the clock was set back", async () => {
+test("a replica's restart counter still increases after its damaged log is replaced, even if the clock was set back", async () => {
   const files = await diskWithDamagedLog(1);
   await simulateStartup(files);
   const before = await nextIncarnation(new LogDirectory(dir, files));

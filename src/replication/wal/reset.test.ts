@@ -85,7 +85,7 @@ test("a log can be reset repeatedly, even to an earlier index and without writes
   await wal.close();
 });
 
-test("after a crash at any file operation of a reset, the log is either the old or the new one, with a valid term and vote", async () => {
+test("a crash at any point while the write-ahead log is being reset leaves either the old log or the new one, with a valid term and vote", async () => {
   const outcomes = { old: 0, new: 0, written: 0 };
   for (let seed = 1; seed <= 2; seed++) {
     const { files, image, model } = await writeMultiSegmentLog(seed, 22 + seed);
@@ -122,7 +122,7 @@ test("after a crash at any file operation of a reset, the log is either the old 
   assert.ok(outcomes.old > 10 && outcomes.new > 5 && outcomes.written >= 2, JSON.stringify(outcomes));
 });
 
-test("corruption in the last write of a log reset is reported as damage, instead of being discarded as a torn write", async () => {
+test("opening the write-ahead log fails if the last data written while resetting it is corrupt", async () => {
   const { files, model } = await writeMultiSegmentLog(1);
   const { wal } = await openTestWal(files, dir, segmentBytes);
   await resetLogAndModel(wal, model, model.lastIndex + 5, 60, 2);
@@ -136,7 +136,7 @@ test("corruption in the last write of a log reset is reported as damage, instead
   await assert.rejects(openTestWal(files, dir, segmentBytes), WalDamaged);
 });
 
-test("resetting the log to a snapshot of a later term stores that term, with no vote", async () => {
+test("resetting the log to a snapshot from a later term advances the stored term and clears the replica's vote", async () => {
   const { files } = await writeMultiSegmentLog(1);
   const { wal } = await openTestWal(files, dir, segmentBytes);
   const base = { index: logIndex(300), term: term(44) };

@@ -143,7 +143,7 @@ test("while a write that overwrites entries is pending, neither the old nor the 
   await wal.close();
 });
 
-test("a durable entry is not readable if a later, still queued write overwrites it", async () => {
+test("a log read does not return an entry that a queued write is about to overwrite", async () => {
   const files = new CrashFiles(seededRandom(1));
   await WriteAheadLog.format(new LogDirectory(dir, files), testIdentity, { segmentBytes: 65_536 });
   const { wal } = await openTestWal(files, dir, 65_536);

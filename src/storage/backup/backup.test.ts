@@ -119,7 +119,7 @@ test("when the replica being copied fails, the backup continues from the next re
   );
 });
 
-test("when its source replica fails, a backup does not continue from a replica that is behind the rows already copied", async (t) => {
+test("if the replica that a backup reads from fails, the backup does not switch to a replica with older data", async (t) => {
   const older = sampleStoreWith(40);
   const model = sampleStoreWith(70);
   const dying = await openSource(

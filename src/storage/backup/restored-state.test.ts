@@ -5,7 +5,7 @@ import { positionAfterRestore } from "./restored-state.ts";
 const nowMs = Date.UTC(2026, 11, 19);
 const secondMs = 1_000;
 
-test("when a backup is restored twice, the second market starts at a higher position than the first can have reached", () => {
+test("two markets restored from one backup at different times do not use the same log positions", () => {
   const first = positionAfterRestore(12_345, nowMs);
   const again = positionAfterRestore(12_345, nowMs + 60 * secondMs);
   const fastest = 500_000;
@@ -21,7 +21,7 @@ test("two markets restored at almost the same moment start with different positi
   assert.ok(positionAfterRestore(12_345, nowMs + 20.5) > first + 10_000);
 });
 
-test("a restored market continues beyond the backup's position even if the clock was set back", () => {
+test("log positions keep increasing after a restore, even if the system clock was set back", () => {
   const first = positionAfterRestore(1, nowMs);
   assert.ok(positionAfterRestore(first + 5, nowMs - 86_400 * secondMs) > first + 1_000_000_000);
 });

@@ -93,7 +93,7 @@ test("a queued request for an order list is rejected without being read if its d
   );
 });
 
-test("order lists move from the shared reader thread to their own thread after they have taken 500 ms in total", async () => {
+test("queries that list orders get a dedicated thread once they have used a total of 500 ms on the shared thread", async () => {
   const threads = new FakeReadThreads();
   assert.deepEqual([await threads.readList(499), threads.startedCount], [0, 0]);
   assert.deepEqual([await threads.readList(1), threads.startedCount], [0, 1]);
@@ -112,7 +112,7 @@ test("when the list thread fails, its current request is rejected, and a new thr
   assert.equal(await threads.readList(1), 2);
 });
 
-test("no list thread is started when a slow list request finishes after the store was closed", async () => {
+test("a slow query for orders does not start a new reader thread if the store was closed while the query ran", async () => {
   const threads = new FakeReadThreads();
   const read = threads.reader.orders({ limit: 1 }, noDeadline);
   await nextEventLoopTurn();

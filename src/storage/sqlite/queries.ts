@@ -115,7 +115,7 @@ export function prepareQueries(database: Database.Database) {
 
 const customerErasedFailure = new OperatingFailure(
   "unavailable",
-  "A customer was erased while the state was being read. Try again.",
+  "Reading the market's state was aborted, because a customer's personal data was erased during the read. Try again.",
 );
 
 function noStateFailure(copying: boolean): OperatingFailure {

@@ -41,7 +41,7 @@ describe("an SQLite store that was quarantined and is not refilled yet", () => {
   const mark = (): string => `${scratch.file}.damaged`;
   const note = (): string => `${scratch.file}.refilling`;
 
-  it("a quarantined database is reported at every start, until its replacement has been refilled", async () => {
+  it("the store reports that its database was damaged every time it opens, until the lost data has been recovered", async () => {
     writeFileSync(scratch.file, "not a database");
     const first = await scratch.openWithDetails();
     await first.store.close();

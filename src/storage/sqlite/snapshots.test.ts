@@ -33,7 +33,7 @@ describe("snapshots of the SQLite store", () => {
     assert.equal(scratch.failures.length, 0);
   });
 
-  it("when two snapshots are open, a third replaces one of them only if that one has reached its idle timeout", async (t) => {
+  it("opening a third snapshot is refused unless one of the two open snapshots has been idle long enough to be closed", async (t) => {
     const store = await scratch.open({ snapshotIdleMs: 200 });
     appendEntryRange(sampleRows(), 0, 10, [store]);
     await store.flush();

@@ -30,7 +30,7 @@ function countItemsInFirstTransaction(firstIdOf: (index: number) => number): num
   return changedItems(tail.sealOldest()).length;
 }
 
-test("the write buffer limits the items per transaction, and counts an item that changed repeatedly only once", () => {
+test("an item that changes several times counts only once towards the limit on items per SQLite transaction", () => {
   assert.equal(
     countItemsInFirstTransaction((index) => 1 + (index - 1) * itemsPerEntry),
     40_000,

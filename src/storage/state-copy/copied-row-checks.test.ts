@@ -108,7 +108,7 @@ const damagedRowsByTable: {
   },
 };
 
-test("a state copy refuses a batch whose rows are missing, duplicated, out of order, or inconsistent with the state", () => {
+test("a replica that copies another replica's data refuses missing, duplicate, unsorted or inconsistent rows", () => {
   const refused = <Table extends AppendOnlyTable>(table: Table): void => {
     for (const [what, rows] of Object.entries<AppendOnlyRows[Table][]>(damagedRowsByTable[table]))
       assert.throws(() => checkRows(table, rows), DecodeError, `${table} with ${what}`);
@@ -119,7 +119,7 @@ test("a state copy refuses a batch whose rows are missing, duplicated, out of or
   refused("journal");
 });
 
-test("a state copy refuses a stored reply whose position is not after the requested cursor", () => {
+test("when stored replies are copied from another replica, a reply from before the requested range is rejected", () => {
   assert.throws(() => checkRows("answers", answers, answers[0]?.position), DecodeError);
 });
 

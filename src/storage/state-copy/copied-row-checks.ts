@@ -29,7 +29,7 @@ const rowChecksByTable: {
   answers({ position, tick, outcome }, { ticks, nextOrder }) {
     if (tick > ticks)
       throw new DecodeError(
-        `the stored reply at position ${position} is from tick ${tick}, which is later than the copied state`,
+        `the stored reply at position ${position} is newer than the snapshot that contains it (clock tick ${tick}, expected at most ${ticks})`,
       );
     if (outcome.kind === "reply" || outcome.number < nextOrder) return;
     throw new DecodeError(`the stored reply at position ${position} names an order that does not exist`);
@@ -58,7 +58,7 @@ export function checkRange<Table extends AppendOnlyTable>(
     if (!("number" in row)) return;
     const expected = nextUnskippedNumber(skipped, nextOrder);
     if (row.number !== expected)
-      throw new DecodeError(`found order ${row.number} instead of order ${expected}`);
+      throw new DecodeError(`the copied orders are out of sequence: found order ${row.number} instead of order ${expected}`);
     nextOrder = expected + 1;
   });
 }

@@ -65,11 +65,11 @@ export class CopyClient {
   ): Promise<Answer<Kind>> {
     assert(this.#pendingAnswer === undefined, "a copy client sends one request at a time");
     if (!this.#connection.send(copyRequests[request.kind], request))
-      throw new SourceFailed("closed the connection", false);
+      throw new SourceFailed("the source replica closed the connection", false);
     const pending = Promise.withResolvers<CopyReply>();
     this.#pendingAnswer = pending;
     const timer = setTimeout(
-      () => pending.reject(new SourceFailed("does not answer", false)),
+      () => pending.reject(new SourceFailed("the source replica did not answer in time", false)),
       answerTimeoutMs,
     );
     try {
@@ -99,7 +99,7 @@ export class CopyClient {
   #onClosed(error: Error | undefined): void {
     const damaged = error instanceof DecodeError;
     this.#pendingAnswer?.reject(
-      new SourceFailed(error === undefined ? "closed the connection" : error.message, damaged),
+      new SourceFailed(error === undefined ? "the source replica closed the connection" : error.message, damaged),
     );
   }
 }

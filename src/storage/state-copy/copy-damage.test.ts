@@ -69,7 +69,7 @@ test("copied rows that do not match the state's hash are not installed, and are 
   await copyState(options);
   await assertSameStore(store, model);
   const [warning] = options.events.filter((event) => event.kind === "warning");
-  assert.match(warning?.message ?? "", /order-2 cannot be copied: the copy is refused/);
+  assert.match(warning?.message ?? "", /order-2 cannot be copied: the copied market state was rejected/);
 });
 
 test("a state copy fails with a wrong-data error if every source replica sends rows that do not match its state hash", async (t) => {

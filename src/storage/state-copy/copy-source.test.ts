@@ -61,7 +61,7 @@ async function sendUntilDisconnected(
   await closed;
 }
 
-test("asking a replica for its archived segments returns their keys, or an empty list if it is unreachable", async (t) => {
+test("`queryArchivedSegments` lists the log files that a replica has archived, or nothing if the replica is unreachable", async (t) => {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const source = await openSource(t, 2, sampleStoreWith(1), { archived: () => ["a", "b"] });
   assert.deepEqual(await queryArchivedSegments(source.address, copierHello), ["a", "b"]);
@@ -69,7 +69,7 @@ test("asking a replica for its archived segments returns their keys, or an empty
   assert.deepEqual(await queryArchivedSegments(source.address, copierHello), []);
 });
 
-test("a replica that is being copied sends its state in several messages, and serves its orders from any requested order number", async (t) => {
+test("a replica that serves a copy of its state can start sending its orders from any requested order number", async (t) => {
   const store = sampleStoreWith(100);
   const link = connectCopyClient(t, await openSource(t, 2, store));
   let part = await link.ask(beginRequest, "state");

@@ -160,7 +160,7 @@ test("a source replica refuses a state copy while it is behind the requested log
   await assertSameStore(copy, model);
 });
 
-test("if a state copy continues from a replica with an older state, the newer rows copied so far are removed", async (t) => {
+test("if copying the market's state switches to a source replica that is further behind, the result matches that replica's older state", async (t) => {
   const feed = new SampleEntries();
   const [old, model] = [openMemoryStore(), openMemoryStore()];
   feed.append(100, old, model);

@@ -283,7 +283,7 @@ export function describeStoreConformance(name: string, subject: StoreUnderTest):
       assert.ok(answers[3] !== undefined);
     });
 
-    it("if an idempotency key is used again after it expired, the store returns the newer reply and keeps both", async () => {
+    it("if an expired idempotency key is reused, looking up the key returns the newer reply", async () => {
       const [old] = await model.answers([sampleKey(0)]);
       const rows = entries.next().value as RowChanges;
       assert.ok(old !== undefined);

@@ -133,7 +133,7 @@ export function describeCopying(name: string, subject: StoreUnderTest): void {
       await snapshot.close();
     });
 
-    it("a store refuses snapshots and digests while it is empty or is receiving a state copy", async () => {
+    it("a store cannot provide a snapshot or a checksum while it is empty or is still copying another store's state", async () => {
       await assert.rejects(store.openSnapshot(), failsWith("unavailable", /empty/));
       await assert.rejects(store.digest(), failsWith("unavailable", /empty/));
       appendSampleEntries(entries, logIndex(0), 5, [store]);
@@ -168,7 +168,7 @@ export function describeCopying(name: string, subject: StoreUnderTest): void {
 
     for (const own of [0, 70]) {
       const which = own === 0 ? "empty" : "behind";
-      it(`a store that was ${which} equals the source after a state copy, and stays equal as both append further entries`, async () => {
+      it(`a store that was ${which} matches another store after copying its state, and still matches after both append the same entries`, async () => {
         appendSampleEntries(entries, logIndex(0), own, [store, source]);
         appendSampleEntries(entries, logIndex(own), 200 - own, [source]);
         const before = (await store.load()).state?.counters.nextOrder ?? 0;
@@ -207,7 +207,7 @@ export function describeCopying(name: string, subject: StoreUnderTest): void {
       appendSampleEntries(entries, logIndex(0), 100, [source]);
       const snapshot = await source.openSnapshot();
       const copy = await store.beginCopy();
-      const wrong = failsWith("wrong-data", /the copy is refused/);
+      const wrong = failsWith("wrong-data", /the copied market state was rejected/);
       for (const table of appendOnlyTables) {
         const range = await snapshot.rows(table, 0, rangeBytes);
         await assert.rejects(copy.add(table, range.subarray(0, -1)), wrong);
@@ -241,7 +241,7 @@ export function describeCopying(name: string, subject: StoreUnderTest): void {
       await assertSame();
     });
 
-    it("a state copy can switch to an older snapshot, unless that snapshot is older than the receiving store's own state", async () => {
+    it("a state copy in progress can switch to an older snapshot, but not to one that would roll back the receiving store", async () => {
       const early = appendSampleEntries(entries, logIndex(0), 30, [store, source]);
       const older = await source.openSnapshot();
       appendSampleEntries(entries, early, 20, [store, source]);
@@ -254,7 +254,7 @@ export function describeCopying(name: string, subject: StoreUnderTest): void {
       while (await copyNextRange(newer, copy));
       await assert.rejects(
         copy.install(older.index, older.term, older.state),
-        failsWith("wrong-data", /the copy is refused/),
+        failsWith("wrong-data", /the copied market state was rejected/),
       );
       await copyWholeSnapshot(wanted, copy);
       assert.deepEqual(sortedState((await store.load()).state), sortedState(expected.state));

@@ -363,7 +363,7 @@ export class MemoryStore implements Store {
       throw copyRefusedError("the copied state is older than the state that this store already has");
     this.#removeRowsBeyond(counters);
     if (nextOrderNumberOf(this.#rows.orders) < counters.nextOrder)
-      throw copyRefusedError("the copy has fewer orders than its state counts");
+      throw copyRefusedError("fewer orders were received than the snapshot's order counter requires");
     const copied = { orders: [...this.#rows.orders], journal: [...this.#rows.journal] };
     applyErasures(
       copied,
@@ -442,4 +442,4 @@ function applyErasures(
 }
 
 const copyRefusedError = (why: string): OperatingFailure =>
-  new OperatingFailure("wrong-data", `the copy is refused: ${why}`);
+  new OperatingFailure("wrong-data", `the copied market state was rejected: ${why}`);

@@ -15,7 +15,7 @@ const sampleOrder = (number: number): OrderRow => ({
   at: 0,
 });
 
-test("a filtered page of orders gets a `next` cursor if it loses an order to an unflushed cancellation or erasure", () => {
+test("a full page of orders gets a `next` cursor if a recent change makes one of its orders stop matching the filter", () => {
   const filter = { limit: 3 };
   const builder = new OrdersPageBuilder(filter);
   for (const number of [8, 7, 6]) builder.add(sampleOrder(number), { cancellation: undefined });

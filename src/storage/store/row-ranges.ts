@@ -39,7 +39,7 @@ export const rowFormats: { readonly [Table in AppendOnlyTable]: RowFormat<Append
     ...orderRow,
     hash: orderHash,
     advance(cursor, { number }) {
-      if (number < cursor) throw new DecodeError(`found order ${number} instead of order ${cursor}`);
+      if (number < cursor) throw new DecodeError(`the order rows are out of sequence: found order ${number} instead of order ${cursor} or a later one`);
       return number + 1;
     },
   },
@@ -59,7 +59,7 @@ export const rowFormats: { readonly [Table in AppendOnlyTable]: RowFormat<Append
     advance(cursor, { id, position }) {
       if (id.kind !== "key")
         throw new DecodeError(
-          "found a front-end session's reply among the replies stored under idempotency keys",
+          "expected a stored reply to be identified by an idempotency key, but it is identified by a front-end session",
         );
       return checkPositionFollows("answer", cursor, position);
     },

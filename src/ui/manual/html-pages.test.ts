@@ -51,7 +51,7 @@ test("a browser gets a start page that lists the running processes, and all its 
     assert.ok(seen.has(path), path);
 });
 
-test("the start page's links also work when it is served at /api/, and program files outside the manual get 404", async () => {
+test("the manual serves a start page with working links at /api/, without exposing source or configuration files", async () => {
   const page = await (await fetchAsBrowser("/api/")).text();
   const [, target = ""] = / href="([^"]*\/stocks)"/.exec(page) ?? [];
   assert.equal((await fetchAsBrowser(new URL(target, new URL("/api/", world.url)).pathname)).status, 200);

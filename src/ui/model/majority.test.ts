@@ -42,7 +42,7 @@ test("with the log in etcd or PostgreSQL, one working replica is enough to take 
   );
 });
 
-test("with `--log course`, the console describes the effect of a fault as 'Nothing is safe'", () => {
+test("the console warns that nothing is safe from a fault if the market uses the course's original protocol (`--log course`)", () => {
   const fault = { verb: "kill", name: "catalog-1", stayDown: false } as const;
   assert.match(describeFaultEffect(makeClusterStatus({}, { engine: "course" }), fault), /^Nothing is safe/);
 });

@@ -35,7 +35,7 @@ test("the status reports the archive's lag in seconds only if the archive is kno
   assert.match(meaningOf({ isRestorable: true, lagMs: 9_000 }), /lacks the last 9 s/);
 });
 
-test("a paused sale is reported with the severity that the leader gives it, by default as a warning", () => {
+test("the list of problems shows a paused sale as a warning, unless the leader specifies another severity", () => {
   const note = { feature: "sales", title: "", meaning: "", advice: "" };
   const paused = [note, { ...note, severity: "notice" }] as const;
   const problems = findProblems(makeClusterStatus({ [`${makeClusterStatus().leader}`]: { paused } }));

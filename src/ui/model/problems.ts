@@ -170,7 +170,7 @@ function engineAndClockProblems(cluster: ClusterStatus): readonly Problem[] {
       (words): Problem => ({
         topic: "engine",
         severity: cluster.leader === null ? "critical" : "warning",
-        title: "Requests to the engine that keeps the log fail",
+        title: "Requests to etcd or PostgreSQL are failing",
         meaning: words,
         remedy: { advice: "Check the etcd or PostgreSQL servers, and the network to them." },
       }),
@@ -307,7 +307,7 @@ function replicaProblem(row: ProcessRow, leaderPosition: number): readonly Probl
     problems.push({
       severity: "warning",
       title: `${name} does not respond`,
-      meaning: "It runs, but did not answer in time. Its figures may be out of date.",
+      meaning: "The process is running, but did not answer in time. Its figures may be out of date.",
       remedy: { advice: "If that lasts, check the machine's load and the process's log file." },
     });
   }

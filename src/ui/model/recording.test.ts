@@ -12,7 +12,7 @@ const makeRecordedEvent = (process: string, given: RecordedEvent["event"], at = 
   return { at, process, event: given, kind: given.kind, topic: "", tone: "quiet", text: "" };
 };
 
-test("a recording reconstructs the leader, links and process states at any moment from the earlier events", () => {
+test("the leader, network links and process states at any moment can be reconstructed from the recorded events", () => {
   const started = ["order-1", "order-2", "frontend-1"].flatMap((name) => [
     makeRecordedEvent(name, { kind: "process-started", pid: 7 }),
     makeRecordedEvent(name, { kind: "process-ready", tookMs: 1 }),
@@ -58,7 +58,7 @@ test("the order rate is computed from successive order counts", () => {
   ]);
 });
 
-test("a recording counts a kill and the resulting exit as one failure, and an unexpected exit as another", () => {
+test("a recorded kill and the process exit that it causes count as one failure, not two", () => {
   const exited = { kind: "process-exited", code: 1, signal: null, restartInMs: 0 } as const;
   const events = [
     makeRecordedEvent("order-1", { kind: "process-started", pid: 7 }),

@@ -21,7 +21,7 @@ test("a sale that has not ended covers its listed items, all variants of its lis
   assert.deepEqual(Object.fromEntries(found), { Set: "drop", "Shoe 42": "drop", "Early bird": "show" });
 });
 
-test("`itemsWithoutQueue` omits every item whose stock buyers are queuing for, in a sale or on a waiting list", () => {
+test("`itemsWithoutQueue` omits items that share stock with a sale or a waiting list", () => {
   assert.deepEqual(itemsWithoutQueue(items, sales, new Set()), [{ name: "Cap" }]);
   assert.deepEqual(itemsWithoutQueue(items, [], new Set(["Set", "Hall"])), [{ name: "Cap" }]);
 });

@@ -82,7 +82,7 @@ test("an exchange keeps the VAT rate, and never increases the discount", () => {
   assert.deepEqual(swap(11_900, { "tax-0": "0" }), [discountCode(-1_190)]);
 });
 
-test("an exchange keeps the tax rate of each product and of shipping, and is refused if a new item's rate is unclear", () => {
+test("the quote for an exchange reuses the original order's tax rates, and fails if a new item's rate cannot be derived from them", () => {
   const paid = [includedVat(19, 1_900, 0), includedVat(7, 70, 1), shippingCharge(595), includedVat(19, 95)];
   const atlas = { ...book, id: 4, name: "Atlas" };
   assert.deepEqual(exchangeAdjustments([shirt, book], paid, [atlas, largeShirt], { shipping: "2.38" }), [

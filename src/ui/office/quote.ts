@@ -77,7 +77,7 @@ function findTaxBases(bases: readonly TaxBase[], names: readonly string[]): read
     const named = bases.filter((base) => base.name.toLowerCase() === name.toLowerCase());
     if (named.length > 0) return named;
     throw new Error(
-      `A tax lists “${name}” under “only for”, but this order has only ${bases.map((base) => `“${base.name}”`).join(", ")}.`,
+      `A tax lists “${name}” under “only for”, but this order has only ${bases.map((base) => `“${base.name}”`).join(", ")}. Correct or remove that name.`,
     );
   });
   return names.length === 0 ? bases : [...new Set(found)];
@@ -159,7 +159,7 @@ export function computeAdjustments(
   );
   const shipping = parseAmountField("shipping", values.shipping || "0", decimals);
   const discount = parseAmountOrRate("discount", values.discount || "0", decimals)(sum(prices));
-  if (discount > sum(prices)) throw new Error("The discount is more than the items cost.");
+  if (discount > sum(prices)) throw new Error("The discount is more than the items cost. Enter a smaller discount.");
   const discounts = splitByWeight(discount, prices);
   const bases = lines.map(
     ({ name }, line): TaxBase => ({

@@ -34,7 +34,7 @@ function callAtStackDepth(calls: number, act: () => void): void {
   else callAtStackDepth(calls - 1, act);
 }
 
-test("when every queued request is refused as soon as it starts, all of them are answered without a stack overflow", () => {
+test("the concurrency limiter does not overflow the stack when a full queue of requests fails one after another", () => {
   const turns = new ConcurrencyLimiter(listLimits, new WriteLatencyMonitor());
   const requests = Array.from(
     { length: listLimits.concurrent + listLimits.waiting },

@@ -134,7 +134,7 @@ describe("the access log", () => {
   });
 });
 
-test("a log record lists at most 100 ranges of order numbers, and only counts the remaining orders", () => {
+test("an access log record lists at most 100 ranges of order numbers, followed by the number of orders left out", () => {
   const records: RequestRecord[] = [];
   const log = new AccessLog({ write: (record) => records.push(record), routeOf: () => "", now: () => 0 });
   const logged = present(log.begin("a", "POST"), "the request");

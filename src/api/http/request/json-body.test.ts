@@ -56,7 +56,7 @@ test("the measured JSON nesting depth ignores brackets inside strings", () => {
   );
 });
 
-test("unclosed brackets count towards the nesting depth", () => {
+test("JSON brackets that are opened but never closed still count towards the limit on nesting depth", () => {
   assert.equal(exceedsNestingDepth(utf8Bytes("[".repeat(33)), 32), true);
   assert.equal(exceedsNestingDepth(utf8Bytes('{"a":'.repeat(33)), 32), true);
   assert.equal(exceedsNestingDepth(utf8Bytes("[]".repeat(1_000)), 32), false);

@@ -232,7 +232,7 @@ export function feedPositionLost(position: number, next: number): Problem {
 export function orderLost(order: number): Problem {
   return problem(
     "position-lost",
-    `There is no order ${order} any more: the market was restored from an earlier backup, and its number will be reused. Leave out the after parameter to see the newest orders.`,
+    `There is no order ${order} any more: the market was restored from an earlier backup, and a new order will get that number. Leave out the "after" parameter to see the newest orders.`,
   );
 }
 

@@ -33,7 +33,7 @@ async function startServer(t: TestContext, answer: (http: NodeHttpContext) => vo
   return { port: (server.address() as AddressInfo).port, replies: metrics.replies };
 }
 
-test("once unread replies reach their memory limit, reads are refused but writes are still answered", async (t) => {
+test("once the replies that clients have not read yet reach the memory limit, GET requests get 503, but POST requests are still answered", async (t) => {
   const body = "x".repeat(replyBytes);
   const { port, replies } = await startServer(t, (http) => respond(http, 200, body));
 
@@ -54,7 +54,7 @@ test("once unread replies reach their memory limit, reads are refused but writes
   await until("the reply to be read", () => replies.unreadBytes === 0);
 });
 
-test("a large reply to a client that has already disconnected does not count as unread", async (t) => {
+test("a large reply to a disconnected client is not added to the count of bytes waiting to be read", async (t) => {
   const asked = Promise.withResolvers<NodeHttpContext>();
   const { port, replies } = await startServer(t, asked.resolve);
   const client = connect(port, "127.0.0.1");

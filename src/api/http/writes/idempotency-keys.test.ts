@@ -36,7 +36,7 @@ test("an idempotency key issued for a batch is not valid for another batch, for 
   assert.equal(otherClusterKeys.read(key, batchContentHash).kind, "other-batch");
 });
 
-test("eight consecutive idempotency keys share one HMAC-SHA256, and each uses 8 of its hex digits as a signature", () => {
+test("a single HMAC-SHA256 digest is split into the signatures of eight consecutive idempotency keys", () => {
   const tags = createHmac("sha256", Buffer.from(clusterSecret, "hex")).update("one:3:2").digest("hex");
   for (let i = 0; i < 8; i++)
     assert.equal(idempotencyKeys.issue(session, 16 + i), `bz-3-${16 + i}-${tags.slice(i * 8, i * 8 + 8)}`);
@@ -59,7 +59,7 @@ test("an idempotency key that Bazaar issued is refused as malformed if it is fro
   for (const text of forged) assert.equal(idempotencyKeys.read(text, "single").kind, "malformed", text);
 });
 
-test("an idempotency key of visible ASCII characters without the prefix `bz-` is accepted as chosen by the client, quoted or not", () => {
+test("a client may choose its own idempotency key of up to 255 visible ASCII characters, and send it with or without quotes", () => {
   for (const text of ["a", "7", "BZ-1-2-3", "x".repeat(255), "~!@#", '"a', 'a"b"'])
     assert.deepEqual(idempotencyKeys.read(text, "single"), { kind: "chosen", key: { text, quoted: false } });
   const quoted = {
@@ -123,7 +123,7 @@ test("a reply stored under rules version 1 is looked up by both the quoted and t
   assert.deepEqual(earlier("k", batchContentHash, 1), [kept("k/1"), kept('"k"/1')]);
 });
 
-test("after a restore, a reused order number gets a new order secret, while older orders keep their secrets", () => {
+test("an order that reuses a lost order's number after a restore gets a different secret, while restored orders keep theirs", () => {
   const restoration = { backupPosition: 90, backupOrders: 10, resumedAfter: 5_000_000 };
   const again = { ...restoration, resumedAfter: 6_000_000 };
   const secretOf = (number: number, ...restorations: (typeof restoration)[]) =>

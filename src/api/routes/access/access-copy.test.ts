@@ -35,7 +35,7 @@ function simulateApiKeyUse(everyMs: number): { reads: number; waits: number } {
   return counts;
 }
 
-test("a rarely used API key is checked with exactly one read from the leader per request", () => {
+test("a front-end asks the leader exactly once per request to verify a rarely used API key", () => {
   assert.deepEqual(simulateApiKeyUse(15_000), { reads: 4, waits: 4 });
   assert.deepEqual(simulateApiKeyUse(2_000), { reads: 30, waits: 30 });
 });

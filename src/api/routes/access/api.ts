@@ -80,7 +80,7 @@ const accessChangeSchema = namedSchema(
 
 const keyName = convert(annotate(newText, { examples: ["web"] }), (name) =>
   ["BAZAAR_TOKEN", "local"].includes(name)
-    ? invalid("is reserved for the operator in the change feed; choose another name")
+    ? invalid("is reserved, because the change feed uses it to identify the operator; choose another name")
     : name,
 );
 const newKeySchema = namedSchema(

@@ -135,7 +135,7 @@ describe("authentication and authorization of requests", { concurrency: true }, 
     );
   });
 
-  test("without a leader, reads with `consistency=stale` get 503 with an API key, but succeed anonymously or with the operator's token", async (t) => {
+  test("without a leader, a `consistency=stale` read gets 503 if it uses an API key, but succeeds with the operator's token or no credentials", async (t) => {
     const { world, web } = await startShopWithKey(t, { token: "sesame" });
     const stale = (headers: Record<string, string>) => world.get("/stocks/1?consistency=stale", { headers });
     assert.deepEqual(statusAndReason(await stale(web)), okOutcome);
@@ -223,7 +223,7 @@ describe("authentication and authorization of requests", { concurrency: true }, 
       await world.get("/stocks/1", { headers: { "x-forwarded-for": "192.0.2.1" } });
   });
 
-  test("if the rules version is too old to store the `--access` setting, the front-end enforces it locally and warns", async (t) => {
+  test("if the market's rules version is too old to replicate `--access`, a front-end still enforces it, and warns that it applies only on this host", async (t) => {
     const world = await startWorldForTest(t, {
       rules: 5,
       token: "sesame",
@@ -238,7 +238,7 @@ describe("authentication and authorization of requests", { concurrency: true }, 
     assert.match(world.frontend.status().warnings?.join() ?? "", /holds only on this host/);
   });
 
-  test("the change feed and its CSV export show who made each change, and erasing a customer removes the buyer's name and notes", async (t) => {
+  test("the change feed and its CSV export show who made each change, unless that customer has been erased", async (t) => {
     const { world, key, web } = await startShopWithKey(t, { catalogs: 1 });
     const { id } = (
       await world.post("/holds", { ...oneFishOrder, quantity: 2 }, await buyerTokenHeaders(key, "ann"))

@@ -101,7 +101,7 @@ test("GET /changes answers 400 to malformed parameters, and 410 to a position th
   ]);
 });
 
-test("the error for a position lost in a restore names the position to continue from", async (t) => {
+test("reading the change feed from a position that a restore discarded returns 410, with the position to continue from", async (t) => {
   const { get } = await startWorldForTest(t, {
     restorations: [
       { backupPosition: 1, backupOrders: 0, resumedAfter: 1_000 },

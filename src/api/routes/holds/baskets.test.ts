@@ -42,7 +42,7 @@ describe("holds with several lines (baskets)", { concurrency: true }, () => {
     assert.deepEqual(await quantities("Tea"), [4]);
   });
 
-  test("when enlarging a hold fails for lack of stock, the error's `held` counts only other holds' units", async (t) => {
+  test("if there is too little stock to enlarge a hold, the error reports how many units other holds have reserved", async (t) => {
     const { ok, refused, add } = await shopFor(t);
     await add("Tea", { quantity: 3 });
     await ok("POST /holds", { name: "Tea", quantity: 1 });
@@ -53,7 +53,7 @@ describe("holds with several lines (baskets)", { concurrency: true }, () => {
     );
   });
 
-  test("a hold can swap one variant for another even if their shared stock is sold out and the customer is at the purchase limit", async (t) => {
+  test("a customer at the purchase limit can swap a held variant for another, even if the two variants' shared stock is sold out", async (t) => {
     const { ok, refused, add } = await shopFor(t);
     await add("Hall", { quantity: 1 });
     for (const name of ["Adult", "Child"]) await add(name, { product: "Ticket", uses: [{ name: "Hall" }] });

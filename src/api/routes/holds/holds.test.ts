@@ -187,7 +187,7 @@ describe("holds in a market that has an operator token and limits on holds", () 
   });
 });
 
-test("a hold's default duration is shortened to the market's configured longest hold", async (t) => {
+test("a hold's default duration is capped at the maximum duration that is configured for the market", async (t) => {
   const world = await startWorldForTest(t, { longestHold: 60 });
   const { at, expiresAt } = (await world.post("/holds", oneFishOrder)).body.data;
   assert.equal(Date.parse(expiresAt) - Date.parse(at), 60_000);

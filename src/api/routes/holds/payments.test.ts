@@ -31,7 +31,7 @@ describe("settling a payment for a hold", { concurrency: true }, () => {
     assert.deepEqual([(await ok("GET /orders")).length, (await ok(`GET /holds/${id}`)).settled], [1, true]);
   });
 
-  test("a payment that arrives after its hold expired buys the units again, at the held price", async (t) => {
+  test("a payment that arrives after its hold expired still creates an order, at the hold's original price", async (t) => {
     const { ok, pay, id, kinds, quantities, world } = await startShopWithHold(t);
     world.market.tick(2);
     await ok("PATCH /stocks/Rare", { priceMinor: 900 });
@@ -70,7 +70,7 @@ describe("settling a payment for a hold", { concurrency: true }, () => {
     await refused("refund-due", ...pay());
   });
 
-  test("a late payment creates exactly one order even if its hold has been evicted from memory to the journal", async (t) => {
+  test("a late payment creates exactly one order, even if its expired hold is no longer kept in memory", async (t) => {
     const { ok, refused, pay, forget, world } = await startShopWithHold(t);
     await ok("PATCH /stocks/Rare", { delta: 5 });
     world.market.tick(2);
@@ -156,7 +156,7 @@ describe("settling a payment for a hold", { concurrency: true }, () => {
   });
 
   for (const [rules, contents, queue] of [[8], [9, "contents-changed", "not-admitted"]] as const)
-    test(`under rules version ${rules}, a late payment ${contents ? "gets no" : "gets"} units if the bundle's contents changed, or a sale of the item began, after the hold was made`, async (t) => {
+    test(`under rules version ${rules}, a buyer who pays after their hold expired ${contents ? "gets no" : "gets"} units if the bundle has since changed or the item now has a queue`, async (t) => {
       const { ok, send, add, pay, world } = await startShopWithHold(t, { rules });
       await add("Box", { uses: [{ name: "FishCo" }] });
       const box = await ok("POST /holds", { name: "Box", quantity: 1, expiresIn: 1 });

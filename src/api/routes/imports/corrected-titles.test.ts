@@ -74,7 +74,7 @@ test("by default, a row whose name resembles an existing item's is added, with a
   }
 });
 
-test("an import notices when one row spells its product with a trailing period or full-width letters, and can merge the spellings", async (t) => {
+test("an import detects product names that differ only by a trailing period or full-width letters, and merges them on request", async (t) => {
   const world = await startWorldForTest(t, askSimilarOptions);
   for (const stray of ["Vest.", "Ｖｅｓｔ"]) {
     const file = `name,size,price\n${stray},S,9\nVest,XL,12`;
@@ -108,7 +108,7 @@ test("if there are too many titles to check for typos, the import warns or refus
   assert.equal(await check("ask", many, 0), "[]");
 });
 
-test("with `similar=same`, a new size whose product title has a corrected typo joins the existing product", async (t) => {
+test("an import with `similar=same` adds a new size to an existing product whose name is spelled slightly differently", async (t) => {
   const world = await startWorldForTest(t, askSimilarOptions);
   await importSuccessfully(world, "name,size,price\nCalender,S,5\nCalender,M,6");
   const file = "name,size,price\nCalendar,XL,9\nCalendar,M,6";
@@ -144,7 +144,7 @@ test("an Etsy listing with a reworded title is recognised as an existing item by
   assert.equal((await importSuccessfully(world, file("Stoneware cup"))).added, 0);
 });
 
-test("an import matches a variant despite reformatted options, and warns if the options are missing or the product name is spelt differently", async (t) => {
+test("an import recognises an existing variant even if its options are reordered or written differently, such as size 42.0 for 42", async (t) => {
   const world = await startWorldForTest(t, askSimilarOptions);
   await importSuccessfully(world, "product,options,sku,price\nShoe,size=42; color=red,A,9");
   for (const file of [

@@ -101,7 +101,7 @@ const importWarnings = async (file: string, query = ""): Promise<string> =>
     .map(({ line, warning }) => `${line ?? "file"}: ${warning}`)
     .join("\n");
 
-test('an import reads "Regular price" and "Stock On Hand" rather than similar headings, unless the `column` parameter names others', async () => {
+test('by default, an import takes price and quantity from "Regular price" and "Stock On Hand", not from columns with similar headings', async () => {
   const file = "SKU,Name,Sale price,Regular price,In stock?,Stock On Hand\nC-1,Cap,16,18,1,40\n";
   const { reply } = await postImport(file);
   assert.deepEqual(reply.columns, {
@@ -160,7 +160,7 @@ test("an import warns how many new items start with a stock of 0", async () => {
   );
 });
 
-test("an import refuses a row that has another item's product id, but only warns about a row that has another item's sku", async () => {
+test("an import refuses a row whose `Product ID` belongs to an item with a different name, but only warns if the column is headed `SKU`", async () => {
   await postImport("Product ID,Name,Price\n901,Grüner Tee,18\n");
   const hose = "Product ID,Name,Price\n901,Garden Hose,99\n";
   assert.match(

@@ -110,7 +110,7 @@ test("importing an edited export applies only the edits, exactly once, even afte
   assert.match(await importErrorMessage(world, file, "?location=north"), /each location has its own column/);
 });
 
-test('an import sets `coversBundles` from the "covers bundles" column, and an older, unedited export does not reset it', async (t) => {
+test('the "covers bundles" column of an import turns on `coversBundles`, and importing an older export does not turn it off again', async (t) => {
   const world = await startWorldForTest(t);
   const covered = async (): Promise<readonly string[]> =>
     Object.entries(await exportedCellsByItem(world)).flatMap(([name, cells]) =>

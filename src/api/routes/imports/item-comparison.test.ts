@@ -83,7 +83,7 @@ test("an item's terms of sale, such as `maxPerOrder`, can be edited in an export
   assert.match(String(edited({ availableFrom: "01.03.2027" })), /must be a time/);
 });
 
-test("an imported row whose `availableFrom` is after its `availableUntil` is refused, unless the file leaves those dates unchanged", () => {
+test("an import refuses a row whose `availableFrom` is after its `availableUntil`, unless the item already has those dates", () => {
   const terms = { availableFrom: "2027-03-02T09:00:00.000Z", availableUntil: "2027-03-01T09:00:00.000Z" };
   const stored = {
     terms: {
@@ -110,13 +110,13 @@ test("an imported row whose `availableFrom` is after its `availableUntil` is ref
   );
 });
 
-test("an edited export row changes nothing if its edits have already been imported", () => {
+test("importing an edited spreadsheet row a second time does not change the item again", () => {
   const row = exportedRow({ name: "Bergkäse", sku: "B-7", priceMinor: 400, quantity: 15 });
   const now = { name: "Bergkäse", sku: "B-7", priceMinor: 400, quantity: 15, supplied: 17 };
   assert.deepEqual(editOrProblem(compareWithMarket(row, now)), {});
 });
 
-test("importing an export with an edited quantity changes the stock only once, and is refused if somebody else has adjusted the stock since", () => {
+test("a quantity edited in an exported file is not imported if the item's stock has been adjusted since the export", () => {
   const row = exportedRow({ quantity: 15 });
   assert.deepEqual(editOrProblem(compareWithMarket(row, { quantity: 13, supplied: 17 })), {});
   assert.match(
@@ -125,7 +125,7 @@ test("importing an export with an edited quantity changes the stock only once, a
   );
 });
 
-test("with `setStock`, an import subtracts held units from a row's quantity, and ignores an exported quantity that was not edited", () => {
+test("an import with `setStock` sets the available stock to the file's quantity minus the units on hold", () => {
   const counted = (quantity: number): unknown =>
     editOrProblem(
       compareWithMarket({ line: 2, name: "Käse", quantity }, { quantity: 9, held: 3 }, "here", true),
@@ -143,7 +143,7 @@ test("leading zeros that a spreadsheet dropped from a sku or title do not count 
   assert.deepEqual(editOrProblem(compareWithMarket(exportedRow({ sku: "423", title: "7" }))), {});
 });
 
-test("a row whose price is exactly 100 times or 1/100 of the old price is refused as a likely confusion of cents", () => {
+test("an import refuses a price that is exactly 100 times or 1/100 of the old one, because cents and whole amounts were probably mixed up", () => {
   assert.match(
     String(editOrProblem(compareWithMarket(exportedRow({ priceMinor: 35_000 })))),
     /exactly 100 times .* cents/,
@@ -169,7 +169,7 @@ const spreadsheetConversions: readonly (readonly [
   ["sku", "340123450000000018", "3.40123E+17"],
 ];
 
-test("an import ignores text cells that a spreadsheet program turned into numbers or booleans, and refuses those turned into dates", () => {
+test("an import does not mistake a spreadsheet's automatic conversion of text to a number, boolean or date for an edit", () => {
   const edit = (field: string, was: string, is: string): unknown => {
     const item = { ...cheese, [field]: was };
     const exported = parseExportedCell(formatExportedCell(item, "here"));
@@ -209,7 +209,7 @@ test("an edited row is refused if it takes another item's name or sku, or remove
   );
 });
 
-test("an edited quantity is refused if it would make the stock negative or exceed the market's maximum", () => {
+test("importing an edited export is refused if an item's stock would become negative or exceed the maximum", () => {
   assert.match(String(editOrProblem(compareWithMarket(exportedRow({ quantity: 101 })))), /100 at most/);
   assert.match(
     String(editOrProblem(compareWithMarket(exportedRow({ quantity: 1 }), { quantity: 3, volume: 9 }))),
@@ -217,7 +217,7 @@ test("an edited quantity is refused if it would make the stock negative or excee
   );
 });
 
-test("an imported row that another market exported is treated like a hand-written row", () => {
+test("importing another market's export updates an existing item's price, but not its stock", () => {
   assert.deepEqual(
     editOrProblem(compareWithMarket(exportedRow({ quantity: 15, priceMinor: 1 }), {}, "elsewhere")),
     {

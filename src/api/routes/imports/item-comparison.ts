@@ -147,7 +147,7 @@ export function compareRow(
   const difference = `${quoteCellText(sku ?? "")} belongs to ${quoteCellText(item.name)}, but the row calls it ${quoteCellText(name)}.`;
   if (options.hasMereIds)
     return refuseRow(
-      `The id ${difference} If this column has your skus, confirm that with ${columnFlag("sku")}. Otherwise add ${columnFlag("sku", "")} to match items by name.`,
+      `The id ${difference} If the id column contains your skus, confirm that with ${columnFlag("sku")}. Otherwise add ${columnFlag("sku", "")} to match items by name.`,
     );
   return "edit" in compared
     ? { ...compared, warning: `The sku ${difference} The row is applied to that item, which keeps its name.` }

@@ -167,14 +167,14 @@ test("importing another size of a product adds a variant and leaves the existing
   assert.match(await importWarnings(world, "name,Cut,price\nVest Cut,M,10"), /cells under "Cut" are ignored/);
 });
 
-test("a file that was imported with its size column ignored can be imported again with that column, and nothing changes", async (t) => {
+test("importing a file first without and then with its size column adds no duplicates and changes no items", async (t) => {
   const world = await startWorldForTest(t);
   const vests = "name,Talla,sku,price\nVest,S,A,9\nVest,M,B,9\nCap,L,,5";
   await importSuccessfully(world, vests, "?column=options=");
   assert.partialDeepStrictEqual(await importSuccessfully(world, vests), { added: 0, changed: 0 });
 });
 
-test("an item that was imported without a size takes the size of the first later row with its name, with a warning", async (t) => {
+test("an import warns when it assigns a size to an existing item that had none", async (t) => {
   const world = await startWorldForTest(t);
   await importSuccessfully(world, "name,price\nVest,9");
   assert.match(await importWarnings(world, sizeFile("Vest,S,8,1")), /options were not known/);

@@ -86,7 +86,7 @@ test("re-imported WooCommerce variants are matched by their ids, in any order an
     assert.partialDeepStrictEqual(await importSuccessfully(world, woo(...order)), { added: 0, changed: 0 });
 });
 
-test("a new Shopify product with an existing item's title is added if their handles differ, and refused as ambiguous if the item has no handle", async (t) => {
+test("a Shopify product with the same title as an existing item is imported separately only if their Shopify handles are known to differ", async (t) => {
   const world = await startWorldForTest(t);
   await importSuccessfully(world, shopifyProductsFile("clock,Clock,,,900,1"));
   await importSuccessfully(world, shopifyProductsFile("clock-1,Clock,,,20,2"));
@@ -123,7 +123,7 @@ test("a Shopify row whose handle or option changed is matched by its sku, and is
 });
 
 for (const heading of ["sku", "size"])
-  test(`a file that splits an existing item into variants with the column ${heading} is refused until that item is retired`, async (t) => {
+  test(`an import whose ${heading} column would split an existing item into variants is refused until that item is retired`, async (t) => {
     const world = await startWorldForTest(t);
     await importSuccessfully(world, plainFile("Tee,9,5"));
     const split = csvWithHeadings(`name,${heading},price,quantity,topic`)("Tee,S,9,2", "Tee,M,9,3");
@@ -160,7 +160,7 @@ test("a Shopify file with a new title for only one variant renames the product f
   );
 });
 
-test("a dry run reports a refusal from the market's own checks, with the same message as the real import", async (t) => {
+test("if the market would refuse an import, a dry run reports the same error message as the real import", async (t) => {
   const world = await startWorldForTest(t);
   const variants = csvWithHeadings("name,price,product,product terms,topic");
   await importSuccessfully(world, variants("A,1,Air,max per customer=1", "B,1,Air,"));
@@ -169,7 +169,7 @@ test("a dry run reports a refusal from the market's own checks, with the same me
   assert.deepEqual(problems, [{ problem: await importErrorMessage(world, escaping) }]);
 });
 
-test("if an item is edited during a dry run, the reply warns that the market's limits were not checked", async (t) => {
+test("if an item is edited during an import's dry run, the reply warns that the dry run could not check everything", async (t) => {
   const world = await startWorldForTest(t);
   await importSuccessfully(world, plainFile("Jug,5,1"));
   const edit = encodeCommand({
@@ -200,7 +200,7 @@ test("an import refuses a name that contains terminal colour codes", async (t) =
     assert.match(await importErrorMessage(world, body), /Line 2: .*control character/);
 });
 
-test("Shopify files can be imported under rules version 8, which does not store handles", async (t) => {
+test("importing Shopify files works under rules version 8, although that version does not store Shopify's Handle column", async (t) => {
   const world = await startWorldForTest(t, { rules: 8 });
   await importSuccessfully(world, shopifyProductsFile("jug,Jug,,,5,2"), "?dryRun=true");
   await importSuccessfully(world, shopifyProductsFile("jug,Jug,,,5,2"));
@@ -209,7 +209,7 @@ test("Shopify files can be imported under rules version 8, which does not store 
 });
 
 for (const heading of ["quantity", "quantity @ north"])
-  test(`an edit of the exported "${heading}" column is applied once, even if units were written off since the export`, async (t) => {
+  test(`importing an export twice applies an edit to the "${heading}" column only once, even if units were written off after the export`, async (t) => {
     const world = await startWorldForTest(t);
     await importSuccessfully(world, csvWithHeadings(`name,price,${heading},topic`)("Jug,5,12"));
     await world.post("/orders", { name: "Jug", quantity: 1, type: "buy" });
@@ -225,7 +225,7 @@ for (const heading of ["quantity", "quantity @ north"])
     assert.deepEqual(await describeImportedItems(world), ["Jug: 9 at 5"]);
   });
 
-test("if a file has both skus and product ids, its skus replace any ids that an earlier import stored as skus", async (t) => {
+test("an item that was imported with its product id as its SKU gets its real SKU from a later file that has both columns", async (t) => {
   const world = await startWorldForTest(t);
   await importSuccessfully(world, csvWithHeadings("Product ID,Name,Price,Category")("71,Jug,5"));
   const both = csvWithHeadings("Product ID,Product Code/SKU,Name,Price,Category,Product UPC/EAN");

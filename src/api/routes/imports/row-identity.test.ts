@@ -160,7 +160,7 @@ test("re-importing a shop's file with fewer rows, a corrected title or a new var
     );
 });
 
-test("reimporting the market's own export duplicates no item, and a corrected name renames its item", async (t) => {
+test("correcting a name in an exported file and importing the file renames the item instead of duplicating it", async (t) => {
   const world = await startWorldForTest(t);
   let runs = 0;
   const edits = fc.array(fc.constantFrom("omit", "keep", "title", "variant"), { minLength: 3, maxLength: 3 });

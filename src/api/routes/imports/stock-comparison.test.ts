@@ -63,7 +63,7 @@ for (const [heading, path] of [
     assert.equal(await count(counted(6)), 6);
   });
 
-test("a `counted` column is read as the quantity, or ignored with a warning if there is another quantity column", async (t) => {
+test("an import reads stock from a `counted` column, but warns and ignores that column if the file also has a `quantity` or `stock` column", async (t) => {
   const { world, count } = await startMarketWithMugs(t);
   for (const other of ["quantity", "stock"])
     assert.match(
@@ -77,7 +77,7 @@ test("a `counted` column is read as the quantity, or ignored with a warning if t
   assert.match(await importErrorMessage(world, sheet, setStockQuery), /Delete the column "as exported"/);
 });
 
-test("with `setStock`, importing a stock count that includes sold but unshipped units is refused", async (t) => {
+test("an import with `setStock` is refused if a quantity in the file includes units that are sold but not yet shipped", async (t) => {
   const { world } = await startMarketWithMugs(t);
   const counted = (await exportItemsText(world)).replace(/^(Mug,.*?),7,/m, "$1,10,");
   assert.match(

@@ -51,7 +51,7 @@ test("a returned or cancelled bundle stops counting towards the customer's purch
   assert.equal(await left(), 5);
 });
 
-test("with `coversBundles`, a multipack's units count only once towards its product's purchase limit", async (t) => {
+test("if a product's purchase limit also covers bundles, the units in a multipack of that product are not counted twice", async (t) => {
   const { ok, refused, left } = await startShopWithBundles(t, {
     maxPerCustomer: null,
     coversBundles: false,

@@ -77,7 +77,7 @@ export const optionsField = field<Required<ProductRequest>["options"]>(
       read.push({ name: name.value, value: chosen.value });
     }
     return hasRepeatedName(read.map(({ name }) => name))
-      ? invalid("has two names that differ only in case; keep one")
+      ? invalid("has two option names that differ only in letter case; remove one of them")
       : read;
   },
 );
@@ -99,7 +99,7 @@ export const locationStocksField = describe(
     list("locations", object("a stock", { name: text, quantity: integerIn(0, stockMax) }), locationsMax),
     (all) =>
       hasRepeatedName(all.map(({ name }) => name))
-        ? invalid("has a location twice; add its quantities up")
+        ? invalid("lists the same location twice; list it once, with the total quantity")
         : all,
   ),
 );

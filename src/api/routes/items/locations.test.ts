@@ -133,7 +133,7 @@ describe("stock at several locations", { concurrency: true }, () => {
     );
   });
 
-  test("importing an export is refused if a location's column was renamed, and gives a warning if the export is from another market", async (t) => {
+  test("re-importing exported items reports a problem if a location's column was renamed, or if the file comes from another market", async (t) => {
     const [{ world }, other] = [await startShopWithLocations(t), await shopFor(t)];
     const exported = await (await fetch(`${world.url}/stocks?format=csv`)).text();
     const load = (body: string) =>

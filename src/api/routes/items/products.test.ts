@@ -14,7 +14,7 @@ async function startShopWithSneakers(t: Parameters<typeof shopFor>[0]) {
 }
 
 describe("products (groups of variants)", { concurrency: true }, () => {
-  test("a product's `maxPerCustomer` counts a customer's units across all its variants and orders, until an order is cancelled", async (t) => {
+  test("a product's `maxPerCustomer` limit applies across all its variants and all of a customer's orders, except cancelled ones", async (t) => {
     const { ok, refused, buy } = await startShopWithSneakers(t);
     const both = await refused("customer-limit", "POST /orders", {
       ...bodyWithLines({ Air42: 1, Air43: 1 }),
@@ -70,7 +70,7 @@ describe("products (groups of variants)", { concurrency: true }, () => {
     await refused("product-not-found", "PATCH /product-groups/Boot", terms);
   });
 
-  test("a product's per-customer purchase counts are reset once its last variant has left it", async (t) => {
+  test("removing all variants from a product resets the purchases that count towards the product's per-customer limit", async (t) => {
     const { ok, buy } = await startShopWithSneakers(t);
     await ok("POST /orders", buy("Air42"));
     await ok("PATCH /product-groups/Air", { maxPerCustomer: null });

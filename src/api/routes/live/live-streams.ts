@@ -138,7 +138,7 @@ export class LiveStreams implements BackgroundHooks {
     if (this.#streams.size < liveLimits.streams || this.#streams.has(key)) return undefined;
     this.#refusalCounts.streams++;
     return limitReachedProblem(
-      `This front-end sends the live stock of ${liveLimits.streams} different items and products`,
+      `This front-end already streams live stock for ${liveLimits.streams} different items and products`,
     );
   }
 

@@ -73,7 +73,7 @@ describe("the live stock stream (GET /live)", { concurrency: true, timeout: 60_0
       assert.deepEqual(await signed.next(), stockEvent("Signed", 1, 1));
     });
 
-    test(`a product's stream follows its variants as they are added and retired, ${how}`, async (t) => {
+    test(`a product's stream is updated when variants are added or retired, ${how}`, async (t) => {
       const { world, watch, buy, ok, add, refused } = await startShopWithRareItem(t, options);
       // Limit each reply to one row, so that a product's variants take several reads.
       world.market.rowsMax = 1;
@@ -110,7 +110,7 @@ describe("the live stock stream (GET /live)", { concurrency: true, timeout: 60_0
     await untilMetric("streams", 0);
   });
 
-  test("all browsers that watch the same item share one read, and changes of other items cause no read", async (t) => {
+  test("a front-end reads a changed item only once, however many browsers are watching it", async (t) => {
     const { watch, buy, metric, untilMetric, leader } = await startShopWithRareItem(t, leasedOptions);
     while (leader.leases.acknowledgements === 0) await buy("FishCo");
     const pages = await Promise.all(["Rare", "rare", "RARE"].map((name) => watch(`name=${name}`)));

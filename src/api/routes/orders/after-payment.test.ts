@@ -78,7 +78,7 @@ describe("shipping of orders", { concurrency: true }, () => {
     await ok("PATCH /stocks/M", { location: "north", onHand: 0, expected: 0 });
   });
 
-  test("a large order allows only a limited number of partial shipments and returns, after which the rest can still be shipped", async (t) => {
+  test("a large order that has reached its limit of partial shipments can still ship all its remaining units at once", async (t) => {
     const { ok, refused, add, shelf } = await startHoodieShop(t);
     const uses = Array.from({ length: 9 }, (_, i) => ({ name: `Part${i}`, units: 1 }));
     for (const { name } of uses) await add(name, { quantity: 2_000 });
@@ -108,7 +108,7 @@ describe("shipping of orders", { concurrency: true }, () => {
     assert.match(exported, /,order-placed,.*,3\r\n.*,order-fulfilled,\d+,M,,0,0,0,.*,-2\r\n$/);
   });
 
-  test("an imported stock count includes sold but unshipped units, and the export of items lists them separately", async (t) => {
+  test("importing a stock count subtracts the sold but unshipped units to get the available quantity", async (t) => {
     const { buy, shelf, world } = await startHoodieShop(t);
     const load = async (body: string, query = "") => {
       const init = { method: "POST", headers: { "content-type": "text/csv" }, body };
@@ -186,7 +186,7 @@ describe("exchanges", { concurrency: true }, () => {
     assert.deepEqual(await kinds("/orders/1/history"), ["order-placed"]);
   });
 
-  test("an exchange is checked against purchase limits by its net change in units, even if the new order is for another customer", async (t) => {
+  test("an exchange is refused if it would put the customer who receives the new units over a purchase limit", async (t) => {
     const { ok, refused, buy, swap } = await startHoodieShop(t);
     await ok("PATCH /product-groups/Hoodie", { maxPerCustomer: 1 });
     await buy({ M: 1 }, { reference: "pay-1", metadata: { address: "1 High St" } });
@@ -199,7 +199,7 @@ describe("exchanges", { concurrency: true }, () => {
     await buy({ M: 1 });
   });
 
-  test("an exchange needs a waiting-room ticket only if it takes more of a sale's units than it returns", async (t) => {
+  test("during a sale, an exchange needs a waiting-room ticket only if the buyer ends up with more units of the sale's items", async (t) => {
     const { ok, refused, buy, swap } = await startHoodieShop(t);
     await buy({ M: 1 });
     await buy({ FishCo: 1 });

@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { batchLimits } from "../../http/request/limits.ts";
 import { BatchReply } from "./batch-reply.ts";
 
-test("a batch's reply lists the results in request order, in buffers of bounded size, whatever order the results arrive in", () => {
+test("the reply to a batch lists the results in the same sequence as the requests, even if they finish out of sequence", () => {
   const longest = batchLimits.replyPartCharacters;
   const results = fc.array(fc.record({ length: fc.nat(longest), turn: fc.nat() }), { minLength: 1 });
   fc.assert(

@@ -6,7 +6,7 @@ import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { replyRenderers } from "../index.ts";
 import { BatchSubmission } from "./batch-submission.ts";
 
-test("each retry of a timed-out batch places more of its orders, even if replaying the already placed ones is slow", async () => {
+test("each retry of a timed-out batch of orders gets further than the previous attempt, even if the replicas answer slowly", async () => {
   const shop = openShop();
   let nowMs = 0;
   const context = {

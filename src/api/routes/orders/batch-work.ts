@@ -61,7 +61,7 @@ export async function addStockCostEstimates(
 function batchTooCostlyProblem(fitting: number): Problem {
   return problem(
     "too-large",
-    `This batch could not finish in time, because its lines take units of too many items and locations. No order was placed. Split it: the first ${fitting} orders fit into one batch.`,
+    `This batch would take too long to process, because it involves too many items and locations. No order was placed. Split it: the first ${fitting} orders fit into one batch.`,
   );
 }
 

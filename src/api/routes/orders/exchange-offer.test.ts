@@ -47,7 +47,7 @@ describe("an exchange that accepts the customer's own waiting-list offer", { con
     await ok("POST /orders", { ...bodyWithLines({ S: 1 }), customer: "ann" });
   });
 
-  test("a waiting-list offer survives a refused exchange; once an exchange has used the offer, a payment for it gets `refund-due`", async (t) => {
+  test("a waiting-list offer is used up by a successful exchange, but not by a refused one", async (t) => {
     const { ok, refused, swap, offer } = await startShopWithOffer(t);
     const cheaper = { lines: [{ name: "L", quantity: 1, maxPriceMinor: 2499 }] };
     for (const wrong of [{ customer: "bob" }, bodyWithLines({ L: 2 }), bodyWithLines({ M: 1 }), cheaper])
@@ -61,7 +61,7 @@ describe("an exchange that accepts the customer's own waiting-list offer", { con
     });
   });
 
-  test("an exchange is refused, and returns no units, if its waiting-list offer has passed to the next customer", async (t) => {
+  test("an exchange is refused, and the original order is unchanged, if the replacement unit is now offered to another customer", async (t) => {
     const { ok, refused, swap, offer } = await startShopWithOffer(t);
     await ok(`DELETE /holds/${offer}`);
     await refused("hold-released", ...swap());

@@ -65,7 +65,7 @@ const newExchangeSchema = convert(object("an exchange", exchangeFields), (body) 
   const { differenceMinor, offer, note } = body;
   if (offer && purchase.sourcing)
     return invalid(
-      'the units of the offer are already reserved at certain locations; leave out "from" and "split"',
+      '"offer" cannot be combined with "from" or "split", because the offer already determines which locations the units come from; leave out "from" and "split"',
     );
   return {
     request: {

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { ProcessEvent } from "../../../protocol/process.ts";
 import { createFailedOrderReporter } from "./failed-order-events.ts";
 
-test("the first failed order is reported immediately, and later ones at most once per second, without duplicates", () => {
+test("an `orders-failed` event is emitted at once for the first failed order, and then at most once per second for new failures", () => {
   const orders = { unavailable: 0, unknown: 0 };
   const events: ProcessEvent[] = [];
   const tick = createFailedOrderReporter(orders, (event) => events.push(event));

@@ -145,7 +145,7 @@ test("a batch's body is refused as a whole if it, or one of its orders, is malfo
   ]);
 });
 
-test("a malformed new item is refused with the reason, and a valid one has surplus white space removed from its texts", () => {
+test("a request to add an item is refused with an explanation if any of its fields is invalid", () => {
   const item = { name: "fox", priceMinor: 999, quantity: 100 };
   assertRefused(readItemRequest, [
     [7, /got 7/],

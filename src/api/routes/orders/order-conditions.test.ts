@@ -70,7 +70,7 @@ test("searching orders with `q` matches their current metadata values and tracki
     assert.deepEqual(ascendingOrderNumbers(await ok(`GET /orders?q=${encodeURIComponent(q)}`)), numbers, q);
 });
 
-test("the `uses` filter finds orders of an item or its bundles; `shippingMissed` finds orders placed before the item required shipping", async (t) => {
+test("orders can be filtered by an item that they contain, even within a bundle, and by whether they were placed before it required shipping", async (t) => {
   const { world, add, ok, refused } = await shopFor(t);
   await add("Shirt", { quantity: 20 });
   await add("LP", { quantity: 20, requiresShipping: true });

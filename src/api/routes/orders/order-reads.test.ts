@@ -48,7 +48,7 @@ describe("reading an order through a front-end that has a lease", () => {
   });
   afterEach(() => freezeReplicasAt(world.replicas, undefined));
 
-  test("a front-end with a lease never shows a cancelled order as active, even though it does not ask the leader on every read", async () => {
+  test("a cancelled order is never shown as active, even if the followers lag behind and the front-end does not ask the leader every time", async () => {
     const leader = present(world.replicas[2], "the leader");
     await until("a lease is held", () => leader.leases.sessionsBegun > 0);
     const { path, before } = await placeAndCancelOrder(world);
@@ -70,7 +70,7 @@ describe("reading an order through a front-end that has a lease", () => {
 describe("reading an order through a front-end that has no lease", () => {
   const world = setUpSharedWorld({ replicas: 3 });
 
-  test("without a lease, the front-end checks with the leader before reading an order, so a cancelled order is never shown as active", async () => {
+  test("a cancelled order is never shown as active, because the front-end checks with the leader before reading the order", async () => {
     const leader = present(world.replicas[2], "the leader");
     const { path, before } = await placeAndCancelOrder(world);
     freezeReplicasAt(world.replicas.slice(0, 2), before);

@@ -42,7 +42,7 @@ test("a parcel can ship from any location that has its units", async (t) => {
   };
 
   await t.test(
-    "shipping from a location where the order has reserved units moves no reservations between locations",
+    "shipping a unit from the location where it is reserved leaves the stock at other locations unchanged",
     async () => {
       await stock(1, 1);
       const order = await buy(2);
@@ -69,7 +69,7 @@ test("a parcel can ship from any location that has its units", async (t) => {
   );
 
   await t.test(
-    "if order A ships the unit reserved for order B, cancelling B restocks or writes off the unit first reserved for A",
+    "cancelling an order adjusts the stock at the right location, even if another order has shipped the unit reserved for it",
     async () => {
       await ok(`${(await crossed()).b}/cancel`);
       await expect([1, 0], [1, 0]);
@@ -91,7 +91,7 @@ test("a parcel can ship from any location that has its units", async (t) => {
   );
 
   await t.test(
-    "if order A ships the unit reserved for order B, restocking B's location puts the unit first reserved for A back on sale",
+    "a reservation that moved to another location for lack of stock moves back when its original location is restocked",
     async () => {
       await crossed();
       await ok(`PATCH /stocks/${name}`, { delta: 3, location: "south" });
@@ -100,7 +100,7 @@ test("a parcel can ship from any location that has its units", async (t) => {
   );
 
   await t.test(
-    "importing a correct stock count changes nothing, even after one order shipped the unit reserved for another",
+    "importing a correct stock count changes nothing, even after an order was shipped with a unit reserved for a different order",
     async () => {
       await crossed();
       const body = `name,location,on hand\n${name},north,1\n${name},south,0\n`;
@@ -114,7 +114,7 @@ test("a parcel can ship from any location that has its units", async (t) => {
   );
 
   await t.test(
-    "if an order ships a hold's unit instead of its own, releasing the hold offers the remaining unit to the waiting list",
+    "releasing a hold offers a unit to the waiting list, even if the unit originally held was shipped with someone else's order",
     async () => {
       await stock(1, 1);
       const order = await buy();

@@ -30,7 +30,7 @@ export const distinctLinesSchema = <Line extends { readonly line: number }>(
     const twice = all.find((each, i) => all.findIndex((other) => other.line === each.line) < i);
     return twice === undefined
       ? all
-      : invalid(`has line ${twice.line} twice; add its quantities up in one entry`);
+      : invalid(`lists order line ${twice.line} twice; list it once, with the total quantity`);
   });
 
 const returnedLine = {

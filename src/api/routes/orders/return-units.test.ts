@@ -56,7 +56,7 @@ test("a malformed return is refused with the reason, and changes nothing", async
   const line = { line: 0, quantity: 1 };
   const cases: readonly (readonly [body: unknown, message: RegExp])[] = [
     [{}, /lines must be a list of 1 to 100 lines; got nothing/],
-    [{ lines: [line, line] }, /lines has line 0 twice; add its quantities up/],
+    [{ lines: [line, line] }, /lines lists order line 0 twice; list it once/],
     [{ lines: [{ line: 0, quantity: 0 }] }, /lines\[0\]\.quantity must be an integer from 1 /],
     [{ lines: [{ line: -1, quantity: 1 }] }, /lines\[0\]\.line must be an integer from 0 to 99/],
     [{ lines: [line], restock: "no" }, /restock must be true or false; got "no"/],

@@ -106,7 +106,7 @@ test("warehouse staff can use the /to-ship routes with an API key that has only 
   );
 
   await t.test(
-    "importing a table of parcels again ships nothing twice, even after a tracking text was corrected",
+    "importing a file of parcels again ships nothing twice, even if a tracking number was corrected in between",
     async () => {
       await buy({ LP: 3 });
       const file = Buffer.from(
@@ -152,7 +152,7 @@ test("warehouse staff can use the /to-ship routes with an API key that has only 
   );
 
   await t.test(
-    "if order A ships the unit reserved for order B, the shipping export lists B at the location that still has a unit",
+    "if an order ships a unit that was reserved for a second order, the shipping export assigns the second order to a location with stock",
     async () => {
       await ok("POST /locations", { name: "south" });
       await add("Mug", { quantity: 1, requiresShipping: true });
@@ -166,7 +166,7 @@ test("warehouse staff can use the /to-ship routes with an API key that has only 
   );
 
   await t.test(
-    "a partly exchanged order is marked `fullyRefunded` when the rest is refunded, but not when the rest is a free item",
+    "an order with one unit exchanged is marked `fullyRefunded` if its other unit was refunded, but not if that unit was free",
     async () => {
       await add("Sticker", { quantity: 5, priceMinor: 0, requiresShipping: true });
       const [refunded, gift] = [await buy({ LP: 2 }), await buy({ LP: 1, Sticker: 1 })];
@@ -182,7 +182,7 @@ test("warehouse staff can use the /to-ship routes with an API key that has only 
   );
 
   await t.test(
-    "importing a table of parcels again ships nothing twice, even after the tracking texts were erased with the customer",
+    "importing a file of parcels again ships nothing twice, even if erasing the customer removed the tracking numbers",
     async () => {
       const { number } = await buy({ LP: 2 }, { customer: "eve" });
       const file = `order,line,quantity,tracking\n${number},0,1,DHL 77\n`;

@@ -59,7 +59,7 @@ const newEntryBody = annotate(
     if (name !== undefined && code === undefined) return { item: { kind: "name", name } as const, ...body };
     if (name === undefined && code !== undefined)
       return { item: { kind: "sku", sku: code } as const, ...body };
-    return invalid("the item to wait for is missing or ambiguous; give either name or sku");
+    return invalid("the request must identify the item to wait for; give either name or sku, but not both");
   }),
   {
     title: "NewWaitingListEntry",
@@ -111,7 +111,7 @@ const routes: readonly Route<HoldLimits>[] = [
       if (customer === undefined)
         return rejectRequest(
           http,
-          malformed("the waiting customer is missing; add the field customer, or call with a buyer's token"),
+          malformed("the request does not say who joins the waiting list; add the field customer, or call with a buyer's token"),
         );
       const foreign = otherCustomerProblem(http, customer);
       if (foreign !== undefined) return rejectRequest(http, foreign);

@@ -92,7 +92,7 @@ describe("waiting lists for sold-out items", { concurrency: true }, () => {
     );
   });
 
-  test("no offers are made before an item's `availableFrom`, and after it the waiting list has priority over other buyers", async (t) => {
+  test("customers on a waiting list are offered an item only once its `availableFrom` time has passed, and before anyone else can buy it", async (t) => {
     const { ok, refused, join, restock, offered, world } = await startShopWithSoldOutItem(t);
     await join("ann");
     await ok("PATCH /stocks/Rare", { availableFrom: "2026-01-01T00:00:05Z" });
@@ -115,7 +115,7 @@ describe("waiting lists for sold-out items", { concurrency: true }, () => {
     await refused("already-waiting", "POST /waiting-list", { name: "Adult", customer: "ann" });
   });
 
-  test("a buyer sees only their own waiting-list entries, and gets no offer beyond their limit on held units", async (t) => {
+  test("a waiting list skips a buyer who already holds the maximum number of units", async (t) => {
     const { ok, refused, add, join, restock, offered, world } = await startShopWithSoldOutItem(t);
     await add("Tea", { quantity: 5 });
     const key = await addKey(world, "checkout");
@@ -185,7 +185,7 @@ describe("a customer's place in a waiting list", { concurrency: true }, () => {
     assert.equal((await ok(`POST /holds/${id}/confirm`)).customer, "ann");
   });
 
-  test("if the shop pauses waiting-list offers and withdraws one, the customer keeps their place and the units stay reserved", async (t) => {
+  test("a customer keeps their place in the waiting list if their offer is withdrawn while offers are paused", async (t) => {
     const { ok, send, refused, join, restock, offered, waiting, world } = await startShopWithSoldOutItem(t);
     const client = new BazaarClient({ url: world.url });
     t.after(() => client.close());
@@ -211,7 +211,7 @@ describe("a customer's place in a waiting list", { concurrency: true }, () => {
     assert.deepEqual(await waiting(), ["1 cy 1 Rare"]);
   });
 
-  test("a customer's waiting-list place counts earlier entries for the same stock, except entries for retired items", async (t) => {
+  test("items that share stock share one queue, but customers waiting for a retired item take up no place in that queue", async (t) => {
     const { ok, add, join, waiting } = await startShopWithSoldOutItem(t);
     await add("Hall", { quantity: 9 });
     for (const name of ["Adult", "Child"]) await add(name, { uses: [{ name: "Rare" }] });

@@ -77,7 +77,7 @@ const leaderUnreachableProblem = problem(
 );
 const otherCustomersTicketProblem = problem(
   invalidTicketError,
-  "This is another customer's ticket. Join the queue without it.",
+  "This is another customer's ticket. Join the queue without a ticket to get your own.",
 );
 
 function renderSaleReply(
@@ -147,7 +147,7 @@ function pollQueue({ context, http, parameter: name, body }: QueuePollCall, room
     return rejectRequest(
       http,
       malformed(
-        "the customer who joins the queue is missing; add the field customer, or call with a buyer's token",
+        "the request does not say who is joining the queue; add the field customer, or call with a buyer's token",
       ),
     );
   const customer = customerKey(given);

@@ -6,7 +6,7 @@ import { type Presence, PresenceTable } from "./presence-table.ts";
 
 const salt = 0x9e37_79b9;
 
-test("the table of present buyers agrees with a plain Map while a crowd arrives, leaves and returns", () => {
+test("`PresenceTable` tracks the same buyers as a plain Map while they join, leave and rejoin a queue", () => {
   const [table, model, random] = [new PresenceTable(salt), new Map<number, Presence>(), seededRandom(3)];
   const lots = Array.from({ length: 40_000 }, () => Math.floor(random() * 2 ** 32));
   const [missed, threshold] = [2 ** 20, 2 ** 22];
@@ -37,7 +37,7 @@ test("the table of present buyers agrees with a plain Map while a crowd arrives,
   assert.equal(table.size, model.size);
 });
 
-test("when all buyers at the front of a long queue leave, the next count of the queue starts at the first remaining buyer", () => {
+test("when thousands of buyers leave the front of a queue, the first remaining buyer is reported as next in line", () => {
   const table = new PresenceTable(salt);
   for (let rank = 0; rank < 20_000; rank++) table.set(rank, { rank, dueMs: 0, untilMs: rank });
   assert.deepEqual(

@@ -163,7 +163,7 @@ function simulateSale({
   return { crowd, winners, pauses, skipped, admitted, seconds: (nowMs - opensAfterMs) / 1_000 };
 }
 
-test("if no buyer leaves the queue, exactly one buyer is admitted for each unit, in the order of their ranks", () => {
+test("a sale admits exactly as many buyers as it has units, as long as nobody leaves the queue", () => {
   const { crowd, skipped, admitted, seconds } = simulateSale({ buyers: 8_000, units: 200 });
   assert.deepEqual([admitted, skipped.length], [200, 0]);
   assert.ok(seconds < 10, `${seconds} s`);
@@ -242,7 +242,7 @@ test("admissions speed up when admitted buyers keep declining the last unit", ()
  */
 const crowdedRules = { barrierTicksMax: 300, farPollsPerTick: 0.5, unbarredPerUnit: 0, unbarredPerTick: 0.5 };
 
-test("a sale has the same winners when buyers are told to poll rarely, even if processes die or buyers poll early", () => {
+test("telling queued buyers to poll less often does not change who gets the units, even if processes die or buyers poll early", () => {
   // The buyers arrive just before the leader next sets barriers (promises not to admit certain buyers before a given
   // time). So nobody is admitted before the barriers exist.
   const sale = { buyers: 300, units: 240, burstMs: 8_000 };
@@ -276,7 +276,7 @@ test("a sale skips no queued buyer after a host fails, even if buyers were told 
   assert.deepEqual([admitted, skipped.length], [100, 0]);
 });
 
-test("a sale admits no buyer before the earliest time promised for their rank, and a restore delays all admissions", () => {
+test("a sale never admits a buyer before the earliest admission time announced for their place in the queue", () => {
   const shop = openShop();
   const { market } = shop;
   const sale = { name: "drop", items: ["Äpfel"], products: [], admissionSeconds: 120, nonce, seedHash: "" };
@@ -299,7 +299,7 @@ test("a sale admits no buyer before the earliest time promised for their rank, a
   assert.deepEqual(restored?.barriers, [{ rank: 0, until: market.ticks + 600 }]);
 });
 
-test("the leader clears a sold-out sale's `hasQueue` flag without waiting for every front-end to report its queue", () => {
+test("once a sale is sold out, the leader marks it as having no queue, without waiting for reports from the front-ends", () => {
   const { market } = openShop();
   const run = (...commands: Parameters<typeof apply>[1]["commands"]) =>
     apply(market, { at: startTimeMs, commands }, new StoredRowCache(schema));

@@ -134,7 +134,7 @@ describe("sales with a waiting room", { concurrency: true }, () => {
     await waitFor("sold-out", { ticket });
   });
 
-  test("a paused sale admits nobody, and keeps units for its queue instead of offering them to the item's waiting list", async (t) => {
+  test("a paused sale admits nobody, and its queued buyers keep their priority over the item's waiting list", async (t) => {
     const { ok, waitFor, visit, beCounted, world, quantities } = await startShopWithSale(t);
     const { number } = await ok("POST /orders", { name: "Rare", quantity: 2 }, localTokenHeaders);
     const entry = await ok("POST /waiting-list", { name: "Rare", customer: "bob", quantity: 2 });
@@ -168,7 +168,7 @@ describe("sales with a waiting room", { concurrency: true }, () => {
     );
   });
 
-  test("while a sale is sold out, a declined waiting-list offer passes to the next customer on the list, not to the sale's queue", async (t) => {
+  test("units that a customer on the waiting list declines are offered to the next customer on that list, not to buyers in the waiting room", async (t) => {
     const { ok, waitFor, visit, beCounted, world } = await startShopWithSale(t);
     const { number } = await ok("POST /orders", { name: "Rare", quantity: 2 }, localTokenHeaders);
     const join = (customer: string) => ok("POST /waiting-list", { name: "Rare", quantity: 2, customer });

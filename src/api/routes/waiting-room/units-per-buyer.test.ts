@@ -139,7 +139,7 @@ test("a sale admits no more buyers than its stock can serve if each of them buys
   assert.equal(simulateQueue(8, 9, 2, ["LP", "Pair"]).wait(8), 4);
 });
 
-test("with `unitsPerBuyer`, no buyer gets a unit that an admitted buyer ahead of them wants, despite random timing and leader changes", () => {
+test("with `unitsPerBuyer`, every purchase leaves enough stock for the admitted buyers who are further ahead in the queue", () => {
   for (let seed = 1; seed <= byDepth(20, 40, 1_000); seed++) {
     const random = seededRandom(seed);
     const limit = integerBetween(random, 1, 4);
@@ -205,7 +205,7 @@ test("with `pacing: scarcest`, buyers are admitted one at a time while an item h
   }
 });
 
-test("with `pacing: scarcest`, the scarcest item stays available to an admitted buyer who holds another item and may still switch", () => {
+test("with `pacing: scarcest`, the queue waits while an admitted buyer could still swap their held item for the item with the least stock", () => {
   const { wait, hold, swap, buy, pace } = simulateQueue(2, 30, 2, ["LP", "CD"]);
   pace("scarcest");
   assert.deepEqual([wait(8), hold(0, 2, "CD"), wait(5), wait(admissionSeconds)], [1, "hold", 1, 2]);
@@ -213,7 +213,7 @@ test("with `pacing: scarcest`, the scarcest item stays available to an admitted 
   assert.deepEqual([wait(590), wait(15), buy(2, 2)], [2, 3, "placed"]);
 });
 
-test("with `pacing: scarcest`, a buyer can still shrink their hold after their admission has expired", () => {
+test("in a sale paced by its scarcest item, a buyer can reduce the quantity of their hold even after their turn has ended", () => {
   const { wait, hold, swap, pace } = simulateQueue(2, 30, 2, ["LP", "CD"]);
   pace("scarcest");
   assert.deepEqual([wait(8), hold(0, 2), wait(admissionSeconds + 5), swap(0, 1)], [1, "hold", 1, "hold"]);
@@ -258,7 +258,7 @@ test("an admitted buyer cannot exceed `unitsPerBuyer` by ordering a multipack, e
   await ok("POST /orders", bodyWithLines({ LP: 5 }), localTokenHeaders);
 });
 
-test("a new sale's `unitsPerBuyer` defaults to the purchase limit or `saleUnitsPerBuyer`, raised if needed to fit the largest bundle", async (t) => {
+test("a new sale gets a default `unitsPerBuyer` that follows the configured limits, but always allows buying one bundle", async (t) => {
   const { ok, add } = await shopFor(t);
   await add("LP", { quantity: 9, maxPerOrder: 5, maxPerCustomer: 3 });
   await add("Family", { uses: [{ name: "BoarCo", units: 4 }] });

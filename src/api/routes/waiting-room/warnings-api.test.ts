@@ -5,7 +5,7 @@ import { shopFor } from "../../../processes/frontend/testing/shop.test-support.t
 
 const kindsOf = (warnings: readonly { readonly kind: string }[]) => warnings.map(({ kind }) => kind);
 
-test("GET /sale-warnings reports a bundle through which buyers can evade a component's purchase limit or sale date, until `coversBundles` is set", async (t) => {
+test("GET /sale-warnings warns if buyers can evade an item's terms of sale by buying it in a bundle", async (t) => {
   const { ok, add } = await shopFor(t);
   const record = await add("LP", { quantity: 4, product: "Album", availableFrom: "2020-01-01T00:00:00Z" });
   const bundle = await add("Bundle", { uses: [{ name: "LP" }], product: "Album" });
@@ -35,7 +35,7 @@ test("GET /sale-warnings reports a sale with hidden items, without `unitsPerBuye
   assert.deepEqual(kindsOf(await ok("GET /sale-warnings")), ["bundle-too-large"]);
 });
 
-test("GET /sale-warnings warns if a sale's scarcest item could go to a buyer further back in the queue, or slows admissions down", async (t) => {
+test("GET /sale-warnings warns if an item with little stock would make a sale's queue unfair or slow", async (t) => {
   const { ok, add, world } = await shopFor(t);
   const client = new BazaarClient({ url: world.url });
   t.after(() => client.close());

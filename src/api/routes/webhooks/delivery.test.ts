@@ -118,7 +118,7 @@ function createDelivery(
   });
 }
 
-test("a failed webhook delivery is reported to the market only once", async () => {
+test("the error of a failed webhook delivery appears in one progress report, and is not repeated in the next", async () => {
   let posts = 0;
   const post = async (): Promise<AttemptResult> => (++posts === 1 ? { kind: "delivered" } : failedAttempt);
   const delivery = createDelivery(marketWithOrders(), { post, wallClock: () => 0 });

@@ -172,7 +172,7 @@ test("a webhook request times out if DNS or the receiver does not answer, or if 
   };
   const options = { allows: allowsAllAddresses, lookup, requestMs: 100 };
   const receiver = receiverFor(t, `http://shop.example:${port}/`, options);
-  const tooLate = failedAttempt("no reply in time");
+  const tooLate = failedAttempt("the receiver did not reply in time");
   assert.deepEqual([await receiver.post("{}", {}), requests], [tooLate, 0]);
   isResolving = true;
   for (let i = 0; i < 2; i++) assert.deepEqual(await receiver.post("{}", {}), tooLate);

@@ -108,7 +108,7 @@ export class ReceiverClient {
       this.#connectingSocket?.destroy();
     };
     const timer = setTimeout(() => {
-      resolve(failedAttempt("no reply in time"));
+      resolve(failedAttempt("the receiver did not reply in time"));
       end();
     }, this.#options.requestMs ?? webhookLimits.requestMs);
     sent.on("error", (error) => {

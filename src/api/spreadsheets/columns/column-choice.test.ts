@@ -47,7 +47,7 @@ test('a heading with a word that changes its meaning, such as "Minimum stock" or
     assert.deepEqual(await chosenHeadings(`name,${heading}\nA,5\n`), { name: "name" }, heading);
 });
 
-test("an exactly matching heading wins over a partial match, and a tie gives an error that asks the user to choose", async () => {
+test("an import prefers the column whose heading matches exactly, and asks the user to choose if two headings match equally well", async () => {
   assert.equal((await chosenHeadings("name,Qty available,Stock\nA,5,6\n")).quantity, "Stock");
   assert.match(
     await importProblem("name,Qty available,Qty on hand\nA,5,6\n"),

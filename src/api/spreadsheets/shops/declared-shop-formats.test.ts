@@ -135,7 +135,7 @@ test("an imported variant finds its product by the Handle column in any Unicode 
     assert.match((await read(handle)).warnings.join(), /product is not in the file/);
 });
 
-test("a Wix variant's surcharge is added to its product's price, unless either has another currency's symbol", async () => {
+test("a Wix variant costs its product's price plus its surcharge, and both amounts must be in the market's currency", async () => {
   const priced = async (price: string, surcharge: string): Promise<string> => {
     const headings = "handleId,fieldType,name,price,surcharge,productOptionName1,productOptionDescription1";
     return (

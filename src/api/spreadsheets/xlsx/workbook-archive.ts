@@ -37,7 +37,7 @@ export async function openArchive(bytes: Uint8Array): Promise<XmlPartReader> {
   const { parts, unpackedBytes, tokenBytes } = workbookLimits;
   if (archive.entryCount > parts)
     throw new WorkbookRefusal(
-      `The workbook is too complex: its .xlsx file contains more than ${parts} internal files.`,
+      `The workbook is too complex: its .xlsx file contains more than ${parts} internal files. Copy the sheet that you need into a new workbook.`,
     );
   const entries = new Map<string, Entry>();
   for await (const entry of archive.eachEntry()) entries.set(entry.fileName, entry);
@@ -64,7 +64,7 @@ export async function openArchive(bytes: Uint8Array): Promise<XmlPartReader> {
       size += chunk.length;
       if (size > unpackedBytes)
         throw new WorkbookRefusal(
-          `The workbook is larger than ${unpackedBytes / 2 ** 20} MiB when it is unpacked.`,
+          `The workbook is larger than ${unpackedBytes / 2 ** 20} MiB when it is unpacked. Split it into smaller files.`,
         );
       parser.write(decoder.decode(chunk, { stream: true }));
       if (size - sizeAtTag > tokenBytes)

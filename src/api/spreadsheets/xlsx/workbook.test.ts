@@ -96,7 +96,7 @@ test("a formula without a saved value becomes #FORMULA!, but a formula whose val
   assert.equal(await sheetToCsv(sheet), "5,#FORMULA!,,#FORMULA!\n");
 });
 
-test("in a workbook that needs recalculation, a formula stored as 0 is refused, but only in a column that is imported", async () => {
+test("an import reports a spreadsheet formula that was never calculated, unless its column is not imported", async () => {
   const rows = [
     ["name", "price", "margin"],
     ["A", numericCell("0")],
@@ -146,7 +146,7 @@ test('date cells are read as UTC in both Excel date systems, and "available unti
   }
 });
 
-test("a workbook's shared string is joined from its rich-text parts, and each use counts towards the size limit", async (t) => {
+test("a string that several cells of a workbook share counts towards the text size limit once for each cell", async (t) => {
   const limits: { textBytes: number } = workbookLimits;
   t.mock.property(limits, "textBytes", 100);
   const strings =
@@ -169,7 +169,7 @@ test("a sheet whose XML is larger than the reading thread's heap limit can still
   assert.deepEqual((await summarizeFile(buildWorkbook({ Items }))).rows, ["A"]);
 });
 
-test("a blank cell and an uncomputed formula stored as 0.0 are not read as the number zero", async () => {
+test("the XLSX reader does not mistake a blank cell or a formula that was never calculated for the number zero", async () => {
   const sheet = sheetXml([[numericCell(" "), ['t="s"', "\n"], numericCell("0.0")]]).replace(
     "<v>0",
     "<f>X1</f>$&",

@@ -29,7 +29,7 @@ function createDetector() {
   return { detector, pass };
 }
 
-test("a silent process on another machine is probed once, and then disconnected", () => {
+test("if a process on another machine goes silent, the front-end probes it once, and disconnects if there is no answer", () => {
   const { pass } = createDetector();
   assert.deepEqual(pass(990), []);
   assert.deepEqual(pass(1_000), ["ask 5"]);
@@ -43,7 +43,7 @@ test("any answer from a peer resets the timer that detects a dead link", () => {
   assert.deepEqual(pass(2_900), ["ask 5"]);
 });
 
-test("a pause of this process does not count as silence of a peer", () => {
+test("time during which the local process was paused does not count towards the timeout for an unresponsive peer", () => {
   const { pass } = createDetector();
   assert.deepEqual(pass(60_000, 30_000), []);
 });

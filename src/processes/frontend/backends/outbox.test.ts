@@ -57,7 +57,7 @@ const describeSettlements = (settlements: readonly SettledSubmission<string>[]):
   });
 
 describe("the outbox", () => {
-  test("the outbox queues orders while there is no leader, sends them in one frame, and resends them to a new leader", () => {
+  test("a front-end queues orders until there is a leader, and resends unanswered ones if the leader changes", () => {
     const world = new World();
     const correlationId = world.submit("a");
     world.submit("b");
@@ -75,7 +75,7 @@ describe("the outbox", () => {
     assert.deepEqual([outbox.size, outbox.bytes], [1, 1]);
   });
 
-  test("an order that the leader keeps refusing fails before its deadline, unless an earlier attempt may have been executed", () => {
+  test("an order that the leader keeps refusing fails early only if it is certain that no attempt took effect", () => {
     const world = new World();
     const refused = world.submit("refused");
     world.setLeader(1);
@@ -152,7 +152,7 @@ describe("the outbox", () => {
     assert.equal(world.sent.length, 2);
   });
 
-  test("the outbox refuses new orders when it holds too many orders or bytes, or has had no leader for too long", () => {
+  test("a front-end refuses new orders if its outgoing queue is full, or if there has been no leader for too long", () => {
     const { outbox } = new World();
     assert.equal(outbox.admission(leaderlessMs - 1, 1), "open");
     assert.equal(outbox.admission(leaderlessMs, 1), "leaderless");
@@ -188,7 +188,7 @@ const randomEvent = fc.oneof(
   weighted(3, step("wait", { ms: fc.integer({ min: 1, max: 4_000 }) })),
 );
 
-test('under random events, the outbox gives every order exactly one outcome by its deadline, and says "no effect" only if no attempt can have succeeded', () => {
+test('under random failures, a front-end resolves every order exactly once, and never falsely reports that it had no effect', () => {
   fc.assert(
     fc.property(fc.array(randomEvent, { maxLength: 80 }), (course) => {
       let nowMs = 1;

@@ -120,7 +120,7 @@ describe("a list query", () => {
     assert.deepEqual(world.outcomes, ["rows", "rows", "rows", "rows"]);
   });
 
-  test("a list query waits for a slow process until the deadline, and is not sent to a second process", () => {
+  test("a query that lists orders or items is not resent to another process if the first is slow, and fails at its deadline", () => {
     for (const query of [ordersQuery, itemsQuery]) {
       const world = new World();
       world.setBehaviour("slow", 1, 2, 11, 12);
@@ -156,7 +156,7 @@ describe("a list query", () => {
     }
   });
 
-  test("a list query skips stopped processes, and later list queries avoid them until they answer again", () => {
+  test("queries for a list of items avoid an unresponsive process until it answers again", () => {
     const world = new World();
     world.setBehaviour("stopped", 11, 12, 1);
     world.ask(itemsQuery);

@@ -97,7 +97,7 @@ describe("the dispatching of reads to replicas", () => {
     }
   });
 
-  test("a read that needs a minimum position goes to the leader if a follower lags, and later reads avoid that follower", () => {
+  test("if a follower is slow to reach the log position that a read requires, the read is resent to the leader, and later reads avoid that follower", () => {
     for (const query of [orderQuery, ordersQuery]) {
       const world = new World([1, 2, 3], 2);
       for (let i = 0; i < 3; i++) world.ask(query, atLeast, "replica", 0);

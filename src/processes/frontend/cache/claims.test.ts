@@ -67,7 +67,7 @@ test("while a front-end is writing an item, cached reads of that item and of lis
   }
 });
 
-test("on a cache miss the item is fetched at once, and the reply is delayed only if this front-end is writing that item", () => {
+test("after a cache miss, a read waits for this front-end's pending writes to the same item, but not for writes to other items", () => {
   const { world, claim, end } = worldWithWarmCache();
   claim({ kind: "name", name: "Item2" });
   const [other, claimed] = [world.read(itemById(1)), world.read(itemById(2))];
@@ -79,7 +79,7 @@ test("on a cache miss the item is fetched at once, and the reply is delayed only
   assert.deepEqual([claimed?.answered, refilled?.answered], ["shown", "shown"]);
 });
 
-test("a fetched item is not served if the front-end's own write changed it during the fetch", () => {
+test("if a front-end changes an item while fetching it for the cache, the outdated copy is not returned to the reader", () => {
   const { world, claim, cover, end } = worldWithWarmCache();
   claim(itemById(2));
   const read = world.read(itemById(2));
@@ -100,7 +100,7 @@ test("a read waits for this front-end's writes that were pending when the read b
   assert.deepEqual([cached?.answered, uncached, world.reads.waiting], ["shown", [7], 0]);
 });
 
-test("a read that waits for a pending write ignores other lease sessions, and bypasses the cache once the lease expires", () => {
+test("a read that is waiting for a write to finish bypasses the cache when the front-end's cache lease expires", () => {
   const { world, claim, readPastCache } = worldWithWarmCache(itemById(1));
   claim(itemById(1));
   const [cached, uncached] = [world.read(itemById(1)), readPastCache()];
@@ -112,7 +112,7 @@ test("a read that waits for a pending write ignores other lease sessions, and by
   assert.deepEqual([cached?.answered, uncached, world.reads.waiting], ["unleased", ["unleased"], 0]);
 });
 
-test("a front-end does not acknowledge a write's invalidation in advance if the write names a SKU or too many items, or the leader is unreachable", () => {
+test("a front-end does not invalidate cached items ahead of a write if the write uses a SKU, names too many items or cannot reach the leader", () => {
   const { world, claim, readPastCache } = worldWithWarmCache();
   claim({ kind: "sku", sku: "A-1" });
   claim(...Array.from({ length: claimLimits.itemsPerClaim + 1 }, (_, i) => itemById(i + 1)));

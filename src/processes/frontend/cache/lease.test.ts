@@ -38,7 +38,7 @@ function createHeldLease(): Lease {
 const sessionEndedChanges = (notifyLeader: boolean) => [{ kind: "ended", session: 3, link, notifyLeader }];
 
 describe("a lease", () => {
-  test("a lease is not requested while there is no leader, and is not valid before it is granted", () => {
+  test("a front-end can request a cache lease only when there is a leader, and cannot use the lease until it is granted", () => {
     assert.equal(new Lease().request(0), undefined);
     const lease = createRequestedLease();
     assert.deepEqual([lease.holds(0), lease.session], [false, undefined]);
@@ -75,7 +75,7 @@ describe("a lease", () => {
     assert.deepEqual(lease.request(leaseMs)?.request, { request: 3, session: 0 });
   });
 
-  test("a lease ignores grants that answer an outdated or unknown request, come over another connection, or have an older term", () => {
+  test("a front-end ignores outdated or unsolicited replies that grant it a cache lease", () => {
     const lease = createHeldLease();
     for (const atMs of [50, 100]) lease.request(atMs);
     lease.granted(110, link, createGrant(3, 3, 10));
@@ -88,7 +88,7 @@ describe("a lease", () => {
     assert.deepEqual(forgetful.granted(0, link, createGrant(1, 3, 1e6)), []);
   });
 
-  test("a lease session ends when a grant arrives for a different session or Raft term", () => {
+  test("a front-end gives up its current cache lease when it is granted one with a different session number or Raft term", () => {
     for (const [grant, began] of [
       [createGrant(2, 4), [{ kind: "began", session: 4, start: 5 }]],
       [createGrant(2, 3, leaseMs, 2), []],
@@ -99,7 +99,7 @@ describe("a lease", () => {
     }
   });
 
-  test("a lease ends when the leader or term changes, but not when the same leader announces itself again", () => {
+  test("a front-end's cache lease ends when the leader or term changes, but not when the same leader announces itself again", () => {
     for (const leader of [{ link: 8, term: 1 }, { link, term: 2 }, undefined]) {
       const lease = createHeldLease();
       assert.deepEqual(lease.leaderChanged({ link, term: 1 }), []);
@@ -110,7 +110,7 @@ describe("a lease", () => {
     }
   });
 
-  test("a front-end requests no lease for one lease duration after the leader recalls its lease, and none after `stop()`", () => {
+  test("after the leader revokes a front-end's cache lease, the front-end waits one lease duration before requesting another", () => {
     const lease = createHeldLease();
     lease.request(50);
     assert.deepEqual(lease.recalled(60, link, 3), sessionEndedChanges(false));
@@ -124,7 +124,7 @@ describe("a lease", () => {
   });
 });
 
-test("for any event sequence, a lease never outlasts its grants, and each session ends exactly once", () => {
+test("whatever events occur, a front-end's permission to answer from its cache never lasts longer than the leader allowed", () => {
   const terms = fc.integer({ min: 1, max: 2 });
   const sessions = fc.integer({ min: 1, max: 3 });
   const leaders = fc.record({ link: fc.constantFrom(1, 2), term: terms });

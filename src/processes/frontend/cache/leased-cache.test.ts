@@ -122,7 +122,7 @@ describe("reads under a lease", () => {
     assert.equal((await world.get(`/stocks?q=${"x".repeat(129)}`)).status, 400);
   });
 
-  test("a front-end shows the new stock in the first read after an order, using the row that the leader pushed instead of asking a catalog", async () => {
+  test("the first read after an order shows the new stock without a catalog request, because the leader sends the update to the front-end", async () => {
     await warmed("/stocks");
     const { body } = await warmed("/stocks/FishCo");
     const asked = catalogQuestions();
@@ -157,7 +157,7 @@ describe("reads under a lease", () => {
     assert.deepEqual([cacheHeader(read), read.body.data.quantity], ["miss", body.data.quantity - 1]);
   });
 
-  test("a front-end fetches a changed item from a catalog if the leader does not push the new row", async () => {
+  test("a front-end refetches a changed item from a catalog if the leader's cache invalidation does not include the item's new data", async () => {
     leader.leases.pushesRows = false;
     const { body } = await warmed("/stocks/FishCo");
     assert.equal((await world.post("/orders", fishOrder)).status, 200);
@@ -200,7 +200,7 @@ describe("reads under a lease", () => {
     await read();
   });
 
-  test("a front-end answers 404 for a missing order, usually without a leadership check, even if one replica lags", async () => {
+  test("a front-end with a cache lease can answer 404 for an unknown order without asking the leader to confirm its position", async () => {
     // Count the reads that need no barrier (leadership check). Some may need one, because a read falls back to the
     // leader if a replica is slow.
     let without = 0;
@@ -261,7 +261,7 @@ describe("reads under a lease", () => {
       assert.ok(freshness.kind !== "at-least" || freshness.position < next);
   });
 
-  test("a front-end empties its cache when its lease expires, and then has the leader confirm each read", async () => {
+  test("when a front-end's cache lease expires, the cache is cleared and reads bypass it", async () => {
     await warmed("/stocks/FishCo");
     const counts = () => present(world.frontend.status().cache, "its counts");
     const { lapses } = counts();
@@ -283,7 +283,7 @@ describe("reads under a lease", () => {
     await warmed("/stocks/FishCo");
   });
 
-  test("a front-end starts a new lease session after a leader change or a reconnection", async () => {
+  test("a front-end obtains a new cache lease after the leader changes or the connection is re-established", async () => {
     const begun = (replica: FakeReplica, change: () => void): Promise<void> => {
       const before = replica.leases.sessionsBegun;
       change();
@@ -303,7 +303,7 @@ describe("reads under a lease", () => {
     await warmed("/stocks/FishCo");
   });
 
-  test("a front-end reports cache hits, misses, bypasses and the lease in its metrics", async () => {
+  test("a front-end's metrics count cache hits, misses and bypasses, and show whether it holds a cache lease", async () => {
     await warmed("/stocks/FishCo");
     const page = await (await fetch(`${world.url}/metrics`)).text();
     for (const kind of ["hit", "miss", "bypass"])
@@ -314,7 +314,7 @@ describe("reads under a lease", () => {
   });
 });
 
-test("a front-end requests a lease at startup, or at the first read if it has no cache, and releases the lease when it stops", async (t) => {
+test("a front-end requests its read lease at startup if caching is on, and at the first read if caching is off", async (t) => {
   for (const cache of [8, 0]) {
     const world = await startWorldForTest(t, {
       cache,

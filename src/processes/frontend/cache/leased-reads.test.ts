@@ -34,7 +34,7 @@ function worldWithWarmCache(): LeaseWorld {
 const readOutcomes = (...reads: readonly (Read | undefined)[]) => reads.map((read) => read?.answered);
 
 describe("a read under a lease", () => {
-  test("a read of an item that is being changed waits for the leader to push the new row, and does not ask a catalog", () => {
+  test("a read of a cached item that is being changed waits for the leader's update instead of querying a catalog", () => {
     const world = worldWithWarmCache();
     world.append(itemsScope(1), [1]);
     world.deliver(true);
@@ -46,7 +46,7 @@ describe("a read under a lease", () => {
     assert.deepEqual(readOutcomes(...waiting, world.read(readById(1))), ["shown", "shown", "shown"]);
   });
 
-  test("reads that wait for an invalidated item share one catalog request if the item turns out to be unchanged", () => {
+  test("after a cached item is invalidated but not changed, one catalog request answers all the reads that wait for the item", () => {
     const world = worldWithWarmCache();
     world.append(itemsScope(1), []);
     world.deliver(true);
@@ -59,7 +59,7 @@ describe("a read under a lease", () => {
     assert.deepEqual(readOutcomes(...waiting), ["shown", "shown"]);
   });
 
-  test("a read asks a catalog if the leader does not push the changed item in time", () => {
+  test("a front-end fetches a changed item from a catalog if the leader does not send the new value in time", () => {
     const world = worldWithWarmCache();
     world.append(itemsScope(1), [1]);
     world.deliver(true);
@@ -72,7 +72,7 @@ describe("a read under a lease", () => {
     assert.equal(world.pendingFillCount, 1);
   });
 
-  test("a read that is still waiting when the lease expires is retried without a lease", () => {
+  test("if the front-end's cache lease expires while a read is waiting, the read is answered without using the cache", () => {
     const world = worldWithWarmCache();
     world.append(itemsScope(1), [1]);
     world.deliver(true);
@@ -83,7 +83,7 @@ describe("a read under a lease", () => {
     assert.equal(world.reads.cache.entries, 0);
   });
 
-  test("a read that bypasses the cache is retried without a lease only if the lease ends before the answer arrives", () => {
+  test("an uncached read is retried only if the front-end's cache lease ends before the answer arrives", () => {
     for (const isLost of [true, false]) {
       const world = worldWithWarmCache();
       const unknown = world.read({ kind: "name", name: "nothing" });
@@ -110,7 +110,7 @@ describe("a read under a lease", () => {
     assert.equal(read?.answered, "failed");
   });
 
-  test("a read that began before an invalidation gets the older value, and that value is not cached", () => {
+  test("if an item is invalidated in the cache during a read, the read returns the old value without caching it", () => {
     const world = worldWithWarmCache();
     world.append(itemsScope(2), [2]);
     world.deliver(true);

@@ -40,7 +40,7 @@ function fill(cache: ReplyCache<string>, key: CacheKey, what: ItemReadResult): b
 }
 
 describe("the cache", () => {
-  test("the cache remembers an item's id and case-insensitive name after the item's cached reply is invalidated", () => {
+  test("the cache can still resolve an item's name to its id after that item is invalidated", () => {
     const cache = createCache();
     assert.equal(cache.keyOf({ kind: "name", name: "ITEM1" }), undefined);
     assert.equal(cache.keyOf({ kind: "id", id: 1 }), undefined);
@@ -51,7 +51,7 @@ describe("the cache", () => {
     assert.equal(cache.keyOf({ kind: "id", id: 1 }), 1);
   });
 
-  test("the cache requires a read of a newly added item to be at least as new as the item's creation", () => {
+  test("the cache does not allow a newly added item to be read from a state that predates the item", () => {
     const cache = createCache();
     cache.invalidate(position(12), listsScope());
     fill(cache, 5, readResult(14, itemRow(5, 12)));
@@ -90,7 +90,7 @@ describe("the cache", () => {
     assert.equal(cache.acknowledged, 12);
   });
 
-  test("the cache does not store an item that was read before the lease began, or before the item's last invalidation", () => {
+  test("an item is not cached if it may have changed since it was read", () => {
     const cache = createCache();
     assert.equal(fill(cache, 1, readResult(9, itemRow(1, 3))), false);
     assert.equal(fill(cache, 1, readResult(10, itemRow(1, 3))), true);
@@ -101,7 +101,7 @@ describe("the cache", () => {
     assert.equal(fill(cache, 1, readResult(12, itemRow(1, 12))), true);
   });
 
-  test("the cache does not store a page of items that was read before one of its items, or all lists, were invalidated", () => {
+  test("a page of items is not cached if a change has made it stale since it was read", () => {
     const cache = createCache();
     cache.invalidate(position(12), itemsScope(2));
     assert.equal(fill(cache, "", readResult(11, itemRow(1, 3), itemRow(2, 3))), false);
@@ -114,7 +114,7 @@ describe("the cache", () => {
     assert.equal(cache.minPositionOf(1), 10);
   });
 
-  test("after an invalidation of all items, the cache is empty and does not store values that were read before it", () => {
+  test("invalidating all items empties the cache, and values that were read before the invalidation are not cached", () => {
     const cache = createCache();
     fill(cache, 1, readResult(10, itemRow(1, 3)));
     fill(cache, "", readResult(10, itemRow(1, 3)));
@@ -125,7 +125,7 @@ describe("the cache", () => {
     assert.equal(fill(cache, 1, readResult(15, itemRow(1, 3))), true);
   });
 
-  test("the cache never stores a not-found result, an empty page, or a reply that was requested under an earlier lease", () => {
+  test("the cache does not store empty results, or replies to requests sent before the cache was reset", () => {
     const cache = createCache();
     const { session } = cache;
     for (const key of [1, "ds"]) assert.equal(fill(cache, key, readResult(20)), false);
@@ -134,7 +134,7 @@ describe("the cache", () => {
     assert.equal(cache.fill(session, 1, readResult(20, itemRow(1, 3))), false);
   });
 
-  test("the cache accepts the leader's update of an item only if the item was cached before and the update is still current", () => {
+  test("the cache ignores item data pushed by the leader if the item was never cached, or has changed again since", () => {
     const cache = createCache();
     fill(cache, 1, readResult(10, itemRow(1, 3)));
     cache.invalidate(position(12), itemsScope(1, 2));
@@ -174,7 +174,7 @@ describe("the cache", () => {
     assert.equal(cache.evictions, 2);
   });
 
-  test("the cache evicts other entries to stay within its byte limit when the leader pushes a larger row for an item", () => {
+  test("when a cached item grows, the cache evicts other items to stay within its size limit", () => {
     const cache = createCache(100, 10, 10_000);
     for (let id = 1; id <= 20; id++) fill(cache, id, readResult(10, itemRow(id, 3)));
     const before = cache.entries;

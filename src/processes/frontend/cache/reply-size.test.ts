@@ -45,7 +45,7 @@ const cases: Record<string, { readonly fields: Partial<ItemRow>; readonly rows: 
 };
 
 for (const [name, { fields, rows }] of Object.entries(cases))
-  test(`a cache filled with ${name} uses between 40 % and 100 % of its estimated size on the heap`, () => {
+  test(`the real heap usage of a cache filled with ${name} is between 40 % and 100 % of the cache's own estimate`, () => {
     const bytes = 6 * 1024 * 1024;
     const renderer = createRenderer("USD");
     const before = heapBytes();

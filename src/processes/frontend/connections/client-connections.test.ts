@@ -85,7 +85,7 @@ test("at the connection limit, an idle high-priority connection is evicted only 
 });
 
 for (const path of ["/direct", "/node"]) {
-  test(`near the connection limit, the handler of ${path} can end keep-alive, except on a high-priority connection`, async (t) => {
+  test(`near the connection limit, the handler of ${path} can close a connection after replying, unless that connection has high priority`, async (t) => {
     const { open, ask, used } = await startListener(t, 3);
     const buyer = open();
     assert.match(await ask(buyer, `${path}/release`), /Connection: keep-alive/);
@@ -108,7 +108,7 @@ test("a hold request on a new connection is answered ahead of earlier waiting-ro
   await until("the backlog to end", () => connections.backlogSinceMs === undefined);
 });
 
-test("a queued waiting-room poll is answered even if its body arrives late, another request follows it, and the client half-closes", async (t) => {
+test("a busy front-end still answers a waiting-room request whose body arrives late, and the next request on that connection", async (t) => {
   const { log, ask, used } = await startListener(t, 100);
   const buyers = await Promise.all(Array.from({ length: 20 }, () => used("/")));
   const last = (await used("/")).setNoDelay().pause();
@@ -119,7 +119,7 @@ test("a queued waiting-room poll is answered even if its body arrives late, anot
   assert.deepEqual(log.slice(-2), ["/sales/late/queue", "/behind"]);
 });
 
-test("queued waiting-room polls and live streams together still leave connections free for holds", async (t) => {
+test("requests for holds still get a connection while waiting-room polls and live stock streams crowd the front-end", async (t) => {
   const { connections, log, open, used } = await startListener(t, 64);
   const streams = connections.max * liveLimits.connectionShare;
   for (let i = 0; i < streams; i++) open().write(rawGet("/never"));

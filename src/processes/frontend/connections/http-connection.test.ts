@@ -97,7 +97,7 @@ test("simple, complete requests are answered on the fast path, and other request
   }
 });
 
-test("a request whose body arrives in pieces goes to Node's HTTP server, and the next request takes the fast path again", async (t) => {
+test("a connection falls back to Node's HTTP server for a request whose body arrives in pieces, but not for the next request", async (t) => {
   const served = await startServer(t);
   const { socket, received } = await connectClient(served);
   const request = rawPost("/direct/pieces", "x".repeat(100_000));
@@ -111,7 +111,7 @@ test("a request whose body arrives in pieces goes to Node's HTTP server, and the
   await received("direct/direct/next.");
 });
 
-test("after a request that the fast parser does not recognise, the connection stays with Node's server", async (t) => {
+test("once the fast HTTP parser meets a request that it cannot parse, Node's HTTP server handles the rest of that connection", async (t) => {
   const chunked =
     "POST /direct/a HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nx\r\n0\r\n\r\n";
   const cut = rawGet("/direct/a");
@@ -215,7 +215,7 @@ test("sending a reply after the client has reset the connection does not throw",
   served.answer?.();
 });
 
-test("a fast-path request that is pipelined behind a slow request in Node's HTTP server is answered after that request", async (t) => {
+test("pipelined requests are answered in order, even if a fast request follows a slow one", async (t) => {
   const served = await startServer(t);
   const { socket, text, received } = await connectClient(served);
   socket.write(rawGet("/later"));
@@ -314,7 +314,7 @@ test("a connection without traffic is closed on timeout, whether it is idle or w
   assert.ok(idle.text().endsWith("direct/direct/11.") && waiting.text().endsWith("node/first."));
 });
 
-test("a fast-path reply may take longer than the keep-alive timeout, and the timeout restarts after the reply", async (t) => {
+test("the keep-alive timeout closes a connection only after its pending request has been answered", async (t) => {
   const served = await startServer(t, { keepAliveMs: 1 });
   const waiting = await connectClient(served, "/direct/first");
   waiting.socket.write(rawGet("/direct/later"));
@@ -337,7 +337,7 @@ test("a connection beyond the connection limit gets 503, and a new one is accept
 });
 
 for (const first of ["/first", "/direct/first"]) {
-  test(`no request is executed after a fast-path request with Connection: close (first request: ${first})`, async (t) => {
+  test(`after a request with "Connection: close", further requests on that connection are ignored (the connection began with: ${first})`, async (t) => {
     const served = await startServer(t);
     const { socket, text } = await connectClient(served, first);
     socket.write(rawPost("/direct/later", "", "Connection: close\r\n"));
@@ -351,7 +351,7 @@ for (const first of ["/first", "/direct/first"]) {
   });
 }
 
-test("a connection that only used the fast path is closed when the client closes it, on timeout, and when the server drains", async (t) => {
+test("an idle HTTP connection is closed on client disconnect, timeout or shutdown, even if Node's HTTP server never handled it", async (t) => {
   const [served, impatient] = [
     await startServer(t, shortTimeouts),
     await startServer(t, { ...shortTimeouts, keepAliveMs: 1 }),

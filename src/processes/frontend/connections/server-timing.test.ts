@@ -39,7 +39,7 @@ test("Server-Timing names the kinds of process that handled a request, and repor
   }
 });
 
-test("Server-Timing attributes an order's wait for a leader to the replicas (`order`), not to `frontend`", async () => {
+test("the Server-Timing header reports time spent waiting for a leader under `order`, not under `frontend`", async () => {
   const [replica] = world.replicas;
   replica?.lead(1, undefined, false);
   await until("nobody leads", () =>

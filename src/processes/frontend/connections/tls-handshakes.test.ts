@@ -136,7 +136,7 @@ test("at the connection limit, unfinished handshakes and idle connections are ev
 const linuxOnly = { skip: skip || (process.platform !== "linux" && "needs Linux") };
 
 test(
-  "a TLS handshake skips the queue if its address had a high-priority connection before",
+  "a client that previously had a high-priority connection gets its TLS handshake ahead of other waiting clients",
   linuxOnly,
   async (t) => {
     const { port, secured } = await startTlsListener(t);

@@ -32,7 +32,7 @@ for (const { length, threads } of [
   { length: 3, threads: 0 },
   { length: 3_000, threads: 1 },
 ])
-  test(`rendering lists of ${length} orders starts ${threads} worker threads, and an undecodable list does not affect the other lists`, async (t) => {
+  test(`rendering lists of ${length} orders uses ${threads} worker threads, and one corrupt list does not break the others`, async (t) => {
     const started = t.mock.fn();
     process.on("worker", started);
     t.after(() => process.off("worker", started));

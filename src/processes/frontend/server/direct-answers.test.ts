@@ -78,7 +78,7 @@ test("valid and invalid orders get the same replies on the fast path as through 
   }
 });
 
-test("an order with an idempotency key is placed once, even if it goes through Node's HTTP server and is retried on the fast path", async (t) => {
+test("a retried order is placed only once, even if Node's HTTP parser reads the first attempt and Bazaar's own parser reads the retries", async (t) => {
   const world = await startWorldForTest(t);
   const before = world.market.orders.length;
   const request = rawOrderRequest(
@@ -133,7 +133,7 @@ test("holds and cross-origin requests get the same replies on the fast path as t
   }
 });
 
-test("with a course system's API dialect enabled, only that dialect's paths are translated; other paths keep using the fast path", async (t) => {
+test("a front-end that emulates a course system's API translates only the requests for that API's paths", async (t) => {
   const world = await startWorldForTest(t, { dialect: "asterix" });
   const one = '{"name":"FishCo","quantity":1,"type":"buy"}';
   for (const path of ["/orders", "/orders/", "/api/orders"]) {

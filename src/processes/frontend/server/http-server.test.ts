@@ -190,7 +190,7 @@ describe("a front-end", () => {
     assert.deepEqual([one?.data?.number, one?.data?.order_number], [number + 1, number + 1]);
   });
 
-  test("answers each order of a batch, and replays the complete answer for its idempotency key", async () => {
+  test("returns a result for each order in a batch, and the same results when the batch is repeated with its idempotency key", async () => {
     const orders = [
       fishOrder,
       { name: "nix", quantity: 1 },

@@ -53,7 +53,7 @@ async function submitParts(
   return submittedMs;
 }
 
-test("parts of a batch start in arrival order, and wait while too much work is in flight", async () => {
+test("a front-end submits the parts of a batch first come, first served, and pauses while too much work is pending", async () => {
   const { window } = createWindow();
   const batch = window.begin(3 * windowWork, 0);
   const entered: string[] = [];
@@ -77,7 +77,7 @@ test("parts of a batch start in arrival order, and wait while too much work is i
   assert.deepEqual(entered, ["a", "b", "c", "d"]);
 });
 
-test("the batch scheduler is full when unanswered batches exceed its cost limit, and idle when all batches have ended", () => {
+test("the batch scheduler reports that it is full while too much work is pending, and idle once every batch has finished", () => {
   const { window } = createWindow();
   const first = window.begin(batchLimits.admittedWork - 1, 0);
   assert.deepEqual([window.full, window.idle], [false, false]);
@@ -88,7 +88,7 @@ test("the batch scheduler is full when unanswered batches exceed its cost limit,
   assert.deepEqual([window.full, window.idle], [false, true]);
 });
 
-test("while single writes arrive, batch parts are submitted one at a time, with a pause after each", async () => {
+test("a large batch pauses between its parts while other clients are writing", async () => {
   const world = createWindow();
   world.changes.submitted(0);
   const submittedMs = await submitParts(world, world.window.begin(4 * partWork, 0), 10);
@@ -97,7 +97,7 @@ test("while single writes arrive, batch parts are submitted one at a time, with 
   assert.ok(world.changes.isContended(world.clock.nowMs), "lists make way too");
 });
 
-test("batch throttling stops when single writes stop", async () => {
+test("a batch of orders is no longer throttled once individual writes stop arriving", async () => {
   const { clock, changes, window } = createWindow();
   const batch = window.begin(3 * partWork, 0);
   changes.submitted(0);
@@ -118,7 +118,7 @@ test("batch throttling stops when single writes stop", async () => {
   assert.equal(entered, 3);
 });
 
-test("a throttled batch meets its deadline, even if other large batches are queued behind it", async () => {
+test("a large batch of orders is throttled, but leaves enough time for the batches queued behind it to meet their deadlines", async () => {
   const last = { bytes: 3_520_000, startedMs: 0 };
   const work = estimateWork(last.bytes);
   const parts = work / partWork;
@@ -140,7 +140,7 @@ test("a throttled batch meets its deadline, even if other large batches are queu
   }
 });
 
-test("a throttled batch speeds up for the batches queued behind it only after a client has given up waiting", async () => {
+test("a throttled batch of orders runs faster once a client has given up waiting, but not merely because other batches are queued", async () => {
   const waiting = { bytes: 4_000_000, startedMs: 0 };
   const endMs = async (others: Bodies, hurries: boolean) => {
     const world = createWindow(others);
@@ -152,7 +152,7 @@ test("a throttled batch speeds up for the batches queued behind it only after a 
   assert.ok((await endMs([waiting, waiting], true)) < requestTimeouts.deadlineMs / 3);
 });
 
-test("a batch's deadline is extended by its time in the queue, unless the market stopped answering meanwhile", () => {
+test("time spent in the queue does not count towards a batch's timeout, unless the market stopped answering during that time", () => {
   const { clock, window } = createWindow();
   clock.nowMs = 5_000;
   window.markUnanswered();
@@ -176,7 +176,7 @@ test("small batches are not throttled as long as individual writes stay fast", a
   assert.deepEqual([await submitOne(), await submitOne()], [[20], [30 + 10 * pacingLimits.pauseFactor]]);
 });
 
-test("a batch's cost, estimated from its size in bytes, is at least its real cost and less than 30 % above it", () => {
+test("estimating the work for a batch of orders from its size in bytes is never too low, and is less than 30 % too high", () => {
   const { ordersPerBatch } = requestLimits;
   const line = { id: 1, quantity: 1 };
   const bodies = [

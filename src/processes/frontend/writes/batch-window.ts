@@ -17,7 +17,7 @@ export interface BatchWindowOwner {
   /** Returns the time of a monotonic clock, in milliseconds. */
   now(): number;
   readonly changeMonitor: WriteLatencyMonitor;
-  /** Returns the large request bodies that are queued to be parsed after the batches in progress, in queue order. */
+  /** Returns the size and arrival time of each large request body that waits to be parsed, in queue order. */
   waitingBodies(): readonly { readonly bytes: number; readonly startedMs: number }[];
 }
 

@@ -72,7 +72,7 @@ describe("replies to orders after a failure", () => {
     assert.ok(!world.events.some(({ kind }) => kind === "peer-lost"));
   });
 
-  test("retrying a batch in which one order's outcome was unknown resolves that order, and replays the others unchanged", async () => {
+  test("retrying a batch resolves the order whose outcome was unknown, and returns the same results for the other orders", async () => {
     const orders = [fishOrder, boarOrder, { ...fishOrder, quantity: 2 }];
     const first = await spoiled(() => world.post("/orders/batch", { orders }));
     const reasons = ({ body }: Answer) => body.list.map(({ error }) => error?.reason);
@@ -87,7 +87,7 @@ describe("replies to orders after a failure", () => {
     for (const i of [0, 2]) assert.deepEqual(again.body.list[i], first.body.list[i]);
   });
 
-  test("an order fails with 503 and no effect if the market has forgotten the front-end's session and the order was sent only once", async () => {
+  test("if the market no longer knows the front-end's session, the first attempt at an order gets 503 and places nothing", async () => {
     forgetSession();
     const before = [world.market.orders.length, openSessions().length] as const;
     const refused = await world.post("/orders", fishOrder);
@@ -97,7 +97,7 @@ describe("replies to orders after a failure", () => {
     assert.equal((await world.post("/orders", fishOrder)).status, 200);
   });
 
-  test("an order fails with 504 if the market has forgotten the front-end's session and an earlier attempt may have been executed", async () => {
+  test("a resent order gets 504 (outcome unknown) if the market no longer remembers whether the first attempt was executed", async () => {
     const replica = present(world.replicas[0], "the leader");
     const before = world.market.orders.length;
     replica.dropsReplies = true;
@@ -127,7 +127,7 @@ describe("replies to orders after a failure", () => {
   });
 });
 
-test("a generated idempotency key stays valid after a 504, but is discarded after a 503", () => {
+test("the reply for a server-generated idempotency key is kept for retries after a 504, but not after a 503", () => {
   const session = new Session(sessionId(1), 0);
   const unavailable = { kind: "problem", problem: notSubmitted.withoutKey, replayed: false } as const;
   const firstSequence = session.allocate(3);

@@ -11,7 +11,7 @@ import {
 
 const fishOrder = { name: "FishCo", quantity: 1 };
 
-test("replies stored for idempotency keys under rules version 1 are still replayed after the market adopts the latest rules", async (t) => {
+test("a request first made under rules version 1 still gets its original reply when it is retried after a rules upgrade", async (t) => {
   const world = await startWorldForTest(t, { rules: 1 });
   const { market, replicas } = world;
   // Rules version 1 stores these item names as they are, while later versions normalise them. A retry under the later

@@ -27,7 +27,7 @@ const acknowledgeCommand = (below: number, ...open: readonly number[]) => {
 };
 
 describe("a front-end's session", () => {
-  test("a session acknowledges replies after a delay, at once if there are many, and periodically when idle", () => {
+  test("a front-end acknowledges the leader's replies in batches, after a delay or as soon as enough have accumulated", () => {
     const session = sessionWith(acknowledgeEvery + 2);
     assert.equal(session.acknowledge(acknowledgeMs), undefined);
     session.markDelivered(1);
@@ -39,7 +39,7 @@ describe("a front-end's session", () => {
     assert.ok(session.acknowledge(acknowledgeMs + 1 + refreshMs));
   });
 
-  test("a session asks the market to keep a reply if its client may still retry the request", () => {
+  test("a front-end asks the market to keep a stored reply if the client may still retry the request", () => {
     const session = sessionWith(3);
     session.keepAnswer(1);
     for (const sequence of [2, 3]) session.markDelivered(sequence);
@@ -52,7 +52,7 @@ describe("a front-end's session", () => {
     }
   });
 
-  test("a session stops sending acknowledgements once too many of its replies must be kept for retries", () => {
+  test("a front-end's session is exhausted, and acknowledges no more replies, once the market must keep too many of them for retries", () => {
     for (const wereAnswered of [false, true]) {
       const session = sessionWith(sessionLimits.open);
       const sequences = integerRange(1, sessionLimits.open);
@@ -70,7 +70,7 @@ describe("a front-end's session", () => {
     }
   });
 
-  test("a session soon resends a lost acknowledgement, even if that acknowledgement covered no new replies", () => {
+  test("a lost acknowledgement of delivered replies is resent to the leader, even if it only repeated the previous one", () => {
     const session = sessionWith(1);
     session.markDelivered(1);
     const laterMs = 2 * acknowledgeMs + refreshMs;
@@ -82,7 +82,7 @@ describe("a front-end's session", () => {
     assert.deepEqual(session.acknowledge(laterMs + acknowledgeMs), acknowledgeCommand(2));
   });
 
-  test("a session never acknowledges past the first unanswered command, and lists the replies that the market must keep", () => {
+  test("a session acknowledges replies only up to its first unanswered command, and excludes the replies that it still needs", () => {
     const ends = fc.array(fc.tuple(fc.integer({ min: 1, max: 31 }), fc.boolean()), { maxLength: 60 });
     fc.assert(
       fc.property(ends, (course) => {
@@ -158,7 +158,7 @@ class World {
 }
 
 describe("the session keeper", () => {
-  test("the session keeper replaces an exhausted session, and sends nothing else until the new session is open", () => {
+  test("when a front-end's session reaches its limit of stored replies, the front-end opens a new one before it acknowledges more replies", () => {
     const world = new World();
     world.openSession(0);
     const first = world.session.allocate(sessionLimits.open);
@@ -178,7 +178,7 @@ describe("the session keeper", () => {
     assert.deepEqual(world.sent, ["acknowledge"]);
   });
 
-  test("the session keeper resends an acknowledgement that timed out, even if there are no new requests", () => {
+  test("a front-end retries telling the leader which replies were delivered if the first attempt times out", () => {
     const world = new World();
     world.openSession(0);
     world.session.markDelivered(world.session.allocate());
@@ -191,7 +191,7 @@ describe("the session keeper", () => {
     assert.deepEqual(world.sent, ["acknowledge", "acknowledge"]);
   });
 
-  test("the session keeper ignores a corrupted reply to `open-session`, and tries again", () => {
+  test("a front-end tries again to open a session if the reply to `open-session` is corrupted", () => {
     const world = new World();
     world.keeper.tick(0);
     world.reply(0, new Uint8Array([255]));

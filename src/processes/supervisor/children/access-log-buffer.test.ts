@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { AccessLogBuffer } from "./access-log-buffer.ts";
 
-test("access log lines are sent in batches; while the supervisor is stalled, lines beyond 2 MiB are dropped and counted", async () => {
+test("while the supervisor is stalled, a process buffers up to 2 MiB of access log lines, and drops and counts the rest", async () => {
   const messages: [bytes: number, dropped: number][] = [];
   const [first, taken] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   const lines = new AccessLogBuffer((text, dropped) => {

@@ -43,7 +43,7 @@ test("a process that exits after being ready for ten seconds is restarted withou
   assert.deepEqual(restartDelaysMs(1, 0, recovered), [restartTimes.backoffFirstMs]);
 });
 
-test("a process's count of exits during startup is reset when it becomes ready, however briefly", () => {
+test("a process's count of failed starts is reset as soon as the process becomes ready", () => {
   assert.equal(
     afterExit(afterReady({ ...neverStarted, exitsBeforeReady: 4 }, 0), 1).lifecycle.exitsBeforeReady,
     0,

@@ -16,7 +16,7 @@ test("cutting a link blocks both directions unless the cut is one-way, and cutti
   assert.equal(withCut(bothWays, "order-1", "order-3", false).cuts.length, 4);
 });
 
-test("slowing a process's links replaces its earlier delay rule, and a delay of 0 removes the rule", () => {
+test("a new simulated network delay for a process replaces the previous delay, and a value of 0 removes it", () => {
   const first = withSlowLinks(noLinkRules, { name: "order-1", delayMs: 10, loss: 0 });
   const both = withSlowLinks(first, { name: "order-2", delayMs: 0, loss: 0.1 });
   const changed = withSlowLinks(both, { name: "order-1", delayMs: 20, loss: 0 });

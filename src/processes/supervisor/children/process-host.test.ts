@@ -32,7 +32,7 @@ test("a process reports SIGTERM to its supervisor, and stops when the supervisor
   assert.deepEqual(await once(child, "exit"), [0, null]);
 });
 
-test("a process stops cleanly by itself on SIGTERM if its supervisor is an older version that does not handle the signal for it", async (t) => {
+test("a child process shuts down cleanly on SIGTERM even if its supervisor is too old to coordinate the shutdown", async (t) => {
   const child = await startChild(t, {});
   let said = "";
   child.stdout?.on("data", (chunk: Buffer) => {

@@ -98,7 +98,7 @@ test("during a leadership transfer, `cut leader` cuts the links of the new leade
   assert.match(reply.kind === "done" ? reply.message : "", /traffic from order-3 to order-1 is blocked/);
 });
 
-test("`kill leader` kills the next leader during a leadership transfer, and names the killed process", async (t) => {
+test("if leadership is being transferred, `kill leader` kills the replica that takes over", async (t) => {
   const supervisor = await startDuringLeadershipTransfer(t, "2");
   const request = { verb: "kill", name: "leader", stayDown: true } as const;
   const reply = await handleControlRequest(controlledMarket(supervisor), request);
@@ -115,7 +115,7 @@ test("while there is no leader, `start followers` names the replicas that are do
   );
 });
 
-test("`kill leader` kills a leader of an older version at once, without asking it to postpone its leadership transfer", async (t) => {
+test("during a leadership transfer, `kill leader` kills the outgoing leader immediately if it runs an older Bazaar version", async (t) => {
   const supervisor = await startDuringLeadershipTransfer(t);
   const request = { verb: "kill", name: "leader", stayDown: true } as const;
   const reply = await handleControlRequest(controlledMarket(supervisor), request);

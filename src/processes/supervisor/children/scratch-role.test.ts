@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { ProcessHost, RunningProcess } from "../../../protocol/process.ts";
 import { startScratchRole } from "./scratch-role.ts";
 
-test("a fatal error in a temporary warm-up service stops that service at once, and a later `stop` rejects with the error", async () => {
+test("a service started for warm-up shuts down on a fatal error, and `stop()` then rejects with that error", async () => {
   const given = Promise.withResolvers<ProcessHost>();
   const stopped = Promise.withResolvers<void>();
   const running: RunningProcess = { status: () => ({ rssBytes: 0 }), stop: async () => stopped.resolve() };

@@ -28,7 +28,7 @@ export function startScratchRole(start: (host: ProcessHost) => Promise<RunningPr
     },
     cluster: () =>
       Promise.reject(
-        new OperatingFailure("unavailable", "The temporary market of the warm-up does not report a status."),
+        new OperatingFailure("unavailable", "No status is available, because this is a temporary market that only warms up the code at startup."),
       ),
     metrics: async () => [],
   });

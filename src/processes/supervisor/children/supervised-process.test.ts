@@ -172,7 +172,7 @@ test("the supervisor ignores messages of an unknown kind from a newer child proc
   assert.equal(supervised.life, "ready");
 });
 
-test("a process that a signal has killed three times in a row is reported as crashing with that signal, until it is stopped", async (t) => {
+test("after a process is killed three times in a row, the supervisor reports it as crashing and names the signal", async (t) => {
   const { process: supervised, ready } = startSupervisedProcess(t);
   for (let crashes = 0; crashes < 3; crashes++) {
     await ready();

@@ -39,7 +39,7 @@ test("an unusable certificate or key file is refused with a message that names i
   await CertificateFiles.open({ cert: both, key: both });
 });
 
-test("a renewed certificate is picked up after a symlink swap, an overwrite or a rename, and each problem with its files is reported once", {
+test("a renewed certificate is reloaded whether its files are replaced by changing a symlink, by overwriting or by renaming", {
   skip,
 }, async (t) => {
   const [first, linked, written, renamed] = [

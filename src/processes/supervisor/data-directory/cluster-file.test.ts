@@ -41,7 +41,7 @@ test("parsing cluster.json reports every invalid or missing field by its path", 
   assert.deepEqual(problemPaths({}), ["format", "cluster", "engine", "orders", "marketHash", "market"]);
 });
 
-test("a cluster.json that is not a JSON object is reported as a problem of the whole file", () => {
+test("if cluster.json does not contain a JSON object, the error refers to the whole file instead of a field", () => {
   for (const text of ["", "{", "[]", "null", "3"]) {
     const parsed = parseClusterFile(text);
     assert.equal(parsed.kind === "invalid" && parsed.problems[0]?.path, "(file)", text);

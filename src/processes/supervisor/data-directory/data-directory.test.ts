@@ -32,7 +32,7 @@ for (const prepare of [prepareDirectory, prepareForRestore]) {
     assert.throws(() => prepare(root), /it contains \.git\)/);
   });
 
-  test(`${prepare.name} accepts a writable directory owned by another user, and makes new entries in it private`, {
+  test(`${prepare.name} accepts a writable directory owned by another user, and gives owner-only permissions to what it creates there`, {
     skip,
   }, async (t) => {
     const root = createVolumeRoot(t, 0o777);

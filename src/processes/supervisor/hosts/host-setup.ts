@@ -137,7 +137,7 @@ export class HostSetup {
       if (!(await isRestored(url))) return true;
       throw usageFailure(
         "A market was restored to this etcd or PostgreSQL, and has not been started yet. Bazaar does not replace it with an empty market.",
-        "Start the host on which it was restored first. If that host has lost its data, restore again.",
+        "First start the host on which you ran `bazaar restore`. If that host has lost its data, restore again.",
       );
     }
     for (let waits = 0; !(await isBootstrapped(url)); waits++) {

@@ -25,7 +25,7 @@ function fitnessPerSync(...others: readonly KnownHost[]): readonly unknown[] {
   return others.map((host) => advice.evaluate(hostRecord(1, draining), [host]).get(1));
 }
 
-test("a draining host's replica is first marked as unfit to lead, and then as a leader of last resort", () => {
+test("while a host is being drained, its replica must first give up leadership, and may then lead only as a last resort", () => {
   assert.deepEqual(fitnessPerSync(otherHost(), otherHost(), otherHost(), otherHost()), [
     "fit",
     "unfit",
@@ -34,7 +34,7 @@ test("a draining host's replica is first marked as unfit to lead, and then as a 
   ]);
 });
 
-test("a draining host's replica remains fit to lead if no other host can take over", () => {
+test("a replica on a host that is being drained may still be leader if no other host can take over", () => {
   for (const host of [otherHost(draining), otherHost({}, false), otherHost({ reaches: [1] })])
     assert.deepEqual(fitnessPerSync(host, host, host), ["fit", "fit", "fit"]);
   assert.deepEqual(fitnessPerSync(otherHost(), otherHost(draining)), ["fit", "fit"], "both began together");

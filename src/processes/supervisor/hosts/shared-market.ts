@@ -192,7 +192,7 @@ export function readMarketToJoin(url: string, secret: string): Promise<ClusterFi
     if (found.secretHash !== hashSecret(secret))
       throw usageFailure(
         `BAZAAR_SECRET is not the secret of the market "${found.file.market.name}".`,
-        "It is in the file `secret` of the data directory on each host that runs the market.",
+        "Copy the correct value from the file `secret` in the data directory of any host that runs the market.",
       );
     return found.file;
   });

@@ -86,7 +86,7 @@ test("adding a replica is refused if there are already seven", async () => {
   assert.match(reply.message, /There are 7 order replicas, and a group has at most 7/);
 });
 
-test("an interrupted removal of a replica is retried with a warning until cluster.json can be written", async (t) => {
+test("if a replica's removal cannot be saved in cluster.json, the supervisor warns and retries until it succeeds", async (t) => {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const directory = mkdtempSync(join(tmpdir(), "bazaar-leaving-"));
   t.after(() => rmSync(directory, { recursive: true, force: true }));

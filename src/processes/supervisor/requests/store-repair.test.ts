@@ -42,7 +42,7 @@ test("a repair is refused while another replica is down, paused, recovering or s
   }
 });
 
-test("a repair is refused if the group would have no majority without the replica", () => {
+test("repairing a replica is refused if the remaining replicas would not form a majority", () => {
   assert.match(repairRefusal(cluster(statusRow("order-1")), "order-1") ?? "", /a group of 1 has no majority/);
 });
 

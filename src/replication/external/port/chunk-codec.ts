@@ -56,7 +56,7 @@ export function decodeRecord(text: string): LogRecord {
   const count = (name: string, from: Record<string, unknown> = fields): number => {
     const value = from[name];
     if (typeof value !== "number" || !Number.isSafeInteger(value) || value < 0)
-      throw new DecodeError(`the log's control record has no valid field ${name}`);
+      throw new DecodeError(`the field ${name} of the log's control record must be a non-negative integer`);
     return value;
   };
   const base = fields.base as Record<string, unknown>;

@@ -111,7 +111,7 @@ test("connections to PostgreSQL honour the address's login and TLS options", {
     await check(`${user}:secret@127.0.0.1`, bound, /offers no channel binding/);
 });
 
-test("a watch on unreachable PostgreSQL servers reports each connection failure, and keeps polling", async (t) => {
+test("watching PostgreSQL for changes keeps retrying while no server is reachable, and reports each connection error", async (t) => {
   const errors: unknown[] = [];
   const hosts = `127.0.0.1:${await choosePort()},127.0.0.1:${await choosePort()}`;
   openTestEngine(t, `postgres://shop@${hosts}`).watch(assert.ifError, (error) => errors.push(error));

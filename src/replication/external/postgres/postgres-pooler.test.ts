@@ -46,7 +46,7 @@ test("behind PgBouncer, requests fail while the synchronous standby is dead, and
 
   const waiting = "FROM pg_stat_activity WHERE wait_event = 'SyncRep'";
   await Promise.all([
-    assert.rejects(engine.write({ ...firstRecord, sequence: 2 }, undefined), /does not confirm a write/),
+    assert.rejects(engine.write({ ...firstRecord, sequence: 2 }, undefined), /the write may not be durable/),
     until(async () => (await cluster.query(primary, `SELECT pg_cancel_backend(pid) ${waiting}`)).length > 0),
   ]);
   await assert.rejects(openTestEngine(t, url, 1_000).read(), /did not answer/);

@@ -87,7 +87,7 @@ test("the PostgreSQL driver works even if its database role has unusual default 
   await setStandbys("nobody");
 
   await t.test(
-    "any request fails if its wait for the PostgreSQL standby is cancelled, even if the database role suppresses warnings",
+    "a PostgreSQL request fails if its wait for synchronous replication is cancelled, even when PostgreSQL warnings are turned off",
     async (t) => {
       const engine = openTestEngine(t, url);
       for (const ask of [
@@ -101,7 +101,7 @@ test("the PostgreSQL driver works even if its database role has unusual default 
         () => engine.removeRecord("b"),
       ])
         await Promise.all([
-          assert.rejects(ask(), /does not confirm a write: canceling wait for synchronous replication/),
+          assert.rejects(ask(), /the write may not be durable: canceling wait for synchronous replication/),
           until(async () => (await count(`SELECT pg_cancel_backend(pid) ${waiting}`)) > 0),
         ]);
     },

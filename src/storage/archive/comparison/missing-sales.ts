@@ -87,7 +87,7 @@ export async function findMissingSales(
   if (small !== undefined) return await countMissingChanges(archive, small, known);
   if (scratch === undefined)
     throw new ArchiveFailure(
-      "the archive folder is damaged or too large to check while the market runs. To compare it with the data, stop all hosts and start the market again",
+      "the archive folder is either damaged, or too large to check while the market runs. To compare the archive with the market's data, stop all hosts and start the market again",
     );
   const directory = scratch();
   const copy = await findIntactCopy(archive, Number.POSITIVE_INFINITY, () => {});

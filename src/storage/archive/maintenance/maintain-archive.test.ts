@@ -73,7 +73,7 @@ test("maintenance takes a full copy every day, and deletes what the retention pe
   );
 });
 
-test("a gap in the archived log triggers a new full copy of the market, and the gap is still reported afterwards", async (t) => {
+test("a gap in the archived log triggers a new full backup, and remains listed in the archive's status", async (t) => {
   t.mock.timers.enable({ apis: ["Date"], now: 1_000 });
   const archive = new TestArchive();
   await archive.maintain();
@@ -90,7 +90,7 @@ test("a gap in the archived log triggers a new full copy of the market, and the 
   });
 });
 
-test("archive maintenance deletes nothing when the clock jumps a year ahead, and does its other work if a delete or a write fails", async (t) => {
+test("archive maintenance keeps its backups when the clock jumps a year ahead, and one failed step does not block the other steps", async (t) => {
   t.mock.timers.enable({ apis: ["Date"], now: 1e12 });
   const archive = new TestArchive();
   for (const days of [0, 1, 1]) {

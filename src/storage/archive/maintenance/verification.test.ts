@@ -68,7 +68,7 @@ for (const [folder, place] of [
         assert.equal(market.status.gaps?.length, folder === "log/" ? 1 : 0);
       });
 
-test("verification reads the newest segments first, stays within its read budget, and eventually reads every segment", async (t) => {
+test("archive verification checks every log segment, newest first, and reads a limited number of segments per run", async (t) => {
   const objects = new MemoryObjects();
   const keys = Array.from(
     { length: 3_200 },
@@ -96,7 +96,7 @@ test("verification reads the newest segments first, stays within its read budget
   assert.deepEqual([read[keys.length], findings.damaged], [keys.at(-1), {}]);
 });
 
-test("a storage outage does not count as damage, but a single object that stays unreadable does", async (t) => {
+test("an archive is reported as damaged if one of its files stays unreadable, but not if the whole storage service is down", async (t) => {
   const { objects, market, copies, assertWhole } = await startArchivingMarket(t);
   const [, bad] = await listKeys(objects, "log/");
   const get = objects.get.bind(objects);
@@ -184,7 +184,7 @@ test("when the operator requests a full copy for the archive, exactly one replic
   assert.deepEqual([await isCopyRequested(market.notes), await copies()], [false, 2]);
 });
 
-test("after a full copy of an idle market, the archived log catches up with the copy at once", async (t) => {
+test("after a full backup of an idle market, the log entries up to that backup are archived promptly", async (t) => {
   const { objects, market, copies } = await startArchivingMarket(t);
   const shown = async (): Promise<string> => {
     const inventory = await listArchiveInventory(objects);
@@ -228,7 +228,7 @@ test("the warning about a vanished archive folder lasts until it is acknowledged
   }
 });
 
-test("the archive's lag is remembered across a restart, and is zero after a clean stop", async (t) => {
+test("the reported backup lag survives a restart, but does not include the downtime after a clean shutdown", async (t) => {
   const { market, refuseWrites, assertWhole } = await startArchivingMarket(t);
   const refusal = refuseWrites();
   await market.run(10);
@@ -261,7 +261,7 @@ test("a market warns at shutdown if its archive has no full copy yet", async (t)
   assert.equal(await stop(), "", "an earlier start has taken the copy");
 });
 
-test("maintenance of a healthy archive makes few list requests, and rewrites market.json only if its content differs", async (t) => {
+test("maintenance of a healthy archive rarely lists the stored files, and does not rewrite an unchanged market.json", async (t) => {
   const { objects, market } = await startArchivingMarket(t);
   const [lists, puts] = [t.mock.method(objects, "list").mock, t.mock.method(objects, "put").mock];
   const writes = (name: string) => puts.calls.filter(({ arguments: [key] }) => key.startsWith(name)).length;
@@ -278,7 +278,7 @@ test("maintenance of a healthy archive makes few list requests, and rewrites mar
   assert.equal(writes("market.json"), 1);
 });
 
-test("followers archive entries within five seconds if the leader cannot write to their archive or uses a different one", async (t) => {
+test("if the leader's backups do not reach a follower's archive, the follower archives new log entries itself within five seconds", async (t) => {
   const [shared, separate] = [new MemoryObjects(), new MemoryObjects()];
   const ofLeader: MemoryObjects = Object.create(shared);
   const market = new SimulatedMarket(t, (replica) => [ofLeader, shared][replica] ?? separate);

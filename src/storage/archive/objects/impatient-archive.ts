@@ -24,7 +24,7 @@ export function openArchiveWithTimeout(location: string): ObjectStorage {
       const result = isSilent ? "late" : await within(responseTimeoutMs, request());
       if (result !== "late") return result;
       isSilent = true;
-      throw new ArchiveFailure(`no answer within ${responseTimeoutMs / 1_000} s`);
+      throw new ArchiveFailure(`the archive gave no answer within ${responseTimeoutMs / 1_000} s`);
     });
     // Run requests to a local directory one at a time. If its mount hangs, each request would block one of Node's four
     // threads for file I/O.

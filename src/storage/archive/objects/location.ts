@@ -52,7 +52,7 @@ export function parseBucket(location: string, environment: Environment): Bucket 
   if (credentials === undefined) {
     throw usageFailure(
       `The archive ${location} needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.`,
-      "Set both variables. Alternatively, unset both and set AWS_PROFILE, or AWS_EC2_METADATA_DISABLED=false for the role of an EC2 instance (docs/backups.md).",
+      "Set both variables. Or unset both, and either set AWS_PROFILE to use a profile, or set AWS_EC2_METADATA_DISABLED=false to use the EC2 instance's role (docs/backups.md).",
     );
   }
   const prefix = path === "" ? "" : `${path.slice(1)}/`;
@@ -75,7 +75,7 @@ function bucketUrl(name: string, region: string, environment: Environment): stri
   const endpoint = custom || `https://s3.${region}.${domain}`;
   if (!/^https?:\/\/[^@?#]+$/.test(endpoint) || !URL.canParse(endpoint))
     throw usageFailure(
-      "AWS_ENDPOINT_URL must be an address such as https://s3.example:9000, without a user.",
+      "AWS_ENDPOINT_URL must be an address such as https://s3.example:9000, without a user name, password, query or fragment.",
     );
   const base = endpoint.replace(/\/*$/, "/");
   const style = environment.AWS_S3_ADDRESSING_STYLE || "auto";

@@ -97,6 +97,6 @@ test("the S3 client handles throttling, empty listing pages, non-S3 replies and 
   );
   assert.deepEqual(await listKeys(objects, "log/"), ["log/1"]);
   assert.deepEqual(tokens, [null, null, "a&b+="]);
-  await assert.rejects(listKeys(objects, "log/"), /does not answer as S3 does/);
+  await assert.rejects(listKeys(objects, "log/"), /did not return a valid S3 object listing/);
   await assert.rejects(objects.get("log/1"), /301 PermanentRedirect: Elsewhere; set AWS_REGION=eu-north-1/);
 });

@@ -91,7 +91,7 @@ export async function putVerified(
     if (await hasSameContent(objects, key, bytes)) return;
   }
   throw new ArchiveFailure(
-    `${key} was written twice, but was missing or different each time it was read back`,
+    `${key} could not be stored in two attempts: when read back, the file was missing or had different contents`,
   );
 }
 

@@ -60,7 +60,7 @@ for (const [eachMs, attempts] of [
   });
 }
 
-test("a running market stops retrying a failing S3 request within a second", async (t) => {
+test("while the market is running, a failing S3 request is retried for at most one second", async (t) => {
   const { s3, objects } = await startMockArchive(t);
   failSlowly(t, s3, 400, () => errorFault(503));
   await assert.rejects(objects.put("a", sampleBytes), /503/);
@@ -81,7 +81,7 @@ test("a running market retries an S3 read until it succeeds if S3 throttles it f
   assert.deepEqual(await objects.get("a"), sampleBytes);
 });
 
-test("after S3 answers a read with 403, the object counts as missing only if a successful listing does not contain it", async (t) => {
+test("if S3 answers a read with 403, the object is reported as missing only when a listing of the bucket confirms that it is absent", async (t) => {
   const { s3, objects } = await startMockArchive(t, { forMs: 0, attempts: 1 });
   const denied = errorFault(403, "AccessDenied");
   s3.stored.set("x/ab", sampleBytes);

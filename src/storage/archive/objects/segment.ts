@@ -139,7 +139,7 @@ export const isSegmentIntact = (segment: Segment, bytes: Uint8Array): Promise<bo
 export async function decodeSegment(segment: Segment, bytes: Uint8Array): Promise<SegmentContents> {
   try {
     const reader = new ByteReader(await promisify(gunzip)(bytes, { maxOutputLength: segmentBytesMax }));
-    if (reader.u8() !== segmentFormat) throw new Error("a newer version of Bazaar wrote it");
+    if (reader.u8() !== segmentFormat) throw new Error("the file was written by a newer version of Bazaar; upgrade to read it");
     const entries: LogEntry[] = [];
     const first = reader.varint();
     for (const count = reader.varint(); entries.length < count; )
@@ -151,7 +151,7 @@ export async function decodeSegment(segment: Segment, bytes: Uint8Array): Promis
     const stateHash = reader.string() || undefined;
     const last = entries.at(-1);
     if (last === undefined || buildSegmentDescriptor(first, last, segment.atMs).key !== segment.key)
-      throw new Error("its entries do not match its file name");
+      throw new Error("the log entries in this archive file do not match the range in its file name");
     return { entries, stateHash };
   } catch (error) {
     const message = `${segment.key} cannot be read: ${(error as Error).message}`;

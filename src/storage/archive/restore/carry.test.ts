@@ -53,7 +53,7 @@ async function orderHistories({ store }: ReplayedMarket): Promise<unknown> {
   return JSON.parse(JSON.stringify(shown, (key, value) => (key === "position" ? undefined : value)));
 }
 
-test("a point-in-time restore keeps the later shipments, refunds and returns of the orders that it restores", async () => {
+test("restoring to an earlier time keeps the shipments, refunds and returns that were later recorded for the restored orders", async () => {
   const seen = new Set<string>();
   const property = fc.asyncProperty(commandsArbitrary(10), commandsArbitrary(40), async (before, after) => {
     const [moment, newest] = [await marketAfter(before), await marketAfter([...before, ...after])];

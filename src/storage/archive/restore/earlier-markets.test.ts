@@ -15,7 +15,7 @@ const marketSummary = (id: string, firstMs: number, lastMs: number, others: obje
   ...{ orders: 1, isExact: true, restorations: [], ...others },
 });
 
-test("if an archive holds several markets, a restore chooses one automatically only if it has clearly replaced the others", () => {
+test("if an archive holds backups of several markets, a restore picks one automatically only if it is clear which market is current", () => {
   for (const [why, other, expected] of [
     ["a replacement", marketSummary("b", 21, 30, { restorations: oneRestoration }), "b"],
     [
@@ -35,7 +35,7 @@ test("if an archive holds several markets, a restore chooses one automatically o
     assert.equal(findSuccessorMarket([marketSummary("a", 10, 20), other])?.id, expected, why);
 });
 
-test("the summary of a large archived market takes its order count from the last chunk of the full copy", async () => {
+test("the summary of an archived market shows the number of orders recorded at the end of its full backup", async () => {
   const objects = new MemoryObjects();
   const [output, encoder] = [new FullCopyWriter(objects), new ChunkEncoder()];
   const contents = {

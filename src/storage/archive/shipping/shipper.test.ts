@@ -117,7 +117,7 @@ test("followers archive nothing while the leader is archiving", async () => {
   );
 });
 
-test("while archiving fails, the log keeps unarchived entries up to a size limit, and reports a gap once it has to drop some", async () => {
+test("during an archive outage, a replica keeps unarchived log entries up to a size limit, and warns if it has to drop any", async () => {
   const group = new FakeReplicaGroup();
   const replica = group.startReplica(0);
   await group.run(3, replica);

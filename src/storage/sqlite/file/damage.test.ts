@@ -154,7 +154,7 @@ describe("a damaged SQLite store", () => {
     assert.ok(!existsSync(`${scratch.file}.set-aside-3`));
   });
 
-  it("while a cluster is being created, a damaged database file is an error, and is not quarantined", async () => {
+  it("creating a new database fails if a corrupt file is already at its path, and leaves that file untouched", async () => {
     writeFileSync(scratch.file, "not a database");
     await assert.rejects(scratch.open({ create: true }), failsWithWrongData(/not an SQLite database/));
     writeFileSync(mark(), "it was bad");
@@ -274,7 +274,7 @@ describe("a damaged SQLite store", () => {
     assert.deepEqual((await store.digest()).problems, []);
   });
 
-  it("a database can be quarantined on request, but not while its store is open", async () => {
+  it("`quarantineStore` moves a database file aside, but refuses while the database is in use", async () => {
     assert.equal(quarantineStore(scratch.dir), undefined);
     await createFilledDatabase(scratch, 5);
     const store = await scratch.open();

@@ -211,7 +211,7 @@ function checkIdentity(
   const index = database.prepare("SELECT log_index FROM state").pluck().get();
   if (create && index !== undefined) {
     throw wrongDataFailure(
-      `${file} already contains a market (log index ${String(index)}), but the cluster is only now being created. ` +
+      `${file} already contains a market (log index ${String(index)}), so a new market cannot be created there. ` +
         "Use an empty data directory.",
     );
   }

@@ -73,7 +73,7 @@ test("order lists filtered by fulfilment state, and revenue reports, include cha
   await assertMatchesMemoryStore(appendEntries(store, 300, 600), 600);
 });
 
-test("order lists by fulfilment state, and revenue reports, are correct after a state copy switches to an older snapshot midway", async () => {
+test("order lists and revenue reports are correct after a half-finished copy of a store is completed from an older snapshot", async () => {
   const store = await scratch.open();
   const snapshotAt = (count: number) => appendEntries(openMemoryStore(), 0, count).openSnapshot();
   const [newer, copy] = [await snapshotAt(600), await store.beginCopy()];

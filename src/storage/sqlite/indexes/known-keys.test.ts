@@ -23,7 +23,7 @@ test("a Bloom filter that has grown has no false negatives and few false positiv
   assert.ok(mistaken < count / 500, `${mistaken}`);
 });
 
-test("KnownIdempotencyKeys treats every idempotency key as possibly stored until all keys are loaded, and resumes loading after a failed read", async () => {
+test("the in-memory filter of idempotency keys never reports a key as absent until all stored keys have been loaded", async () => {
   const asked: number[] = [];
   const keys = new KnownIdempotencyKeys(async (after) => {
     if (asked.push(after) === 2) throw new OperatingFailure("unavailable", "overloaded");

@@ -236,7 +236,7 @@ test("a revenue report equals a plain sum over all orders, despite clock jumps, 
   });
 });
 
-test("reported tax totals match the memory store's, even after version 0.4, which ignores taxes, has updated the revenue sums", async () => {
+test("the revenue report's tax totals are correct even after Bazaar 0.4, which does not track taxes, has written to the database", async () => {
   const entries = randomEntries(1, { entries: 120, quartersPerJump: 3, linesMax: 3, hasTaxes: true });
   const bounds = [0, firstQuarter + 3, firstQuarter + 9, 2 * firstQuarter];
   const [model, database] = [openMemoryStore(), new Database(":memory:").exec(allTablesSql)];
@@ -262,7 +262,7 @@ test("reported tax totals match the memory store's, even after version 0.4, whic
   database.close();
 });
 
-test("after a state copy, revenue reports are unavailable until the store has summed the copied orders in the background, and are then correct", async (t) => {
+test("after a store copies another store's state, its revenue reports are unavailable until it has added up the copied orders", async (t) => {
   const scratch = new Scratch();
   scratch.begin();
   t.after(() => scratch.end());

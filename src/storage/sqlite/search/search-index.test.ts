@@ -210,7 +210,7 @@ for (const source of ["the log", "a copy"]) {
   });
 }
 
-test("a search for a customer's changes needs few pages, even if a restore left a huge gap between positions", async () => {
+test("a search for a customer's changes skips over the unused log positions that a restore left, instead of paging through them", async () => {
   const restored = new Shop();
   const lines = [named("Ticket", 1)];
   const hold = { kind: "hold", shape: "single", lines, ticks: 9, ticksMax: 9, unitsMax: 9 } as const;

@@ -170,7 +170,7 @@ test("a field that is stored in a separate table is deleted there when the field
   assert.deepEqual([authored(), readAllRows(database, extendedNotesTable)], [[], []]);
 });
 
-test("fields in side tables are written correctly for more rows than fit into one INSERT statement", (t) => {
+test("rows keep their optional fields when a write is too large for a single INSERT statement", (t) => {
   const database = openWithTable(t, extendedNotesTable);
   const writer = tableWriter(database, extendedNotesTable);
   for (const every of [2, 3]) {
