@@ -60,7 +60,8 @@ process.on("message", ({ headers, body }: BareReply) => {
 });
 server.listen(0, "127.0.0.1", () => {
   const address = server.address();
-  if (typeof address !== "object" || address === null) throw new Error("the benchmark's HTTP server started listening, but did not report a TCP port");
+  if (typeof address !== "object" || address === null)
+    throw new Error("the benchmark's HTTP server started listening, but did not report a TCP port");
   const started: StartedMessage = { url: `http://127.0.0.1:${address.port}`, pids: {} };
   process.send?.(started);
 });

@@ -86,7 +86,10 @@ async function measureOrderCost(market: Market, fields: string): Promise<OrderCo
   // Wait for the replicas' background writes, so that they count for this market and do not slow down the next one.
   const storing = await waitUntilStored(market);
   const placed = (await countOrders(market)) - ordersBefore;
-  if (errors > 0) console.error(`${errors} batches of orders were refused or got no reply, so this measurement may be inaccurate`);
+  if (errors > 0)
+    console.error(
+      `${errors} batches of orders were refused or got no reply, so this measurement may be inaccurate`,
+    );
   return {
     ordersPerSecond: placed / (roundSeconds + storing.seconds),
     bytesPerOrder: ((await readReplicaBytesWritten(market)) - bytesBefore) / placed,

@@ -54,7 +54,8 @@ async function postJson(
       .end(JSON.stringify(body));
   });
   const answer = await text(reply);
-  if (reply.statusCode !== 200) throw new Error(`POST ${path} returned status ${reply.statusCode} instead of 200: ${answer}`);
+  if (reply.statusCode !== 200)
+    throw new Error(`POST ${path} returned status ${reply.statusCode} instead of 200: ${answer}`);
   return JSON.parse(answer).data;
 }
 

@@ -129,7 +129,10 @@ export function bazaarWithApiKeys(name: string, items: number): BenchmarkSystem 
           headers: { authorization: `Bearer ${token}`, "content-type": "application/json" },
           body: JSON.stringify({ name: "web", scopes: ["checkout"] }),
         });
-        if (!reply.ok) throw new Error(`the benchmark could not create an API key: POST /keys returned status ${reply.status}`);
+        if (!reply.ok)
+          throw new Error(
+            `the benchmark could not create an API key: POST /keys returned status ${reply.status}`,
+          );
         const { data } = (await reply.json()) as { readonly data: { readonly secret: string } };
         return { ...server, secret: data.secret };
       } catch (error) {
@@ -188,7 +191,8 @@ export function prefilledBazaar(
       await market.stop();
     },
     start: async () => {
-      if (market === undefined) throw new Error("start() was called before prepare(), which creates the benchmark's market");
+      if (market === undefined)
+        throw new Error("start() was called before prepare(), which creates the benchmark's market");
       const startMs = await market.up();
       const running = market;
       return { ...marketAsServer(running, startMs / 1_000, () => running.stop()), items };

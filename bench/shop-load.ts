@@ -42,7 +42,10 @@ const tokenLifetimeMs = 3_600_000;
 export function hotItemHoldLoad(connections: number): Workload["measure"] {
   return (server, seconds) => {
     const { secret } = server;
-    if (secret === undefined) throw new Error("this workload needs an API key to sign buyer tokens, but the benchmarked system was started without one");
+    if (secret === undefined)
+      throw new Error(
+        "this workload needs an API key to sign buyer tokens, but the benchmarked system was started without one",
+      );
     const expiresAtMs = Date.now() + tokenLifetimeMs;
     const tokens = Array.from({ length: customerCount }, (_, i) =>
       createBuyerToken(secret, `customer-${i + 1}`, expiresAtMs),

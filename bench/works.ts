@@ -61,7 +61,10 @@ export function scriptedLoop(
 export function withNetworkDelay(roundTripMs: number, measureWork: Workload["measure"]): Workload["measure"] {
   return async (server, seconds) => {
     const { market } = server;
-    if (market === undefined) throw new Error("this workload delays the front-ends' traffic, so it can run only against a Bazaar market");
+    if (market === undefined)
+      throw new Error(
+        "this workload delays the front-ends' traffic, so it can run only against a Bazaar market",
+      );
     const delay = (delayMs: number): Promise<unknown> =>
       market.ask({ verb: "slow", name: "frontends", delayMs, loss: 0 });
     await delay(roundTripMs / 2);
@@ -104,7 +107,8 @@ export const waitUntilStored = async ({ url }: Pick<Server, "url">): Promise<Mea
  * middle of a later measurement, which would split the leader's work between two processes.
  */
 export const waitForPreferredLeader: Workload["measure"] = async ({ market }) => {
-  if (market === undefined) throw new Error("this workload waits for a leader, so it can run only against a Bazaar market");
+  if (market === undefined)
+    throw new Error("this workload waits for a leader, so it can run only against a Bazaar market");
   const began = performance.now();
   await market.awaitPreferredLeader();
   return { operations: 1, seconds: (performance.now() - began) / 1_000, errors: 0 };
@@ -113,7 +117,9 @@ export const waitForPreferredLeader: Workload["measure"] = async ({ market }) =>
 /** Waits until a market started with `--warm-up` has finished warming up, and then idles for `seconds`. */
 export const waitForWarmUp: Workload["measure"] = async (server, seconds) => {
   if (!(await poll(async () => server.market?.supervisorOutput.includes("warmed up"), 120_000)))
-    throw new Error("the market did not finish warming up within 120 s; check that it was started with --warm-up");
+    throw new Error(
+      "the market did not finish warming up within 120 s; check that it was started with --warm-up",
+    );
   return await measureIdle(server, seconds);
 };
 
@@ -124,6 +130,9 @@ export const measureIdle: Workload["measure"] = async (_, seconds) => {
 };
 
 export const reportStartupTime: Workload["measure"] = async ({ startSeconds }) => {
-  if (startSeconds === undefined) throw new Error("the startup time was not measured for this system; run this workload only on a system that reports startSeconds");
+  if (startSeconds === undefined)
+    throw new Error(
+      "the startup time was not measured for this system; run this workload only on a system that reports startSeconds",
+    );
   return { operations: 1, seconds: startSeconds, errors: 0 };
 };

@@ -200,7 +200,10 @@ export async function checkLayers(root: string): Promise<readonly string[]> {
     skipAnalysisNotInRules: true,
     ruleSet: { forbidden: [{ from: {}, to: { circular: true } }] },
   });
-  if (typeof output === "string") throw new Error("expected a module graph from dependency-cruiser, but got a string; check the options passed to cruise()");
+  if (typeof output === "string")
+    throw new Error(
+      "expected a module graph from dependency-cruiser, but got a string; check the options passed to cruise()",
+    );
   const modules = output.modules.filter(({ source }) => sourceFilePattern.test(source));
   const read = new Set(modules.map(({ source }) => source));
   const imports = modules

@@ -134,7 +134,11 @@ test("test files that share a process run one after another, and one file's hook
   assert.deepEqual({ passed, failed }, { passed: 3, failed: 3 });
   assert.deepEqual(
     report.map((text) => /planted-(.*)/.exec(text)?.[1]),
-    ["2.test.mjs: the file ran no tests", "3.test.mjs: the file failed outside of any test", "4.test.mjs: wrong"],
+    [
+      "2.test.mjs: the file ran no tests",
+      "3.test.mjs: the file failed outside of any test",
+      "4.test.mjs: wrong",
+    ],
   );
 });
 

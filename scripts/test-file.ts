@@ -81,7 +81,10 @@ export async function runTestFiles(files: readonly string[], limitMs: number): P
   };
   const end = (): void => {
     if (results() === current.results)
-      fail("the file ran no tests", "Every test file must run at least one test. Add one, or delete the file.");
+      fail(
+        "the file ran no tests",
+        "Every test file must run at least one test. Add one, or delete the file.",
+      );
     tally.seconds[current.file] = (performance.now() - current.atMs) / 1_000;
   };
   for await (const { type, data } of run({
@@ -125,7 +128,11 @@ export async function runTestFiles(files: readonly string[], limitMs: number): P
     }
   }
   clearTimeout(timer);
-  if (unfinished > 0) fail("the test process exited before all of its test files had finished", `Unfinished: ${files.slice(-unfinished).join(" ")}`);
+  if (unfinished > 0)
+    fail(
+      "the test process exited before all of its test files had finished",
+      `Unfinished: ${files.slice(-unfinished).join(" ")}`,
+    );
   end();
   if (tally.failed > 0 && output !== "") {
     const lines = output.trimEnd().split("\n").slice(-outputLinesMax);

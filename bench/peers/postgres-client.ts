@@ -140,7 +140,10 @@ export class PostgresConnection {
     // Other message types are mere acknowledgements or notices, and are ignored.
     switch (type) {
       case "R":
-        if (payload.readInt32BE(0) !== 0) this.#error = new Error("PostgreSQL asks for a password, but the benchmark's client cannot send one; use trust authentication in pg_hba.conf");
+        if (payload.readInt32BE(0) !== 0)
+          this.#error = new Error(
+            "PostgreSQL asks for a password, but the benchmark's client cannot send one; use trust authentication in pg_hba.conf",
+          );
         break;
       case "D":
         this.#currentRows.push(decodeDataRow(payload));

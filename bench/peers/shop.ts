@@ -243,7 +243,8 @@ export function serveShop(shop: ShopBackend, pids: StartedMessage["pids"] = {}):
   });
   server.listen(0, "127.0.0.1", () => {
     const address = server.address();
-    if (typeof address !== "object" || address === null) throw new Error("the server should be listening on a TCP port, but server.address() reports none");
+    if (typeof address !== "object" || address === null)
+      throw new Error("the server should be listening on a TCP port, but server.address() reports none");
     const started: StartedMessage = { url: `http://127.0.0.1:${address.port}`, pids };
     process.send?.(started);
   });

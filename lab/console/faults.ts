@@ -79,6 +79,8 @@ export async function injectFault(directory: string, given: unknown): Promise<st
     return await loseDisk(directory, fault.name);
   const request = parseRequest(JSON.stringify(given ?? null));
   if (request === undefined || !allowedRequests.has(request.verb))
-    throw new Error("The console cannot inject this fault: its kind is not supported, or its fields are invalid.");
+    throw new Error(
+      "The console cannot inject this fault: its kind is not supported, or its fields are invalid.",
+    );
   return await sendControlRequest(directory, request);
 }

@@ -73,7 +73,10 @@ class LinkEnd implements Link {
     clearTimeout(asked.timer);
     if (kind === frameKinds.reply) asked.resolve(content as Reply);
     else if (kind === frameKinds.failed) asked.reject(new NoAnswer(String(content)));
-    else throw new DecodeError(`expected a reply frame or a failure frame, but received a frame of kind ${kind}`);
+    else
+      throw new DecodeError(
+        `expected a reply frame or a failure frame, but received a frame of kind ${kind}`,
+      );
   }
 
   rejectPendingRequests(): void {
@@ -223,7 +226,10 @@ export function listen(
           line.receiveFrame(kind, body);
           return;
         }
-        if (kind !== helloFrame.kind) throw new DecodeError(`a connection must begin with a hello frame, but the peer sent a frame of kind ${kind}`);
+        if (kind !== helloFrame.kind)
+          throw new DecodeError(
+            `a connection must begin with a hello frame, but the peer sent a frame of kind ${kind}`,
+          );
         const hello = readHello(body, cluster);
         connection.setPeerName(hello.name);
         visitor = greet(hello, line);

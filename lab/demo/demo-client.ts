@@ -108,7 +108,8 @@ export class DemoClient {
     const quantity = Math.min(units, this.dialect.quantityMax ?? units);
     const { value, steps } = await this.sendCall(this.dialect.order, { name: item, quantity, type: side });
     const number = this.orders.length;
-    if (typeof value !== "object") throw new Error("The demo expected this order to succeed, but the market did not accept it.");
+    if (typeof value !== "object")
+      throw new Error("The demo expected this order to succeed, but the market did not accept it.");
     if ((value.number ?? number) !== number)
       throw new Error(`The demo expected order number ${number}, but the reply shows ${value.number}.`);
     this.orders.push({ number, side, quantity, name: this.itemDefinition(item).name });

@@ -154,7 +154,10 @@ async function announceAndMeasure(
 
 export async function evaluateRemote(trial: RemoteEvaluationOptions): Promise<RemoteEvaluation> {
   const { urls, token, quick } = trial;
-  if (urls.length > 2) throw usageFailure("--url was given more than twice. Give it once to measure one market, or twice to compare a market that has a cache with one that has none.");
+  if (urls.length > 2)
+    throw usageFailure(
+      "--url was given more than twice. Give it once to measure one market, or twice to compare a market that has a cache with one that has none.",
+    );
   const options = { connections: workloadClientCount, deadlineMs, ...(token !== undefined && { token }) };
   const connections = urls.map((url) => ({
     url,

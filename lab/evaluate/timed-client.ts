@@ -100,7 +100,9 @@ export class TimedClient {
       reply.once("end", () => {
         const tookMs = performance.now() - started;
         if (reply.statusCode !== 200)
-          return reject(new Error(`the request to ${path} returned HTTP status ${reply.statusCode}; expected 200`));
+          return reject(
+            new Error(`the request to ${path} returned HTTP status ${reply.statusCode}; expected 200`),
+          );
         const { "server-timing": timing = "", "x-cache": cache } = reply.headers;
         resolve({
           times: parseTierTimes(String(timing), tookMs),

@@ -194,7 +194,10 @@ export class Market {
     this.#url = await eventually(
       "the market to be ready",
       () => {
-        if (hasExited(child)) throw new Error(`\`bazaar up\` exited with ${child.exitCode} before the market was ready:\n${this.supervisorOutput}`);
+        if (hasExited(child))
+          throw new Error(
+            `\`bazaar up\` exited with ${child.exitCode} before the market was ready:\n${this.supervisorOutput}`,
+          );
         if (options.isReadyWhen?.test(this.#output.stdout)) return "";
         return /^ready in .*: (https?:\S+)/m.exec(this.#output.stdout)?.[1];
       },
@@ -238,7 +241,8 @@ export class Market {
 
   /** The child process that runs `bazaar up`, which is the market's supervisor. */
   get supervisor(): ChildProcess {
-    if (this.#child === undefined) throw new Error("the market has no supervisor process yet; start the market first");
+    if (this.#child === undefined)
+      throw new Error("the market has no supervisor process yet; start the market first");
     return this.#child;
   }
 
@@ -291,7 +295,8 @@ export class Market {
 
   async #askStatus(): Promise<ClusterStatus> {
     const reply = await this.ask({ verb: "status" });
-    if (reply.kind !== "status") throw new Error(`expected the market's status from the supervisor, but got: ${JSON.stringify(reply)}`);
+    if (reply.kind !== "status")
+      throw new Error(`expected the market's status from the supervisor, but got: ${JSON.stringify(reply)}`);
     for (const { pid } of reply.cluster.processes) if (pid !== null) this.#seenPids.add(pid);
     return reply.cluster;
   }
@@ -442,7 +447,8 @@ export class Market {
   async killOrPauseLeader(how: "kill" | "pause"): Promise<string> {
     const reply = await this.ask({ verb: how, name: "leader", stayDown: false });
     const struck = reply.kind === "done" ? /^order-\d+/.exec(reply.message)?.[0] : undefined;
-    if (struck === undefined) throw new Error(`could not ${how} the leader; the supervisor replied: ${JSON.stringify(reply)}`);
+    if (struck === undefined)
+      throw new Error(`could not ${how} the leader; the supervisor replied: ${JSON.stringify(reply)}`);
     return struck;
   }
 

@@ -64,7 +64,8 @@ export class Timeline {
       (one) => one.process === name && one.event.kind === kind,
       nextEventTimeoutMs,
     );
-    if (found === undefined) throw new Error(`timed out waiting for the process ${name} to emit the event "${kind}"`);
+    if (found === undefined)
+      throw new Error(`timed out waiting for the process ${name} to emit the event "${kind}"`);
     return found.event as EventOf<Kind>;
   }
 

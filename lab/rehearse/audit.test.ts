@@ -73,7 +73,10 @@ test("the stock audit after a rehearsed sale accounts for restocked units, and d
 });
 
 const discrepancies: readonly (readonly [Partial<AuditEvidence>, string])[] = [
-  [{ after: [hallItem(5)] }, "the stock of Hall does not add up: there were 10 units, but 4 were sold and 5 are left"],
+  [
+    { after: [hallItem(5)] },
+    "the stock of Hall does not add up: there were 10 units, but 4 were sold and 5 are left",
+  ],
   [{ after: [hallItem(6, 2)] }, "2 units of Hall are still held after the rehearsal; expected none"],
   [
     { changes: [{ ...orderPlacedChange, stock: [] }, refundDueChange] },
@@ -84,8 +87,14 @@ const discrepancies: readonly (readonly [Partial<AuditEvidence>, string])[] = [
   [{ orders: [order, { ...order, number: 8 }] }, "ann has 2 orders"],
   [{ orders: [{ ...order, totalMinor: 91 }] }, "order 7 costs 91, but 90 was paid"],
   [{ payments: [latePayment] }, "order 7 has no payment"],
-  [{ payments: [firstPayment] }, "the change feed says that a refund is due for hold b, but nobody paid for that hold"],
-  [{ changes: [orderPlacedChange] }, "the hold for payment late should have either one order or one refund, but has 0 orders and 0 refunds"],
+  [
+    { payments: [firstPayment] },
+    "the change feed says that a refund is due for hold b, but nobody paid for that hold",
+  ],
+  [
+    { changes: [orderPlacedChange] },
+    "the hold for payment late should have either one order or one refund, but has 0 orders and 0 refunds",
+  ],
   [
     { changes: [orderPlacedChange, refundDueChange, refundDueChange] },
     "the hold for payment late should have either one order or one refund, but has 0 orders and 2 refunds",

@@ -84,14 +84,17 @@ function auditUnits({ before, after, orders, changes }: AuditEvidence, problems:
   const earlier = new Map(before.map((item) => [item.id, ownStock(item)]));
   return after.flatMap((item) => {
     const { id, name, held } = item;
-    if (held !== 0) problems.push(`${held} units of ${name} are still held after the rehearsal; expected none`);
+    if (held !== 0)
+      problems.push(`${held} units of ${name} are still held after the rehearsal; expected none`);
     const [first, left] = [earlier.get(id), ownStock(item)];
     if (first === undefined || left === undefined) return [];
     const total = (rows: typeof takenOf): number =>
       sum((rows?.get(id) ?? []).map(({ quantity }) => quantity));
     const [sold, moved, restocked] = [total(takenOf), total(movedOf), total(restockedOf)];
     if (left < 0 || first + restocked !== sold + left)
-      problems.push(`the stock of ${name} does not add up: there were ${first + restocked} units, but ${sold} were sold and ${left} are left`);
+      problems.push(
+        `the stock of ${name} does not add up: there were ${first + restocked} units, but ${sold} were sold and ${left} are left`,
+      );
     if (first + moved !== left)
       problems.push(
         `the change feed says that ${first + moved} units of ${name} are left, but the item has ${left}`,
@@ -136,12 +139,17 @@ function auditPayments({ orders, changes, payments }: AuditEvidence, problems: s
   const counts = { received: payments.length, ordered: 0, retaken, refundedTooLate: 0, refundedPaidTwice: 0 };
   const paidHolds = new Set<string | undefined>(payments.map(({ hold }) => hold));
   for (const hold of refundsOf.keys())
-    if (!paidHolds.has(hold)) problems.push(`the change feed says that a refund is due for hold ${hold}, but nobody paid for that hold`);
+    if (!paidHolds.has(hold))
+      problems.push(
+        `the change feed says that a refund is due for hold ${hold}, but nobody paid for that hold`,
+      );
   for (const { reference, hold, conclusions } of payments) {
     const own = ordersOf.get(hold) ?? [];
     const refunds = refundsOf.get(hold)?.length ?? 0;
     if (own.length + refunds !== 1) {
-      problems.push(`the hold for payment ${reference} should have either one order or one refund, but has ${own.length} orders and ${refunds} refunds`);
+      problems.push(
+        `the hold for payment ${reference} should have either one order or one refund, but has ${own.length} orders and ${refunds} refunds`,
+      );
       continue;
     }
     const isOrdered = own[0]?.reference === reference;

@@ -204,7 +204,8 @@ export class Buyer {
   /** Polls the queue with the buyer's ticket, or requests a new ticket. Records the ticket and its rank. */
   async pollQueue(own: string | undefined, frontend?: number): Promise<Place> {
     const reply = await this.sendQueueRequest(own, frontend);
-    if (reply.error !== undefined) throw refusalFailure("a buyer's request to join or poll the queue", reply.error);
+    if (reply.error !== undefined)
+      throw refusalFailure("a buyer's request to join or poll the queue", reply.error);
     const { ticket, rank, opensIn } = reply.data;
     const isEarly = this.tickets.get(ticket) ?? opensIn !== undefined;
     this.tickets.set(ticket, isEarly);

@@ -123,7 +123,9 @@ export class ConnectionPool {
       this.#sendNext();
     };
     socket.on("data", (chunk: Buffer) => split(chunk.toString("latin1")));
-    socket.on("timeout", () => socket.destroy(new Error(`the front-end did not answer within ${replyTimeoutMs / 1_000} s`)));
+    socket.on("timeout", () =>
+      socket.destroy(new Error(`the front-end did not answer within ${replyTimeoutMs / 1_000} s`)),
+    );
     socket.on("end", ended).on("error", ended).on("close", ended);
     return connection;
   }

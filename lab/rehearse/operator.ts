@@ -36,6 +36,7 @@ export async function addShopKey(client: BazaarClient): Promise<string> {
     await client.revokeKey(present(old, "one of too many keys").id);
     result = await client.addKey({ name: "rehearsal", scopes: ["checkout", "read"] });
   }
-  if (result.kind === "refused") throw refusalFailure("the request to create an API key for the simulated shop", result);
+  if (result.kind === "refused")
+    throw refusalFailure("the request to create an API key for the simulated shop", result);
   return result.secret;
 }

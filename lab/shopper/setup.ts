@@ -73,7 +73,9 @@ function selectItems(
     );
   if (requested === undefined) {
     if (listed.length === 0)
-      throw new RangeError(`${service} lists no items to shop for; specify the names of the items to buy, or add items to the service`);
+      throw new RangeError(
+        `${service} lists no items to shop for; specify the names of the items to buy, or add items to the service`,
+      );
     return listed;
   }
   return requested.map((name) => {

@@ -31,7 +31,9 @@ registerHooks({
     const other = replacedPackages[specifier];
     if (other !== undefined) return { url: other, format: moduleFormat, shortCircuit: true };
     if (isBuiltin(specifier) && !deterministicModules.has(specifier)) {
-      throw new Error(`${context.parentURL} imports ${specifier}, which could make simulations non-deterministic; add a simulated version to replacedPackages`);
+      throw new Error(
+        `${context.parentURL} imports ${specifier}, which could make simulations non-deterministic; add a simulated version to replacedPackages`,
+      );
     }
     const resolved = next(specifier, context);
     const file = productionPathOf(resolved.url);

@@ -40,7 +40,9 @@ class WorkerProcess {
     });
     this.#child.on("message", (answer: TaskResult) => this.#pendingResult?.resolve(answer));
     this.#child.on("exit", (code, signal) => {
-      this.#pendingResult?.reject(new Error(`a simulation worker exited with ${signal ?? `code ${code}`} before it finished its task`));
+      this.#pendingResult?.reject(
+        new Error(`a simulation worker exited with ${signal ?? `code ${code}`} before it finished its task`),
+      );
     });
   }
 

@@ -274,7 +274,9 @@ export class LoadGenerator {
     while (answered.length < target) {
       if (this.#failure !== undefined) throw this.#failure;
       if (performance.now() > until)
-        throw new Error(`expected the market to answer ${orders} more orders within ${withinMs} ms, but it answered fewer`);
+        throw new Error(
+          `expected the market to answer ${orders} more orders within ${withinMs} ms, but it answered fewer`,
+        );
       await sleep(5);
     }
   }

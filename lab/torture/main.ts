@@ -166,7 +166,10 @@ export async function torture(
   });
   const kinds = options.kinds.filter((kind) => whyNot(kind) === false);
   for (const { kind, why } of notRun) print(`not run: ${kind}, because it ${why}`);
-  if (kinds.length === 0) throw new RangeError("none of the selected faults can be injected, for the reasons printed above; select other faults");
+  if (kinds.length === 0)
+    throw new RangeError(
+      "none of the selected faults can be injected, for the reasons printed above; select other faults",
+    );
 
   const directory = mkdtempSync(join(tmpdir(), "bazaar-torture-"));
   const disks = new Map<string, ResizableDisk>();

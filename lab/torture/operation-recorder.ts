@@ -187,7 +187,8 @@ export class OperationRecorder {
       (reads) => reads.item(name),
       (answer) => (answer.kind === "found" ? { value: itemValues(answer.item) } : {}),
     );
-    if (result?.kind === "missing") this.recordError(`the item ${name} should exist, but a look-up did not find it`);
+    if (result?.kind === "missing")
+      this.recordError(`the item ${name} should exist, but a look-up did not find it`);
     if (result?.kind !== "found") return undefined;
     return { position: result.facts.position ?? 0, quantity: result.item.quantity };
   }

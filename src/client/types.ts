@@ -630,7 +630,7 @@ export type Change = {
     }
   /**
    * Lists the records from which the customer was erased. `orders` has order numbers, and `changes` has the log
-   * positions of hold changes.
+   * positions of the feed's changes about holds.
    */
   | {
       readonly kind: "customer-erased";

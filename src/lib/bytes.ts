@@ -319,6 +319,7 @@ export class ByteReader {
 
   /** Throws unless all bytes were read. */
   end(): void {
-    if (this.#offset !== this.#end) throw new DecodeError(`expected the end of the data, but ${this.remaining} bytes remain`);
+    if (this.#offset !== this.#end)
+      throw new DecodeError(`expected the end of the data, but ${this.remaining} bytes remain`);
   }
 }

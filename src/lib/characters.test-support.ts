@@ -10,7 +10,8 @@ const characterCount = 0x110000 - surrogateCount;
 
 function characterToIndex(text: unknown): number {
   const code = typeof text === "string" ? text.codePointAt(0) : undefined;
-  if (code === undefined || text !== String.fromCodePoint(code)) throw new Error("expected a string of exactly one Unicode character");
+  if (code === undefined || text !== String.fromCodePoint(code))
+    throw new Error("expected a string of exactly one Unicode character");
   return code < firstSurrogateCode ? code : code - surrogateCount;
 }
 

@@ -50,7 +50,8 @@ export function integer<T extends number = number>(low: number, high: number, wh
     write: (writer, value) => writer.varint(value),
     read(reader) {
       const value = reader.varint();
-      if (value < low || value > high) throw new DecodeError(`${what} must be from ${low} to ${high}, but the decoded value is ${value}`);
+      if (value < low || value > high)
+        throw new DecodeError(`${what} must be from ${low} to ${high}, but the decoded value is ${value}`);
       return value as T;
     },
   };
@@ -80,7 +81,9 @@ export function choice<const T extends string | boolean>(values: readonly T[]): 
     read(reader) {
       const index = reader.u8();
       if (index >= values.length)
-        throw new DecodeError(`the encoded enum index ${index} is out of range: it must be less than ${values.length}`);
+        throw new DecodeError(
+          `the encoded enum index ${index} is out of range: it must be less than ${values.length}`,
+        );
       return values[index] as T;
     },
   };
@@ -307,7 +310,10 @@ function readWideFlags(reader: ByteReader): number {
   const low = reader.u8();
   if (low < secondFlagByteBit) return low;
   const high = reader.u8();
-  if (high === 0) throw new DecodeError("invalid encoding: the second flag byte is zero, but it must be omitted when none of its flags is set");
+  if (high === 0)
+    throw new DecodeError(
+      "invalid encoding: the second flag byte is zero, but it must be omitted when none of its flags is set",
+    );
   return (high << 8) | (low - secondFlagByteBit);
 }
 
@@ -337,7 +343,10 @@ export function record<F extends AnyFields>(what: string, fields: F): Codec<Reco
   const isWide = known > 0xff;
   const readFlags = (reader: ByteReader): number => {
     const flags = isWide ? readWideFlags(reader) : reader.u8();
-    if (flags & ~known) throw new DecodeError(`the encoding of ${what} sets flag bits that this version does not know (flags: ${flags})`);
+    if (flags & ~known)
+      throw new DecodeError(
+        `the encoding of ${what} sets flag bits that this version does not know (flags: ${flags})`,
+      );
     return flags;
   };
   const flagsOf: string[] = [];

@@ -39,7 +39,8 @@ export interface TestMarket extends AsyncDisposable {
 async function addAdminKey(url: string, token: string): Promise<string> {
   const operator = new BazaarClient({ url, token });
   const result = await operator.addKey({ name: "test", scopes: ["admin"] }).finally(() => operator.close());
-  if (result.kind === "refused") throw new Error(`The test market refused to create an admin API key: ${result.message}`);
+  if (result.kind === "refused")
+    throw new Error(`The test market refused to create an admin API key: ${result.message}`);
   return result.secret;
 }
 

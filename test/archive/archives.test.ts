@@ -74,36 +74,39 @@ test("a market's backup archive can be stored in S3, and restored from there", {
     );
   });
 
-  await t.test("an S3 outage does not block orders, and afterwards backups older than --archive-keep are still deleted", async (part) => {
-    const market = await startMarket(part, archived("s3://shop/kept", "--archive-keep", "0.0001"));
-    const sell = async () =>
-      (await call(`${market.url}/orders`, { body: { name: "FishCo", quantity: 1, type: "sell" } })).status;
-    await waitUntilArchiveCaughtUp(market);
-    const keys = () => listKeys(openArchive("s3://shop/kept", environment), `${market.clusterName}/`);
-    const neverPruned = /\/(market\.json|findings-|markers\/)/;
-    const first = (await keys()).filter((key) => !neverPruned.test(key));
-    assert.ok(first.length > 0);
-    server.kill("SIGSTOP");
-    try {
-      assert.equal(await sell(), 200);
-      await waitForArchiveReport(market, ({ problem }) => problem?.includes("does not answer"));
-      assert.equal(await sell(), 200);
-    } finally {
-      server.kill("SIGCONT");
-    }
-    let orders = 2;
-    const areGone = async () => {
-      assert.equal(await sell(), 200);
-      orders++;
-      return !(await keys()).some((key) => first.includes(key));
-    };
-    await eventually("the first files to go", areGone, 90_000);
-    await waitUntilArchiveCaughtUp(market);
-    await market.stop();
-    const { code, stdout, stderr } = await bazaar("restore", "s3://shop/kept", "--check");
-    assert.equal(code, 0, stdout + stderr);
-    assert.match(stdout, new RegExp(`items, ${orders} orders`));
-  });
+  await t.test(
+    "an S3 outage does not block orders, and afterwards backups older than --archive-keep are still deleted",
+    async (part) => {
+      const market = await startMarket(part, archived("s3://shop/kept", "--archive-keep", "0.0001"));
+      const sell = async () =>
+        (await call(`${market.url}/orders`, { body: { name: "FishCo", quantity: 1, type: "sell" } })).status;
+      await waitUntilArchiveCaughtUp(market);
+      const keys = () => listKeys(openArchive("s3://shop/kept", environment), `${market.clusterName}/`);
+      const neverPruned = /\/(market\.json|findings-|markers\/)/;
+      const first = (await keys()).filter((key) => !neverPruned.test(key));
+      assert.ok(first.length > 0);
+      server.kill("SIGSTOP");
+      try {
+        assert.equal(await sell(), 200);
+        await waitForArchiveReport(market, ({ problem }) => problem?.includes("does not answer"));
+        assert.equal(await sell(), 200);
+      } finally {
+        server.kill("SIGCONT");
+      }
+      let orders = 2;
+      const areGone = async () => {
+        assert.equal(await sell(), 200);
+        orders++;
+        return !(await keys()).some((key) => first.includes(key));
+      };
+      await eventually("the first files to go", areGone, 90_000);
+      await waitUntilArchiveCaughtUp(market);
+      await market.stop();
+      const { code, stdout, stderr } = await bazaar("restore", "s3://shop/kept", "--check");
+      assert.equal(code, 0, stdout + stderr);
+      assert.match(stdout, new RegExp(`items, ${orders} orders`));
+    },
+  );
 });
 
 test("if three hosts archive to separate directories, any one directory restores the market", {

@@ -107,17 +107,21 @@ fullTest(
     assert.match(page, /<dt>Command<\/dt><dd>bazaar evaluate --quick --json<\/dd>/);
     assert.deepEqual(findLeftovers(markets), []);
 
-    await t.test("the evaluation report loads in a browser without errors", { skip: skipWithoutChromium }, async (t) => {
-      const browser = await launchChromium();
-      t.after(() => browser.close());
-      const address = pathToFileURL(join(report, "index.html")).href;
-      const opened = await browser.newPage();
-      const wrong: string[] = [];
-      collectPageErrors(opened, address, wrong);
-      await opened.goto(address);
-      await opened.locator("#latency svg").first().waitFor();
-      assert.deepEqual(wrong, []);
-    });
+    await t.test(
+      "the evaluation report loads in a browser without errors",
+      { skip: skipWithoutChromium },
+      async (t) => {
+        const browser = await launchChromium();
+        t.after(() => browser.close());
+        const address = pathToFileURL(join(report, "index.html")).href;
+        const opened = await browser.newPage();
+        const wrong: string[] = [];
+        collectPageErrors(opened, address, wrong);
+        await opened.goto(address);
+        await opened.locator("#latency svg").first().waitFor();
+        assert.deepEqual(wrong, []);
+      },
+    );
   },
 );
 

@@ -118,20 +118,17 @@ for (const name of ["nginx", "caddy"] as const) {
       },
     );
 
-    await t.test(
-      "the proxy forwards URL-encoded item names and the Host header unchanged",
-      async () => {
-        const item = `${name} 1/2%?`;
-        parseOkReply(await asShop("/stocks", JSON.stringify({ name: item, priceMinor: 5, quantity: 1 })));
-        for (const base of ["/stocks", "/api/-/items"])
-          assert.equal(parseOkReply(await asStranger(`${base}/${encodeURIComponent(item)}`)).data.name, item);
-        assert.equal((await asStranger("/orders", { body: order })).status, 401);
-        assert.equal((await asStranger("/cluster")).status, 401);
-        // This tests the Host header: the market accepts a POST without a Content-Type only if its Origin matches Host.
-        const { number } = parseOkReply(await asShop("/orders", order)).data;
-        parseOkReply(await asShop(`/orders/${number}/cancel`, "", { origin }));
-      },
-    );
+    await t.test("the proxy forwards URL-encoded item names and the Host header unchanged", async () => {
+      const item = `${name} 1/2%?`;
+      parseOkReply(await asShop("/stocks", JSON.stringify({ name: item, priceMinor: 5, quantity: 1 })));
+      for (const base of ["/stocks", "/api/-/items"])
+        assert.equal(parseOkReply(await asStranger(`${base}/${encodeURIComponent(item)}`)).data.name, item);
+      assert.equal((await asStranger("/orders", { body: order })).status, 401);
+      assert.equal((await asStranger("/cluster")).status, 401);
+      // This tests the Host header: the market accepts a POST without a Content-Type only if its Origin matches Host.
+      const { number } = parseOkReply(await asShop("/orders", order)).data;
+      parseOkReply(await asShop(`/orders/${number}/cancel`, "", { origin }));
+    });
 
     await t.test(
       "a large CSV import passes through the proxy, and its export is streamed back complete",

@@ -104,7 +104,9 @@ function readOptionsAndCreateDirectory(): Options {
       process.exit(0);
     }
     if (existsSync(options.data))
-      throw new Error(`${options.data} already exists, but the demo creates a new market each time. Delete that directory, or choose another with --data.`);
+      throw new Error(
+        `${options.data} already exists, but the demo creates a new market each time. Delete that directory, or choose another with --data.`,
+      );
     mkdirSync(options.data, { recursive: true, mode: 0o700 });
     return options;
   } catch (error) {

@@ -100,7 +100,11 @@ export class StripeStandIn {
     const all = [...this.sessions.values()];
 
     if (pathname.startsWith("/v1/") && request.headers.authorization !== `Bearer ${this.secretKey}`)
-      return errorReply(401, "secret_key_required", "The API key is missing or wrong. Send the secret key of this Stripe mock as a Bearer token.");
+      return errorReply(
+        401,
+        "secret_key_required",
+        "The API key is missing or wrong. Send the secret key of this Stripe mock as a Bearer token.",
+      );
     if (this.isThrottled(`${request.method} ${pathname}`))
       return errorReply(429, "rate_limit", "Too many requests.");
     switch (route) {

@@ -139,7 +139,9 @@ export async function followChanges(market: BazaarClient): Promise<never> {
         after = error.next;
         continue;
       }
-      console.error(`the shop could not process the change feed after position ${after}, and will try again: ${error}`);
+      console.error(
+        `the shop could not process the change feed after position ${after}, and will try again: ${error}`,
+      );
       await sleep(retryDelayMs);
     }
   }

@@ -178,5 +178,7 @@ async function recordExchangePayment(
   if (state !== "failed") expireSessions(reference);
   const noted = first && (await market.changeOrder(first.number, { metadata }, `${state}-${id}`));
   if (noted?.kind === "changed") return outcome;
-  throw new Error(`settle payment ${id} by hand, because it could not be recorded on the original order: ${noted?.message ?? `no order has the reference ${reference}`}`);
+  throw new Error(
+    `settle payment ${id} by hand, because it could not be recorded on the original order: ${noted?.message ?? `no order has the reference ${reference}`}`,
+  );
 }

@@ -43,7 +43,10 @@ function openReportFile(directory: string): ReportFile {
   try {
     created = makeDirectoryDurably(directory).length;
     if (statSync(path, { throwIfNoEntry: false })?.isDirectory()) {
-      throw usageFailure(`The report cannot be written to ${path}, because a directory has that name.`, "Choose another output directory with --out.");
+      throw usageFailure(
+        `The report cannot be written to ${path}, because a directory has that name.`,
+        "Choose another output directory with --out.",
+      );
     }
     writeFileSync(part, "");
   } catch (error) {

@@ -10,7 +10,10 @@ import { formatTortureReport, tortureExitCode } from "../../torture/report.ts";
 export async function run(flags: FlagsOf<"torture">): Promise<ExitCode> {
   const chosen = parseFaultsFlag(flags.faults);
   if ("unknown" in chosen) {
-    throw usageFailure(`There is no fault named ${chosen.unknown}.`, "`torture --help` lists the valid values of --faults.");
+    throw usageFailure(
+      `There is no fault named ${chosen.unknown}.`,
+      "`torture --help` lists the valid values of --faults.",
+    );
   }
   const { seconds, clients, rate, frontends, catalogs, record } = flags;
   const shape = { orders: Number(flags.orders), frontends, catalogs };

@@ -82,6 +82,10 @@ export class SaleDateClient {
       Math.abs(wallOffsetMs) > dayMs / 2 || wallShiftedAt >= sentAt;
     if ([...this.#machines].some(wasWrong)) this.#reportSituation("a wrong clock decided a sale date");
     else
-      schedule.fail(new Error(`the reply to an order for ${item.name} contradicts the item's sale dates, although all clocks are correct: ${outcome.body}`));
+      schedule.fail(
+        new Error(
+          `the reply to an order for ${item.name} contradicts the item's sale dates, although all clocks are correct: ${outcome.body}`,
+        ),
+      );
   }
 }

@@ -152,7 +152,10 @@ export class Buyer {
       request,
       port,
     );
-    if (call.data === undefined) throw new Error(`expected the sale's queue to give the buyer a ticket, but the request was refused: ${JSON.stringify(call)}`);
+    if (call.data === undefined)
+      throw new Error(
+        `expected the sale's queue to give the buyer a ticket, but the request was refused: ${JSON.stringify(call)}`,
+      );
     if (!this.#tickets.includes(call.data.ticket)) this.#tickets.push(call.data.ticket);
     return call.data;
   }

@@ -69,7 +69,10 @@ const fieldsOfActionKind = (kind: string) =>
 /** Throws a `Refusal` if the action's kind or any of its values is not one that a link can encode. */
 export function checkAction(action: Action): void {
   const fields = fieldsOfActionKind(action.kind);
-  if (fields === undefined) throw new Refusal(`The playground has no such action. The actions are: ${Object.keys(actionFields).join(", ")}.`);
+  if (fields === undefined)
+    throw new Refusal(
+      `The playground has no such action. The actions are: ${Object.keys(actionFields).join(", ")}.`,
+    );
   for (const [name, values] of fields)
     if (!values.includes(Reflect.get(action, name)))
       throw new Refusal(`The ${name} for “${action.kind}” must be one of: ${values.join(", ")}.`);

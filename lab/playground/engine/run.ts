@@ -62,7 +62,9 @@ export class PlaygroundRun {
     checkAction(action);
     this.#assertTimeRemains();
     if (this.#actions.length >= runLimits.actions)
-      throw new Refusal(`This playground run has reached its limit of ${runLimits.actions} actions. Start a new run.`);
+      throw new Refusal(
+        `This playground run has reached its limit of ${runLimits.actions} actions. Start a new run.`,
+      );
     const obstacle = this.#reasonToRefuse(action);
     if (obstacle !== undefined) throw new Refusal(obstacle);
     this.#isReplaying = false;

@@ -68,7 +68,12 @@ export async function loseEngineData({
     await schedule.run(schedule.now + 200)
   ) {
     void trade().then((isFilled) => {
-      if (isFilled) schedule.fail(new Error("the market accepted a new order, but should have stopped, because its log has lost acknowledged orders"));
+      if (isFilled)
+        schedule.fail(
+          new Error(
+            "the market accepted a new order, but should have stopped, because its log has lost acknowledged orders",
+          ),
+        );
     });
   }
   await until("the replicas that ran have failed", () =>

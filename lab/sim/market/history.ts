@@ -201,7 +201,9 @@ export class SimulatedMarketRun implements SimulatedRun {
       schedule.after(orderAnswerTimeoutMs, () => {
         if (!placed.isAnswered && !isOver())
           schedule.fail(
-            new Error(`an order got no answer within ${orderAnswerTimeoutMs} ms, although a majority of the replicas have working disks`),
+            new Error(
+              `an order got no answer within ${orderAnswerTimeoutMs} ms, although a majority of the replicas have working disks`,
+            ),
           );
       });
       this.#keepOrderingWithDeadline(isOver);

@@ -71,7 +71,9 @@ export class IsolationInvariants {
     if (term === isolation.term) return;
     const { name } = replica.process;
     this.#reportViolation(
-      new Error(`${name} should stay in the same term while it cannot receive messages, but went from term ${isolation.term} to ${term}`),
+      new Error(
+        `${name} should stay in the same term while it cannot receive messages, but went from term ${isolation.term} to ${term}`,
+      ),
     );
   }
 

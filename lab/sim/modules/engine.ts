@@ -110,7 +110,10 @@ function sendEngineRequest<T>(act: () => T, isWrite = false): Promise<T> {
     const answer = (afterMs: number, tell: () => void): void => {
       if (machine.generation === generation) schedule.runOn(machine, afterMs, "input", tell);
     };
-    const fail = (): void => answer(timeoutMs, () => reject(new Error("the request to the simulated etcd or PostgreSQL server timed out")));
+    const fail = (): void =>
+      answer(timeoutMs, () =>
+        reject(new Error("the request to the simulated etcd or PostgreSQL server timed out")),
+      );
     const isLost = (): boolean => engine.isCut(machine) || schedule.chance(lossChance);
     if (isLost()) return fail();
     if (isWrite && schedule.chance(duplicateWriteChance))

@@ -159,7 +159,9 @@ function writerCalls(file: StoreFile, { identity, create }: WriterOptions): Mayb
       const { cluster, replica } = file.owner;
       const { index, state, copying } = await rows.load();
       if (cluster !== identity.cluster || replica !== identity.replica)
-        throw wrongDataFailure(`${file.path} belongs to replica ${replica} of cluster ${cluster}, so no other replica may open it`);
+        throw wrongDataFailure(
+          `${file.path} belongs to replica ${replica} of cluster ${cluster}, so no other replica may open it`,
+        );
       if (create && index > 0) throw wrongDataFailure(`${file.path} already contains a market`);
       return {
         index,

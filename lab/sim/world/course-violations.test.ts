@@ -73,7 +73,7 @@ test("the checker reports an order as executed twice only if a client saw the st
   assert.deepEqual(summarizeViolations(orders, finalState), [], "nobody saw it");
 });
 
-test('the checker detects stock that was deducted without an order, and an order that was stored despite being refused', () => {
+test("the checker detects stock that was deducted without an order, and an order that was stored despite being refused", () => {
   const refused: Operation = {
     client: 1,
     op: "order",

@@ -155,7 +155,10 @@ export class SimProcess {
         this.#onReplicas = listener;
         if (this.#replicaAddresses !== undefined) listener(this.#replicaAddresses);
       },
-      cluster: () => Promise.reject(new Error("the simulator does not support asking the supervisor for the cluster's status")),
+      cluster: () =>
+        Promise.reject(
+          new Error("the simulator does not support asking the supervisor for the cluster's status"),
+        ),
       metrics: async () => [],
       fatal: (error) => {
         this.#dieOfError(error);

@@ -139,9 +139,7 @@ function linkNotes({ cuts, slows }: LinkRules): readonly string[] {
  */
 function hostNotes({ silentHosts = [], clockOffsets = [], ...cluster }: ClusterStatus): readonly string[] {
   return [
-    ...externalLogErrors(cluster).map(
-      (words) => `requests to etcd or PostgreSQL are failing: ${words}\n`,
-    ),
+    ...externalLogErrors(cluster).map((words) => `requests to etcd or PostgreSQL are failing: ${words}\n`),
     ...drainingHosts(cluster).map(
       (host) => `${host} is draining; to stop draining, run on that host: drain --undo\n`,
     ),

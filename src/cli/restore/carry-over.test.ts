@@ -205,7 +205,7 @@ longTest(
     for await (const key of other.objects.list("copies/")) await other.objects.delete(key);
     assert.match(
       (await shop.restore(moment)).restoreOutput,
-      /no usable full copy.*shipments and refunds are unknown/,
+      /no usable full copy.*repeat its shipments and refunds/,
     );
   },
 );

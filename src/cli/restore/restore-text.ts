@@ -78,12 +78,14 @@ export function printLosses(
   const numbers =
     nextOrder === undefined
       ? `${backupOrders} on, which lost orders may have had`
-      : `${nextOrder} on, which only orders that never reached the archive may have had`;
-  say(`New orders get numbers from ${numbers}. Positions continue after ${resumedAfter}.`);
+      : `${nextOrder} on. Only a lost order that never reached the archive may have had such a number`;
+  say(
+    `New orders get numbers from ${numbers}. Positions continue after ${resumedAfter}; this jump keeps them apart from lost ones.`,
+  );
   say(
     `New items may get the ids of items that ${nextOrder === undefined ? "were added after the backup" : "cannot be read from the archive"}.`,
   );
   say(
-    "Idempotency-Keys that clients chose after the backup are unknown, unless their change was carried over or their shipped order was written off: if a client repeats such a request, the order or refund is made again.",
+    "Idempotency-Keys that clients chose after the backup are unknown. If a client repeats such a request, the order or refund is made again. The exceptions are changes that this restore carried over, and shipped orders that it wrote off.",
   );
 }

@@ -24,8 +24,8 @@ const courseProtocolWarning =
   "`pause order-3`; docs/course/published-protocol.md explains why. Do not keep real data in it.\n";
 
 /**
- * Prints a notice if the market's token is not the operator's BAZAAR_TOKEN, but was generated or kept from an earlier
- * start.
+ * Prints a notice if the operator has set no BAZAAR_TOKEN, but one is in force: either that of an earlier start, or a
+ * generated one.
  */
 export function announceToken(system: RunningSystem, output: UpOutput): void {
   const { tokenFile, earlierTokenHash } = system.cluster;

@@ -23,7 +23,8 @@ export function requireCourseSupportsFlags(flags: FlagsOf<"up">): void {
     throw usageFailure(`\`--log course\` ${what}`);
   };
   if (flags.frontends > 1) refuse("supports only one front-end, because the front-end chooses the leader.");
-  if (flags["guard-sells"]) refuse("does not support authentication, which --guard-sells needs; leave --guard-sells out.");
+  if (flags["guard-sells"])
+    refuse("does not support authentication, which --guard-sells needs; leave --guard-sells out.");
   for (const { flag, feature, isIgnorable, default: unset } of featureSettings)
     if (!isIgnorable && Reflect.get(flags, flag) !== unset)
       refuse(`does not support ${feature}; leave --${flag} out.`);

@@ -43,7 +43,10 @@ export async function run({
   const stopped = new AbortController();
   process.stdin.resume().once("end", () => {
     stopped.abort(
-      new CommandFailure(exitCodes.failure, "Archive maintenance was stopped, because the replica that started it has exited."),
+      new CommandFailure(
+        exitCodes.failure,
+        "Archive maintenance was stopped, because the replica that started it has exited.",
+      ),
     );
     // Use SIGKILL, because `process.exit` would wait for a thread that hangs in a file system call.
     setTimeout(() => process.kill(process.pid, "SIGKILL"), cleanupTimeoutMs).unref();

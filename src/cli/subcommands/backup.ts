@@ -41,7 +41,7 @@ function lowerProcessPriority(): void {
 }
 
 function describeBackup({ orders, position }: BackupContents, bytes: number): string {
-  return `${orders} orders, as of position ${position}, in ${(bytes / 1e6).toFixed(1)} MB`;
+  return `${orders} orders, as of position ${position}, in ${Math.max(bytes / 1e6, 0.1).toFixed(1)} MB`;
 }
 
 /** Returns the named replica's files, or `undefined` if it is running and can serve a live backup. */

@@ -309,7 +309,7 @@ export const sessionsTable = table({
     );
     return isPossible ? undefined : "a session is newer than the state";
   },
-  // After a restore, the session refuses every request that has no stored reply, because that request may already have
+  // A restored session is closed: it refuses every request that has no stored reply, because that request may already have
   // been answered after the backup was taken.
   restored: (row) => ({ ...row, below: sequenceLimit, open: [] }),
 });

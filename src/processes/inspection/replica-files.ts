@@ -49,7 +49,9 @@ export function replicaFilesOf(data: string, name: string): ReplicaFiles {
   const parsed = readClusterFile(directory);
   if (parsed === undefined) throw new NotRunning(`There is no Bazaar data directory at ${directory}.`);
   if (parsed.kind === "invalid")
-    throw commandFailure(`${directory}/cluster.json is invalid. Run \`bazaar up\` on this data directory to see what is wrong with the file.`);
+    throw commandFailure(
+      `${directory}/cluster.json is invalid. Run \`bazaar up\` on this data directory to see what is wrong with the file.`,
+    );
   const { cluster, engine } = parsed.file;
   if (engine === "course")
     throw usageFailure(

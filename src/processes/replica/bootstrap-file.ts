@@ -75,7 +75,8 @@ export function createBootstrapFileReader(path: string): BootstrapCommandSource 
  */
 async function readCommand(file: FileHandle, existingItems: number | undefined): Promise<Command> {
   const header = new ByteReader(await readExactly(file, 0, headerBytes));
-  if (header.u32() !== formatVersion) throw new DecodeError("this version of Bazaar does not support the file's format");
+  if (header.u32() !== formatVersion)
+    throw new DecodeError("this version of Bazaar does not support the file's format");
   const items = header.u32();
   const count = header.u32();
   const { size } = await file.stat();
@@ -84,7 +85,8 @@ async function readCommand(file: FileHandle, existingItems: number | undefined):
   const lengths = Array.from({ length: count }, () => hashBytes + table.u32());
   const start = headerBytes + count * lengthBytes;
   const end = start + sum(lengths);
-  if (end !== size) throw new DecodeError(`the file has ${size} bytes, but should have ${end} according to its header`);
+  if (end !== size)
+    throw new DecodeError(`the file has ${size} bytes, but should have ${end} according to its header`);
   const commandIndex = existingItems === undefined ? 0 : existingItems / items;
   const length = lengths[commandIndex];
   if (length === undefined)
@@ -94,7 +96,8 @@ async function readCommand(file: FileHandle, existingItems: number | undefined):
   const bytes = await readExactly(file, start + sum(lengths.slice(0, commandIndex)), length);
   const hash = new ByteReader(bytes);
   const command = bytes.subarray(hashBytes);
-  if (hash128(command).some((word) => word !== hash.u32())) throw new DecodeError("the file is damaged (a checksum does not match)");
+  if (hash128(command).some((word) => word !== hash.u32()))
+    throw new DecodeError("the file is damaged (a checksum does not match)");
   return decodeCommand(command);
 }
 

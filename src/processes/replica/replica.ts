@@ -645,6 +645,8 @@ const isRoutineCommand = (command: Command): boolean =>
 function decodeSubmittedCommand(bytes: Uint8Array): Command {
   const command = decodeCommand(bytes);
   if (schema.kindOf(command).from === "leader")
-    throw new DecodeError(`a front-end submitted the command ${command.kind}, which only the leader may issue`);
+    throw new DecodeError(
+      `a front-end submitted the command ${command.kind}, which only the leader may issue`,
+    );
   return command;
 }

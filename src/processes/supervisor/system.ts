@@ -232,7 +232,7 @@ async function planCluster(options: SystemOptions): Promise<ClusterPlan> {
   return { existing, firstStart, market, host, ids, secret };
 }
 
-/** Starts the processes, opens the cluster while they load, and then sends them their configuration. */
+/** Starts the processes, opens the data directory while they load, and then sends them their configuration. */
 async function launchMarket(startup: StartupContext, down: () => Promise<void>): Promise<RunningSystem> {
   const { options, layout, resources } = startup;
   const { directory } = options;

@@ -45,7 +45,9 @@ export function* splitIntoFrames<T>(
  */
 export function sendOrDisconnect<T>(connection: Connection, frame: OutgoingFrame<T>, value: T): void {
   if (connection.closed || connection.send(frame, value)) return;
-  connection.close(new Error("the send queue is full because the peer is not reading replies, so the connection was closed"));
+  connection.close(
+    new Error("the send queue is full because the peer is not reading replies, so the connection was closed"),
+  );
 }
 
 export class FrameBatcher<T> {

@@ -31,7 +31,9 @@ export function acceptAfterHello(
         return;
       }
       if (kind !== helloFrame.kind)
-        throw new DecodeError(`the peer sent a frame of kind ${kind} before its handshake message, which must come first`);
+        throw new DecodeError(
+          `the peer sent a frame of kind ${kind} before its handshake message, which must come first`,
+        );
       const hello = readHello(body, cluster);
       connection.setPeerName(hello.name);
       acceptor = accept(hello);

@@ -98,7 +98,12 @@ export class PositionWaiters {
     if (due.length === 0) return;
     this.#setWaiters(firstAlive === -1 ? [] : this.#waiters.slice(firstAlive));
     for (const { target, reject } of due) {
-      reject(new OperatingFailure("unavailable", `This process timed out while catching up to log position ${target}.`));
+      reject(
+        new OperatingFailure(
+          "unavailable",
+          `This process timed out while catching up to log position ${target}.`,
+        ),
+      );
     }
   }
 

@@ -554,5 +554,8 @@ export class EmbeddedLog implements ReplicatedLog {
 }
 
 function notLeaderFailure(): OperatingFailure {
-  return new OperatingFailure("not-leader", "Only the leader can handle this request, and this replica is not currently the leader.");
+  return new OperatingFailure(
+    "not-leader",
+    "Only the leader can handle this request, and this replica is not currently the leader.",
+  );
 }

@@ -55,7 +55,9 @@ test("`runWithStableLeader` does not retry a test that crashes the leader on pur
   assert.deepEqual([groups.opened.length, groups.closed], [1, 1]);
 });
 
-test("a failed assertion in a log conformance test shuts down the test's replicas and is not retried", async ({ signal }) => {
+test("a failed assertion in a log conformance test shuts down the test's replicas and is not retried", async ({
+  signal,
+}) => {
   const groups = new SingleMemberGroups();
   const rule = async (): Promise<void> => assert.fail("broken");
   await assert.rejects(runWithStableLeader(groups.open, rule, signal), /broken/);

@@ -92,12 +92,19 @@ export function decodeMembership(bytes: Uint8Array): Membership {
   let last = -1;
   while (body.remaining > 0) {
     const id = replicaId(body.varint());
-    if (id <= last) throw new DecodeError("the encoded list of Raft members is invalid: replica ids must be unique and in ascending order");
+    if (id <= last)
+      throw new DecodeError(
+        "the encoded list of Raft members is invalid: replica ids must be unique and in ascending order",
+      );
     last = id;
     const role = body.u8();
-    if (role > 1) throw new DecodeError(`a Raft member's role must be 0 (learner) or 1 (voter), but is ${role}`);
+    if (role > 1)
+      throw new DecodeError(`a Raft member's role must be 0 (learner) or 1 (voter), but is ${role}`);
     members.push({ id, role: role === 1 ? "voter" : "learner", address: body.string() });
   }
-  if (voterCount(members) === 0) throw new DecodeError("a Raft membership must include at least one voting replica, but this one has none");
+  if (voterCount(members) === 0)
+    throw new DecodeError(
+      "a Raft membership must include at least one voting replica, but this one has none",
+    );
   return members;
 }

@@ -9,7 +9,7 @@
  * group's `chain`, so a valid group proves that all groups before it are valid. `self` covers only the header, so
  * that a group can be recognised even if the chain before it is broken.
  *
- * Little-endian; wide numbers are 8 bytes, of which 53 bits are used.
+ * Little-endian; wide numbers are 8 bytes, of which 53 bits are used. "of 4…64" names the bytes that a checksum covers.
  *
  *     segment header (64)                  group header (48)              entry
  *      0 u32 crc of 4…64                    0 u32 chain of 4…end           0 u32 payload's length

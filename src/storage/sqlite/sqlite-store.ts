@@ -448,7 +448,8 @@ export class SqliteStore implements Store {
     const finish = async (step: Promise<CopyStep>): Promise<void> => {
       const { refused, ...done } = await step;
       progress = done.progress;
-      if (refused !== undefined) throw new OperatingFailure("wrong-data", `the copied market state was rejected: ${refused}`);
+      if (refused !== undefined)
+        throw new OperatingFailure("wrong-data", `the copied market state was rejected: ${refused}`);
     };
     return {
       get progress() {

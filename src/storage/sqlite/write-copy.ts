@@ -214,7 +214,9 @@ function stateInstaller(
     eraseNewly();
     const orders = readNextOrderNumber(database);
     if (orders !== counters.nextOrder) {
-      throw new DecodeError(`the copied market state is inconsistent: it contains ${orders} orders, but its order counter is ${counters.nextOrder}`);
+      throw new DecodeError(
+        `the copied market state is inconsistent: it contains ${orders} orders, but its order counter is ${counters.nextOrder}`,
+      );
     }
     verifyHash(unfinishedCopyHashSum(database), installed);
     for (const [table, writer] of described) {

@@ -58,7 +58,9 @@ export function checkRange<Table extends AppendOnlyTable>(
     if (!("number" in row)) return;
     const expected = nextUnskippedNumber(skipped, nextOrder);
     if (row.number !== expected)
-      throw new DecodeError(`the copied orders are out of sequence: found order ${row.number} instead of order ${expected}`);
+      throw new DecodeError(
+        `the copied orders are out of sequence: found order ${row.number} instead of order ${expected}`,
+      );
     nextOrder = expected + 1;
   });
 }

@@ -99,7 +99,10 @@ export class CopyClient {
   #onClosed(error: Error | undefined): void {
     const damaged = error instanceof DecodeError;
     this.#pendingAnswer?.reject(
-      new SourceFailed(error === undefined ? "the source replica closed the connection" : error.message, damaged),
+      new SourceFailed(
+        error === undefined ? "the source replica closed the connection" : error.message,
+        damaged,
+      ),
     );
   }
 }

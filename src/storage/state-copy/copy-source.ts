@@ -101,7 +101,11 @@ class CopyClientHandler implements ConnectionHandler {
     this.#options = options;
     this.#admit = admit;
     const expire = (): void =>
-      connection.close(new Error(`the state transfer timed out: the receiving replica sent no request for ${copySourceLimits.idleMs} ms`));
+      connection.close(
+        new Error(
+          `the state transfer timed out: the receiving replica sent no request for ${copySourceLimits.idleMs} ms`,
+        ),
+      );
     this.#idleTimer = setTimeout(expire, copySourceLimits.idleMs).unref();
   }
 

@@ -179,9 +179,16 @@ async function fetchState(link: CopyClient, atLeast: LogIndex): Promise<CopiedSt
     parts.push(part.bytes);
     bytes += part.bytes.length;
     if (part.index !== first.index || part.term !== first.term) {
-      throw new SourceFailed("the source replica sent parts of two different snapshots instead of one complete snapshot", true);
+      throw new SourceFailed(
+        "the source replica sent parts of two different snapshots instead of one complete snapshot",
+        true,
+      );
     }
-    if (bytes > copyLimits.stateBytes) throw new SourceFailed(`the source replica's snapshot exceeds the size limit (${bytes} bytes received so far)`, true);
+    if (bytes > copyLimits.stateBytes)
+      throw new SourceFailed(
+        `the source replica's snapshot exceeds the size limit (${bytes} bytes received so far)`,
+        true,
+      );
     more = part.more;
   }
   const state = decodeFromSource(() => {

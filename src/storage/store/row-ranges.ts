@@ -39,7 +39,10 @@ export const rowFormats: { readonly [Table in AppendOnlyTable]: RowFormat<Append
     ...orderRow,
     hash: orderHash,
     advance(cursor, { number }) {
-      if (number < cursor) throw new DecodeError(`the order rows are out of sequence: found order ${number} instead of order ${cursor} or a later one`);
+      if (number < cursor)
+        throw new DecodeError(
+          `the order rows are out of sequence: found order ${number} instead of order ${cursor} or a later one`,
+        );
       return number + 1;
     },
   },

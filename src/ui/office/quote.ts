@@ -159,7 +159,8 @@ export function computeAdjustments(
   );
   const shipping = parseAmountField("shipping", values.shipping || "0", decimals);
   const discount = parseAmountOrRate("discount", values.discount || "0", decimals)(sum(prices));
-  if (discount > sum(prices)) throw new Error("The discount is more than the items cost. Enter a smaller discount.");
+  if (discount > sum(prices))
+    throw new Error("The discount is more than the items cost. Enter a smaller discount.");
   const discounts = splitByWeight(discount, prices);
   const bases = lines.map(
     ({ name }, line): TaxBase => ({

@@ -65,7 +65,9 @@ export const sku = createTextSchema(
   { maxLength: requestLimits.skuCodePoints },
   (value) =>
     typeof value === "number"
-      ? invalid(`must be a text; got ${describeValue(value)}: write it in quotes, including any leading zeros`)
+      ? invalid(
+          `must be a text; got ${describeValue(value)}: write it in quotes, including any leading zeros`,
+        )
       : value,
   skuProblem,
 );

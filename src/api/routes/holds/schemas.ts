@@ -89,7 +89,9 @@ export const holdChangeBody = publishAs(
         const extra = (["version", "ticket"] as const).find((name) => body[name] !== undefined);
         return extra === undefined
           ? { seconds }
-          : invalid(`${extra} is allowed only in a request that changes the hold's lines; leave ${extra} out`);
+          : invalid(
+              `${extra} is allowed only in a request that changes the hold's lines; leave ${extra} out`,
+            );
       }
       if (seconds !== undefined)
         return invalid("a change can have either lines or expiresIn, not both; send two requests");

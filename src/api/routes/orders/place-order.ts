@@ -54,7 +54,11 @@ export function ordersProblem(
       ? rulesVersionProblem(context.replicas.rules, integritySince, "adjustments and metadata")
       : undefined) ??
     (adjustsShipping
-      ? rulesVersionProblem(context.replicas.rules, correctionsSince, "discounts and taxes on shipping charges")
+      ? rulesVersionProblem(
+          context.replicas.rules,
+          correctionsSince,
+          "discounts and taxes on shipping charges",
+        )
       : undefined) ??
     (hasAdjustments ? caller.lacks(allowOperators("checkout")) : undefined);
   if (refused !== undefined) return refused;

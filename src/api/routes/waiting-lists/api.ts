@@ -111,7 +111,9 @@ const routes: readonly Route<HoldLimits>[] = [
       if (customer === undefined)
         return rejectRequest(
           http,
-          malformed("the request does not say who joins the waiting list; add the field customer, or call with a buyer's token"),
+          malformed(
+            "the request does not say who joins the waiting list; add the field customer, or call with a buyer's token",
+          ),
         );
       const foreign = otherCustomerProblem(http, customer);
       if (foreign !== undefined) return rejectRequest(http, foreign);

@@ -91,7 +91,8 @@ function whenOpen(
   const fail = (error: Error): void => {
     failure = error;
   };
-  const close = (): void => then(failure ?? new Error("the connection to the receiver was closed before the webhook could be sent"));
+  const close = (): void =>
+    then(failure ?? new Error("the connection to the receiver was closed before the webhook could be sent"));
   socket.once("error", fail);
   socket.once("close", close);
   socket.once(event, () => {

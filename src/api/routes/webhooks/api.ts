@@ -80,7 +80,9 @@ const webhookUrlField = field(
     if (url === undefined || !/^https?:$/.test(url.protocol))
       return mustBe("an http:// or https:// address", value);
     if (url.username !== "" || url.password !== "")
-      return invalid("must not contain a user name or password; to authenticate deliveries, verify their signature or put a secret in the URL's path");
+      return invalid(
+        "must not contain a user name or password; to authenticate deliveries, verify their signature or put a secret in the URL's path",
+      );
     url.hash = "";
     return url.href.length > urlCharactersMax
       ? invalid(`is longer than ${urlCharactersMax} characters`)

@@ -16,7 +16,10 @@ export async function startReceiver(
   { port, secret }: { readonly port: number; readonly secret: string },
 ): Promise<ReceiverExample> {
   const program = /^```js\n(.*?)^```$/ms.exec(readFileSync(webhooksDocUrl, "utf8"))?.[1];
-  if (program === undefined) throw new Error("docs/webhooks.md must contain the example receiver in a js code block, but none was found");
+  if (program === undefined)
+    throw new Error(
+      "docs/webhooks.md must contain the example receiver in a js code block, but none was found",
+    );
   const child = spawn(
     process.execPath,
     ["--disable-warning=ExperimentalWarning", "--input-type=module", "--eval", program],

@@ -71,7 +71,7 @@ test("a workbook with a cell far outside its table is refused, and so is a zip f
   assert.match(JSON.stringify(await readSheetTexts(buildWorkbook({ Items: farRow }))), /span more than/);
   assert.match(
     JSON.stringify(await readSheetTexts(zipSync({ "content.xml": Buffer.from("<a/>") }))),
-    /not \.xlsx/,
+    /not an \.xlsx/,
   );
 });
 

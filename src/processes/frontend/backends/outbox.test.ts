@@ -188,7 +188,7 @@ const randomEvent = fc.oneof(
   weighted(3, step("wait", { ms: fc.integer({ min: 1, max: 4_000 }) })),
 );
 
-test('under random failures, a front-end resolves every order exactly once, and never falsely reports that it had no effect', () => {
+test("under random failures, a front-end resolves every order exactly once, and never falsely reports that it had no effect", () => {
   fc.assert(
     fc.property(fc.array(randomEvent, { maxLength: 80 }), (course) => {
       let nowMs = 1;

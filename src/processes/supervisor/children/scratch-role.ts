@@ -28,7 +28,10 @@ export function startScratchRole(start: (host: ProcessHost) => Promise<RunningPr
     },
     cluster: () =>
       Promise.reject(
-        new OperatingFailure("unavailable", "No status is available, because this is a temporary market that only warms up the code at startup."),
+        new OperatingFailure(
+          "unavailable",
+          "No status is available, because this is a temporary market that only warms up the code at startup.",
+        ),
       ),
     metrics: async () => [],
   });

@@ -111,7 +111,12 @@ export class ControlServer {
   #receive(socket: Socket, line: string): void {
     const request = parseRequest(line);
     if (request === undefined) {
-      this.#reply(socket, refused("The supervisor cannot parse this request. It expects one line of JSON with a known `verb` and that verb's fields."));
+      this.#reply(
+        socket,
+        refused(
+          "The supervisor cannot parse this request. It expects one line of JSON with a known `verb` and that verb's fields.",
+        ),
+      );
       return;
     }
     if (request.verb === "watch") {

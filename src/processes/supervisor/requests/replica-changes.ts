@@ -172,7 +172,7 @@ export class ReplicaChanges {
       if (refusal !== undefined) return refused(refusal);
       const kept = `You can delete its directory ${join(this.#owner.directory, name)}.`;
       return done(`${name} was removed and stopped. ${kept}`);
-    }, `${name} will be removed as soon as a majority agrees; see \`status\`.`);
+    }, `${name} will be removed as soon as a majority agrees, even after a restart. Start the replicas that are down. When \`status\` no longer lists ${name}, \`member add\` replaces it.`);
   }
 
   /**

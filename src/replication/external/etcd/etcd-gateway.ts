@@ -94,7 +94,8 @@ export class EtcdGateway {
           }
         }
         clearTimeout(timer);
-        if (isStream && text === "") throw new Error("etcd unexpectedly closed the watch stream, which reports changes to keys");
+        if (isStream && text === "")
+          throw new Error("etcd unexpectedly closed the watch stream, which reports changes to keys");
         resolve(parseAnswer(text, response));
       };
       sent.on("response", (response) => void read(response).catch(fail));

@@ -108,7 +108,10 @@ if (hasPostgres) {
       // Cancel the commit while it waits for a standby, as an operator might. PostgreSQL then reports success with a
       // warning, which `PostgresEngine` must treat as a failure.
       const patient = new PostgresEngine(single.optionsFor(undefined, { timeoutMs: 60_000 }), "shop");
-      const write = assert.rejects(patient.write({ ...record, sequence: 3 }, undefined), /the write may not be durable/);
+      const write = assert.rejects(
+        patient.write({ ...record, sequence: 3 }, undefined),
+        /the write may not be durable/,
+      );
       const cancel = "SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE wait_event = 'SyncRep'";
       while ((await single.query(server, cancel)).length === 0) await sleep(10);
       await write;

@@ -134,7 +134,10 @@ export class PostgresSession {
     try {
       const rows = await Promise.race([this.#query<Row>(text, values), late]);
       if (this.#lastWarning === undefined) return rows;
-      throw new PostgresError(this.endpoint, `returned a warning, so the write may not be durable: ${this.#lastWarning}`);
+      throw new PostgresError(
+        this.endpoint,
+        `returned a warning, so the write may not be durable: ${this.#lastWarning}`,
+      );
     } catch (error) {
       throw toPostgresError(this.endpoint, error);
     } finally {

@@ -106,7 +106,8 @@ export async function compareOwnFolder(
     const stopped = await data.ifStopped();
     // No divergence is known, and this host has no complete history to compare with the archive. So report nothing.
     if (!isForked && !stopped?.history?.isComplete) return { verdict: nothingMissingVerdict, isForked };
-    if (stopped?.history === undefined) return failed("this host's log has diverged from the log in the archive");
+    if (stopped?.history === undefined)
+      return failed("this host's log has diverged from the log in the archive");
     const { has } = stopped.history;
     const known = { has, hasOriginal: has, carried: {}, acceptedIndex: 0 };
     const sales = await findMissingSales(await openArchivedMarket(folder), known, () =>

@@ -53,6 +53,8 @@ export async function checkFolderMarker(
   const marker = markersFolder + randomUUID();
   await objects.put(marker, new Uint8Array(0));
   if (!(await listKeys(objects, markersFolder)).includes(marker))
-    throw new ArchiveFailure(`the archive's storage accepted the file ${marker}, but does not list it; use storage that lists new files immediately`);
+    throw new ArchiveFailure(
+      `the archive's storage accepted the file ${marker}, but does not list it; use storage that lists new files immediately`,
+    );
   await writeNote(notes, markerNoteKey, { folder, marker, vanished: known?.marker });
 }

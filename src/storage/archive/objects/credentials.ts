@@ -57,7 +57,8 @@ export class Credentials {
     this.#renewAtMs = Date.now() + renewIntervalMs;
     try {
       const keys = await Promise.race([this.#source.load(), sleep(loadTimeoutMs, undefined, { ref: false })]);
-      if (keys === undefined) throw new Error(`loading the credentials timed out after ${loadTimeoutMs / 1_000} s`);
+      if (keys === undefined)
+        throw new Error(`loading the credentials timed out after ${loadTimeoutMs / 1_000} s`);
       if (keys.expiration) this.#renewAtMs = (Date.now() + keys.expiration.getTime()) / 2;
       this.#cachedKeys = keys;
       return keys;

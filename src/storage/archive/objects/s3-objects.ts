@@ -79,7 +79,9 @@ export class S3Objects implements ObjectStorage {
       [token] = xmlElementTexts(page, "NextContinuationToken");
       const isLast = xmlElementTexts(page, "IsTruncated")[0] !== "true";
       if (!page.includes("</ListBucketResult>") || !(isLast || token))
-        throw new ArchiveFailure(`${this.#bucket.url} did not return a valid S3 object listing; check AWS_ENDPOINT_URL`);
+        throw new ArchiveFailure(
+          `${this.#bucket.url} did not return a valid S3 object listing; check AWS_ENDPOINT_URL`,
+        );
       yield page;
       if (isLast) return;
     }

@@ -139,7 +139,8 @@ export const isSegmentIntact = (segment: Segment, bytes: Uint8Array): Promise<bo
 export async function decodeSegment(segment: Segment, bytes: Uint8Array): Promise<SegmentContents> {
   try {
     const reader = new ByteReader(await promisify(gunzip)(bytes, { maxOutputLength: segmentBytesMax }));
-    if (reader.u8() !== segmentFormat) throw new Error("the file was written by a newer version of Bazaar; upgrade to read it");
+    if (reader.u8() !== segmentFormat)
+      throw new Error("the file was written by a newer version of Bazaar; upgrade to read it");
     const entries: LogEntry[] = [];
     const first = reader.varint();
     for (const count = reader.varint(); entries.length < count; )

@@ -47,8 +47,8 @@ export interface KeptHistory extends DroppedShipping {
   readonly commands: readonly AnyCommand[];
   readonly changes: readonly LaterChange[];
   /**
-   * The original log positions of the changes that the operator chose not to carry over. If earlier restores copied
-   * these changes to other markets, those copies are dropped too.
+   * The original log positions of the changes that the operator chose not to carry over. They are left out even if an
+   * earlier restore has already carried them over.
    */
   readonly dismissed?: readonly number[];
   /** The ranges of log positions that the restore has examined in this market's history. */

@@ -33,7 +33,9 @@ export const noUsableCopyFailure = (): CommandFailure =>
   new CommandFailure(
     exitCodes.verification,
     "The archive has no full copy that can be used, and a market cannot be restored from its log alone.",
-    ["If the market is running, `bazaar status` shows why no full copy has been written yet. Otherwise restore a backup file."],
+    [
+      "If the market is running, `bazaar status` shows why no full copy has been written yet. Otherwise restore a backup file.",
+    ],
   );
 
 /** Runs `use` with an empty store in the scratch directory, and calls `after` once the store is closed. */

@@ -42,6 +42,7 @@ export async function runMaintenanceProcess(
   const [code, signal] = await once(child, "close").finally(() => stopped.removeEventListener("abort", stop));
   if (code !== 0)
     throw new ArchiveFailure(
-      errors.trim().replaceAll("\n", " ") || `the archive's maintenance process failed without an error message (exit status: ${signal ?? code})`,
+      errors.trim().replaceAll("\n", " ") ||
+        `the archive's maintenance process failed without an error message (exit status: ${signal ?? code})`,
     );
 }

@@ -388,7 +388,11 @@ export class Shipper {
 
   async #readLog(from: number, maxBytes: number): Promise<readonly LogEntry[] | undefined> {
     const entries = await this.#owner.log.read(logIndex(from), maxBytes);
-    if (entries?.length === 0) throw new OperatingFailure("unavailable", `the log cannot be read for archiving: it returned no entries from index ${from}`);
+    if (entries?.length === 0)
+      throw new OperatingFailure(
+        "unavailable",
+        `the log cannot be read for archiving: it returned no entries from index ${from}`,
+      );
     return entries;
   }
 }
