@@ -68,7 +68,7 @@ export function markDamaged(directory: string, { message }: StoreDamage): void {
 export const quarantineFiles = (directory: string, { message }: StoreDamage): QuarantinedFile | undefined =>
   diskOf(directory).store.quarantine(message);
 
-export const setStoreAside = (directory: string): QuarantinedFile | undefined =>
+export const quarantineStore = (directory: string): QuarantinedFile | undefined =>
   quarantineFiles(directory, new StoreDamage("it was set aside by request"));
 
 export const readRefillNote = (directory: string): QuarantinedFile | undefined =>

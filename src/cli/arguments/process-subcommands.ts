@@ -72,7 +72,7 @@ export const processSubcommands = {
     notes: [
       "A new replica first copies the data, and votes once it has caught up. If the leader is to be removed, it transfers leadership first.",
       "A change after which no majority of the replicas would respond is refused, because it could not be undone.",
-      "Without a leader, the command returns after a minute. The change stays pending, even across restarts.",
+      "With the embedded log and no leader, the command returns after a minute. The change stays pending, even across restarts.",
       `A group has at most ${orderReplicasMax} replicas.`,
       "In a market on several hosts, `member remove HOST` retires a host that is gone for good.",
     ],

@@ -78,7 +78,7 @@ async function readChangeFeed({ state }: ArchivedShop, after = 0) {
   return parseChanges(JSON.parse(renderChangePage(createRenderer("USD", 2), page)).data);
 }
 
-test("after a point-in-time restore, later shipments and refunds stay recorded, so no order is shipped or refunded twice", async (t) => {
+test("shipments and refunds made after the restore point stay recorded, so no order is shipped or refunded twice", async (t) => {
   const [shop, moment] = await createShopWithOrders(t);
   const shared = shop.state.market.position;
   await shop.run(ship(0, { tracking: "DHL 1" }), cancel(1), refund(2, 400), buy(), ship(3));

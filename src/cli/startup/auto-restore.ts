@@ -139,7 +139,7 @@ async function chooseMarketToRestore(
   }
   if ((await readCurrentMetadata(market.objects)) !== undefined) return market;
   throw usageFailure(
-    `${market.location}/market.json is missing or damaged, so the market's token is unknown.`,
+    `${market.location}/market.json is missing or damaged, so the market's BAZAAR_TOKEN is unknown. Nothing was restored.`,
     `Run \`bazaar restore ${quoteForShell(market.location)} --data ${quoteForShell(data)}\`. If the market had a token, set BAZAAR_TOKEN when you start it.`,
   );
 }

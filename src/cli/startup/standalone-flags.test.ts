@@ -23,5 +23,5 @@ test("--standalone implies one replica, one front-end and no catalog, and may be
 test("--standalone is refused together with flags that ask for more processes, another log or other hosts", async () => {
   const flags = { orders: "3", frontends: "2", catalogs: "2", log: "course", join: "etcd://127.0.0.1:2379" };
   for (const [name, value] of Object.entries(flags))
-    await assert.rejects(resolveStandaloneFlags(`--${name}`, value), new RegExp(`but --${name} asks`));
+    await assert.rejects(resolveStandaloneFlags(`--${name}`, value), new RegExp(`--${name} conflicts`));
 });

@@ -87,7 +87,7 @@ test("a batch that reuses the idempotency key of a single order is refused", () 
   assert.equal(shop.runOne(singleOrderCommand(lamp)).kind, "replayed");
 });
 
-test("the idempotency key of a batch of orders expires with the batch's first order, and can then be used for a new batch", () => {
+test("the idempotency key of a batch of orders expires with the stored reply to its first order, and can then be reused", () => {
   const shop = openShop();
   const [first, second] = batchCommands([lamp, rope]) as [CommandOf<"place">, CommandOf<"place">];
   shop.runOne(first);

@@ -394,7 +394,7 @@ test("a replica stops with an error if the log contains a command from a newer v
   const { failed } = start(replicaId(1));
   await assert.rejects(
     failed,
-    /^OperatingFailure: Entry 1 of the log was written by a newer version .*unknown kind 254/,
+    /^OperatingFailure: Entry 1 of the log was written by a newer version .*254 is unknown/,
   );
 });
 

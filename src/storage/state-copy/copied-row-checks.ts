@@ -12,7 +12,8 @@ const rowChecksByTable: {
   readonly [Table in AppendOnlyTable]: (row: AppendOnlyRows[Table], counters: Counters) => void;
 } = {
   orders({ number, lines, totalMinor }, { nextOrder, nextItem }) {
-    if (number >= nextOrder) throw new DecodeError(`found order ${number} of ${nextOrder}`);
+    if (number >= nextOrder)
+      throw new DecodeError(`the copy has order ${number}, but its next order number is ${nextOrder}`);
     let total = 0;
     for (const { id, quantity, priceMinor } of lines) {
       if (id >= nextItem) throw new DecodeError(`order ${number} contains item ${id}, which does not exist`);

@@ -95,7 +95,7 @@ test("an export is refused without the API token, or with an unknown format", as
   assert.equal((await guarded.get("/stocks")).status, 200);
 });
 
-test("the export of a period includes all its orders and movements, even if a clock was wrong during the period", async (t) => {
+test("the export of a period includes all its orders and stock movements, even if a clock was wrong during the period", async (t) => {
   const { url, post, market } = await startWorldForTest(t);
   for (const day of ["2026-01-01", "2026-02-01", "2025-01-01", "2026-02-02", "2027-01-01", "2026-02-03"]) {
     market.wallClock = Date.parse(day);

@@ -71,7 +71,7 @@ export function parseEngineUrl(text: string): EngineAddress | string {
   const name = (isPostgres ? options.get("name") : percentDecode(path)) || defaultName;
   if (!/^[\w.-]+$/.test(name) || name.length > nameLength)
     return refused(
-      `has the name "${name}"; a name has 1 to ${nameLength} letters, digits, dots, dashes or underscores`,
+      `has the name "${name}" for the market; a name has 1 to ${nameLength} letters, digits, dots, dashes or underscores`,
     );
   const user = login === undefined ? undefined : parseUserAndPassword(login);
   // For etcd, a user name must come with a password. PostgreSQL can authenticate a user without one.

@@ -43,7 +43,7 @@ export function lockDirectory(dir: string): DirectoryLock {
     }
     throw new OperatingFailure(
       "wrong-data",
-      `${file} cannot be locked: ${String(cause)}. It holds no data: if nothing else runs on ${dir}, delete it.`,
+      `${file} cannot be locked: ${String(cause)}. It holds no data: if nothing else runs on ${dir}, delete only the file ${file}.`,
       { cause },
     );
   }
