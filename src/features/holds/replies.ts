@@ -138,7 +138,7 @@ export const holdTooLong = refusal(
   "hold-too-long",
   16,
   { ticks: varint() },
-  ({ ticks }) => `the hold may last at most ${ticks} s`,
+  ({ ticks }) => `the hold may last at most ${ticks} s from now`,
 );
 
 /**
