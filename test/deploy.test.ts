@@ -24,6 +24,6 @@ test("the manual's upgrade steps say which old versions lack the `drain` subcomm
   const release = readRepositoryFile("CHANGELOG.md")
     .split("\n## ")
     .findLast((section) => section.includes("`drain`"));
-  const [, steps = ""] = readRepositoryFile("docs/several-machines.md").split("\n## Upgrade\n");
-  assert.ok(steps.includes(`before ${release?.split("\n")[0]} have no \`drain\``));
+  const steps = readRepositoryFile("docs/upgrade.md");
+  assert.ok(steps.includes(`older than ${release?.split("\n")[0]} have no \`drain\``));
 });

@@ -117,7 +117,7 @@ test("when a market's data directory is lost but its archive exists, `up` does n
       for (const [pattern, refusal] of [
         ["log/*/*/*", /cannot be restored beyond/],
         ["copies/*/part-*", /no full copy/],
-        ["{copies/*/part-*,market.json}", /token is unknown/],
+        ["{copies/*/part-*,market.json}", /BAZAAR_TOKEN is unknown/],
       ] as const) {
         const damaged = copyOfArchive();
         for (const path of globSync(join(damaged, id, pattern))) truncateSync(path, 5);
