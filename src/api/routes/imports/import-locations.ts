@@ -9,6 +9,9 @@ import { comparableText, nameKey } from "../../spreadsheets/columns/exported-ite
 import type { LocationInImportFile } from "../../spreadsheets/columns/store-columns.ts";
 import { quoteCellText } from "./quote-cell-text.ts";
 
+/** An error message lists the locations only if their names fit into this many characters. */
+const listedNamesLengthMax = 120;
+
 export class ImportLocations {
   readonly added: LocationDefinition[] = [];
   /** The names of the locations whose stock is not for sale. */
@@ -30,7 +33,10 @@ export class ImportLocations {
   /** The error message for a location name that `find` does not know. */
   notFoundMessage(name: string): string {
     const names = Array.from(this.#locationsByName.values(), (location) => location.name);
-    return `There is no location ${quoteCellText(name)}. Choose one of ${listHeadings(names)}, or add it with POST /locations.`;
+    const list = listHeadings(names);
+    const choices =
+      list.length <= listedNamesLengthMax ? list : `the ${names.length} that GET /locations lists`;
+    return `There is no location ${quoteCellText(name)}. Choose one of ${choices}, or add it with POST /locations.`;
   }
 
   /** Finds a location that the file names, or adds it if it is new. Returns an error message if neither is possible. */

@@ -254,3 +254,11 @@ test("if two Shopify products have the same title, importing a file with only th
   assert.deepEqual(prices, ["1", "1", "3", "3"]);
   assert.equal(items["Tee (tee-2) - S"]?.product, "Tee (tee-2)");
 });
+
+test("the error for an unknown location stays short, however many locations the market has", async (t) => {
+  const world = await startWorldForTest(t);
+  const message = () => importErrorMessage(world, "name,price,quantity\nA,1,1\n", "?location=nowhere");
+  assert.match(await message(), /Choose one of "default"/);
+  for (let i = 0; i < 40; i++) await world.post("/locations", { name: `warehouse number ${i}` });
+  assert.match(await message(), /Choose one of the 41 that GET \/locations lists/);
+});
