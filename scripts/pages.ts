@@ -3,11 +3,12 @@
  * becomes one HTML file that includes its script, styles and content security policy, so a server only sends a file and
  * needs no compiler.
  */
-import { hash } from "node:crypto";
+
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { build } from "esbuild";
 import { present } from "../src/lib/assert.ts";
+import { cspHashSource } from "../src/ui/manual/frame.ts";
 import { root } from "./check.ts";
 
 interface PageDefinition {
@@ -68,8 +69,6 @@ async function bundleForInlining(source: string): Promise<string> {
   });
   return present(outputFiles[0], source).text;
 }
-
-const cspHashSource = (text: string): string => `'sha256-${hash("sha256", text, "base64")}'`;
 
 function licenseComment(name: string): string {
   const folder = join(root, "node_modules", name);
