@@ -49,57 +49,6 @@ fullTest(
   },
 );
 
-interface TornWriteCase {
-  readonly name: string;
-  readonly inflict: (segment: Segment) => void;
-}
-
-/** Ways in which a power cut can damage the end of a log. */
-const tornWriteCases: readonly TornWriteCase[] = [
-  {
-    name: "a last record that was half written",
-    inflict: ({ path, bytes, end }) => writeFileSync(path, bytes.fill(0, end - 20, end)),
-  },
-  {
-    name: "garbage behind the end of the file",
-    inflict: ({ path, bytes }) => writeFileSync(path, Buffer.concat([bytes, Buffer.alloc(777, 0x5a)])),
-  },
-  {
-    name: "garbage behind its last record",
-    inflict: ({ path, bytes, end }) => writeFileSync(path, bytes.fill(0xa5, end, end + 100)),
-  },
-  {
-    name: "a bit flipped in its last record",
-    inflict: ({ path, bytes, end }) => {
-      bytes.writeUInt8(bytes.readUInt8(end - 1) ^ 4, end - 1);
-      writeFileSync(path, bytes);
-    },
-  },
-  {
-    name: "a file that ends before its last record does",
-    inflict: ({ path, end }) => truncateSync(path, end - 13),
-  },
-];
-
-for (const { name, inflict } of isFullDepth ? tornWriteCases : tornWriteCases.slice(0, 1)) {
-  test(`a torn write at the end of the log is truncated: ${name}`, async () => {
-    const { market, ledger } = recoveryFixture();
-    const timeline = await market.watch();
-    await ledger.placeOrders(5);
-    await market.untilHealthy();
-    const victim = await firstFollower(market);
-    await market.killAndKeepDown(victim);
-    inflict(present(readUsedSegments(market.replicaDirectory(victim)).at(-1), "a segment"));
-    await ledger.placeOrders(5);
-    const recoveries = timeline.eventsOfKind(victim, "recovery-started").length;
-    const cut = timeline.next(victim, "tail-cut");
-    await market.start(victim);
-    assert.ok((await cut).bytes > 0);
-    await assertReplicasAgree(market, ledger);
-    assert.equal(timeline.eventsOfKind(victim, "recovery-started").length, recoveries);
-  });
-}
-
 const fsyncFailureCases = [
   { name: "the leader's log", who: (market: Market) => market.leader(), files: logFiles },
   { name: "a follower's log", who: firstFollower, files: logFiles },
@@ -245,6 +194,59 @@ test("a replica whose state differs from the majority's rebuilds its database au
   await assertReplicasAgree(market, ledger);
 });
 
+interface TornWriteCase {
+  readonly name: string;
+  readonly inflict: (segment: Segment) => void;
+}
+
+/** Ways in which a power cut can damage the end of a log. */
+const tornWriteCases: readonly TornWriteCase[] = [
+  {
+    name: "a last record that was half written",
+    inflict: ({ path, bytes, end }) => writeFileSync(path, bytes.fill(0, end - 20, end)),
+  },
+  {
+    name: "garbage behind the end of the file",
+    inflict: ({ path, bytes }) => writeFileSync(path, Buffer.concat([bytes, Buffer.alloc(777, 0x5a)])),
+  },
+  {
+    name: "garbage behind its last record",
+    inflict: ({ path, bytes, end }) => writeFileSync(path, bytes.fill(0xa5, end, end + 100)),
+  },
+  {
+    name: "a bit flipped in its last record",
+    inflict: ({ path, bytes, end }) => {
+      bytes.writeUInt8(bytes.readUInt8(end - 1) ^ 4, end - 1);
+      writeFileSync(path, bytes);
+    },
+  },
+  {
+    name: "a file that ends before its last record does",
+    inflict: ({ path, end }) => truncateSync(path, end - 13),
+  },
+];
+
+// If the database already holds the torn entry, the replica empties its log and continues after that entry. So these
+// tests must come after those that replay a log from its first entry.
+for (const { name, inflict } of isFullDepth ? tornWriteCases : tornWriteCases.slice(0, 1)) {
+  test(`a torn write at the end of the log is truncated: ${name}`, async () => {
+    const { market, ledger } = recoveryFixture();
+    const timeline = await market.watch();
+    await ledger.placeOrders(5);
+    await market.untilHealthy();
+    const victim = await firstFollower(market);
+    await market.killAndKeepDown(victim);
+    inflict(present(readUsedSegments(market.replicaDirectory(victim)).at(-1), "a segment"));
+    await ledger.placeOrders(5);
+    const recoveries = timeline.eventsOfKind(victim, "recovery-started").length;
+    const cut = timeline.next(victim, "tail-cut");
+    await market.start(victim);
+    assert.ok((await cut).bytes > 0);
+    await assertReplicasAgree(market, ledger);
+    assert.equal(timeline.eventsOfKind(victim, "recovery-started").length, recoveries);
+  });
+}
+
 /** Flips one bit in a record near the middle of a log segment. Zero bytes are skipped, because they may be padding. */
 function flipMiddleBit({ path, bytes, end }: Segment): Buffer {
   let at = Math.floor(end / 2);
@@ -255,7 +257,7 @@ function flipMiddleBit({ path, bytes, end }: Segment): Buffer {
 }
 
 // A damaged entry inside the log may have been acknowledged, so the replica must not just truncate the log there. It
-// copies a peer's snapshot instead, so in the following tests some logs no longer start at the first entry.
+// copies a peer's snapshot instead.
 for (const [name, index] of [
   ["in the last segment, before its last record", -1],
   ["in an earlier segment", -2],
