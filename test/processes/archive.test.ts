@@ -58,7 +58,15 @@ test("a point-in-time restore undoes a mistaken price import, but does not bring
   const { market: earlier, said } = await restoreAndStart(t, [archive, "--until", moment]);
   assert.match(said, /2 orders\naccess +private\n.*dropped +2 later orders/s);
   assert.equal((await call(`${earlier.url}/stocks/FishCo`)).status, 401);
-  assert.match((await earlier.run("key", "list")).stdout, /revoked.*leaked/);
+  await runSuccessfully(earlier, "key", "add", "new", "--scope", "checkout");
+  const keys = (await earlier.run("key", "list")).stdout;
+  assert.match(keys, /revoked.*leaked/);
+  const column = keys.indexOf("STATUS");
+  assert.match(
+    keys,
+    new RegExp(`^\\d{${column - 1}} active`, "m"),
+    "the long id of a new key fits its column",
+  );
   assert.match((await earlier.run("export", "items")).stdout, new RegExp(`FishCo,.*\\b${price}`));
   const orders = (await earlier.run("export", "orders")).stdout;
   assert.match(orders, /cancelled.*bob/);

@@ -22,9 +22,10 @@ function formatKeyTable(keys: readonly ApiKey[]): string {
     addedAt,
     name,
   ]);
+  const idWidth = Math.max(10, ...keys.map(({ id }) => String(id).length));
   const lines = [["ID", "STATUS", "SCOPES", "ADDED", "NAME"], ...rows].map(
     ([id = "", status = "", scopes = "", addedAt = "", name]) =>
-      `${id.padEnd(10)} ${status.padEnd(10)} ${scopes.padEnd(20)} ${addedAt.padEnd(25)} ${name}`,
+      `${id.padEnd(idWidth)} ${status.padEnd(10)} ${scopes.padEnd(20)} ${addedAt.padEnd(25)} ${name}`,
   );
   return keys.length === 0 ? "no keys" : lines.join("\n");
 }

@@ -38,10 +38,11 @@ function formatRotatedSecret(data: unknown): string {
 function formatWebhookTable(data: unknown): string {
   const webhooks = data as readonly Webhook[];
   if (webhooks.length === 0) return "no webhooks\n";
+  const idWidth = Math.max(10, ...webhooks.map(({ id }) => String(id).length));
   const lines = webhooks.map(({ id, url, status, error }) => {
-    return `${String(id).padEnd(10)} ${status.padEnd(8)} ${url}${error === undefined ? "" : `  (${error})`}\n`;
+    return `${String(id).padEnd(idWidth)} ${status.padEnd(8)} ${url}${error === undefined ? "" : `  (${error})`}\n`;
   });
-  return `${"ID".padEnd(10)} ${"STATUS".padEnd(8)} URL\n${lines.join("")}`;
+  return `${"ID".padEnd(idWidth)} ${"STATUS".padEnd(8)} URL\n${lines.join("")}`;
 }
 
 function buildWebhookRequest(
