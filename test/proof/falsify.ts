@@ -205,8 +205,9 @@ const falsifications: readonly Falsification[] = [
     name: "an order that left no trace",
     rules: ["number-gap", "value"],
     falsify: (operations) => {
-      const [order] = laterHalf(operations.filter(isOrder));
-      return order && operations.filter(({ number }) => number !== order.number);
+      const [order] = laterHalf(operations.filter((one) => isOrder(one) && one.key !== undefined));
+      // Remove the order's unanswered attempts too. One that remained would be a valid explanation for the gap.
+      return order && operations.filter(({ number, key }) => number !== order.number && key !== order.key);
     },
   },
   {
