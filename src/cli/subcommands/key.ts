@@ -5,6 +5,7 @@ import { scopes as allScopes, type KeyRow } from "../../features/access/tables.t
 import { type ExitCode, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
 import type { FlagValues } from "../../lib/command-line/flags.ts";
 import { requestJsonAsOperator } from "../../processes/supervisor/control/running-market.ts";
+import { alignColumns } from "../output/columns.ts";
 
 type ApiKey = Pick<KeyRow, "id" | "name" | "scopes" | "status"> & {
   readonly addedAt: string;
@@ -22,12 +23,8 @@ function formatKeyTable(keys: readonly ApiKey[]): string {
     addedAt,
     name,
   ]);
-  const idWidth = Math.max(10, ...keys.map(({ id }) => String(id).length));
-  const lines = [["ID", "STATUS", "SCOPES", "ADDED", "NAME"], ...rows].map(
-    ([id = "", status = "", scopes = "", addedAt = "", name]) =>
-      `${id.padEnd(idWidth)} ${status.padEnd(10)} ${scopes.padEnd(20)} ${addedAt.padEnd(25)} ${name}`,
-  );
-  return keys.length === 0 ? "no keys" : lines.join("\n");
+  const headings = ["ID", "STATUS", "SCOPES", "ADDED", "NAME"];
+  return keys.length === 0 ? "no keys" : alignColumns([headings, ...rows], [10, 10, 20, 25]);
 }
 
 /**

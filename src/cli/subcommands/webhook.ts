@@ -4,6 +4,7 @@ import type { webhookSubcommands } from "../../features/webhooks/subcommands.ts"
 import { type ExitCode, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
 import type { FlagValues } from "../../lib/command-line/flags.ts";
 import { requestJsonAsOperator } from "../../processes/supervisor/control/running-market.ts";
+import { alignColumns } from "../output/columns.ts";
 
 interface Webhook {
   readonly id: number;
@@ -38,11 +39,12 @@ function formatRotatedSecret(data: unknown): string {
 function formatWebhookTable(data: unknown): string {
   const webhooks = data as readonly Webhook[];
   if (webhooks.length === 0) return "no webhooks\n";
-  const idWidth = Math.max(10, ...webhooks.map(({ id }) => String(id).length));
-  const lines = webhooks.map(({ id, url, status, error }) => {
-    return `${String(id).padEnd(idWidth)} ${status.padEnd(8)} ${url}${error === undefined ? "" : `  (${error})`}\n`;
-  });
-  return `${"ID".padEnd(idWidth)} ${"STATUS".padEnd(8)} URL\n${lines.join("")}`;
+  const rows = webhooks.map(({ id, url, status, error }) => [
+    String(id),
+    status,
+    error === undefined ? url : `${url}  (${error})`,
+  ]);
+  return `${alignColumns([["ID", "STATUS", "URL"], ...rows], [10, 8])}\n`;
 }
 
 function buildWebhookRequest(
