@@ -235,12 +235,6 @@ test("`doctor` reports a check as not done, rather than passed, if it could not 
   assert.deepEqual([findings, passed], [[], ["processes", "disks", "archive", "sales"]]);
 });
 
-test("without a leader, `doctor` gives that as the reason why it could not read the API keys", () => {
-  const cluster = { ...healthyFacts.cluster, leader: null };
-  const { unchecked } = diagnose({ ...healthyFacts, cluster, keys: "Read with ?consistency=stale." });
-  assert.deepEqual(unchecked[0], { topic: "access", reason: "This check needs a leader." });
-});
-
 test("`doctor` lists disks as unchecked while the free space of any host is unknown", () => {
   for (const facts of [factsWithFrontend({ host: "c" }), factsWithFrontend({}, { silentHosts: ["c"] })])
     assert.deepEqual(diagnose({ ...healthyFacts, ...facts }).unchecked, [

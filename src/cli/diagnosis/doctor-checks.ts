@@ -384,17 +384,14 @@ function uncheckedTopics(facts: DoctorFacts): DoctorReport["unchecked"] {
   const hasReportingReplica = processes.some(
     ({ role, life, silent }) => role === "order" && life === "ready" && !silent,
   );
-  // Without a leader, the API's error suggests a stale read, which does not help a user of `doctor`.
-  const readError = (reply: unknown): unknown =>
-    typeof reply === "string" && facts.cluster.leader === null ? "This check needs a leader." : reply;
   const reasons = [
-    ["access", readError(facts.keys)],
+    ["access", facts.keys],
     ["tls", withoutMetrics],
     ["disks", unmeasured && `The free space of ${hostText(unmeasured)} is unknown.`],
     ["limits", withoutMetrics],
     ["archive", !hasReportingReplica && "No order replica is reporting the archive's status."],
     ["sales", facts.cluster.leader === null && "Only a leader knows whether sales are paused."],
-    ["webhooks", readError(facts.webhooks)],
+    ["webhooks", facts.webhooks],
   ] as const;
   return reasons.flatMap(([topic, reason]) => (typeof reason === "string" ? [{ topic, reason }] : []));
 }

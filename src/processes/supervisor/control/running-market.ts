@@ -104,14 +104,16 @@ export async function requestJsonAsOperator<Data>(
 }
 
 /**
- * Removes the advice about the Idempotency-Key header from an error message, because each run of a subcommand generates
- * its own key.
+ * Removes advice from an error message that only an HTTP client can follow. The user of a subcommand chooses neither
+ * its Idempotency-Key nor its query parameters.
  */
-export const withoutIdempotencyKeyAdvice = (message: string): string =>
-  message.replace(/ To try again, use a new Idempotency-Key\b.*$/, "");
+export const withoutHttpAdvice = (message: string): string =>
+  message
+    .replace(/ To try again, use a new Idempotency-Key\b.*$/, "")
+    .replace(", or read the last known value with ?consistency=stale", "");
 
 /** The message of an error reply. */
 export async function errorMessageOf(response: Response): Promise<string> {
   const error = parseJsonObject(await response.text())?.error as { readonly message: string } | undefined;
-  return withoutIdempotencyKeyAdvice(error?.message ?? `The market answered with status ${response.status}.`);
+  return withoutHttpAdvice(error?.message ?? `The market answered with status ${response.status}.`);
 }
