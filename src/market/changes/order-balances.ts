@@ -188,10 +188,11 @@ export class OrderBalances {
   #applyRefund(step: BalanceStep, original: AppliedRefund | undefined): AppliedRefund {
     const { refundMinor, of, line } = step;
     const meant = this.parts.filter(({ kind }, i) => i === (line ?? i) && kind === (of ?? kind));
-    const owed = new Map(meant.map((part) => [part, this.#owedForReturns.get(part) ?? 0]));
-    for (const units of this.keptUnits) if (owed.has(units.part)) addTo(owed, units.part, units.owed);
+    const debts = new Map(meant.map((part) => [part, this.#owedForReturns.get(part) ?? 0]));
+    for (const units of this.keptUnits) if (debts.has(units.part)) addTo(debts, units.part, units.owed);
     // A correction settles the whole debt for its return, whatever its amount.
-    const corrected = original ?? (step.kind === "refund" ? this.#correctedReturn(step, owed) : undefined);
+    const { corrected = original, owed = debts } =
+      !original && step.kind === "refund" ? this.#findDebtToPay(refundMinor, debts) : {};
     if (corrected) this.#unpaidReturns.delete(corrected);
     const { take, prices } = corrected ?? {};
     const portions =
@@ -211,22 +212,26 @@ export class OrderBalances {
   /**
    * Finds the unpaid return that a refund corrects, among those of the parts in `owed`: the one with its amount, else
    * the only one, else the smallest that covers it. A refund that pays exactly all debts corrects none. Nor does one that
-   * pays exactly the other debts, and the returns are then taken out of `owed`.
+   * pays exactly the other debts, and the result's `owed` then has only those.
    */
-  #correctedReturn({ refundMinor }: BalanceStep, owed: Map<PaymentPart, number>): AppliedRefund | undefined {
+  #findDebtToPay(
+    amount: number,
+    owed: LimitsByPart,
+  ): { corrected?: AppliedRefund | undefined; owed?: LimitsByPart } {
     const unpaid = [...this.#unpaidReturns].filter(
       (each) => dueOf(each) > 0 && [...each.settled].every(([part, debt]) => debt <= (owed.get(part) ?? 0)),
     );
     const total = sum([...owed.values()]);
-    const equal = unpaid.findLast((each) => [refundMinor, total].includes(dueOf(each)));
-    if (equal || refundMinor === total) return equal;
-    if (refundMinor === total - sum(unpaid.map(dueOf))) {
+    const equal = unpaid.findLast((each) => [amount, total].includes(dueOf(each)));
+    if (equal || amount === total) return { corrected: equal };
+    if (amount === total - sum(unpaid.map(dueOf))) {
+      const others = new Map(owed);
       for (const { settled } of unpaid)
-        for (const [part, debt] of settled) owed.set(part, Math.max(0, (owed.get(part) ?? 0) - debt));
-      return undefined;
+        for (const [part, debt] of settled) others.set(part, Math.max(0, (others.get(part) ?? 0) - debt));
+      return { owed: others };
     }
-    const fitting = unpaid.filter((each) => unpaid.length === 1 || dueOf(each) >= refundMinor);
-    return fitting.toSorted((a, b) => dueOf(a) - dueOf(b))[0];
+    const fitting = unpaid.filter((each) => unpaid.length === 1 || dueOf(each) >= amount);
+    return { corrected: fitting.toSorted((a, b) => dueOf(a) - dueOf(b))[0] };
   }
 
   #applyReversal({ refundId, restoresBalances }: BalanceStep): readonly RefundedPortion[] {
