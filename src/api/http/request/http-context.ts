@@ -345,6 +345,11 @@ export function headerValue(request: HttpContext["request"], name: string): stri
   return value;
 }
 
+/** Whether the request's headers say that a body follows. */
+export const announcesBody = (request: HttpContext["request"]): boolean =>
+  Number(headerValue(request, "content-length")) > 0 ||
+  headerValue(request, "transfer-encoding") !== undefined;
+
 /** The precomputed decimal places (such as `.25`) for 0 to 999 microseconds, because formatting fractions is slow. */
 const fractionTexts = Array.from({ length: 1_000 }, (_, microseconds) =>
   formatMinorUnits(microseconds, 3).slice(1),

@@ -6,6 +6,7 @@ import { isUtf8 } from "node:buffer";
 import type { IncomingMessage } from "node:http";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import {
+  announcesBody,
   type BufferedHttpContext,
   type HttpContext,
   headerValue,
@@ -121,8 +122,7 @@ function receiveBody(
     http.caller.actor?.buyer === undefined ? requestLimits.bodyBytes : httpLimits.buyerBodyBytes;
   let wrong = wrongType ?? (announced > bytesMax ? bodyTooLarge(bytesMax) : undefined);
   // A client that waits for `100 Continue` sends its body only once that is read.
-  const hasBody = announced > 0 || headerValue(request, "transfer-encoding") !== undefined;
-  if (wrong && hasBody && headerValue(request, "expect")) return respondProblem(http, wrong);
+  if (wrong && announcesBody(request) && headerValue(request, "expect")) return respondProblem(http, wrong);
   let refused = false;
   request.on("data", (chunk: Buffer) => {
     const before = length;

@@ -6,6 +6,7 @@
 import { createServer as createHttpServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { createServer, type Server, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
+import { announcesBody } from "../../../api/http/request/http-context.ts";
 import { httpLimits } from "../../../api/http/request/limits.ts";
 import { type Problem, problem } from "../../../api/http/request/problem.ts";
 import { OperatingFailure, systemErrorCode } from "../../../lib/failure.ts";
@@ -106,7 +107,7 @@ export async function openHttpListener(options: ListenerOptions): Promise<HttpLi
   http.setTimeout(httpLimits.connectionTimeoutMs);
   http.on("request", (request, response) => serve(request, response, answer));
   http.on("checkContinue", (request, response) => {
-    const hasBody = Number(request.headers["content-length"]) > 0 || "transfer-encoding" in request.headers;
+    const hasBody = announcesBody(request);
     if (!hasBody) response.writeContinue();
     serve(request, response, answer, hasBody);
   });
