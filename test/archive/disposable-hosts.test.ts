@@ -6,16 +6,16 @@ import { dataOf } from "../../lab/harness/http.ts";
 import { bazaar } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { seededRandom } from "../../src/lib/random.ts";
+import { skipWithoutEtcd } from "../../src/replication/external/etcd/etcd-cluster.test-support.ts";
+import { skipWithoutPostgres } from "../../src/replication/external/postgres/postgres-cluster.test-support.ts";
 import {
-  EtcdCluster,
-  skipWithoutEtcd,
-} from "../../src/replication/external/etcd/etcd-cluster.test-support.ts";
-import {
-  PostgresCluster,
-  skipWithoutPostgres,
-} from "../../src/replication/external/postgres/postgres-cluster.test-support.ts";
-import { DisposableHosts, recoveryTimeoutMs, Shop } from "../processes/disposable-hosts.test-support.ts";
-import { registerCleanup } from "../processes/market.test-support.ts";
+  DisposableHosts,
+  recoveryTimeoutMs,
+  Shop,
+  type StartEngine,
+  startEtcd,
+  startPostgres,
+} from "../processes/disposable-hosts.test-support.ts";
 import { skipWithoutS3, startS3 } from "./seaweed.ts";
 
 interface BatchAnswer {
@@ -27,21 +27,9 @@ const timedOrders = Number(process.env.BAZAAR_TEST_ORDERS ?? 1_000);
 const rounds = 8;
 const firstNames = ["a", "b", "c"];
 
-async function startEtcd(t: TestContext): Promise<string> {
-  const etcd = await EtcdCluster.start(1);
-  registerCleanup(t, () => etcd.close());
-  return etcd.url();
-}
-
-async function startPostgres(t: TestContext): Promise<string> {
-  const postgres = await PostgresCluster.start("primary", "standby");
-  registerCleanup(t, () => postgres.close());
-  return postgres.url("shop");
-}
-
-async function startHosts(t: TestContext, startEngine: typeof startEtcd): Promise<DisposableHosts> {
+async function startHosts(t: TestContext, startEngine: StartEngine): Promise<DisposableHosts> {
   await startS3(t);
-  const hosts = new DisposableHosts(t, await startEngine(t), "s3://shop/archive");
+  const hosts = new DisposableHosts(t, (await startEngine(t))(), "s3://shop/archive");
   await hosts.start(firstNames);
   return hosts;
 }

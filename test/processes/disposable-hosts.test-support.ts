@@ -24,12 +24,29 @@ import { present } from "../../src/lib/assert.ts";
 import { systemErrorCode } from "../../src/lib/failure.ts";
 import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
 import { withEngine } from "../../src/processes/supervisor/hosts/shared-market.ts";
+import { EtcdCluster } from "../../src/replication/external/etcd/etcd-cluster.test-support.ts";
 import type { LogRecord } from "../../src/replication/external/port/engine.ts";
+import { PostgresCluster } from "../../src/replication/external/postgres/postgres-cluster.test-support.ts";
 import { registerCleanup, temporaryDirectory } from "./market.test-support.ts";
 
 const operatorToken = "the-operator's-token";
 const hostEnvironment = { BAZAAR_SECRET: "ab".repeat(32), BAZAAR_TOKEN: operatorToken };
 export const recoveryTimeoutMs = 180_000;
+
+/** Starts an engine, and returns a function that gives the address of a log there. */
+export type StartEngine = (t: TestContext) => Promise<(name?: string) => string>;
+
+export const startEtcd: StartEngine = async (t) => {
+  const etcd = await EtcdCluster.start(1);
+  registerCleanup(t, () => etcd.close());
+  return (name) => (name === undefined ? etcd.url() : `${etcd.url()}/${name}`);
+};
+
+export const startPostgres: StartEngine = async (t) => {
+  const postgres = await PostgresCluster.start("primary", "standby");
+  registerCleanup(t, () => postgres.close());
+  return (name = "shop") => postgres.url(name);
+};
 
 export interface Host {
   readonly name: string;

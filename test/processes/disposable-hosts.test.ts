@@ -14,23 +14,26 @@ import { fullTest } from "../../src/lib/depth.test-support.ts";
 import { logIndex } from "../../src/lib/units.ts";
 import { askStatus } from "../../src/processes/supervisor/control/control-client.ts";
 import { withEngine } from "../../src/processes/supervisor/hosts/shared-market.ts";
+import { hasEtcd, skipWithoutEtcd } from "../../src/replication/external/etcd/etcd-cluster.test-support.ts";
+import { skipWithoutPostgres } from "../../src/replication/external/postgres/postgres-cluster.test-support.ts";
 import {
-  EtcdCluster,
-  hasEtcd,
-  skipWithoutEtcd,
-} from "../../src/replication/external/etcd/etcd-cluster.test-support.ts";
-import { DisposableHosts, type Host, recoveryTimeoutMs, Shop } from "./disposable-hosts.test-support.ts";
+  DisposableHosts,
+  type Host,
+  recoveryTimeoutMs,
+  Shop,
+  startEtcd,
+  startPostgres,
+} from "./disposable-hosts.test-support.ts";
 import { registerCleanup, temporaryDirectory } from "./market.test-support.ts";
 import { Terminal } from "./terminal.test-support.ts";
 
 const order = { body: { name: "FishCo", quantity: 1 } };
 const variant: typeof fullTest = hasEtcd ? fullTest : () => {};
 
-async function setUp(t: TestContext) {
-  const etcd = await EtcdCluster.start(1);
-  registerCleanup(t, () => etcd.close());
-  const [url, archive] = [etcd.url(), join(temporaryDirectory(t), "archive")];
-  return { url, archive, hosts: new DisposableHosts(t, url, archive) };
+async function setUp(t: TestContext, startEngine = startEtcd) {
+  const urlNamed = await startEngine(t);
+  const [url, archive] = [urlNamed(), join(temporaryDirectory(t), "archive")];
+  return { url, urlNamed, archive, hosts: new DisposableHosts(t, url, archive) };
 }
 
 async function untilArchived({ data }: Host): Promise<void> {
@@ -196,40 +199,46 @@ variant(
   },
 );
 
-test("after `restore --replaces`, no old host starts, whatever it can read of the archive", {
-  skip: skipWithoutEtcd,
-}, async (t) => {
-  const { hosts, url, archive } = await setUp(t);
-  const first = await hosts.start(["a"]);
-  dataOf(await hosts.ask("/orders", order));
-  await untilArchived(first);
-  await hosts.destroy(first.data);
-  const restore = (replaced: string) =>
-    bazaar(
-      "restore",
-      archive,
-      "--data",
-      join(temporaryDirectory(t), "data"),
-      "--log",
-      `${url}/second`,
-      "--replaces",
-      replaced,
-    );
-  assert.match((await restore(`${url}/typo`)).stderr, /has no market that is related/);
-  assert.equal((await restore(url)).code, 0);
+for (const [engine, startEngine, skip, define] of [
+  ["etcd", startEtcd, skipWithoutEtcd, test],
+  ["PostgreSQL", startPostgres, skipWithoutPostgres, fullTest],
+] as const) {
+  const name = `on ${engine}, \`restore --replaces\` needs a stopped market, counts what the archive lacks, and keeps old hosts from starting`;
+  if (skip) test(name, { skip });
+  else
+    define(name, async (t) => {
+      const { hosts, url, urlNamed, archive } = await setUp(t, startEngine);
+      const restore = (replaced: string) => {
+        const target = ["--data", join(temporaryDirectory(t), "data"), "--log", urlNamed("second")];
+        return bazaar("restore", archive, ...target, "--replaces", replaced);
+      };
+      const first = await hosts.start(["a"]);
+      dataOf(await hosts.ask("/orders", order));
+      await untilArchived(first);
+      assert.match((await restore(url)).stderr, /is still running. Nothing was restored/);
 
-  const repair = makeUnreadable(archive);
-  let refusal = "";
-  for (const disk of [first.data, undefined]) {
-    refusal = await refusalOf(await hosts.start(["a"], ["--auto-restore"], disk));
-    assert.match(refusal, /A restore has replaced the market at this address/);
-    await hosts.destroy();
-  }
-  repair();
-  const [ignore = ""] = /--ignore-archived \S+/.exec(refusal) ?? [];
-  await hosts.start(["a"], ["--auto-restore", ...ignore.split(" ")]);
-  assert.equal(dataOf(await hosts.ask("/orders", order)).number, 1);
-});
+      const endOutage = makeUnreadable(archive);
+      for (const _ of [1, 2]) dataOf(await hosts.ask("/orders", order));
+      await hosts.destroy(first.data);
+      endOutage();
+      assert.match((await restore(urlNamed("typo"))).stderr, /has no market that is related/);
+      const restored = await restore(url);
+      assert.equal(restored.code, 0, restored.stderr);
+      assert.match(restored.stderr, /The replaced log has up to 2 orders/);
+
+      const repair = makeUnreadable(archive);
+      let refusal = "";
+      for (const disk of [first.data, undefined]) {
+        refusal = await refusalOf(await hosts.start(["a"], ["--auto-restore"], disk));
+        assert.match(refusal, /A restore has replaced the market at this address/);
+        await hosts.destroy();
+      }
+      repair();
+      const [ignore = ""] = /--ignore-archived \S+/.exec(refusal) ?? [];
+      await hosts.start(["a"], ["--auto-restore", ...ignore.split(" ")]);
+      assert.equal(dataOf(await hosts.ask("/orders", order)).number, 3);
+    });
+}
 
 variant(
   "the creator finishes a large market whose creation was interrupted by the loss of its disk",

@@ -9,7 +9,11 @@ import { systemErrorCode } from "../../lib/failure.ts";
 import { isoTime } from "../../lib/iso-time.ts";
 import { logIndex, position, term } from "../../lib/units.ts";
 import { marketState } from "../../market/state/market.ts";
-import { describeSpans, restorableSpans } from "../../storage/archive/maintenance/inventory.ts";
+import {
+  describeSpans,
+  lastArchivedIndex,
+  restorableSpans,
+} from "../../storage/archive/maintenance/inventory.ts";
 import { isUrl } from "../../storage/archive/objects/location.ts";
 import { findArchiveDamage } from "../../storage/archive/restore/check-archive.ts";
 import { findArchivedMarket, readCurrentMetadata } from "../../storage/archive/restore/find-market.ts";
@@ -44,6 +48,8 @@ import { parseUndoFlag } from "./undo-flag.ts";
  */
 export interface RestoreSource {
   readonly origin: MarketOrigin;
+  /** The index of the newest log entry that the source covers, whatever time is restored. */
+  readonly lastIndex: number;
   check(): Promise<void>;
   fill(store: Store): Promise<FilledStoreState>;
   close?(): Promise<void>;
@@ -117,6 +123,7 @@ async function openBackupFileSource(
   print(describeState(origin, state, `begun       ${origin.begun}\n`, contents.cancellations));
   return {
     origin,
+    lastIndex: contents.index,
     check: () => Promise.resolve(),
     async fill(store) {
       const restoration = { ...newRestoration(state.counters), accepted: {} };
@@ -177,6 +184,7 @@ async function openArchiveSource(
   const moment = (atMs: number): string => `as of       ${isoTime(atMs)}\n`;
   return {
     origin,
+    lastIndex: lastArchivedIndex(archive.inventory),
     async check() {
       const damage = [
         ...(damaged ?? (await findArchiveDamage(archive))).values(),

@@ -6,24 +6,18 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { OperatingFailure } from "../../lib/failure.ts";
 import { replicaId } from "../../lib/units.ts";
-import { poll } from "../../lib/waiting.ts";
 import { externalLogReader, fileLogReader } from "../../processes/inspection/stored-log.ts";
 import { replicasOf } from "../../processes/supervisor/data-directory/cluster-file.ts";
 import {
   type OpenedCluster,
   orderReplicaName,
 } from "../../processes/supervisor/data-directory/data-directory.ts";
-import type { LogRecord } from "../../replication/external/port/engine.ts";
 import { isOtherMarketsLog } from "../../replication/external/verify-log-history.ts";
 import type { LocalData, StoppedMarketResources } from "../../storage/archive/comparison/compare-folder.ts";
 import { readLocalHistory, type StoredReplica } from "../../storage/archive/comparison/local-history.ts";
 import { openReadOnlyView, type ReadOnlyView } from "../../storage/sqlite/read-only-view.ts";
 
-/**
- * How long to watch etcd or PostgreSQL for signs of a leader. If any host is running, a leader writes there within this
- * time, even during a failover.
- */
-const leaderPolling = { withinMs: 3_000, everyMs: 150 };
+const loadEngineAccess = () => import("../../processes/supervisor/hosts/shared-market.ts");
 
 /**
  * Calls `use` with the logs and databases of this host's replicas. Does nothing if the market's log is missing from
@@ -36,7 +30,8 @@ export async function withLocalData(
   use: (data: LocalData) => Promise<void>,
 ): Promise<void> {
   const { cluster, market, restorations = [] } = file;
-  const record = engineUrl === undefined ? undefined : await readEngineLogRecord(engineUrl);
+  const record =
+    engineUrl === undefined ? undefined : await (await loadEngineAccess()).readLogRecord(engineUrl);
   if (engineUrl !== undefined && (record === undefined || isOtherMarketsLog(record, cluster))) return;
   const sharedLog = engineUrl === undefined ? undefined : externalLogReader(engineUrl);
   const own = replicasOf(file).map(({ id }) => {
@@ -52,7 +47,11 @@ export async function withLocalData(
     sharedLog && own.length === 0 ? [{ readLog: sharedLog, database: undefined }] : own;
   const scratch = join(data, "comparison.tmp");
   const openStopped = async (): Promise<StoppedMarketResources | undefined> => {
-    if (engineUrl !== undefined && (await pollForLeaderActivity(engineUrl, record))) return undefined;
+    if (
+      engineUrl !== undefined &&
+      (await (await loadEngineAccess()).pollForLeaderActivity(engineUrl, record))
+    )
+      return undefined;
     return {
       history: await readLocalHistory(replicas),
       scratchFor({ id, location }) {
@@ -86,14 +85,3 @@ function openDatabase(directory: string): ReadOnlyView | undefined {
   }
   return undefined;
 }
-
-async function readEngineLogRecord(url: string): Promise<LogRecord | undefined> {
-  const { withEngine } = await import("../../processes/supervisor/hosts/shared-market.ts");
-  return await withEngine(url, (engine) => engine.read());
-}
-
-const pollForLeaderActivity = (url: string, before: LogRecord | undefined): Promise<true | undefined> =>
-  poll(
-    leaderPolling,
-    async () => (await readEngineLogRecord(url))?.sequence !== before?.sequence || undefined,
-  );

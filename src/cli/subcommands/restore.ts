@@ -83,8 +83,10 @@ async function restoreAsNewMarket(
   // The log's address may come from the original's variables or settings file, so a staging copy ignores it.
   const [directory, external] = [resolve(flags.data), isStaging ? undefined : flags.log];
   const replaced = flags.replaces?.url;
-  const loadShared = () => import("../../processes/supervisor/hosts/shared-market.ts");
-  if (replaced !== undefined) await (await loadShared()).requireReplaceable(replaced, source.origin.secret);
+  const replace =
+    replaced === undefined
+      ? undefined
+      : await (await import("../restore/replace-market.ts")).prepareReplacement(replaced, source, output);
   prepareForRestore(directory);
   const lock = lockDirectory(directory);
   try {
@@ -93,8 +95,7 @@ async function restoreAsNewMarket(
     await deleteArchiveNotes(directory);
     await restoreInto({ directory, log: { engine, url }, host, orders, isStaging }, source, output);
     const restored = readClusterFile(directory);
-    if (replaced !== undefined && restored?.kind === "valid")
-      await (await loadShared()).markReplaced(replaced, restored.file.cluster);
+    if (restored?.kind === "valid") await replace?.(restored.file.cluster);
   } finally {
     lock.release();
   }
@@ -107,7 +108,9 @@ async function restoreAsNewMarket(
   const settings = isStaging
     ? "This staging copy has no webhooks. Give it a --port of its own, and none of the original's --archive, --log and --join.\n"
     : "Settings are not restored. If it replaces the old market, add the flags that you gave that one, such as --archive and --port.\n";
-  process.stdout.write(rewriteCommandHints(start, process.env) + settings);
+  const join =
+    log && "URL is the new address; --join URL works too. Other hosts join it with empty directories.\n";
+  process.stdout.write(rewriteCommandHints(start, process.env) + join + settings);
 }
 
 /**

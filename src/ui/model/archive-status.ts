@@ -36,7 +36,7 @@ function lossAdvice(advice: string, isAcknowledged = false): Pick<ArchiveNote, "
 }
 
 const withAcknowledgeAdvice = (advice: string): string =>
-  `${advice} Then run \`bazaar archive acknowledge\`.`;
+  `${advice} Then run \`bazaar archive acknowledge\` on each host that reports this.`;
 
 /**
  * Describes which data is missing from the archive. `lagMs` measures only how long new entries have waited to be
@@ -108,7 +108,7 @@ function archiveNotes(name: string, status: ArchiveStatus, hasLeader: boolean): 
       topic: "processes",
       title: "No database can be copied",
       meaning: `${name} gets no new full copy. ${missingDataText(status)}`,
-      advice: problem.replace(/^bazaar: /, "").replaceAll(/ +/g, " "),
+      advice: problem,
     });
   } else if (problem !== undefined) {
     const meaning = `${problem.replace(/\.$/, "")}. ${lack}`;

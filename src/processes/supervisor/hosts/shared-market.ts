@@ -5,10 +5,11 @@
 import { createHash } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { CommandFailure, usageFailure } from "../../../lib/command-line/command-failure.ts";
+import { poll } from "../../../lib/waiting.ts";
 import { itemsPerBootstrapCommand } from "../../../market/definition/definition-head.ts";
 import { bootstrapLog } from "../../../replication/external/bootstrap-log.ts";
 import { openEngine } from "../../../replication/external/open-engine.ts";
-import type { Engine } from "../../../replication/external/port/engine.ts";
+import type { Engine, LogRecord } from "../../../replication/external/port/engine.ts";
 import { isOtherMarketsLog } from "../../../replication/external/verify-log-history.ts";
 import { type ClusterFile, parseClusterFile } from "../data-directory/cluster-file.ts";
 import { hostsPrefix } from "../data-directory/host-record.ts";
@@ -77,6 +78,19 @@ async function readMarketRecord(
     "Run the version of Bazaar that its other hosts run.",
   );
 }
+
+export const readLogRecord = (url: string): Promise<LogRecord | undefined> =>
+  withEngine(url, (engine) => engine.read());
+
+/** If any host is running, a leader writes to the engine within this time, even during a failover. */
+const leaderPolling = { withinMs: 3_000, everyMs: 150 };
+
+/** Whether a leader has written since the record `before`, or does so soon. If not, the market is stopped. */
+export const pollForLeaderActivity = (
+  url: string,
+  before: LogRecord | undefined,
+): Promise<true | undefined> =>
+  poll(leaderPolling, async () => (await readLogRecord(url))?.sequence !== before?.sequence || undefined);
 
 export function hasMarket(url: string): Promise<boolean> {
   return withEngine(url, async (engine) => (await readMarketRecord(engine)) !== undefined);

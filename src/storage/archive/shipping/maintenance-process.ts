@@ -42,7 +42,10 @@ export async function runMaintenanceProcess(
   const [code, signal] = await once(child, "close").finally(() => stopped.removeEventListener("abort", stop));
   if (code !== 0)
     throw new ArchiveFailure(
-      errors.trim().replaceAll("\n", " ") ||
+      errors
+        .replace(/^bazaar: /, "")
+        .trim()
+        .replaceAll(/\s+/g, " ") ||
         `the archive's maintenance process failed without an error message (exit status: ${signal ?? code})`,
     );
 }
