@@ -35,13 +35,14 @@ export async function* exportMovements(
     ...movementColumns,
     ...(hasPlaces ? ["location", "aside"] : []),
     ...(ships ? ["committed"] : []),
+    ...(ships && hasPlaces ? ["displaced"] : []),
   ];
   if (format === "csv") yield formatCsvLine(fields);
   for await (const rows of reads.changes(options)) {
     const moved = rows.flatMap(toMovementRows);
     const items = await reads.itemsWithIds(new Set(moved.map(({ id }) => id)));
     const texts = moved.map(
-      ({ id, position, at, kind, quantity, held, returned, about, by, note, location, aside, committed }) => {
+      ({ id, position, at, kind, quantity, held, returned, about, by, note, ...stock }) => {
         const item = items.get(id);
         const { number, reference, customer } = about;
         const cells = [position, new Date(at), kind, id, item?.name, item?.sku, quantity, held];
@@ -55,8 +56,9 @@ export async function* exportMovements(
           by?.keyId,
           by?.buyer,
           note,
-          ...(hasPlaces ? [location, aside] : []),
-          committed,
+          ...(hasPlaces ? [stock.location, stock.aside] : []),
+          stock.committed,
+          stock.displaced,
         ];
         if (format === "csv") return formatCsvLine(all.slice(0, fields.length));
         return `${JSON.stringify(Object.fromEntries(fields.map((field, i) => [field, all[i]])))}\n`;

@@ -23,7 +23,27 @@ test("a parcel packed as the pick list says is accepted, and a true count afterw
       throw new Error(`Replay: ${replay}`, { cause });
     }
   }
+  await assertMovementsAddUp(shop);
 });
+
+/** Sums the export of movements for each shelf, as an accountant would, and compares it with the units on hand. */
+async function assertMovementsAddUp({ ok, world }: Awaited<ReturnType<typeof shopFor>>): Promise<void> {
+  const sums = new Map<string, number>();
+  for (const line of (await (await fetch(`${world.url}/changes?format=jsonl`)).text()).trim().split("\n")) {
+    const row = JSON.parse(line);
+    const shelf = `${row.item} at ${row.location ?? "default"}`;
+    const units = row.quantity + row.held + (row.aside ?? 0) + (row.committed ?? 0) + (row.displaced ?? 0);
+    sums.set(shelf, (sums.get(shelf) ?? 0) + units);
+  }
+  const items = (await ok("GET /stocks?limit=1000")).filter(
+    ({ uses, locations }: Record<string, unknown>) => !uses && locations,
+  );
+  assert.notEqual(items.length, 0);
+  for (const { name, locations: places } of items)
+    for (const { name: location, onHand } of places)
+      if (onHand !== undefined)
+        assert.equal(sums.get(`${name} at ${location}`) ?? 0, onHand, `${name} at ${location}`);
+}
 
 /** Tea is north 1 and south 1, and a tin south 1. The e-book was only ever stocked at `default`. */
 async function teaShop(t: TestContext, rules?: number) {
@@ -51,6 +71,13 @@ async function teaShop(t: TestContext, rules?: number) {
       (await world.get(path, { method: "POST", headers: { "content-type": "text/csv" }, body })).body,
   };
 }
+
+test("the export of movements shows which shelf a parcel really left", async (t) => {
+  const shop = await teaShop(t);
+  await shop.cross({ Tea: 1 });
+  await assertMovementsAddUp(shop);
+  assert.match(await shop.download("/changes?format=csv"), /,committed,displaced\r?\n/);
+});
 
 test("a box whose tea has moved to another location ships from both shelves, and goes back to them", async (t) => {
   const { ok, refused, cross, shelves } = await teaShop(t);
