@@ -44,6 +44,12 @@ const amountOfTax = (name: string, taxes: readonly ReplyTax[] = []): number =>
 const addParts = (parts: AmountsByPart, more: AmountsByPart, times = 1): AmountsByPart =>
   parts.map((part, i) => Math.max(0, part + times * (more[i] ?? 0)));
 
+const cappedAt = (total: number, parts: AmountsByPart): AmountsByPart =>
+  parts.map((part) => part * Math.min(1, total / (sum(parts) || 1)));
+
+/** What a return, or the return that a refund corrects, refunds by default. */
+const defaultOf = ({ preferred }: Refund): AmountsByPart => preferred?.[0] ?? [];
+
 const isNear = (a: number, b: number): boolean => Math.abs(a - b) < 1;
 
 /** What a return or its correction has taken from other parts for units whose own line lacked it. */
@@ -144,8 +150,8 @@ export class OrderLedger {
     const others = unpaid.reduce((rest, { returned }) => addParts(rest, returned, -1), due);
     const paysOthers = !isNear(amountMinor, sum(due)) && isNear(amountMinor, sum(others));
     const [smallest] = unpaid
-      .filter(({ returned }) => unpaid.length === 1 || sum(returned) >= amountMinor)
-      .sort((a, b) => sum(a.returned) - sum(b.returned));
+      .filter((each) => unpaid.length === 1 || sum(defaultOf(each)) >= amountMinor)
+      .sort((a, b) => sum(defaultOf(a)) - sum(defaultOf(b)));
     const corrected =
       same ??
       unpaid.findLast(({ returned }) =>
@@ -163,7 +169,9 @@ export class OrderLedger {
     this.#record({
       amountMinor,
       parts,
-      returned: addParts(owed, this.#owedForReturns, -1),
+      returned: corrected?.preferred
+        ? cappedAt(amountMinor, defaultOf(corrected))
+        : addParts(owed, this.#owedForReturns, -1),
       ...(corrected?.preferred && { preferred: corrected.preferred }),
       target,
       state: "paid",
@@ -188,7 +196,14 @@ export class OrderLedger {
     this.#leftForKeptUnits = addParts(this.#leftForKeptUnits, returned, -1);
     this.#justReversed = [];
     const parts = this.#deductRefund(amountMinor, returned, lowered);
-    this.#record({ amountMinor, parts, returned, preferred: [returned, lowered], target: {}, state });
+    this.#record({
+      amountMinor,
+      parts,
+      returned: cappedAt(amountMinor, returned),
+      preferred: [returned, lowered],
+      target: {},
+      state,
+    });
   }
 
   #record(refund: Omit<Refund, "fromKeptUnits" | "withheld">): void {

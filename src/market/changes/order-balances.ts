@@ -40,6 +40,8 @@ interface AppliedRefund {
   readonly settled: LimitsByPart;
   /** For a return or a refund that corrects one: what was paid for the returned units of each line. */
   readonly prices: LimitsByPart | undefined;
+  /** For a return or a refund that corrects one: what the return refunds of each line by default. */
+  readonly values: LimitsByPart | undefined;
   /** From rules 11, for a return or a refund that corrects one: takes an amount as that return does. */
   readonly take: ((amount: number) => RefundedPortion[]) | undefined;
 }
@@ -68,7 +70,14 @@ function deductFraction(part: PaymentPart, numerator: number, denominator: numbe
   });
 }
 
-const dueOf = ({ settled }: AppliedRefund): number => sum([...settled.values()]);
+const totalOf = (amounts: LimitsByPart = new Map()): number => sum([...amounts.values()]);
+const dueOf = ({ settled }: AppliedRefund): number => totalOf(settled);
+
+/** Lowers the amounts in proportion, so that they add up to `total` at most. */
+function cappedAt(total: number, amounts: LimitsByPart): LimitsByPart {
+  const shares = splitByWeight(Math.min(total, totalOf(amounts)), [...amounts.values()]);
+  return new Map(Array.from(amounts.keys(), (part, i) => [part, shares[i] ?? 0]));
+}
 
 const remainingAmountsByPart = (parts: readonly PaymentPart[]): LimitsByPart =>
   new Map(parts.map((part) => [part, part.paid]));
@@ -105,7 +114,7 @@ export class OrderBalances {
 
   /** What is due for the returns whose refund was reversed and not yet corrected. */
   get unpaidForReturns(): number {
-    return Math.min(sum(Array.from(this.#unpaidReturns, dueOf)), sum([...this.#owedForReturns.values()]));
+    return Math.min(sum(Array.from(this.#unpaidReturns, dueOf)), totalOf(this.#owedForReturns));
   }
 
   /** Applies the order's next refund or reversal, and returns what it takes from each part. */
@@ -167,7 +176,8 @@ export class OrderBalances {
       return portions;
     };
     const [portions, prices] = [take(refundMinor), new Map(returned.map(({ part, paid }) => [part, paid]))];
-    return { step, portions, settled: values, prices, take: followsBalances ? take : undefined };
+    const settled = followsBalances ? cappedAt(refundMinor, values) : values;
+    return { step, portions, settled, prices, values, take: followsBalances ? take : undefined };
   }
 
   /** Makes the goods in `taken` equal `price`. The odd cents go to the discount, or else to the added taxes. */
@@ -194,7 +204,7 @@ export class OrderBalances {
     const { corrected = original, owed = debts } =
       !original && step.kind === "refund" ? this.#findDebtToPay(refundMinor, debts) : {};
     if (corrected) this.#unpaidReturns.delete(corrected);
-    const { take, prices } = corrected ?? {};
+    const { take, prices, values } = corrected ?? {};
     const portions =
       original?.portions.map((portion) => deduct(portion.from, portion, (amount) => amount)) ??
       take?.(refundMinor) ??
@@ -206,12 +216,19 @@ export class OrderBalances {
       addTo(this.#owedForReturns, part, -debt);
       addTo(settled, part, debt);
     }
-    return { step, portions, settled, prices, take };
+    return {
+      step,
+      portions,
+      settled: take && values ? cappedAt(refundMinor, values) : settled,
+      prices,
+      values,
+      take,
+    };
   }
 
   /**
    * Finds the unpaid return that a refund corrects, among those of the parts in `owed`: the one with its amount, else
-   * the only one, else the smallest that covers it. A refund that pays exactly all debts corrects none. Nor does one that
+   * the only one, else the smallest whose default covers it. A refund that pays exactly all debts corrects none. Nor does one that
    * pays exactly the other debts, and the result's `owed` then has only those.
    */
   #findDebtToPay(
@@ -221,7 +238,7 @@ export class OrderBalances {
     const unpaid = [...this.#unpaidReturns].filter(
       (each) => dueOf(each) > 0 && [...each.settled].every(([part, debt]) => debt <= (owed.get(part) ?? 0)),
     );
-    const total = sum([...owed.values()]);
+    const total = totalOf(owed);
     const equal = unpaid.findLast((each) => [amount, total].includes(dueOf(each)));
     if (equal || amount === total) return { corrected: equal };
     if (amount === total - sum(unpaid.map(dueOf))) {
@@ -230,8 +247,8 @@ export class OrderBalances {
         for (const [part, debt] of settled) others.set(part, Math.max(0, (others.get(part) ?? 0) - debt));
       return { owed: others };
     }
-    const fitting = unpaid.filter((each) => unpaid.length === 1 || dueOf(each) >= amount);
-    return { corrected: fitting.toSorted((a, b) => dueOf(a) - dueOf(b))[0] };
+    const fitting = unpaid.filter((each) => unpaid.length === 1 || totalOf(each.values) >= amount);
+    return { corrected: fitting.toSorted((a, b) => totalOf(a.values) - totalOf(b.values))[0] };
   }
 
   #applyReversal({ refundId, restoresBalances }: BalanceStep): readonly RefundedPortion[] {

@@ -302,3 +302,37 @@ test("after its correction, a mistyped return leaves no trace in any later amoun
     }
   });
 });
+
+test("failed refunds of returns are owed as they were recorded, and paying that ends as if none had failed", async (t) => {
+  const place = await openShop(t);
+  await forSeeds(async ({ between, pick }) => {
+    const [right, wrong] = [
+      await place({ Cup: 3, Box: 3 }, [shipping]),
+      await place({ Cup: 3, Box: 3 }, [shipping]),
+    ];
+    let failed: Refund[] = [];
+    for (let returns = between(1, 2); returns > 0; returns--) {
+      const line = between(0, 1);
+      const price = line === 0 ? prices.Cup : prices.Box;
+      const fee = pick([0, between(1, price - 1)]);
+      await right.takeBack([{ line, quantity: 1 }], price - fee);
+      failed.push(await wrong.takeBack([{ line, quantity: 1 }], price - fee));
+      const waived = fee > 0 ? pick([0, fee, between(1, fee)]) : 0;
+      if (waived > 0) for (const order of [right, wrong]) await order.refund(waived, { line });
+    }
+    for (let attempts = between(1, 2); attempts > 0; attempts--) {
+      for (const refund of failed) await wrong.reverse(refund);
+      const amounts = failed.map(({ refundMinor }) => refundMinor);
+      const total = amounts.reduce((a, b) => a + b);
+      assert.equal((await wrong.read()).owedMinor, total);
+      failed = [];
+      for (const amount of pick([[total], amounts, amounts.toReversed()]))
+        failed.push(await wrong.refund(amount));
+    }
+    const [a, b] = [await wrong.read(), await right.read()];
+    assert.deepEqual(
+      [a.owedMinor, a.refundedMinor, a.returnableMinor],
+      [undefined, b.refundedMinor, undefined],
+    );
+  });
+});
