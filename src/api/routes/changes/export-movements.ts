@@ -9,8 +9,9 @@ import { stockMovementsOfReturn } from "../../../market/changes/order-changes.ts
 import type { StockMovement } from "../../../market/items/item-stock.ts";
 import { integritySince } from "../../../market/versions.ts";
 import type { TableTextGenerator } from "../../http/exports/export-table.ts";
-import type { Period } from "../../http/exports/table-reads.ts";
+import type { Period, TableReads } from "../../http/exports/table-reads.ts";
 import { attributionOf } from "../../http/pages/render-change-page.ts";
+import { exportLimits } from "../../http/request/limits.ts";
 import { type CsvStyle, csvLineFormatter } from "../../spreadsheets/cells/csv-table.ts";
 
 const movementColumns = [
@@ -38,8 +39,7 @@ export async function* exportMovements(
     ...(ships && hasPlaces ? ["displaced"] : []),
   ];
   if (format === "csv") yield formatCsvLine(fields);
-  for await (const rows of reads.changes(options)) {
-    const moved = rows.flatMap(toMovementRows);
+  for await (const moved of readMovements(reads, options)) {
     const items = await reads.itemsWithIds(new Set(moved.map(({ id }) => id)));
     const texts = moved.map(
       ({ id, position, at, kind, quantity, held, returned, about, by, note, ...stock }) => {
@@ -65,6 +65,15 @@ export async function* exportMovements(
       },
     );
     yield texts.join("");
+  }
+}
+
+/** Yields the movements in pages, because one command can move thousands of items. Orders pass between two pages. */
+async function* readMovements(reads: TableReads, period: Period) {
+  for await (const rows of reads.changes(period)) {
+    const moved = rows.flatMap(toMovementRows);
+    do yield moved.splice(0, exportLimits.rowsPerPage);
+    while (moved.length > 0);
   }
 }
 
