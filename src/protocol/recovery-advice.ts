@@ -110,6 +110,10 @@ export const backupSourceFailureMessages = {
 export const isBackupSourceFailure = (message: string): boolean =>
   Object.values(backupSourceFailureMessages).some((words) => message.includes(words));
 
+/** The failure of a host or replica that finds its log sealed by `restore --replaces`. */
+export const replacedLogRefusal =
+  "A restore has replaced the market at this address, so this host takes no orders. Start it with the restored market's address in --join, and an empty directory in --data.";
+
 /** Part of the failure of every replica that has found the log lost. `doctor` recognizes such a failure by it. */
 export const lostLogRefusal =
   "The market does not continue from this log, because it would sell the same units again.";

@@ -29,7 +29,7 @@ import type { LogRecord } from "../../src/replication/external/port/engine.ts";
 import { PostgresCluster } from "../../src/replication/external/postgres/postgres-cluster.test-support.ts";
 import { registerCleanup, temporaryDirectory } from "./market.test-support.ts";
 
-const operatorToken = "the-operator's-token";
+export const operatorToken = "the-operator's-token";
 const hostEnvironment = { BAZAAR_SECRET: "ab".repeat(32), BAZAAR_TOKEN: operatorToken };
 export const recoveryTimeoutMs = 180_000;
 
@@ -92,16 +92,20 @@ export class DisposableHosts {
     return present(this.running.at(-1), "a host");
   }
 
+  /** Sends a signal to every process of every host, and returns their number. */
+  signal(name: NodeJS.Signals): number {
+    const pids = readdirSync("/proc")
+      .map(Number)
+      .filter((pid) => pid > 0 && this.running.some(({ data }) => commandLineIncludes(pid, data)));
+    for (const pid of pids) signalIfRunning(pid, name);
+    return pids.length;
+  }
+
   /** Kills every process of every host, and deletes their disks, except for `kept`. */
   async destroy(kept?: string): Promise<void> {
     for (const { child } of this.running) child.kill("SIGKILL");
     const disks = this.running.map(({ data }) => data);
-    await eventually("the hosts' processes to end", () => {
-      const pids = readdirSync("/proc").map(Number);
-      const left = pids.filter((pid) => pid > 0 && disks.some((data) => commandLineIncludes(pid, data)));
-      for (const pid of left) killIfRunning(pid);
-      return left.length === 0;
-    });
+    await eventually("the hosts' processes to end", () => this.signal("SIGKILL") === 0);
     for (const data of disks)
       if (data !== kept) rmSync(data, { recursive: true, force: true, maxRetries: 5 });
     this.running = [];
@@ -135,9 +139,9 @@ export class DisposableHosts {
   }
 }
 
-function killIfRunning(pid: number): void {
+function signalIfRunning(pid: number, name: NodeJS.Signals): void {
   try {
-    process.kill(pid, "SIGKILL");
+    process.kill(pid, name);
   } catch (error) {
     if (systemErrorCode(error) !== "ESRCH") throw error;
   }

@@ -19,6 +19,7 @@ import { skipWithoutPostgres } from "../../src/replication/external/postgres/pos
 import {
   DisposableHosts,
   type Host,
+  operatorToken,
   recoveryTimeoutMs,
   Shop,
   startEtcd,
@@ -203,7 +204,7 @@ for (const [engine, startEngine, skip, define] of [
   ["etcd", startEtcd, skipWithoutEtcd, test],
   ["PostgreSQL", startPostgres, skipWithoutPostgres, fullTest],
 ] as const) {
-  const name = `on ${engine}, \`restore --replaces\` needs a stopped market, counts what the archive lacks, and keeps old hosts from starting`;
+  const name = `on ${engine}, \`restore --replaces\` needs a stopped market, counts what the archive lacks, and stops paused and forgotten hosts`;
   if (skip) test(name, { skip });
   else
     define(name, async (t) => {
@@ -219,12 +220,18 @@ for (const [engine, startEngine, skip, define] of [
 
       const endOutage = makeUnreadable(archive);
       for (const _ of [1, 2]) dataOf(await hosts.ask("/orders", order));
-      await hosts.destroy(first.data);
+      hosts.signal("SIGSTOP");
       endOutage();
       assert.match((await restore(urlNamed("typo"))).stderr, /has no market that is related/);
       const restored = await restore(url);
       assert.equal(restored.code, 0, restored.stderr);
       assert.match(restored.stderr, /The replaced log has up to 2 orders/);
+      assert.match((await restore(url)).stderr, /An earlier restore has replaced/);
+
+      hosts.signal("SIGCONT");
+      assert.ok((await call(`${first.url}/orders`, { ...order, token: operatorToken })).status >= 500);
+      await untilPrinted(first, "doctor", /belongs to a replaced market/);
+      await hosts.destroy(first.data);
 
       const repair = makeUnreadable(archive);
       let refusal = "";
@@ -239,6 +246,35 @@ for (const [engine, startEngine, skip, define] of [
       assert.equal(dataOf(await hosts.ask("/orders", order)).number, 3);
     });
 }
+
+variant(
+  "going back to before an earlier restore counts the later market's orders, archived or not",
+  async (t) => {
+    const { hosts, url, urlNamed, archive } = await setUp(t);
+    const first = await hosts.start(["a"]);
+    dataOf(await hosts.ask("/orders", order));
+    await untilArchived(first);
+    await hosts.destroy();
+    const [folder = ""] = readdirSync(archive);
+    const data = join(temporaryDirectory(t), "data");
+    const restore = (name: string, replaced: string, directory: string) => {
+      const target = ["--data", directory, "--log", urlNamed(name), "--host-name", "a"];
+      return bazaar("restore", join(archive, folder), ...target, "--replaces", replaced);
+    };
+    assert.equal((await restore("second", url, data)).code, 0);
+
+    const later = new DisposableHosts(t, urlNamed("second"), archive);
+    const second = await later.start(["a"], ["--auto-restore"], data);
+    for (const _ of [1, 2, 3]) dataOf(await later.ask("/orders", order));
+    await untilArchived(second);
+    const endOutage = makeUnreadable(archive);
+    for (const _ of [1, 2]) dataOf(await later.ask("/orders", order));
+    await later.destroy();
+    endOutage();
+    const { stderr } = await restore("third", urlNamed("second"), data);
+    assert.match(stderr, /The replaced log has up to 2 orders[\s\S]*It has 3 later orders/);
+  },
+);
 
 variant(
   "the creator finishes a large market whose creation was interrupted by the loss of its disk",

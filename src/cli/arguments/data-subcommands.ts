@@ -93,7 +93,7 @@ export const dataSubcommands = {
       ),
       log: engineOrEmbeddedFlag("external engine that will keep the log, as for `up --log` (default: none)"),
       replaces: engineFlag(
-        "the engine's address of the stopped market that this one replaces; its hosts then refuse to start",
+        "the engine's address of the stopped market that this one replaces; its log is sealed",
       ),
       "host-name": text("NAME", "name of this host, as for `up`"),
       data,

@@ -3,7 +3,7 @@
 import { rmSync, statSync } from "node:fs";
 import { type FileHandle, mkdtemp, open } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
 import { systemErrorCode } from "../../lib/failure.ts";
 import { isoTime } from "../../lib/iso-time.ts";
@@ -48,8 +48,8 @@ import { parseUndoFlag } from "./undo-flag.ts";
  */
 export interface RestoreSource {
   readonly origin: MarketOrigin;
-  /** The index of the newest log entry that the source covers, whatever time is restored. */
-  readonly lastIndex: number;
+  /** The newest log index that the source has of the market with this id, whatever time is restored; 0 for none. */
+  lastIndexOf(cluster: string): Promise<number>;
   check(): Promise<void>;
   fill(store: Store): Promise<FilledStoreState>;
   close?(): Promise<void>;
@@ -123,7 +123,7 @@ async function openBackupFileSource(
   print(describeState(origin, state, `begun       ${origin.begun}\n`, contents.cancellations));
   return {
     origin,
-    lastIndex: contents.index,
+    lastIndexOf: async (cluster) => (cluster === origin.cluster ? contents.index : 0),
     check: () => Promise.resolve(),
     async fill(store) {
       const restoration = { ...newRestoration(state.counters), accepted: {} };
@@ -184,7 +184,14 @@ async function openArchiveSource(
   const moment = (atMs: number): string => `as of       ${isoTime(atMs)}\n`;
   return {
     origin,
-    lastIndex: lastArchivedIndex(archive.inventory),
+    async lastIndexOf(cluster) {
+      if (cluster === origin.cluster) return lastArchivedIndex(archive.inventory);
+      const beside = `${dirname(isUrl(location) ? location : resolve(location))}/${cluster}`;
+      return await findArchivedMarket(beside).then(
+        ({ inventory }) => lastArchivedIndex(inventory),
+        () => 0,
+      );
+    },
     async check() {
       const damage = [
         ...(damaged ?? (await findArchiveDamage(archive))).values(),

@@ -26,6 +26,7 @@ import type {
   RunningProcess,
   StateDigest,
 } from "../../protocol/process.ts";
+import { replacedLogRefusal } from "../../protocol/recovery-advice.ts";
 import { LostLog } from "../../replication/log/lost-log.ts";
 import type { RunningArchiver } from "../../storage/archive/shipping/start-archiver.ts";
 import { markDamaged, StoreDamage } from "../../storage/sqlite/file/damage.ts";
@@ -165,6 +166,7 @@ async function openStorage(
   const { needsRebuild, ...loaded } = await openStore(config, host, (isFull) => onStoreSpace(!isFull));
   const { store, stored, market } = loaded;
   const reportLostLog = ({ message }: LostLog): OperatingFailure => {
+    if (message === replacedLogRefusal) return new OperatingFailure("wrong-data", message);
     // Report the position of this replica's database to the supervisor. This prevents a replica with a shorter log from
     // leading.
     host.reached?.(market.position, true);

@@ -368,7 +368,8 @@ export class EngineLog implements OperatedLog {
   #onNewRecord(record: LogRecord): void {
     // Check whether etcd or PostgreSQL was rolled back to older data. A newer record does not rule that out, because
     // another replica may have become leader after the rollback and written it.
-    if (record.last < this.#reader.released || isOtherMarketsLog(record, this.#options.cluster)) {
+    const isForeign = isOtherMarketsLog(record, this.#options.cluster) || record.replacedBy !== undefined;
+    if (record.last < this.#reader.released || isForeign) {
       this.#onEngineDataLoss();
       return;
     }

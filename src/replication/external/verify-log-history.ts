@@ -1,5 +1,6 @@
 /** Checks that the log in etcd or PostgreSQL is still the one that this replica has followed so far. */
 import { logIndex, type Term } from "../../lib/units.ts";
+import { replacedLogRefusal } from "../../protocol/recovery-advice.ts";
 import { LostLog } from "../log/lost-log.ts";
 import type { EntryId } from "../log/port.ts";
 import { type Engine, type LogRecord, lastIndexOf } from "./port/engine.ts";
@@ -13,7 +14,7 @@ export const isOtherMarketsLog = (record: LogRecord, cluster: string): boolean =
   (record.cluster ?? cluster) !== cluster;
 
 /**
- * Reads the log's control record from etcd or PostgreSQL. Throws `LostLog` if that log is missing, belongs to another
+ * Reads the log's control record from etcd or PostgreSQL. Throws `LostLog` if that log is missing or sealed, belongs to another
  * market, or lacks `applied`, the last entry that the store has applied. Any other error means that the check was
  * inconclusive.
  */
@@ -26,6 +27,7 @@ export async function verifyLogHistory(
   if (record === undefined) throw new LostLog(`The log in etcd or PostgreSQL is gone. ${possibleCausesText}`);
   if (isOtherMarketsLog(record, cluster))
     throw new LostLog(`The log in etcd or PostgreSQL belongs to another market. ${possibleCausesText}`);
+  if (record.replacedBy !== undefined) throw new LostLog(replacedLogRefusal);
   const { index } = applied;
   const { base, last } = record;
   if (index < base.index || index === 0) return record;

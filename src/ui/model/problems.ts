@@ -1,7 +1,7 @@
 /** Derives a list of problems from a cluster's status, each with an explanation and a remedy, the most severe first. */
 import type { LinkCut } from "../../lib/net/link-faults.ts";
 import type { ClusterStatus, ProcessRow } from "../../protocol/process.ts";
-import { lostLogRefusal } from "../../protocol/recovery-advice.ts";
+import { lostLogRefusal, replacedLogRefusal } from "../../protocol/recovery-advice.ts";
 import { accessStatus } from "./access-status.ts";
 import { archiveStatus } from "./archive-status.ts";
 import type { FaultRequest } from "./faults.ts";
@@ -287,6 +287,10 @@ function lifecycleProblem(row: ProcessRow, cluster: ClusterStatus): readonly Pro
     const severity = cluster.leader === null ? "critical" : "warning";
     return [{ severity, title, meaning, remedy: { advice: advice.join("\n") } }];
   }
+  if (row.failure?.includes(replacedLogRefusal))
+    return [
+      { severity: "critical", title: `${name} belongs to a replaced market`, meaning: replacedLogRefusal },
+    ];
   if (row.failure?.includes(lostLogRefusal)) {
     const [meaning = ""] = row.failure.split("\n");
     const severity = cluster.leader === null ? "critical" : "warning";

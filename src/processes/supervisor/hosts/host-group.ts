@@ -210,7 +210,9 @@ export class HostGroup implements RemoteHosts {
     }
     try {
       await this.#registry.remove(host.record);
-      return done(`the host ${name} and its replicas were removed; it joins again if it is started`);
+      return done(
+        `the host ${name} and its replicas were removed, as all hosts will show within seconds; it joins again if it is started`,
+      );
     } catch (error) {
       return refused(
         `The host ${name} could not be removed from the list of hosts in etcd or PostgreSQL: ${(error as Error).message}. Try again when that database is available.`,

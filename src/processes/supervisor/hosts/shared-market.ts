@@ -7,6 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { CommandFailure, usageFailure } from "../../../lib/command-line/command-failure.ts";
 import { poll } from "../../../lib/waiting.ts";
 import { itemsPerBootstrapCommand } from "../../../market/definition/definition-head.ts";
+import { replacedLogRefusal } from "../../../protocol/recovery-advice.ts";
 import { bootstrapLog } from "../../../replication/external/bootstrap-log.ts";
 import { openEngine } from "../../../replication/external/open-engine.ts";
 import type { Engine, LogRecord } from "../../../replication/external/port/engine.ts";
@@ -16,7 +17,6 @@ import { hostsPrefix } from "../data-directory/host-record.ts";
 
 const marketRecordKey = "market";
 const tokenHashRecordKey = "token-hash";
-const successorRecordKey = "replaced-by";
 
 const restoreAdvice =
   'If the engine had the market and lost it, do not create it again: `bazaar status` on one of its hosts says how to restore it. If no host runs, see "The engine lost its data" in docs/several-machines.md.';
@@ -157,33 +157,56 @@ export function readSharedTokenHash(url: string): Promise<string | undefined> {
   );
 }
 
-/** Throws `CommandFailure` unless the market at this address has this secret, so that a typo stops no other shop. */
-export function requireReplaceable(url: string, secret: string): Promise<void> {
+/** Throws `CommandFailure` unless the market at this address has this name and secret, so that a typo stops no other shop. */
+export function readReplaceableLog(
+  url: string,
+  { market, secret }: { readonly market: string; readonly secret: string },
+): Promise<{ readonly cluster: string; readonly record: LogRecord }> {
   return withEngine(url, async (engine) => {
-    if ((await readMarketRecord(engine))?.secretHash !== hashSecret(secret))
-      throw usageFailure(
-        "The address of --replaces has no market that is related to the one to restore.",
-        "Give it the --join or --log of the old hosts. If the engine has lost that market, leave --replaces out.",
-      );
-  });
-}
-
-/** Marks the market at this address as replaced by the restored market with the id `successor`. Its log stays. */
-export function markReplaced(url: string, successor: string): Promise<void> {
-  return withEngine(url, (engine) => engine.putRecord(successorRecordKey, successor));
-}
-
-/** Throws `CommandFailure` if the market at this address was replaced, unless `--ignore-archived` names its successor. */
-export function refuseIfReplaced(url: string, ignored: readonly string[]): Promise<void> {
-  return withEngine(url, async (engine) => {
-    const successor = (await engine.records(successorRecordKey)).get(successorRecordKey);
-    if (successor === undefined || ignored.some((each) => each.split("@")[0] === successor)) return;
+    const [found, record] = [await readMarketRecord(engine), await engine.read()];
+    if (record && found?.secretHash === hashSecret(secret) && found.file.market.name === market)
+      return { cluster: found.file.cluster, record };
     throw usageFailure(
-      "A restore has replaced the market at this address. This host was not started, because both markets would sell the same units.",
-      "Give --join the restored market's address, and --data an empty directory.",
-      `To go on with this market instead, stop the restored one, and keep --ignore-archived ${successor}@0 among the flags. \`up\` then counts the restored one's sales, if it can read the archive.`,
+      "The address of --replaces has no market that is related to the one to restore.",
+      "Give it the --join or --log of the old hosts. If the engine has lost that market, leave --replaces out.",
     );
   });
+}
+
+/**
+ * Seals the log in favor of the restored market with the id `successor`, or unseals it if that is `undefined`. Returns
+ * false if a leader has written since the record `before`.
+ */
+export function writeSuccessor(
+  url: string,
+  before: LogRecord,
+  successor: string | undefined,
+): Promise<boolean> {
+  const record = { ...before, sequence: before.sequence + 1, leader: undefined, replacedBy: successor };
+  // The read recognizes an earlier attempt whose reply was lost.
+  return withEngine(
+    url,
+    async (engine) =>
+      (await engine.write(record, undefined)) || (await engine.read())?.replacedBy === successor,
+  );
+}
+
+/**
+ * Throws `CommandFailure` if the log at this address is sealed, unless `--ignore-archived` names its successor. It then
+ * returns the function that unseals the log.
+ */
+export async function refuseIfReplaced(
+  url: string,
+  ignored: readonly string[],
+): Promise<(() => Promise<unknown>) | undefined> {
+  const record = await readLogRecord(url);
+  if (record?.replacedBy === undefined) return undefined;
+  if (ignored.some((each) => each.split("@")[0] === record.replacedBy))
+    return () => writeSuccessor(url, record, undefined);
+  throw usageFailure(
+    replacedLogRefusal,
+    `To go on with this market instead, stop the restored one, and add --ignore-archived ${record.replacedBy}@0. \`up\` then counts the restored one's sales, if it can read the archive.`,
+  );
 }
 
 /**

@@ -62,6 +62,7 @@ export function decodeRecord(text: string): LogRecord {
   const base = fields.base as Record<string, unknown>;
   return {
     ...(typeof fields.cluster === "string" && { cluster: fields.cluster }),
+    ...(typeof fields.replacedBy === "string" && { replacedBy: fields.replacedBy }),
     sequence: count("sequence"),
     term: term(count("term")),
     leader: fields.leader === undefined ? undefined : replicaId(count("leader")),

@@ -36,6 +36,8 @@ export interface LogRecord {
    * Set by a resigning leader if all leases that it granted have ended, so that the next leader need not wait for them.
    */
   readonly leasesEnded: boolean;
+  /** Seals the log: the id of the restored market that has replaced this one. No replica uses a sealed log. */
+  readonly replacedBy?: string | undefined;
   /** The last entry that was trimmed from the start of the log. */
   readonly base: EntryId;
   /** The total size of all payloads ever appended, including those that were trimmed since. */

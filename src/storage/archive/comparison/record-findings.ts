@@ -71,7 +71,7 @@ export function warningForFinding({
     verdict.kind === "missing" ? describeMissingSales(verdict.sales) : describeOrderCount(verdict.summary);
   return {
     title: `${hasDefiniteMissingSales(verdict) ? "has" : "may have"} sales that this market lacks, so units may be sold twice`,
-    meaning: `${location} has ${sales}.${of === "own" ? "" : " `up` refuses this data directory until you acknowledge that the market continues without those sales."}`,
+    meaning: `${location} has ${sales}.${of === "own" ? "" : " Once all hosts are stopped, `up` refuses this data directory until you acknowledge that the market continues without those sales."}`,
     advice:
       "If those sales come from a copy or a trial, stop that one. Otherwise stop this market on all hosts, and start it again: `up` then counts the sales of both sides, and prints the commands for either choice.",
     ...(of === "other" && end !== undefined && { accepts: { id, index: end } }),

@@ -2,9 +2,11 @@
  * Reads what a restore must keep from the history that it otherwise drops: the source market's history after the
  * restore point, and the histories of related markets.
  */
+
 import { isoTime } from "../../../lib/iso-time.ts";
 import { position } from "../../../lib/units.ts";
 import type { AnyCommand } from "../../../market/core/command.ts";
+import { countWithNoun } from "../../../protocol/process-events.ts";
 import type { HistoryBranches, Restoration } from "../../../protocol/restoration.ts";
 import { accountedForPositionRanges } from "./branches.ts";
 import { type DroppedShipping, findDroppedParcels } from "./dropped-parcels.ts";
@@ -14,7 +16,7 @@ import {
   type LaterChange,
   type UncarriedChange,
 } from "./later-changes.ts";
-import { type NewestState, type ScratchOptions, withNewestState } from "./newest-state.ts";
+import { type NewestState, readChangesAfter, type ScratchOptions, withNewestState } from "./newest-state.ts";
 import type { RelatedMarket } from "./relatives.ts";
 import type { ArchivedMarket, ReplayedMarket } from "./replay.ts";
 import {
@@ -99,13 +101,16 @@ export function readRelatedMarketHistory(
     const dismissed = own
       .filter(({ atMs }) => reading.undo?.has(id) || atMs <= dismissedUntilMs)
       .map(({ origin }) => origin);
+    let orders = 0;
+    for await (const row of readChangesAfter(end, position(sharedThrough)))
+      orders += row.changes.filter(({ kind }) => kind === "order-placed").length;
     const readable = end.problem === undefined ? "" : ` up to ${isoTime(end.atMs)}, where it is damaged`;
     const carried =
       own.length > dismissed.length
         ? ` Its shipments are applied too, and so are its refunds and cancellations of this market's orders. If it was only a trial, restore again with --undo ${id}.`
         : "";
     reading.warn(
-      `${location} shares this market's history up to position ${sharedThrough}. The restored market skips the order numbers and item ids of that copy, and keeps its refused payments${readable}. If it has later orders or erasures, they are neither restored nor listed.${carried}`,
+      `${location} shares this market's history up to position ${sharedThrough}. The restored market skips the order numbers and item ids of that copy, and keeps its refused payments${readable}. It has ${countWithNoun(orders, "later order")}. Later orders and erasures are neither restored nor listed.${carried}`,
     );
     return { ...read, dismissed, commands: await collectIrreversibleCommands(moment, end, shared) };
   }).catch((error: Error) => {
