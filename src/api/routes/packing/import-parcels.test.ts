@@ -256,3 +256,29 @@ test("an order that is refunded while it waits behind a large one is not shipped
   assert.match(JSON.stringify((await imported).body), /The order is fully refunded/);
   assert.equal((await ok("GET /orders/1")).fulfillments, undefined);
 });
+
+test("a row whose item or sku belongs to another line than its `line` ships nothing", async (t) => {
+  const { ok, add, world } = await shopFor(t);
+  const names = ["Coffee", "Pot", "Cup"];
+  for (const name of names) await add(name, { quantity: 99, requiresShipping: true, sku: `S-${name}` });
+  const send = async (body: string) =>
+    JSON.parse(await (await fetch(`${world.url}/to-ship/import`, { method: "POST", body })).text()).data;
+  for (const [heading, prefix] of [
+    ["item", ""],
+    ["SKU", "s-"],
+    ["Product Name", ""],
+  ])
+    for (const [named, name] of names.entries())
+      for (const line of names.keys()) {
+        const { number } = await ok("POST /orders", bodyWithLines({ Coffee: 1, Pot: 1, Cup: 1 }));
+        const { problems, columns } = await send(
+          `order,line,${heading},quantity,tracking\n${number},${line},${prefix}${name},1,A1`,
+        );
+        const { fulfillments = [] } = await ok(`GET /orders/${number}`);
+        assert.deepEqual([columns.item, fulfillments.length], [heading, named === line ? 1 : 0]);
+        if (named !== line)
+          assert.match(problems[0].problem, new RegExp(`is the order's line ${named}, not ${line}`));
+      }
+  const { number } = await ok("POST /orders", bodyWithLines({ Coffee: 1, Pot: 1 }));
+  assert.equal((await send(`order,line,item,quantity,tracking\n${number},1,A teapot,1,A1`)).shipped, 1);
+});

@@ -41,6 +41,7 @@ import {
   takeFromList,
   wasReplaced,
 } from "./listed-parcel.ts";
+import { findMisnumberedRow } from "./misnumbered-row.ts";
 import { type ParcelFile, type ParcelRow, readParcelFile } from "./parcel-file.ts";
 import { partsOfRow } from "./parts-of-row.ts";
 
@@ -261,6 +262,7 @@ const workPerParcel = (state: OrderState | undefined): number => (state ? 4 * wo
 
 async function shipOrder(
   call: ImportCall,
+  reads: TableReads,
   file: ParcelFile,
   pickList: ReadonlyMap<number, ListedParts> | undefined,
   { order, rows, state }: ListedOrder,
@@ -273,12 +275,13 @@ async function shipOrder(
   const allTexts = file.labels.get(order)?.map(({ tracking }) => tracking) ?? [];
   let listed = pickList && (pickList.get(order) ?? []);
   let booked = state && packingOrder(state);
+  const misnumbered = state && (await findMisnumberedRow(reads, state.order, rows));
   for (const parcel of parcels.values()) {
     if (turn.shouldYieldAfter(workPerParcel(state))) await setImmediate();
     const table = booked && { texts, allTexts, listed, booked };
     const result =
       state && table
-        ? await shipParcel(call, state, parcel, file, table)
+        ? (misnumbered ?? (await shipParcel(call, state, parcel, file, table)))
         : ({ reason: "order-not-found", order } as const);
     const where = { line: (parcel[0] as ParcelRow).fileLine, order };
     if (typeof result === "string") outcomes.push({ ...where, problem: result });
@@ -333,7 +336,9 @@ export async function importParcels(call: ImportCall, bytes: Uint8Array): Promis
       // An order that has waited for its turn may have been refunded meanwhile.
       const current = slice[0] === group[0] ? slice : await read(slice);
       results.push(
-        ...(await Promise.all(current.map((each) => shipOrder(call, file, pickList, each))).catch(interrupt)),
+        ...(await Promise.all(current.map((each) => shipOrder(call, reads, file, pickList, each))).catch(
+          interrupt,
+        )),
       );
     }
   }

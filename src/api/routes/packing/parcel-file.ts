@@ -40,6 +40,8 @@ export interface ParcelRow {
   readonly parts?: string;
   /** If absent, the row covers all of the order's unshipped units. */
   readonly units?: { readonly line: number; readonly quantity: number };
+  /** The names and skus that a row with a line has, in any columns. */
+  readonly items?: readonly string[];
   /** The quantity of a row without a line. It must agree with what the order has left. */
   readonly total?: number;
   readonly isVoid: boolean;
@@ -62,6 +64,8 @@ interface ParcelTable {
   readonly header: HeadingRow;
   readonly columns: ReadonlyMap<ParcelColumn, number>;
   readonly statuses: readonly StatusColumn[];
+  /** The indexes of the columns with an item's name or sku. */
+  readonly itemPlaces: readonly number[];
   readonly rowWarnings: WarningCollector;
 }
 
@@ -126,7 +130,8 @@ function readRow(record: TableRecord, table: ParcelTable): ParcelRow | string | 
   if (line === undefined || quantity === undefined)
     return "To ship a part of an order, give both line and quantity as integers. To ship all of it, leave both out.";
   const units = readValue(rowUnitsSchema, { line, quantity });
-  return "status" in units ? units.message : { ...row, units: units.value, parts: cell("parts") };
+  const items = table.itemPlaces.flatMap((place) => cellText(cells[place] ?? "").trim() || []);
+  return "status" in units ? units.message : { ...row, units: units.value, parts: cell("parts"), items };
 }
 
 /** Warns about every status but those of a shipped parcel. Returns whether one says that the parcel does not leave. */
@@ -170,12 +175,15 @@ export async function readParcelFile(
     lastOrder,
   );
   if (typeof columns === "string") return { line: header.line, problem: columns };
+  const itemPlaces = headings.flatMap((heading, place) =>
+    /^(?:item|product)?(?:sku|item|product)(?:name)?$/.test(headingKey(heading)) ? place : [],
+  );
   const rowWarnings = new WarningCollector();
   const problems: FileProblem[] = [];
   const read: ParcelRow[] = [];
   for (const [i, record] of records.entries()) {
     if (i % 256 === 255) await setImmediate();
-    const row = readRow(record, { header, columns, statuses, rowWarnings });
+    const row = readRow(record, { header, columns, statuses, itemPlaces, rowWarnings });
     if (typeof row === "string") problems.push({ line: record.line, problem: row });
     else if (row !== undefined) read.push(row);
   }
@@ -185,6 +193,9 @@ export async function readParcelFile(
   const used = new Map<string, number>([
     ...columns,
     ...statuses.map(({ place }, i) => [`status${i ? ` ${i + 1}` : ""}`, place] as const),
+    ...(columns.has("line") ? itemPlaces : []).map(
+      (place, i) => [`item${i ? ` ${i + 1}` : ""}`, place] as const,
+    ),
   ]);
   const isIgnored = (place: number): boolean => headings[place] !== "" && ![...used.values()].includes(place);
   const unread = yesNoColumns.unread(
@@ -195,9 +206,7 @@ export async function readParcelFile(
     fileWarnings.push(
       `These yes/no columns were not read: ${listHeadings(unread)}. If one says which parcels leave, name it "shipped".`,
     );
-  const item = headings.find((heading) =>
-    /^(?:item|product)?(?:sku|item|product)(?:name)?$/.test(headingKey(heading)),
-  );
+  const item = headings[itemPlaces[0] ?? -1];
   if (item !== undefined && !columns.has("line") && !columns.has("quantity"))
     fileWarnings.push(
       `${JSON.stringify(item)} was not read, so each parcel has all that its order has left. To ship less, give line and quantity.`,
