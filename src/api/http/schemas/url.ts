@@ -73,6 +73,7 @@ export function createQueryParser<E extends Entries>(
     if (text === "") return empty;
     const given: Record<string, string | string[]> = {};
     for (const part of text.split("&")) {
+      if (part === "") continue;
       const split = part.indexOf("=");
       const name = decodeComponent(split === -1 ? part : part.slice(0, split));
       const value = decodeComponent((split === -1 ? "" : part.slice(split + 1)).replaceAll("+", "%20"));
