@@ -22,6 +22,8 @@ interface Refund {
   readonly parts: AmountsByPart;
   /** What the refund has settled for returned units. The shop owes it again if the refund is reversed. */
   readonly returned: AmountsByPart;
+  /** The debts for other returns that a return has paid beyond its own units. */
+  readonly forOthers: AmountsByPart;
   readonly target: RefundTarget;
   /** For a return: the amounts that it takes first. A refund that corrects it takes them too. */
   readonly preferred?: readonly AmountsByPart[];
@@ -172,6 +174,7 @@ export class OrderLedger {
       returned: corrected?.preferred
         ? cappedAt(amountMinor, defaultOf(corrected))
         : addParts(owed, this.#owedForReturns, -1),
+      forOthers: same?.forOthers ?? [],
       ...(corrected?.preferred && { preferred: corrected.preferred }),
       target,
       state: "paid",
@@ -195,19 +198,17 @@ export class OrderLedger {
     this.#paidForKeptUnits = kept;
     this.#leftForKeptUnits = addParts(this.#leftForKeptUnits, returned, -1);
     this.#justReversed = [];
-    const parts = this.#deductRefund(amountMinor, returned, lowered);
-    this.#record({
-      amountMinor,
-      parts,
-      returned: cappedAt(amountMinor, returned),
-      preferred: [returned, lowered],
-      target: {},
-      state,
-    });
+    const [owed, excess] = [this.#owedForReturns, amountMinor - sum(returned) - sum(lowered)];
+    const charges = sum(this.#unrefunded.slice(before.length));
+    const forOthers = cappedAt(Math.max(0, excess > sum(owed) - 1 ? excess : excess - charges), owed);
+    const parts = this.#deductRefund(amountMinor, returned, lowered, forOthers);
+    const [due, preferred] = [cappedAt(amountMinor, returned), [returned, lowered]];
+    this.#record({ amountMinor, parts, returned: due, forOthers, preferred, target: {}, state });
   }
 
   #record(refund: Omit<Refund, "fromKeptUnits" | "withheld">): void {
-    const beyondDebt = addParts(refund.parts, refund.returned, -1);
+    const beyondDebt = addParts(refund.parts, addParts(refund.returned, refund.forOthers), -1);
+    this.#owedForReturns = addParts(this.#owedForReturns, refund.forOthers, -1);
     const fromKeptUnits = addParts(this.#leftForKeptUnits, this.#unrefunded, -1).map((amount, i) =>
       Math.max(amount, Math.min(this.#withheld[i] ?? 0, beyondDebt[i] ?? 0)),
     );
@@ -227,7 +228,7 @@ export class OrderLedger {
     this.#madeUp = addParts(this.#madeUp, back, -1);
     this.#justReversed = [...this.#justReversed, refund];
     this.#unrefunded = addParts(this.#unrefunded, refund.parts);
-    this.#owedForReturns = addParts(this.#owedForReturns, refund.returned);
+    this.#owedForReturns = addParts(addParts(this.#owedForReturns, refund.returned), refund.forOthers);
   }
 
   checkRefunds({ number, returns = [], refunds = [], refundId, refundBreakdown }: ReplyData): void {

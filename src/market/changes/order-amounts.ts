@@ -116,6 +116,7 @@ export function returnBalances(order: OrderRow, steps: readonly RefundStep[]) {
   }
   const { keptUnits } = balances;
   const differs = keptUnits.some((units) => units.left !== units.paidFor(units.count));
-  const owed = sum(keptUnits.map((units) => units.owed)) + balances.unpaidForReturns;
+  const debts = sum(keptUnits.map((units) => units.owed)) + balances.unpaidForReturns;
+  const owed = Math.min(debts, grandTotal(order) - sumOfRefunds(steps));
   return { returnable: differs ? keptUnits.map(({ left }) => left) : undefined, owed, overpaid };
 }

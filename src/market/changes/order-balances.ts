@@ -38,6 +38,8 @@ interface AppliedRefund {
   readonly portions: RefundedPortion[];
   /** The debt for returned units that the refund has settled. */
   readonly settled: LimitsByPart;
+  /** The debts for other returns that a return has paid beyond its own units. */
+  readonly paidForOthers: LimitsByPart | undefined;
   /** For a return or a refund that corrects one: what was paid for the returned units of each line. */
   readonly prices: LimitsByPart | undefined;
   /** For a return or a refund that corrects one: what the return refunds of each line by default. */
@@ -133,6 +135,8 @@ export class OrderBalances {
     if (kind === "cancellation" || (!original && refundMinor > 0 && sum(paidAmounts(this.parts)) === 0))
       refund.portions.push(...rest.map((part) => deductFraction(part, 1, 1)));
     const paid = new Map(Array.from(refund.settled, ([part, debt]) => [part, -debt]));
+    for (const [part, debt] of refund.paidForOthers ?? [])
+      for (const amounts of [paid, this.#owedForReturns]) addTo(amounts, part, -debt);
     for (const portion of refund.portions) addTo(paid, portion.from, portion.paid);
     for (const units of this.keptUnits) units.charge(refundId, paid.get(units.part) ?? 0);
     this.#makeUp(refund, 1);
@@ -164,10 +168,10 @@ export class OrderBalances {
     // An amount that the shop chose may exceed what is left of the units. Up to their price, it stays in their lines.
     const restOfPrices = new Map(returned.map(({ part, paid, value }) => [part, Math.max(0, paid - value)]));
     const followsBalances = lines.some(({ leftMinor }) => leftMinor !== undefined);
-    const take = (amount: number): RefundedPortion[] => {
+    const take = (amount: number, debts: LimitsByPart = new Map()): RefundedPortion[] => {
       const free = returned.filter(({ part }) => part.paid === 0);
       const portions = free.map(({ part, quantity, count }) => deductFraction(part, quantity, count));
-      portions.push(...this.#takeFromParts(amount, [values, restOfPrices]));
+      portions.push(...this.#takeFromParts(amount, [values, restOfPrices, debts]));
       for (const { part, price, isAdjusted, value } of followsBalances ? returned : []) {
         const taken = portions.filter(({ from }) => from === part);
         if (!isAdjusted && part.paid > 0 && sum(paidAmounts(taken)) === value)
@@ -175,9 +179,27 @@ export class OrderBalances {
       }
       return portions;
     };
-    const [portions, prices] = [take(refundMinor), new Map(returned.map(({ part, paid }) => [part, paid]))];
+    const excess = followsBalances ? refundMinor - totalOf(values) - totalOf(restOfPrices) : 0;
+    const paidForOthers = this.#debtsPaidBy(excess);
+    const portions = take(refundMinor, paidForOthers);
+    const prices = new Map(returned.map(({ part, paid }) => [part, paid]));
     const settled = followsBalances ? cappedAt(refundMinor, values) : values;
-    return { step, portions, settled, prices, values, take: followsBalances ? take : undefined };
+    return {
+      step,
+      portions,
+      settled,
+      paidForOthers,
+      prices,
+      values,
+      take: followsBalances ? take : undefined,
+    };
+  }
+
+  /** What a return's excess pays of the debts for earlier returns. Unless it covers them, it refunds the charges first. */
+  #debtsPaidBy(excess: number): LimitsByPart | undefined {
+    const charges = sum(paidAmounts(this.parts.filter(({ kind }) => kind !== "goods")));
+    const amount = excess >= totalOf(this.#owedForReturns) ? excess : excess - charges;
+    return amount > 0 ? cappedAt(amount, this.#owedForReturns) : undefined;
   }
 
   /** Makes the goods in `taken` equal `price`. The odd cents go to the discount, or else to the added taxes. */
@@ -220,6 +242,7 @@ export class OrderBalances {
       step,
       portions,
       settled: take && values ? cappedAt(refundMinor, values) : settled,
+      paidForOthers: original?.paidForOthers,
       prices,
       values,
       take,
@@ -255,6 +278,7 @@ export class OrderBalances {
     const refund = present(this.#refundsById.get(refundId), "a reversed refund");
     if (restoresBalances || refund.step.kind === "return")
       for (const [part, debt] of refund.settled) addTo(this.#owedForReturns, part, debt);
+    for (const [part, debt] of refund.paidForOthers ?? []) addTo(this.#owedForReturns, part, debt);
     if (restoresBalances) this.#repeatable = [...this.#repeatable, refund];
     if (refund.take) this.#unpaidReturns.add(refund);
     this.#makeUp(refund, -1);

@@ -336,3 +336,27 @@ test("failed refunds of returns are owed as they were recorded, and paying that 
     );
   });
 });
+
+test("whatever a return refunds beyond its units pays an unpaid return, unless it is the shipping", async (t) => {
+  const place = await openShop(t);
+  await forSeeds(async ({ between, pick }) => {
+    const hasShipping = pick([true, false]);
+    const order = await place({ Cup: 3, Box: 2 }, hasShipping ? [shipping] : []);
+    const [first, second] = [between(0, 1), between(0, 1)];
+    const price = (line: number): number => (line === 0 ? prices.Cup : prices.Box);
+    await order.reverse(await order.takeBack([{ line: first, quantity: 1 }]));
+    const paid = hasShipping ? pick([0, price(first)]) : pick([price(first), between(0, price(first))]);
+    const amount = price(second) + paid + (hasShipping ? pick([0, shipping.amountMinor]) : 0);
+    let refund = await order.takeBack([{ line: second, quantity: 1 }], amount);
+    if (between(0, 1)) {
+      assert.equal((await order.reverse(refund)).owedMinor, price(first) + price(second));
+      refund = await order.refund(amount);
+    }
+    const { owedMinor = 0, returnableMinor } = await order.read();
+    assert.deepEqual([owedMinor, returnableMinor], [price(first) - paid, undefined]);
+    assert.equal(refund.breakdown.goodsMinor, price(second) + paid);
+    await order.reverse(refund);
+    await order.refund(price(second));
+    assert.equal((await order.read()).owedMinor, price(first), "the excess was a typo");
+  });
+});
