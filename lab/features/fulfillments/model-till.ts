@@ -31,6 +31,8 @@ interface Refund {
   fromKeptUnits: AmountsByPart;
   /** By how much the refund has lowered later returns. The shop owes it if the refund is reversed. */
   withheld: AmountsByPart;
+  /** What the refund's reversal has added to the amounts that are left for the kept units. */
+  restored?: AmountsByPart;
   state: "paid" | "credited" | "reversed";
   taxes?: readonly ReplyTax[];
 }
@@ -55,7 +57,8 @@ const defaultOf = ({ preferred }: Refund): AmountsByPart => preferred?.[0] ?? []
 const isNear = (a: number, b: number): boolean => Math.abs(a - b) < 1;
 
 /** What a return or its correction has taken from other parts for units whose own line lacked it. */
-function madeUpBy({ parts, preferred = [] }: Pick<Refund, "parts" | "preferred">): AmountsByPart {
+function madeUpBy(refund: Pick<Refund, "parts" | "preferred" | "forOthers">): AmountsByPart {
+  const [parts, preferred] = [addParts(refund.parts, refund.forOthers, -1), refund.preferred ?? []];
   const prices = preferred.reduce(
     (all, each) => addParts(all, each),
     parts.map(() => 0),
@@ -140,10 +143,11 @@ export class OrderLedger {
   }
 
   refund(amountMinor: number, target: RefundTarget = {}): void {
-    const same = this.#justReversed.findLast(
+    const equal = this.#justReversed.filter(
       (each) =>
         each.amountMinor === amountMinor && each.target.of === target.of && each.target.line === target.line,
     );
+    const same = equal.findLast(({ preferred }) => preferred) ?? equal.at(-1);
     const owed = this.#owedForReturns;
     const due = this.#amountsTargetedByRefund(target, addParts(owed, this.#withheld));
     const unpaid = [...this.#unpaidReturns].filter(
@@ -168,17 +172,20 @@ export class OrderLedger {
     const parts = this.#deductRefund(amountMinor, ...(same ? [same.parts] : preferred));
     this.#owedForReturns = addParts(owed, corrected?.returned ?? parts, -1);
     this.#justReversed = same ? this.#justReversed.filter((each) => each !== same) : [];
-    this.#record({
-      amountMinor,
-      parts,
-      returned: corrected?.preferred
-        ? cappedAt(amountMinor, defaultOf(corrected))
-        : addParts(owed, this.#owedForReturns, -1),
-      forOthers: same?.forOthers ?? [],
-      ...(corrected?.preferred && { preferred: corrected.preferred }),
-      target,
-      state: "paid",
-    });
+    this.#record(
+      {
+        amountMinor,
+        parts,
+        returned: corrected?.preferred
+          ? cappedAt(amountMinor, defaultOf(corrected))
+          : addParts(owed, this.#owedForReturns, -1),
+        forOthers: same?.forOthers ?? [],
+        ...(corrected?.preferred && { preferred: corrected.preferred }),
+        target,
+        state: "paid",
+      },
+      same?.restored,
+    );
   }
 
   /** Records a return. `paid` has what was paid for its units on each line. */
@@ -198,22 +205,29 @@ export class OrderLedger {
     this.#paidForKeptUnits = kept;
     this.#leftForKeptUnits = addParts(this.#leftForKeptUnits, returned, -1);
     this.#justReversed = [];
-    const [owed, excess] = [this.#owedForReturns, amountMinor - sum(returned) - sum(lowered)];
-    const charges = sum(this.#unrefunded.slice(before.length));
-    const forOthers = cappedAt(Math.max(0, excess > sum(owed) - 1 ? excess : excess - charges), owed);
-    const parts = this.#deductRefund(amountMinor, returned, lowered, forOthers);
+    const [owed, excess] = [this.#owedForReturns, amountMinor - sum(returned)];
+    const available = addParts(this.#unrefunded, returned, -1);
+    const first = sum(
+      available.map((left, i) => Math.min(left, i < before.length ? (lowered[i] ?? 0) : left)),
+    );
+    const forOthers = cappedAt(Math.max(0, excess > sum(owed) - 1 ? excess : excess - first), owed);
+    const parts = this.#deductRefund(amountMinor, returned, forOthers, lowered);
     const [due, preferred] = [cappedAt(amountMinor, returned), [returned, lowered]];
     this.#record({ amountMinor, parts, returned: due, forOthers, preferred, target: {}, state });
   }
 
-  #record(refund: Omit<Refund, "fromKeptUnits" | "withheld">): void {
+  /** `restored` is set if the refund repeats a reversed one, and so undoes that reversal. */
+  #record(refund: Omit<Refund, "fromKeptUnits" | "withheld">, restored: AmountsByPart = []): void {
     const beyondDebt = addParts(refund.parts, addParts(refund.returned, refund.forOthers), -1);
     this.#owedForReturns = addParts(this.#owedForReturns, refund.forOthers, -1);
-    const fromKeptUnits = addParts(this.#leftForKeptUnits, this.#unrefunded, -1).map((amount, i) =>
-      Math.max(amount, Math.min(this.#withheld[i] ?? 0, beyondDebt[i] ?? 0)),
+    const free = addParts(this.#unrefunded, this.#owedForReturns, -1);
+    const fromKeptUnits = addParts(this.#leftForKeptUnits, free, -1).map((amount, i) =>
+      Math.max(amount, Math.min(Math.max(this.#withheld[i] ?? 0, restored[i] ?? 0), beyondDebt[i] ?? 0)),
     );
     this.#leftForKeptUnits = addParts(this.#leftForKeptUnits, fromKeptUnits, -1);
-    this.#madeUp = addParts(this.#madeUp, madeUpBy(refund));
+    const madeUp = addParts(madeUpBy(refund), this.#withheld, -1);
+    this.#leftForKeptUnits = addParts(this.#leftForKeptUnits, addParts(madeUpBy(refund), madeUp, -1), -1);
+    this.#madeUp = addParts(this.#madeUp, madeUp);
     this.refunds.push({ ...refund, fromKeptUnits, withheld: [] });
   }
 
@@ -221,10 +235,10 @@ export class OrderLedger {
     refund.state = "reversed";
     if (refund.preferred) this.#unpaidReturns.add(refund);
     const back = addParts(madeUpBy(refund), refund.withheld);
-    this.#leftForKeptUnits = addParts(
-      this.#leftForKeptUnits,
-      addParts(refund.fromKeptUnits, addParts(back, this.#madeUp, -1)),
-    );
+    const owedAgain = addParts(madeUpBy(refund), this.#madeUp, -1);
+    const added = addParts(refund.fromKeptUnits, addParts(back, this.#madeUp, -1));
+    refund.restored = addParts(added, owedAgain, -1);
+    this.#leftForKeptUnits = addParts(this.#leftForKeptUnits, added);
     this.#madeUp = addParts(this.#madeUp, back, -1);
     this.#justReversed = [...this.#justReversed, refund];
     this.#unrefunded = addParts(this.#unrefunded, refund.parts);

@@ -32,6 +32,8 @@ export class KeptUnits {
   readonly #withheld = new Map<number, number>();
   /** How much of that the returns have paid all the same, from other parts of the order. */
   #madeUp = 0;
+  /** What the reversal of each refund has added to `left`. */
+  readonly #restored = new Map<number | undefined, number>();
 
   constructor(share: number, ordered: number, part: PaymentPart) {
     this.share = share;
@@ -78,24 +80,35 @@ export class KeptUnits {
     this.left -= value;
   }
 
-  /** Applies a refund that took `paid` from the line. It counts towards what is owed, returned units, and then these. */
-  charge(refundId: number, paid: number): void {
-    const amount = Math.max(this.left - this.part.paid, Math.min(this.owed, paid));
+  /**
+   * Applies a refund that took `paid` from the line. It counts towards what is owed, returned units, and then these.
+   * `reserved` of the line's balance is owed for reversed returns. If the refund repeats the reversed refund `repeatedId`,
+   * it undoes that reversal.
+   */
+  charge(refundId: number, paid: number, reserved = 0, repeatedId?: number): void {
+    const lacking = this.left - Math.max(0, this.part.paid - reserved);
+    const amount = Math.max(
+      lacking,
+      Math.min(Math.max(this.owed, this.#restored.get(repeatedId) ?? 0), paid),
+    );
     if (amount <= 0) return;
     this.#deductions.set(refundId, amount);
     this.left -= amount;
   }
 
-  /** Changes how much was made up for. If more is taken back than was made up for, the rest is owed. */
+  /** Changes how much was made up for. That pays what is owed, and what is taken back beyond the rest is owed again. */
   makeUp(amount: number): void {
-    this.left += Math.max(0, -amount - this.#madeUp);
-    this.#madeUp = Math.max(0, this.#madeUp + amount);
+    const paid = amount > 0 ? Math.min(amount, this.owed) : Math.min(0, amount + this.#madeUp);
+    this.left -= paid;
+    this.#madeUp += amount - paid;
   }
 
   /** Gives back what a reversed refund has taken from these units, and from rules 11 what it has withheld. */
   restore(refundId: number, restoresBalances: boolean): void {
+    const before = this.left;
     if (restoresBalances) this.makeUp(-(this.#withheld.get(refundId) ?? 0));
     this.left += this.#deductions.get(refundId) ?? 0;
     this.#deductions.delete(refundId);
+    this.#restored.set(refundId, this.left - before);
   }
 }

@@ -75,6 +75,13 @@ function deductFraction(part: PaymentPart, numerator: number, denominator: numbe
 const totalOf = (amounts: LimitsByPart = new Map()): number => sum([...amounts.values()]);
 const dueOf = ({ settled }: AppliedRefund): number => totalOf(settled);
 
+/** What a refund has taken from each part, apart from the debts for other returns that it has paid. */
+function takenForItself({ portions, paidForOthers = new Map() }: AppliedRefund): LimitsByPart {
+  const taken = new Map(Array.from(paidForOthers, ([part, debt]) => [part, -debt]));
+  for (const { from, paid } of portions) addTo(taken, from, paid);
+  return taken;
+}
+
 /** Lowers the amounts in proportion, so that they add up to `total` at most. */
 function cappedAt(total: number, amounts: LimitsByPart): LimitsByPart {
   const shares = splitByWeight(Math.min(total, totalOf(amounts)), [...amounts.values()]);
@@ -123,10 +130,11 @@ export class OrderBalances {
   apply(step: BalanceStep): readonly RefundedPortion[] {
     const { kind, refundId, refundMinor, of, line } = step;
     if (kind === "reversal") return this.#applyReversal(step);
-    const original = this.#repeatable.findLast(
+    const equal = this.#repeatable.filter(
       ({ step: was }) =>
         kind === "refund" && was.refundMinor === refundMinor && was.of === of && was.line === line,
     );
+    const original = equal.findLast(({ take }) => take) ?? equal.at(-1);
     this.#repeatable = original ? this.#repeatable.filter((each) => each !== original) : [];
     const refund = kind === "return" ? this.#applyReturn(step) : this.#applyRefund(step, original);
     // Add whatever remains of each part to the order's last refund. Nothing was paid for a fully discounted part, but
@@ -134,23 +142,26 @@ export class OrderBalances {
     const rest = this.parts.filter((_, i) => !(refund.take && this.keptUnits[i]?.count));
     if (kind === "cancellation" || (!original && refundMinor > 0 && sum(paidAmounts(this.parts)) === 0))
       refund.portions.push(...rest.map((part) => deductFraction(part, 1, 1)));
-    const paid = new Map(Array.from(refund.settled, ([part, debt]) => [part, -debt]));
-    for (const [part, debt] of refund.paidForOthers ?? [])
-      for (const amounts of [paid, this.#owedForReturns]) addTo(amounts, part, -debt);
-    for (const portion of refund.portions) addTo(paid, portion.from, portion.paid);
-    for (const units of this.keptUnits) units.charge(refundId, paid.get(units.part) ?? 0);
+    for (const [part, debt] of refund.paidForOthers ?? []) addTo(this.#owedForReturns, part, -debt);
+    const taken = takenForItself(refund);
+    for (const units of this.keptUnits) {
+      const paid = (taken.get(units.part) ?? 0) - (refund.settled.get(units.part) ?? 0);
+      units.charge(refundId, paid, this.#owedForReturns.get(units.part), original?.step.refundId);
+    }
     this.#makeUp(refund, 1);
     this.#refundsById.set(refundId, refund);
     return refund.portions;
   }
 
   /** What a return takes from other parts makes up for what its own lines lack of the units' price. */
-  #makeUp({ portions, prices }: AppliedRefund, sign: 1 | -1): void {
+  #makeUp(refund: AppliedRefund, sign: 1 | -1): void {
+    const { prices } = refund;
     if (prices === undefined) return;
-    const lacking = new Map(prices);
-    for (const { from, paid } of portions) addTo(lacking, from, -paid);
-    const beyond = sum(paidAmounts(portions.filter(({ from }) => !prices.has(from))));
-    const gaps = this.keptUnits.map(({ part }) => Math.max(0, lacking.get(part) ?? 0));
+    const taken = takenForItself(refund);
+    const beyond = sum(Array.from(taken, ([part, paid]) => (prices.has(part) ? 0 : paid)));
+    const gaps = this.keptUnits.map(({ part }) =>
+      Math.max(0, (prices.get(part) ?? 0) - (taken.get(part) ?? 0)),
+    );
     for (const [i, share] of splitByWeight(Math.min(beyond, sum(gaps)), gaps).entries())
       this.keptUnits[i]?.makeUp(sign * share);
   }
@@ -171,7 +182,7 @@ export class OrderBalances {
     const take = (amount: number, debts: LimitsByPart = new Map()): RefundedPortion[] => {
       const free = returned.filter(({ part }) => part.paid === 0);
       const portions = free.map(({ part, quantity, count }) => deductFraction(part, quantity, count));
-      portions.push(...this.#takeFromParts(amount, [values, restOfPrices, debts]));
+      portions.push(...this.#takeFromParts(amount, [values, debts, restOfPrices]));
       for (const { part, price, isAdjusted, value } of followsBalances ? returned : []) {
         const taken = portions.filter(({ from }) => from === part);
         if (!isAdjusted && part.paid > 0 && sum(paidAmounts(taken)) === value)
@@ -179,8 +190,12 @@ export class OrderBalances {
       }
       return portions;
     };
-    const excess = followsBalances ? refundMinor - totalOf(values) - totalOf(restOfPrices) : 0;
-    const paidForOthers = this.#debtsPaidBy(excess);
+    const rests = sum(
+      returned.map(({ part, paid, value }) => Math.max(0, Math.min(paid, part.paid) - value)),
+    );
+    const paidForOthers = followsBalances
+      ? this.#debtsPaidBy(refundMinor - totalOf(values), rests)
+      : undefined;
     const portions = take(refundMinor, paidForOthers);
     const prices = new Map(returned.map(({ part, paid }) => [part, paid]));
     const settled = followsBalances ? cappedAt(refundMinor, values) : values;
@@ -195,10 +210,13 @@ export class OrderBalances {
     };
   }
 
-  /** What a return's excess pays of the debts for earlier returns. Unless it covers them, it refunds the charges first. */
-  #debtsPaidBy(excess: number): LimitsByPart | undefined {
+  /**
+   * What a return's excess over its default pays of the debts for earlier returns. Unless it covers them, it first refunds
+   * `restOfPrices`, the shipping and the fees.
+   */
+  #debtsPaidBy(excess: number, restOfPrices: number): LimitsByPart | undefined {
     const charges = sum(paidAmounts(this.parts.filter(({ kind }) => kind !== "goods")));
-    const amount = excess >= totalOf(this.#owedForReturns) ? excess : excess - charges;
+    const amount = excess >= totalOf(this.#owedForReturns) ? excess : excess - restOfPrices - charges;
     return amount > 0 ? cappedAt(amount, this.#owedForReturns) : undefined;
   }
 

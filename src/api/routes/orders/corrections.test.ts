@@ -360,3 +360,27 @@ test("whatever a return refunds beyond its units pays an unpaid return, unless i
     assert.equal((await order.read()).owedMinor, price(first), "the excess was a typo");
   });
 });
+
+test("reversing any refund and recording it again changes neither what is owed nor what later returns refund", async (t) => {
+  const place = await openShop(t);
+  await forSeeds(async ({ between, pick }) => {
+    const order = await place({ Cup: 3, Box: 3 }, [{ ...shipping, amountMinor: 5000 }]);
+    const amounts = async () => {
+      const { owedMinor, returnableMinor, refundedMinor } = await order.read();
+      return { owedMinor, returnableMinor, refundedMinor };
+    };
+    const standing: (readonly [Refund, object])[] = [];
+    for (const line of [0, 1, 0, 1]) {
+      const target = pick([{}, { line }]);
+      if (between(0, 1)) standing.push([await order.refund(between(1, 400), target), target]);
+      const chosen = pick([undefined, between(401, 900), between(2800, 3200)]);
+      standing.push([await order.takeBack([{ line, quantity: 1 }], chosen), {}]);
+      const [[refund, named]] = standing.splice(between(0, standing.length - 1), 1) as [[Refund, object]];
+      const before = await amounts();
+      await order.reverse(refund);
+      if (between(0, 2) === 0) continue;
+      standing.push([await order.refund(refund.refundMinor, named), named]);
+      assert.deepEqual(await amounts(), before);
+    }
+  });
+});
