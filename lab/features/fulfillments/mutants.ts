@@ -131,7 +131,7 @@ const paymentMutants: MutantTable = {
   "return-refunds-other-tax": {
     rule: "a return refunds the taxes of its own lines",
     file: "market/changes/order-balances.ts",
-    from: "[values, restOfPrices]",
+    from: "[values, debts, restOfPrices]",
     to: "[remainingAmountsByPart(this.parts)]",
   },
   "return-repeats-a-refund": {
