@@ -191,7 +191,7 @@ variant(
     );
     await hosts.destroy();
     const refusal = await refusalOf(await hosts.start(["b"]));
-    assert.match(refusal, /the restored one has run since[\s\S]*give --join the restored market's address/);
+    assert.match(refusal, /the restored one has run since[\s\S]*give --join its address/);
     await hosts.destroy();
     await bazaar("down", "--data", data);
     const [ignore = ""] = /--ignore-archived \S+\d/.exec(refusal) ?? [];
@@ -204,7 +204,7 @@ for (const [engine, startEngine, skip, define] of [
   ["etcd", startEtcd, skipWithoutEtcd, test],
   ["PostgreSQL", startPostgres, skipWithoutPostgres, fullTest],
 ] as const) {
-  const name = `on ${engine}, \`restore --replaces\` needs a stopped market, counts what the archive lacks, and stops paused and forgotten hosts`;
+  const name = `on ${engine}, \`restore --replaces\` needs a stopped market whose sales are archived, and stops paused and forgotten hosts`;
   if (skip) test(name, { skip });
   else
     define(name, async (t) => {
@@ -220,12 +220,17 @@ for (const [engine, startEngine, skip, define] of [
 
       const endOutage = makeUnreadable(archive);
       for (const _ of [1, 2]) dataOf(await hosts.ask("/orders", order));
-      hosts.signal("SIGSTOP");
+      await hosts.destroy(first.data);
       endOutage();
+      assert.match((await restore(url)).stderr, /has up to 2 orders .* Nothing was restored/);
       assert.match((await restore(urlNamed("typo"))).stderr, /has no market that is related/);
+
+      await hosts.start(["a"], ["--auto-restore"], first.data);
+      dataOf(await hosts.ask("/stocks/FishCo"));
+      await untilArchived(first);
+      hosts.signal("SIGSTOP");
       const restored = await restore(url);
-      assert.equal(restored.code, 0, restored.stderr);
-      assert.match(restored.stderr, /The replaced log has up to 2 orders/);
+      assert.match(restored.stdout, /10 items, 3 orders/, restored.stderr);
       assert.match((await restore(url)).stderr, /An earlier restore has replaced/);
 
       hosts.signal("SIGCONT");
@@ -233,17 +238,12 @@ for (const [engine, startEngine, skip, define] of [
       await untilPrinted(first, "doctor", /belongs to a replaced market/);
       await hosts.destroy(first.data);
 
-      const repair = makeUnreadable(archive);
-      let refusal = "";
+      makeUnreadable(archive);
       for (const disk of [first.data, undefined]) {
-        refusal = await refusalOf(await hosts.start(["a"], ["--auto-restore"], disk));
+        const refusal = await refusalOf(await hosts.start(["a"], ["--auto-restore"], disk));
         assert.match(refusal, /A restore has replaced the market at this address/);
         await hosts.destroy();
       }
-      repair();
-      const [ignore = ""] = /--ignore-archived \S+/.exec(refusal) ?? [];
-      await hosts.start(["a"], ["--auto-restore", ...ignore.split(" ")]);
-      assert.equal(dataOf(await hosts.ask("/orders", order)).number, 3);
     });
 }
 
@@ -271,8 +271,13 @@ variant(
     for (const _ of [1, 2]) dataOf(await later.ask("/orders", order));
     await later.destroy();
     endOutage();
-    const { stderr } = await restore("third", urlNamed("second"), data);
-    assert.match(stderr, /The replaced log has up to 2 orders[\s\S]*It has 3 later orders/);
+    assert.match((await restore("third", urlNamed("second"), data)).stderr, /has up to 2 orders/);
+
+    const third = await later.start(["a"]);
+    dataOf(await later.ask("/stocks/FishCo"));
+    await untilArchived(third);
+    await later.destroy();
+    assert.match((await restore("third", urlNamed("second"), data)).stderr, /It has 5 later orders/);
   },
 );
 

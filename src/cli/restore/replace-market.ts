@@ -4,21 +4,20 @@ import { externalLogReader } from "../../processes/inspection/stored-log.ts";
 import {
   pollForLeaderActivity,
   readReplaceableLog,
-  writeSuccessor,
+  sealLog,
 } from "../../processes/supervisor/hosts/shared-market.ts";
 import { countRequestsInLog } from "../../storage/archive/comparison/local-sales.ts";
 import { hasSales } from "../../storage/archive/comparison/missing-sales.ts";
 import { describeMissingSales } from "../../storage/archive/comparison/record-findings.ts";
-import type { RestoreOutput, RestoreSource } from "./restore-source.ts";
+import type { RestoreSource } from "./restore-source.ts";
 
 /**
- * Throws `CommandFailure` unless the market at `url` is stopped and related to `source`. Returns the function that seals
+ * Throws `CommandFailure` unless the market at `url` is stopped, and `source` has all its sales. Returns the function that seals
  * its log, to be called with the id of the restored market.
  */
 export async function prepareReplacement(
   url: string,
   { origin, lastIndexOf }: RestoreSource,
-  { say }: RestoreOutput,
 ): Promise<(successor: string) => Promise<void>> {
   const { cluster, record } = await readReplaceableLog(url, origin);
   if (record.replacedBy !== undefined)
@@ -33,14 +32,15 @@ export async function prepareReplacement(
     );
   const lastIndex = await lastIndexOf(cluster);
   const { sales, baseIndex } = await countRequestsInLog(externalLogReader(url), lastIndex);
-  const count =
-    baseIndex > lastIndex ? "an unknown number of orders" : `up to ${describeMissingSales(sales)}`;
-  if (baseIndex > lastIndex || hasSales(sales))
-    say(
-      `Warning: The replaced log has ${count} that the backup or archive lacks. This restore loses them, and new orders may get their numbers.`,
+  const isTrimmed = record.baseBytes > 0 && baseIndex > lastIndex;
+  if (isTrimmed || hasSales(sales))
+    throw usageFailure(
+      `The log of --replaces ${isTrimmed ? "may have orders" : `has up to ${describeMissingSales(sales)}`} that the backup or archive lacks. Nothing was restored, because they would be lost without being listed.`,
+      "Start one of its hosts with --archive, on a --port that clients do not use, until `status` shows that the archive is not behind. Then stop it, and restore from that archive.",
+      "To lose those orders instead, leave --replaces out.",
     );
   return async (successor) => {
-    if (await writeSuccessor(url, record, successor)) return;
+    if (await sealLog(url, record, successor)) return;
     throw new CommandFailure(
       exitCodes.failure,
       "The market of --replaces ran during the restore, so it was not replaced. Do not start the restored market: both would sell the same units.",

@@ -91,7 +91,7 @@ export function marketAlreadyArchivedFailure(start: RefusedStart, missing: Findi
 }
 
 const replacedAdvice =
-  "If a restore has replaced this market, give --join the restored market's address, and --data an empty directory.";
+  "If the other market still has its log on an engine, do not restore it: give --join its address, and --data an empty directory.";
 
 /**
  * Throws if a host would revive a stopped market on an engine although a restore of it has run since. Both would then
@@ -144,6 +144,7 @@ export async function outdatedDataFailure(
     ...(start.engineUrl ? [replacedAdvice] : []),
     `To continue with ${data}, and lose the sales above, add ${missing.map(ignoreFlag).join(" ")}${newArchive}.`,
     ...restores,
+    "Restore only a market that runs nowhere, and never start its old data again: both would sell the same units.",
     ...(start.engineUrl ? [engine] : []),
     "Give `up` its other flags as before. The units of lost sales are on sale again, and new orders may get their numbers.",
   );

@@ -86,7 +86,7 @@ async function restoreAsNewMarket(
   const replace =
     replaced === undefined
       ? undefined
-      : await (await import("../restore/replace-market.ts")).prepareReplacement(replaced, source, output);
+      : await (await import("../restore/replace-market.ts")).prepareReplacement(replaced, source);
   prepareForRestore(directory);
   const lock = lockDirectory(directory);
   try {
@@ -101,7 +101,7 @@ async function restoreAsNewMarket(
   }
   if (external !== undefined && replaced === undefined)
     output.say(
-      "No market was marked as replaced (--replaces), so see that no host of the old one starts again.",
+      "No market was marked as replaced (--replaces), so see that no host of the old one runs or starts again. Both would sell the same units.",
     );
   const log = external === undefined ? "" : " --log URL";
   const start = `restored to ${directory}; start it with \`bazaar up --data ${quoteForShell(flags.data)}${log}\`\n`;

@@ -262,8 +262,8 @@ function createDataLossChecks(up: UpContext): Pick<SystemOptions, "beforeCreatio
     beforeStart: async (cluster) => {
       up.isNew = false;
       const { url } = flags.join ?? flags.log;
-      const shared = url && (await import("../../processes/supervisor/hosts/shared-market.ts"));
-      const unseal = shared ? await shared.refuseIfReplaced(url, flags["ignore-archived"]) : undefined;
+      if (url !== undefined)
+        await (await import("../../processes/supervisor/hosts/shared-market.ts")).refuseIfReplaced(url);
       updateStandaloneMarker(directory, flags.standalone);
       up.isReadingArchive = true;
       await requireDatabase(deploymentOf(up), flags["auto-restore"], (line) =>
@@ -271,7 +271,6 @@ function createDataLossChecks(up: UpContext): Pick<SystemOptions, "beforeCreatio
       );
       await checkAgainstArchive(flags, { name: cluster.file.market.name, cluster }, output);
       up.isReadingArchive = false;
-      await unseal?.();
     },
   };
 }

@@ -174,14 +174,10 @@ export function readReplaceableLog(
 }
 
 /**
- * Seals the log in favor of the restored market with the id `successor`, or unseals it if that is `undefined`. Returns
- * false if a leader has written since the record `before`.
+ * Seals the log for good, in favor of the restored market with the id `successor`. Returns false if a leader has written
+ * since the record `before`.
  */
-export function writeSuccessor(
-  url: string,
-  before: LogRecord,
-  successor: string | undefined,
-): Promise<boolean> {
+export function sealLog(url: string, before: LogRecord, successor: string): Promise<boolean> {
   const record = { ...before, sequence: before.sequence + 1, leader: undefined, replacedBy: successor };
   // The read recognizes an earlier attempt whose reply was lost.
   return withEngine(
@@ -191,21 +187,12 @@ export function writeSuccessor(
   );
 }
 
-/**
- * Throws `CommandFailure` if the log at this address is sealed, unless `--ignore-archived` names its successor. It then
- * returns the function that unseals the log.
- */
-export async function refuseIfReplaced(
-  url: string,
-  ignored: readonly string[],
-): Promise<(() => Promise<unknown>) | undefined> {
-  const record = await readLogRecord(url);
-  if (record?.replacedBy === undefined) return undefined;
-  if (ignored.some((each) => each.split("@")[0] === record.replacedBy))
-    return () => writeSuccessor(url, record, undefined);
+/** Throws `CommandFailure` if the log at this address is sealed. */
+export async function refuseIfReplaced(url: string): Promise<void> {
+  if ((await readLogRecord(url))?.replacedBy === undefined) return;
   throw usageFailure(
     replacedLogRefusal,
-    `To go on with this market instead, stop the restored one, and add --ignore-archived ${record.replacedBy}@0. \`up\` then counts the restored one's sales, if it can read the archive.`,
+    'To undo that restore, restore this market\'s newest state in its turn: see "Go back to an earlier time" in docs/several-machines.md.',
   );
 }
 

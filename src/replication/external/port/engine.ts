@@ -37,7 +37,7 @@ export interface LogRecord {
    */
   readonly leasesEnded: boolean;
   /** Seals the log: the id of the restored market that has replaced this one. No replica uses a sealed log. */
-  readonly replacedBy?: string | undefined;
+  readonly replacedBy?: string;
   /** The last entry that was trimmed from the start of the log. */
   readonly base: EntryId;
   /** The total size of all payloads ever appended, including those that were trimmed since. */

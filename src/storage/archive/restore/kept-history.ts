@@ -110,7 +110,7 @@ export function readRelatedMarketHistory(
         ? ` Its shipments are applied too, and so are its refunds and cancellations of this market's orders. If it was only a trial, restore again with --undo ${id}.`
         : "";
     reading.warn(
-      `${location} shares this market's history up to position ${sharedThrough}. The restored market skips the order numbers and item ids of that copy, and keeps its refused payments${readable}. It has ${countWithNoun(orders, "later order")}. Later orders and erasures are neither restored nor listed.${carried}`,
+      `${location} shares this market's history up to position ${sharedThrough}. The restored market skips the order numbers and item ids of that market, and keeps its refused payments${readable}. It has ${countWithNoun(orders, "later order")}. Its later orders are neither restored nor listed. If it served your customers, repeat its erasures, and its changes of keys, access and webhooks.${carried}`,
     );
     return { ...read, dismissed, commands: await collectIrreversibleCommands(moment, end, shared) };
   }).catch((error: Error) => {
