@@ -31,8 +31,6 @@ interface Refund {
   fromKeptUnits: AmountsByPart;
   /** By how much the refund has lowered later returns. The shop owes it if the refund is reversed. */
   withheld: AmountsByPart;
-  /** What the refund's reversal has added to the amounts that are left for the kept units. */
-  restored?: AmountsByPart;
   state: "paid" | "credited" | "reversed";
   taxes?: readonly ReplyTax[];
 }
@@ -78,8 +76,10 @@ export class OrderLedger {
   #owedForReturns: AmountsByPart;
   /** What was paid for the units of each line that the buyer keeps. */
   #paidForKeptUnits: AmountsByPart;
-  /** What is left of the payment for those units, and what reversed refunds have withheld from earlier returns. */
+  /** What is left of the payment for those units. */
   #leftForKeptUnits: AmountsByPart;
+  /** What reversed refunds have withheld from earlier returns. The next return or refund of each line pays it. */
+  #withheld: AmountsByPart;
   /** The reversed returns, or their reversed corrections, that no refund has corrected since. */
   readonly #unpaidReturns = new Set<Refund>();
   /** How much of what refunds have withheld the returns have paid all the same, from other parts. */
@@ -103,6 +103,7 @@ export class OrderLedger {
     this.#leftForKeptUnits = this.#paidForKeptUnits;
     this.#owedForReturns = this.#paidAmounts.map(() => 0);
     this.#madeUp = this.#owedForReturns;
+    this.#withheld = this.#owedForReturns;
   }
 
   get #unreversedRefunds(): readonly Refund[] {
@@ -129,16 +130,11 @@ export class OrderLedger {
     }));
   }
 
-  /** What the next return or refund of each line pays for earlier returns. */
-  get #withheld(): AmountsByPart {
-    return addParts(this.#leftForKeptUnits, this.#paidForKeptUnits, -1);
-  }
-
   /** What a return refunds by default. `paid` has the amounts paid for some kept units of each line. */
   leftOf(paid: AmountsByPart): AmountsByPart {
     return paid.map((amount, i) => {
       const [left, all] = [this.#leftForKeptUnits[i] ?? 0, this.#paidForKeptUnits[i] ?? 0];
-      return amount && (left > all ? amount + left - all : (amount * left) / all);
+      return amount && (amount * left) / all + (this.#withheld[i] ?? 0);
     });
   }
 
@@ -150,8 +146,15 @@ export class OrderLedger {
     const same = equal.findLast(({ preferred }) => preferred) ?? equal.at(-1);
     const owed = this.#owedForReturns;
     const due = this.#amountsTargetedByRefund(target, addParts(owed, this.#withheld));
-    const unpaid = [...this.#unpaidReturns].filter(
-      ({ returned }) => sum(returned) >= 0.5 && returned.every((amount, i) => amount < (due[i] ?? 0) + 1),
+    const within = (debts: AmountsByPart): readonly Refund[] =>
+      [...this.#unpaidReturns].filter(
+        ({ returned }) =>
+          sum(returned) >= 0.5 &&
+          returned.every((amount, i) => amount < Math.min(owed[i] ?? 0, debts[i] ?? 0) + 1),
+      );
+    const unpaid = within(due);
+    const named = within(owed).filter(
+      ({ returned }) => sum(this.#amountsTargetedByRefund(target, returned)) > 0,
     );
     const others = unpaid.reduce((rest, { returned }) => addParts(rest, returned, -1), due);
     const paysOthers = !isNear(amountMinor, sum(due)) && isNear(amountMinor, sum(others));
@@ -160,10 +163,11 @@ export class OrderLedger {
       .sort((a, b) => sum(defaultOf(a)) - sum(defaultOf(b)));
     const corrected =
       same ??
-      unpaid.findLast(({ returned }) =>
-        [amountMinor, sum(due)].some((each) => isNear(each, sum(returned))),
-      ) ??
-      (paysOthers || isNear(amountMinor, sum(due)) ? undefined : smallest);
+      [...named, ...unpaid].findLast(({ returned }) => isNear(amountMinor, sum(returned))) ??
+      (isNear(amountMinor, sum(due))
+        ? undefined
+        : (unpaid.findLast(({ returned }) => isNear(sum(due), sum(returned))) ??
+          (paysOthers ? undefined : smallest)));
     if (corrected) this.#unpaidReturns.delete(corrected);
     const preferred = corrected?.preferred ?? [
       paysOthers ? others : due,
@@ -184,7 +188,7 @@ export class OrderLedger {
         target,
         state: "paid",
       },
-      same?.restored,
+      same?.fromKeptUnits,
     );
   }
 
@@ -193,7 +197,9 @@ export class OrderLedger {
     const returned = this.leftOf(paid);
     const before = this.#paidForKeptUnits;
     const kept = addParts(before, paid, -1);
-    const lowered = addParts(paid, returned, -1);
+    const paidDebts = paid.map((amount, i) => amount && (this.#withheld[i] ?? 0));
+    const ofUnits = addParts(returned, paidDebts, -1);
+    const lowered = addParts(paid, ofUnits, -1);
     const taken = before.map((_, i) =>
       sum(this.#unreversedRefunds.map((each) => each.fromKeptUnits[i] ?? 0)),
     );
@@ -203,7 +209,8 @@ export class OrderLedger {
       refund.withheld = addParts(share, refund.withheld);
     }
     this.#paidForKeptUnits = kept;
-    this.#leftForKeptUnits = addParts(this.#leftForKeptUnits, returned, -1);
+    this.#leftForKeptUnits = addParts(this.#leftForKeptUnits, ofUnits, -1);
+    this.#withheld = addParts(this.#withheld, paidDebts, -1);
     this.#justReversed = [];
     const [owed, excess] = [this.#owedForReturns, amountMinor - sum(returned)];
     const available = addParts(this.#unrefunded, returned, -1);
@@ -216,29 +223,34 @@ export class OrderLedger {
     this.#record({ amountMinor, parts, returned: due, forOthers, preferred, target: {}, state });
   }
 
-  /** `restored` is set if the refund repeats a reversed one, and so undoes that reversal. */
-  #record(refund: Omit<Refund, "fromKeptUnits" | "withheld">, restored: AmountsByPart = []): void {
+  /** A refund that repeats a reversed one takes `repeated` from the kept units, as that one did. */
+  #record(refund: Omit<Refund, "fromKeptUnits" | "withheld">, repeated: AmountsByPart = []): void {
     const beyondDebt = addParts(refund.parts, addParts(refund.returned, refund.forOthers), -1);
     this.#owedForReturns = addParts(this.#owedForReturns, refund.forOthers, -1);
     const free = addParts(this.#unrefunded, this.#owedForReturns, -1);
-    const fromKeptUnits = addParts(this.#leftForKeptUnits, free, -1).map((amount, i) =>
-      Math.max(amount, Math.min(Math.max(this.#withheld[i] ?? 0, restored[i] ?? 0), beyondDebt[i] ?? 0)),
+    const lacking = addParts(addParts(this.#leftForKeptUnits, this.#withheld), free, -1);
+    const withheld = lacking.map((amount, i) =>
+      Math.min(
+        this.#withheld[i] ?? 0,
+        Math.max(0, Math.max(amount, beyondDebt[i] ?? 0) - (repeated[i] ?? 0)),
+      ),
+    );
+    const fromKeptUnits = addParts(lacking, withheld, -1).map((amount, i) =>
+      Math.max(amount, repeated[i] ?? 0),
     );
     this.#leftForKeptUnits = addParts(this.#leftForKeptUnits, fromKeptUnits, -1);
-    const madeUp = addParts(madeUpBy(refund), this.#withheld, -1);
-    this.#leftForKeptUnits = addParts(this.#leftForKeptUnits, addParts(madeUpBy(refund), madeUp, -1), -1);
-    this.#madeUp = addParts(this.#madeUp, madeUp);
-    this.refunds.push({ ...refund, fromKeptUnits, withheld: [] });
+    const stillOwed = addParts(this.#withheld, withheld, -1);
+    this.#withheld = addParts(stillOwed, madeUpBy(refund), -1);
+    this.#madeUp = addParts(this.#madeUp, addParts(madeUpBy(refund), stillOwed, -1));
+    this.refunds.push({ ...refund, fromKeptUnits, withheld });
   }
 
   reverseRefund(refund: Refund): void {
     refund.state = "reversed";
     if (refund.preferred) this.#unpaidReturns.add(refund);
     const back = addParts(madeUpBy(refund), refund.withheld);
-    const owedAgain = addParts(madeUpBy(refund), this.#madeUp, -1);
-    const added = addParts(refund.fromKeptUnits, addParts(back, this.#madeUp, -1));
-    refund.restored = addParts(added, owedAgain, -1);
-    this.#leftForKeptUnits = addParts(this.#leftForKeptUnits, added);
+    this.#leftForKeptUnits = addParts(this.#leftForKeptUnits, refund.fromKeptUnits);
+    this.#withheld = addParts(this.#withheld, addParts(back, this.#madeUp, -1));
     this.#madeUp = addParts(this.#madeUp, back, -1);
     this.#justReversed = [...this.#justReversed, refund];
     this.#unrefunded = addParts(this.#unrefunded, refund.parts);

@@ -61,7 +61,8 @@ export function refundSteps({
   const add = (row: ReturnRow | OrderEvent): void => {
     if ("restocked" in row)
       steps.push({ ...row, kind: "return", refundId: ++lastId, refundMinor: refundOfReturn(order, row) });
-    else if (row.kind === "order-refunded") steps.push({ ...row, kind: "refund", refundId: ++lastId });
+    else if (row.kind === "order-refunded")
+      steps.push({ ...row, isPaidAlready: row.texts !== undefined, kind: "refund", refundId: ++lastId });
     else if (row.kind === "refund-reversed")
       steps.push({ ...row, kind: "reversal", refundMinor: -row.refundMinor });
   };
@@ -115,7 +116,7 @@ export function returnBalances(order: OrderRow, steps: readonly RefundStep[]) {
     balances.apply(step);
   }
   const { keptUnits } = balances;
-  const differs = keptUnits.some((units) => units.left !== units.paidFor(units.count));
+  const differs = keptUnits.some((units) => units.owed > 0 || units.left !== units.paidFor(units.count));
   const debts = sum(keptUnits.map((units) => units.owed)) + balances.unpaidForReturns;
   const owed = Math.min(debts, grandTotal(order) - sumOfRefunds(steps));
   return { returnable: differs ? keptUnits.map(({ left }) => left) : undefined, owed, overpaid };

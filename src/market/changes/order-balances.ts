@@ -23,6 +23,8 @@ export interface BalanceStep extends RefundTarget {
   readonly refundMinor: number;
   readonly lines?: readonly Pick<ReturnRow["lines"][number], "line" | "quantity" | "leftMinor">[];
   readonly restoresBalances?: true;
+  /** Whether a refund has a reference, which says that it was paid elsewhere, as a chargeback is. */
+  readonly isPaidAlready?: boolean;
 }
 
 /** The amounts that one refund has taken from one part of the payment (a line, the shipping or the fees). */
@@ -170,7 +172,7 @@ export class OrderBalances {
     const { lines = [], refundMinor } = step;
     const returned = lines.map(({ line, quantity, leftMinor }) => {
       const units = present(this.keptUnits[line], "a returned line");
-      const [{ part, count, isAdjusted }, paid] = [units, units.paidFor(quantity)];
+      const [{ part, count, isAdjusted }, paid] = [units, units.paidFor(quantity) + units.owed];
       const price = quantity * (this.#order.lines[line]?.priceMinor ?? 0);
       units.remove(quantity);
       return { part, quantity, count, paid, price, isAdjusted, value: leftMinor ?? paid };
@@ -242,7 +244,7 @@ export class OrderBalances {
     for (const units of this.keptUnits) if (debts.has(units.part)) addTo(debts, units.part, units.owed);
     // A correction settles the whole debt for its return, whatever its amount.
     const { corrected = original, owed = debts } =
-      !original && step.kind === "refund" ? this.#findDebtToPay(refundMinor, debts) : {};
+      !original && step.kind === "refund" ? this.#findDebtToPay(step, debts) : {};
     if (corrected) this.#unpaidReturns.delete(corrected);
     const { take, prices, values } = corrected ?? {};
     const portions =
@@ -270,18 +272,23 @@ export class OrderBalances {
   /**
    * Finds the unpaid return that a refund corrects, among those of the parts in `owed`: the one with its amount, else
    * the only one, else the smallest whose default covers it. A refund that pays exactly all debts corrects none. Nor does one that
-   * pays exactly the other debts, and the result's `owed` then has only those.
+   * pays exactly the other debts, and the result's `owed` then has only those. Nobody chose the amount of a chargeback,
+   * so it corrects only a return with that amount.
    */
   #findDebtToPay(
-    amount: number,
+    { refundMinor: amount, isPaidAlready }: BalanceStep,
     owed: LimitsByPart,
   ): { corrected?: AppliedRefund | undefined; owed?: LimitsByPart } {
-    const unpaid = [...this.#unpaidReturns].filter(
-      (each) => dueOf(each) > 0 && [...each.settled].every(([part, debt]) => debt <= (owed.get(part) ?? 0)),
-    );
-    const total = totalOf(owed);
-    const equal = unpaid.findLast((each) => [amount, total].includes(dueOf(each)));
-    if (equal || amount === total) return { corrected: equal };
+    const isWithin = (debts: LimitsByPart) => (each: AppliedRefund) =>
+      dueOf(each) > 0 && [...each.settled].every(([part, debt]) => debt <= (debts.get(part) ?? 0));
+    const all = [...this.#unpaidReturns].filter(isWithin(this.#owedForReturns));
+    const [unpaid, total] = [all.filter(isWithin(owed)), totalOf(owed)];
+    // A return of several lines may be named by any of them.
+    const named = all.filter(({ settled }) => [...settled.keys()].some((part) => owed.has(part)));
+    const equal = [...named, ...unpaid].findLast((each) => dueOf(each) === amount);
+    if (equal || amount === total || isPaidAlready) return { corrected: equal };
+    const only = unpaid.findLast((each) => dueOf(each) === total);
+    if (only) return { corrected: only };
     if (amount === total - sum(unpaid.map(dueOf))) {
       const others = new Map(owed);
       for (const { settled } of unpaid)

@@ -58,7 +58,10 @@ function replay(order: PricedLines, given: readonly RefundRow[], older: number) 
       ...each,
       leftMinor: present(balances.keptUnits[each.line], "a returned line").leftFor(each.quantity),
     }));
-    const ruled = i < older ? step : ({ ...step, lines, restoresBalances: true } as const);
+    const ruled =
+      i < older
+        ? step
+        : ({ ...step, lines, restoresBalances: true, isPaidAlready: !!step.reference } as const);
     balances.apply(ruled);
     return ruled;
   });

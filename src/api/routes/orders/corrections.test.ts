@@ -384,3 +384,43 @@ test("reversing any refund and recording it again changes neither what is owed n
     }
   });
 });
+
+test("a reversed refund leaves as owed what the line's return would have refunded without it", async (t) => {
+  const place = await openShop(t);
+  await forSeeds(async ({ between }) => {
+    const units = { Cup: between(2, 4), Box: 1 };
+    const [right, wrong] = [await place(units), await place(units)];
+    const goodwill = between(1, 1200);
+    for (const order of [right, wrong]) await order.refund(goodwill, { line: 0 });
+    const mistake = await wrong.refund(between(1, 1300), { line: 0 });
+    const [expected, actual] = [await right.takeBack(one), await wrong.takeBack(one)];
+    const { owedMinor = 0 } = await wrong.reverse(mistake);
+    assert.ok(Math.abs(actual.refundMinor + owedMinor - expected.refundMinor) <= 1, `${owedMinor} is owed`);
+  });
+});
+
+test("a chargeback lowers the debt for a failed return only by its amount, and only until it is reversed", async (t) => {
+  const place = await openShop(t);
+  await forSeeds(async ({ between }) => {
+    const order = await place({ Cup: 2, Box: 1 }, [shipping]);
+    await order.reverse(await order.takeBack(one));
+    const chargeback = await order.refund(between(1, prices.Cup - 1), { reference: "dispute" });
+    assert.equal((await order.read()).owedMinor, prices.Cup - chargeback.refundMinor);
+    assert.equal((await order.reverse(chargeback)).owedMinor, prices.Cup);
+  });
+});
+
+test("a failed return of two lines is repaid with its own taxes, whichever of its lines the refund names", async (t) => {
+  const place = await openShop(t);
+  for (const line of [0, 1]) {
+    const taxes = [0, 1].map((i) => ({ kind: "tax", label: `T${i}`, amountMinor: 200, line: i }));
+    const order = await place({ Cup: 2, Box: 1 }, taxes);
+    const [both, single] = [
+      await order.takeBack([...one, { line: 1, quantity: 1 }]),
+      await order.takeBack(one),
+    ];
+    for (const refund of [both, single]) await order.reverse(refund);
+    assert.deepEqual((await order.refund(both.refundMinor, { line })).breakdown, both.breakdown);
+    assert.equal((await order.read()).owedMinor, single.refundMinor);
+  }
+});
