@@ -35,16 +35,18 @@ export async function prepareReplacement(
   const isTrimmed = record.baseBytes > 0 && baseIndex > lastIndex;
   if (isTrimmed || hasSales(sales))
     throw usageFailure(
-      `The log of --replaces ${isTrimmed ? "may have orders" : `has up to ${describeMissingSales(sales)}`} that the backup or archive lacks. Nothing was restored, because they would be lost without being listed.`,
+      `The log of --replaces ${isTrimmed ? "may have orders" : `has up to ${describeMissingSales(sales)}`} that the backup or archive lacks. Nothing was restored, because nothing would remain of them, and new orders would get their numbers.`,
       "Start one of its hosts with --archive, on a --port that clients do not use, until `status` shows that the archive is not behind. Then stop it, and restore from that archive.",
       "To lose those orders instead, leave --replaces out.",
     );
   return async (successor) => {
-    if (await sealLog(url, record, successor)) return;
+    if (await sealLog(url, record, successor).catch(() => false)) return;
     throw new CommandFailure(
       exitCodes.failure,
-      "The market of --replaces ran during the restore, so it was not replaced. Do not start the restored market: both would sell the same units.",
-      ["Run `bazaar down` on each old host. Then restore again, to a new directory and a new name in --log."],
+      "The log of --replaces could not be sealed: its market ran during the restore, or its engine did not answer. Do not start the restored market: both would sell the same units.",
+      [
+        "Check the engine, and run `bazaar down` on each old host. Then restore again, to a new directory and a new name in --log.",
+      ],
     );
   };
 }

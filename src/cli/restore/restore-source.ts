@@ -189,7 +189,11 @@ async function openArchiveSource(
       const beside = `${dirname(isUrl(location) ? location : resolve(location))}/${cluster}`;
       return await findArchivedMarket(beside).then(
         ({ inventory }) => lastArchivedIndex(inventory),
-        () => 0,
+        (error: unknown) => {
+          // That market has no folder. A failure of the storage is another kind of error.
+          if (error instanceof CommandFailure) return 0;
+          throw error;
+        },
       );
     },
     async check() {
