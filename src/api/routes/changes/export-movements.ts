@@ -68,7 +68,7 @@ export async function* exportMovements(
   }
 }
 
-/** Yields the movements in pages, because one command can move thousands of items. Orders pass between two pages. */
+/** Yields the movements in pages. One import can move thousands of items, and formatting them at once would delay orders. */
 async function* readMovements(reads: TableReads, period: Period) {
   for await (const rows of reads.changes(period)) {
     const moved = rows.flatMap(toMovementRows);

@@ -280,5 +280,9 @@ test("a row whose item or sku belongs to another line than its `line` ships noth
           assert.match(problems[0].problem, new RegExp(`is the order's line ${named}, not ${line}`));
       }
   const { number } = await ok("POST /orders", bodyWithLines({ Coffee: 1, Pot: 1 }));
+  assert.equal(
+    (await send(`order,line,item,sku,quantity,tracking\n${number},0,Coffee,S-Pot,1,A1`)).shipped,
+    0,
+  );
   assert.equal((await send(`order,line,item,quantity,tracking\n${number},1,A teapot,1,A1`)).shipped, 1);
 });

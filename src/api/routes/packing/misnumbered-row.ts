@@ -12,18 +12,18 @@ export async function findMisnumberedRow(
   rows: readonly ParcelRow[],
 ): Promise<string | undefined> {
   const doubtful = rows.flatMap(({ units, items = [] }) =>
-    items.length > 0 && units && !items.includes(lines[units.line]?.name ?? "") ? { ...units, items } : [],
+    items.flatMap((text) => (units && text !== lines[units.line]?.name ? { line: units.line, text } : [])),
   );
-  if (doubtful.length === 0) return undefined;
+  if (doubtful.length === 0 || lines.length === 1) return undefined;
   const current = await reads.itemsWithIds(new Set(lines.map(({ id }) => id)));
   const texts = lines.map(({ id, name }) =>
     [name, current.get(id)?.name, current.get(id)?.sku].map((text = "") => foldName(text)),
   );
-  for (const { line, items } of doubtful) {
-    const folded = items.map(foldName);
-    const isNamed = (ofLine: readonly string[] = []): boolean => folded.some((text) => ofLine.includes(text));
-    if (!isNamed(texts[line]) && texts.some(isNamed))
-      return `${describeValue(items[0])} is the order's line ${texts.findIndex(isNamed)}, not ${line}. Lines count from 0 here, as in “Export for labels”. Correct the column "line".`;
+  for (const { line, text } of doubtful) {
+    const folded = foldName(text);
+    const named = texts.findIndex((ofLine) => ofLine.includes(folded));
+    if (named >= 0 && !texts[line]?.includes(folded))
+      return `${describeValue(text)} is the order's line ${named}, not ${line}. Lines count from 0 here, as in “Export for labels”. Correct the column "line".`;
   }
   return undefined;
 }
