@@ -158,8 +158,9 @@ export class OrderLedger {
     );
     const others = unpaid.reduce((rest, { returned }) => addParts(rest, returned, -1), due);
     const paysOthers = !isNear(amountMinor, sum(due)) && isNear(amountMinor, sum(others));
-    const [smallest] = unpaid
-      .filter((each) => unpaid.length === 1 || sum(defaultOf(each)) >= amountMinor)
+    const candidates = amountMinor > sum(due) ? named : unpaid;
+    const [smallest] = candidates
+      .filter((each) => candidates.length === 1 || sum(defaultOf(each)) >= amountMinor)
       .sort((a, b) => sum(defaultOf(a)) - sum(defaultOf(b)));
     const corrected =
       same ??
@@ -227,6 +228,9 @@ export class OrderLedger {
   #record(refund: Omit<Refund, "fromKeptUnits" | "withheld">, repeated: AmountsByPart = []): void {
     const beyondDebt = addParts(refund.parts, addParts(refund.returned, refund.forOthers), -1);
     this.#owedForReturns = addParts(this.#owedForReturns, refund.forOthers, -1);
+    for (const each of this.#unpaidReturns)
+      if (each.returned.every((due, i) => due < 0.5 || (this.#owedForReturns[i] ?? 0) < 0.5))
+        this.#unpaidReturns.delete(each);
     const free = addParts(this.#unrefunded, this.#owedForReturns, -1);
     const lacking = addParts(addParts(this.#leftForKeptUnits, this.#withheld), free, -1);
     const withheld = lacking.map((amount, i) =>

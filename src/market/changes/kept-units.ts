@@ -100,7 +100,10 @@ export class KeptUnits {
     this.#balance -= amount;
   }
 
-  /** Changes how much was made up for. That pays what is owed, and what is taken back beyond the rest is owed again. */
+  /**
+   * Records that a return has taken `amount` from other parts in place of this line, which pays `owed` first. A negative
+   * amount undoes that: it lowers `#madeUp` first, and then raises `owed`.
+   */
   makeUp(amount: number): void {
     const paid = amount > 0 ? Math.min(amount, this.owed) : Math.min(0, amount + this.#madeUp);
     this.owed -= paid;

@@ -109,6 +109,8 @@ export class OrderBalances {
   #repeatable: readonly AppliedRefund[] = [];
   /** From rules 11: the reversed returns, or their reversed corrections, that no refund has corrected since. */
   readonly #unpaidReturns = new Set<AppliedRefund>();
+  /** Those of them that a refund can still correct, because other refunds have not paid off their lines' debts. */
+  #correctable: readonly AppliedRefund[] = [];
 
   /**
    * Computes the balances after `steps`, which are the order's refunds and reversals, oldest first. What was paid does not
@@ -148,8 +150,15 @@ export class OrderBalances {
     const taken = takenForItself(refund);
     for (const units of this.keptUnits) {
       const paid = (taken.get(units.part) ?? 0) - (refund.settled.get(units.part) ?? 0);
-      units.charge(refundId, paid, this.#owedForReturns.get(units.part), original?.step.refundId);
+      // A debt from before rules 11 reserves nothing, because a return of that time may have paid it.
+      const reserved = this.#unpaidReturns.size > 0 ? this.#owedForReturns.get(units.part) : 0;
+      units.charge(refundId, paid, reserved, original?.step.refundId);
     }
+    this.#correctable = this.#correctable.filter(
+      (each) =>
+        this.#unpaidReturns.has(each) &&
+        [...each.settled].some(([part, due]) => due > 0 && this.#owedForReturns.get(part)),
+    );
     this.#makeUp(refund, 1);
     this.#refundsById.set(refundId, refund);
     return refund.portions;
@@ -213,8 +222,8 @@ export class OrderBalances {
   }
 
   /**
-   * What a return's excess over its default pays of the debts for earlier returns. Unless it covers them, it first refunds
-   * `restOfPrices`, the shipping and the fees.
+   * Returns what a return pays for earlier, reversed returns. `excess` is its amount beyond its default. An excess that is
+   * smaller than those debts first refunds `restOfPrices`, the shipping and the fees.
    */
   #debtsPaidBy(excess: number, restOfPrices: number): LimitsByPart | undefined {
     const charges = sum(paidAmounts(this.parts.filter(({ kind }) => kind !== "goods")));
@@ -270,10 +279,11 @@ export class OrderBalances {
   }
 
   /**
-   * Finds the unpaid return that a refund corrects, among those of the parts in `owed`: the one with its amount, else
-   * the only one, else the smallest whose default covers it. A refund that pays exactly all debts corrects none. Nor does one that
-   * pays exactly the other debts, and the result's `owed` then has only those. Nobody chose the amount of a chargeback,
-   * so it corrects only a return with that amount.
+   * Finds the reversed return that a refund corrects. `owed` has the debts of the parts that the refund names.
+   * - A return with the refund's amount is preferred, then the only one, then the smallest whose default covers the amount.
+   * - A refund that pays exactly all debts corrects none. Nor does one that pays exactly the debts that belong to no such
+   *   return; the result's `owed` then has only those.
+   * - A refund that was paid already, such as a chargeback, corrects only a return with its amount.
    */
   #findDebtToPay(
     { refundMinor: amount, isPaidAlready }: BalanceStep,
@@ -281,7 +291,7 @@ export class OrderBalances {
   ): { corrected?: AppliedRefund | undefined; owed?: LimitsByPart } {
     const isWithin = (debts: LimitsByPart) => (each: AppliedRefund) =>
       dueOf(each) > 0 && [...each.settled].every(([part, debt]) => debt <= (debts.get(part) ?? 0));
-    const all = [...this.#unpaidReturns].filter(isWithin(this.#owedForReturns));
+    const all = this.#correctable.filter(isWithin(this.#owedForReturns));
     const [unpaid, total] = [all.filter(isWithin(owed)), totalOf(owed)];
     // A return of several lines may be named by any of them.
     const named = all.filter(({ settled }) => [...settled.keys()].some((part) => owed.has(part)));
@@ -295,7 +305,8 @@ export class OrderBalances {
         for (const [part, debt] of settled) others.set(part, Math.max(0, (others.get(part) ?? 0) - debt));
       return { owed: others };
     }
-    const fitting = unpaid.filter((each) => unpaid.length === 1 || totalOf(each.values) >= amount);
+    const candidates = amount > total ? named : unpaid;
+    const fitting = candidates.filter((each) => candidates.length === 1 || totalOf(each.values) >= amount);
     return { corrected: fitting.toSorted((a, b) => totalOf(a.values) - totalOf(b.values))[0] };
   }
 
@@ -305,7 +316,10 @@ export class OrderBalances {
       for (const [part, debt] of refund.settled) addTo(this.#owedForReturns, part, debt);
     for (const [part, debt] of refund.paidForOthers ?? []) addTo(this.#owedForReturns, part, debt);
     if (restoresBalances) this.#repeatable = [...this.#repeatable, refund];
-    if (refund.take) this.#unpaidReturns.add(refund);
+    if (refund.take) {
+      this.#unpaidReturns.add(refund);
+      this.#correctable = [...this.#correctable, refund];
+    }
     this.#makeUp(refund, -1);
     for (const units of this.keptUnits) units.restore(refundId, restoresBalances === true);
     return refund.portions.map((portion) => deduct(portion.from, portion, (amount) => -amount));

@@ -424,3 +424,34 @@ test("a failed return of two lines is repaid with its own taxes, whichever of it
     assert.equal((await order.read()).owedMinor, single.refundMinor);
   }
 });
+
+test("a failed return of two lines can be corrected to another amount under one of its lines", async (t) => {
+  const order = await (await openShop(t))({ Cup: 2, Box: 1 }, [shipping]);
+  const [both, single] = [
+    await order.takeBack([...one, { line: 1, quantity: 1 }]),
+    await order.takeBack(one),
+  ];
+  for (const refund of [both, single]) await order.reverse(refund);
+  assert.equal((await order.refund(4000, { line: 1 })).breakdown.goodsMinor, 4000);
+  assert.equal((await order.read()).owedMinor, single.refundMinor);
+});
+
+test("a return that was paid in instalments attracts no later correction", async (t) => {
+  const order = await (await openShop(t))({ Cup: 3 });
+  await order.reverse(await order.takeBack(one));
+  for (const amount of [299, 1000]) await order.refund(amount, { reference: "transfer" });
+  await order.reverse(await order.takeBack([{ line: 0, quantity: 2 }]));
+  await order.refund(prices.Cup);
+  assert.equal((await order.read()).owedMinor, undefined);
+});
+
+test("a return under rules 10 that paid for a reversed one leaves the last unit its price", async (t) => {
+  const { ok, add, world } = await shopFor(t, { rules: 10 });
+  await add("Cup", { priceMinor: 100, quantity: 3 });
+  await ok("POST /orders", { name: "Cup", quantity: 3 });
+  await ok("POST /orders/0/return", { lines: one });
+  await ok("POST /orders/0/refunds/reverse", { refundId: 1 });
+  await ok("POST /orders/0/return", { lines: one, refundMinor: 200 });
+  world.market.adoptLatestRules();
+  assert.equal((await ok("POST /orders/0/return", { lines: one })).returns[2].refundMinor, 100);
+});
