@@ -24,6 +24,8 @@ interface Refund {
   readonly returned: AmountsByPart;
   /** The debts for other returns that a return has paid beyond its own units. */
   readonly forOthers: AmountsByPart;
+  /** For a return or its correction: the returned lines. */
+  readonly lines: readonly number[];
   readonly target: RefundTarget;
   /** For a return: the amounts that it takes first. A refund that corrects it takes them too. */
   readonly preferred?: readonly AmountsByPart[];
@@ -146,16 +148,13 @@ export class OrderLedger {
     const same = equal.findLast(({ preferred }) => preferred) ?? equal.at(-1);
     const owed = this.#owedForReturns;
     const due = this.#amountsTargetedByRefund(target, addParts(owed, this.#withheld));
-    const within = (debts: AmountsByPart): readonly Refund[] =>
-      [...this.#unpaidReturns].filter(
-        ({ returned }) =>
-          sum(returned) >= 0.5 &&
-          returned.every((amount, i) => amount < Math.min(owed[i] ?? 0, debts[i] ?? 0) + 1),
-      );
-    const unpaid = within(due);
-    const named = within(owed).filter(
-      ({ returned }) => sum(this.#amountsTargetedByRefund(target, returned)) > 0,
+    const targeted = this.#amountsTargetedByRefund(target);
+    const open = [...this.#unpaidReturns].filter(
+      (each) =>
+        sum(defaultOf(each)) >= 0.5 && each.returned.every((amount, i) => amount < (owed[i] ?? 0) + 1),
     );
+    const unpaid = open.filter(({ lines }) => lines.every((line) => targeted[line]));
+    const named = open.filter(({ lines }) => lines.some((line) => targeted[line]));
     const others = unpaid.reduce((rest, { returned }) => addParts(rest, returned, -1), due);
     const paysOthers = !isNear(amountMinor, sum(due)) && isNear(amountMinor, sum(others));
     const candidates = amountMinor > sum(due) ? named : unpaid;
@@ -165,15 +164,9 @@ export class OrderLedger {
     const corrected =
       same ??
       [...named, ...unpaid].findLast(({ returned }) => isNear(amountMinor, sum(returned))) ??
-      (isNear(amountMinor, sum(due))
-        ? undefined
-        : (unpaid.findLast(({ returned }) => isNear(sum(due), sum(returned))) ??
-          (paysOthers ? undefined : smallest)));
+      (isNear(amountMinor, sum(due)) || paysOthers ? undefined : smallest);
     if (corrected) this.#unpaidReturns.delete(corrected);
-    const preferred = corrected?.preferred ?? [
-      paysOthers ? others : due,
-      this.#amountsTargetedByRefund(target),
-    ];
+    const preferred = corrected?.preferred ?? [paysOthers ? others : due, targeted];
     const parts = this.#deductRefund(amountMinor, ...(same ? [same.parts] : preferred));
     this.#owedForReturns = addParts(owed, corrected?.returned ?? parts, -1);
     this.#justReversed = same ? this.#justReversed.filter((each) => each !== same) : [];
@@ -185,6 +178,7 @@ export class OrderLedger {
           ? cappedAt(amountMinor, defaultOf(corrected))
           : addParts(owed, this.#owedForReturns, -1),
         forOthers: same?.forOthers ?? [],
+        lines: corrected?.lines ?? [],
         ...(corrected?.preferred && { preferred: corrected.preferred }),
         target,
         state: "paid",
@@ -220,8 +214,9 @@ export class OrderLedger {
     );
     const forOthers = cappedAt(Math.max(0, excess > sum(owed) - 1 ? excess : excess - first), owed);
     const parts = this.#deductRefund(amountMinor, returned, forOthers, lowered);
+    const lines = paid.flatMap((amount, i) => (amount > 0 ? i : []));
     const [due, preferred] = [cappedAt(amountMinor, returned), [returned, lowered]];
-    this.#record({ amountMinor, parts, returned: due, forOthers, preferred, target: {}, state });
+    this.#record({ amountMinor, parts, returned: due, forOthers, lines, preferred, target: {}, state });
   }
 
   /** A refund that repeats a reversed one takes `repeated` from the kept units, as that one did. */
@@ -229,7 +224,10 @@ export class OrderLedger {
     const beyondDebt = addParts(refund.parts, addParts(refund.returned, refund.forOthers), -1);
     this.#owedForReturns = addParts(this.#owedForReturns, refund.forOthers, -1);
     for (const each of this.#unpaidReturns)
-      if (each.returned.every((due, i) => due < 0.5 || (this.#owedForReturns[i] ?? 0) < 0.5))
+      if (
+        sum(each.returned) >= 0.5 &&
+        each.returned.every((due, i) => due < 0.5 || (this.#owedForReturns[i] ?? 0) < 0.5)
+      )
         this.#unpaidReturns.delete(each);
     const free = addParts(this.#unrefunded, this.#owedForReturns, -1);
     const lacking = addParts(addParts(this.#leftForKeptUnits, this.#withheld), free, -1);

@@ -117,7 +117,7 @@ export function returnBalances(order: OrderRow, steps: readonly RefundStep[]) {
   }
   const { keptUnits } = balances;
   const differs = keptUnits.some((units) => units.owed > 0 || units.left !== units.paidFor(units.count));
-  const debts = sum(keptUnits.map((units) => units.owed)) + balances.unpaidForReturns;
+  const debts = sum(keptUnits.map((units) => units.owed)) + balances.debts.total;
   const owed = Math.min(debts, grandTotal(order) - sumOfRefunds(steps));
   return { returnable: differs ? keptUnits.map(({ left }) => left) : undefined, owed, overpaid };
 }

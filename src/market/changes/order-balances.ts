@@ -13,6 +13,7 @@ import type { ReturnRow } from "../tables/rows.ts";
 import { addTo, KeptUnits } from "./kept-units.ts";
 import { amountsPaidPerLine, type PricedLines, splitByWeight, sum } from "./line-shares.ts";
 import { listPriceOf, type PaymentPart, paidAmounts, paymentParts, taxesOf } from "./payment-parts.ts";
+import { type AmountsByPart, type RefundOfReturn, ReturnDebts, totalOf } from "./return-debts.ts";
 
 /** A refund of any kind, or its reversal, as far as it affects the balances. */
 export interface BalanceStep extends RefundTarget {
@@ -32,20 +33,15 @@ export interface RefundedPortion extends PaymentPart {
   readonly from: PaymentPart;
 }
 
-/** The parts of a payment (lines, shipping, fees) that a refund should draw on first, each with a maximum amount. */
-type LimitsByPart = ReadonlyMap<PaymentPart, number>;
-
-interface AppliedRefund {
+interface AppliedRefund extends RefundOfReturn {
   readonly step: BalanceStep;
   readonly portions: RefundedPortion[];
-  /** The debt for returned units that the refund has settled. */
-  readonly settled: LimitsByPart;
   /** The debts for other returns that a return has paid beyond its own units. */
-  readonly paidForOthers: LimitsByPart | undefined;
+  readonly paidForOthers: AmountsByPart | undefined;
   /** For a return or a refund that corrects one: what was paid for the returned units of each line. */
-  readonly prices: LimitsByPart | undefined;
-  /** For a return or a refund that corrects one: what the return refunds of each line by default. */
-  readonly values: LimitsByPart | undefined;
+  readonly prices: AmountsByPart | undefined;
+  /** The reversed return that the refund corrects, or the reversed refund that it repeats. */
+  readonly corrected?: AppliedRefund | undefined;
   /** From rules 11, for a return or a refund that corrects one: takes an amount as that return does. */
   readonly take: ((amount: number) => RefundedPortion[]) | undefined;
 }
@@ -74,23 +70,20 @@ function deductFraction(part: PaymentPart, numerator: number, denominator: numbe
   });
 }
 
-const totalOf = (amounts: LimitsByPart = new Map()): number => sum([...amounts.values()]);
-const dueOf = ({ settled }: AppliedRefund): number => totalOf(settled);
-
 /** What a refund has taken from each part, apart from the debts for other returns that it has paid. */
-function takenForItself({ portions, paidForOthers = new Map() }: AppliedRefund): LimitsByPart {
+function takenForItself({ portions, paidForOthers = new Map() }: AppliedRefund): AmountsByPart {
   const taken = new Map(Array.from(paidForOthers, ([part, debt]) => [part, -debt]));
   for (const { from, paid } of portions) addTo(taken, from, paid);
   return taken;
 }
 
 /** Lowers the amounts in proportion, so that they add up to `total` at most. */
-function cappedAt(total: number, amounts: LimitsByPart): LimitsByPart {
+function cappedAt(total: number, amounts: AmountsByPart): AmountsByPart {
   const shares = splitByWeight(Math.min(total, totalOf(amounts)), [...amounts.values()]);
   return new Map(Array.from(amounts.keys(), (part, i) => [part, shares[i] ?? 0]));
 }
 
-const remainingAmountsByPart = (parts: readonly PaymentPart[]): LimitsByPart =>
+const remainingAmountsByPart = (parts: readonly PaymentPart[]): AmountsByPart =>
   new Map(parts.map((part) => [part, part.paid]));
 
 export class OrderBalances {
@@ -100,17 +93,9 @@ export class OrderBalances {
   /** The units of each line that have not been returned. */
   readonly keptUnits: readonly KeptUnits[];
   readonly #refundsById = new Map<number, AppliedRefund>();
-  /**
-   * Money still owed for returned units because their refund was reversed, for each part of the payment. The next
-   * refund is attributed to these amounts first.
-   */
-  readonly #owedForReturns = new Map<PaymentPart, number>();
+  readonly debts = new ReturnDebts<AppliedRefund>();
   /** The reversed refunds that can be repeated exactly, because no other refund has taken their amounts since. */
   #repeatable: readonly AppliedRefund[] = [];
-  /** From rules 11: the reversed returns, or their reversed corrections, that no refund has corrected since. */
-  readonly #unpaidReturns = new Set<AppliedRefund>();
-  /** Those of them that a refund can still correct, because other refunds have not paid off their lines' debts. */
-  #correctable: readonly AppliedRefund[] = [];
 
   /**
    * Computes the balances after `steps`, which are the order's refunds and reversals, oldest first. What was paid does not
@@ -123,11 +108,6 @@ export class OrderBalances {
       (share, i) => new KeptUnits(share, order.lines[i]?.quantity ?? 0, present(this.parts[i], "a line")),
     );
     for (const step of steps) this.apply(step);
-  }
-
-  /** What is due for the returns whose refund was reversed and not yet corrected. */
-  get unpaidForReturns(): number {
-    return Math.min(sum(Array.from(this.#unpaidReturns, dueOf)), totalOf(this.#owedForReturns));
   }
 
   /** Applies the order's next refund or reversal, and returns what it takes from each part. */
@@ -146,19 +126,13 @@ export class OrderBalances {
     const rest = this.parts.filter((_, i) => !(refund.take && this.keptUnits[i]?.count));
     if (kind === "cancellation" || (!original && refundMinor > 0 && sum(paidAmounts(this.parts)) === 0))
       refund.portions.push(...rest.map((part) => deductFraction(part, 1, 1)));
-    for (const [part, debt] of refund.paidForOthers ?? []) addTo(this.#owedForReturns, part, -debt);
-    const taken = takenForItself(refund);
+    this.debts.add(refund.paidForOthers, -1);
+    this.debts.dropPaid(refund.corrected);
+    const [taken, reserved] = [takenForItself(refund), this.debts.total > 0 ? this.debts.byPart : undefined];
     for (const units of this.keptUnits) {
       const paid = (taken.get(units.part) ?? 0) - (refund.settled.get(units.part) ?? 0);
-      // A debt from before rules 11 reserves nothing, because a return of that time may have paid it.
-      const reserved = this.#unpaidReturns.size > 0 ? this.#owedForReturns.get(units.part) : 0;
-      units.charge(refundId, paid, reserved, original?.step.refundId);
+      units.charge(refundId, paid, reserved?.get(units.part), original?.step.refundId);
     }
-    this.#correctable = this.#correctable.filter(
-      (each) =>
-        this.#unpaidReturns.has(each) &&
-        [...each.settled].some(([part, due]) => due > 0 && this.#owedForReturns.get(part)),
-    );
     this.#makeUp(refund, 1);
     this.#refundsById.set(refundId, refund);
     return refund.portions;
@@ -190,7 +164,7 @@ export class OrderBalances {
     // An amount that the shop chose may exceed what is left of the units. Up to their price, it stays in their lines.
     const restOfPrices = new Map(returned.map(({ part, paid, value }) => [part, Math.max(0, paid - value)]));
     const followsBalances = lines.some(({ leftMinor }) => leftMinor !== undefined);
-    const take = (amount: number, debts: LimitsByPart = new Map()): RefundedPortion[] => {
+    const take = (amount: number, debts: AmountsByPart = new Map()): RefundedPortion[] => {
       const free = returned.filter(({ part }) => part.paid === 0);
       const portions = free.map(({ part, quantity, count }) => deductFraction(part, quantity, count));
       portions.push(...this.#takeFromParts(amount, [values, debts, restOfPrices]));
@@ -225,10 +199,10 @@ export class OrderBalances {
    * Returns what a return pays for earlier, reversed returns. `excess` is its amount beyond its default. An excess that is
    * smaller than those debts first refunds `restOfPrices`, the shipping and the fees.
    */
-  #debtsPaidBy(excess: number, restOfPrices: number): LimitsByPart | undefined {
+  #debtsPaidBy(excess: number, restOfPrices: number): AmountsByPart | undefined {
     const charges = sum(paidAmounts(this.parts.filter(({ kind }) => kind !== "goods")));
-    const amount = excess >= totalOf(this.#owedForReturns) ? excess : excess - restOfPrices - charges;
-    return amount > 0 ? cappedAt(amount, this.#owedForReturns) : undefined;
+    const amount = excess >= totalOf(this.debts.byPart) ? excess : excess - restOfPrices - charges;
+    return amount > 0 ? cappedAt(amount, this.debts.byPart) : undefined;
   }
 
   /** Makes the goods in `taken` equal `price`. The odd cents go to the discount, or else to the added taxes. */
@@ -249,12 +223,13 @@ export class OrderBalances {
   #applyRefund(step: BalanceStep, original: AppliedRefund | undefined): AppliedRefund {
     const { refundMinor, of, line } = step;
     const meant = this.parts.filter(({ kind }, i) => i === (line ?? i) && kind === (of ?? kind));
-    const debts = new Map(meant.map((part) => [part, this.#owedForReturns.get(part) ?? 0]));
+    const debts = new Map(meant.map((part) => [part, this.debts.byPart.get(part) ?? 0]));
     for (const units of this.keptUnits) if (debts.has(units.part)) addTo(debts, units.part, units.owed);
     // A correction settles the whole debt for its return, whatever its amount.
     const { corrected = original, owed = debts } =
-      !original && step.kind === "refund" ? this.#findDebtToPay(step, debts) : {};
-    if (corrected) this.#unpaidReturns.delete(corrected);
+      !original && step.kind === "refund"
+        ? this.debts.findDebtToPay(refundMinor, debts, step.isPaidAlready)
+        : {};
     const { take, prices, values } = corrected ?? {};
     const portions =
       original?.portions.map((portion) => deduct(portion.from, portion, (amount) => amount)) ??
@@ -263,8 +238,8 @@ export class OrderBalances {
     const settled = new Map<PaymentPart, number>();
     for (const [part, amount] of corrected?.settled ??
       portions.map(({ from, paid }) => [from, paid] as const)) {
-      const debt = Math.min(amount, this.#owedForReturns.get(part) ?? 0);
-      addTo(this.#owedForReturns, part, -debt);
+      const debt = Math.min(amount, this.debts.byPart.get(part) ?? 0);
+      addTo(this.debts.byPart, part, -debt);
       addTo(settled, part, debt);
     }
     return {
@@ -272,64 +247,29 @@ export class OrderBalances {
       portions,
       settled: take && values ? cappedAt(refundMinor, values) : settled,
       paidForOthers: original?.paidForOthers,
+      corrected,
       prices,
       values,
       take,
     };
   }
 
-  /**
-   * Finds the reversed return that a refund corrects. `owed` has the debts of the parts that the refund names.
-   * - A return with the refund's amount is preferred, then the only one, then the smallest whose default covers the amount.
-   * - A refund that pays exactly all debts corrects none. Nor does one that pays exactly the debts that belong to no such
-   *   return; the result's `owed` then has only those.
-   * - A refund that was paid already, such as a chargeback, corrects only a return with its amount.
-   */
-  #findDebtToPay(
-    { refundMinor: amount, isPaidAlready }: BalanceStep,
-    owed: LimitsByPart,
-  ): { corrected?: AppliedRefund | undefined; owed?: LimitsByPart } {
-    const isWithin = (debts: LimitsByPart) => (each: AppliedRefund) =>
-      dueOf(each) > 0 && [...each.settled].every(([part, debt]) => debt <= (debts.get(part) ?? 0));
-    const all = this.#correctable.filter(isWithin(this.#owedForReturns));
-    const [unpaid, total] = [all.filter(isWithin(owed)), totalOf(owed)];
-    // A return of several lines may be named by any of them.
-    const named = all.filter(({ settled }) => [...settled.keys()].some((part) => owed.has(part)));
-    const equal = [...named, ...unpaid].findLast((each) => dueOf(each) === amount);
-    if (equal || amount === total || isPaidAlready) return { corrected: equal };
-    const only = unpaid.findLast((each) => dueOf(each) === total);
-    if (only) return { corrected: only };
-    if (amount === total - sum(unpaid.map(dueOf))) {
-      const others = new Map(owed);
-      for (const { settled } of unpaid)
-        for (const [part, debt] of settled) others.set(part, Math.max(0, (others.get(part) ?? 0) - debt));
-      return { owed: others };
-    }
-    const candidates = amount > total ? named : unpaid;
-    const fitting = candidates.filter((each) => candidates.length === 1 || totalOf(each.values) >= amount);
-    return { corrected: fitting.toSorted((a, b) => totalOf(a.values) - totalOf(b.values))[0] };
-  }
-
   #applyReversal({ refundId, restoresBalances }: BalanceStep): readonly RefundedPortion[] {
     const refund = present(this.#refundsById.get(refundId), "a reversed refund");
-    if (restoresBalances || refund.step.kind === "return")
-      for (const [part, debt] of refund.settled) addTo(this.#owedForReturns, part, debt);
-    for (const [part, debt] of refund.paidForOthers ?? []) addTo(this.#owedForReturns, part, debt);
+    if (restoresBalances || refund.step.kind === "return") this.debts.add(refund.settled);
+    this.debts.add(refund.paidForOthers);
     if (restoresBalances) this.#repeatable = [...this.#repeatable, refund];
-    if (refund.take) {
-      this.#unpaidReturns.add(refund);
-      this.#correctable = [...this.#correctable, refund];
-    }
+    if (refund.take) this.debts.markUnpaid(refund);
     this.#makeUp(refund, -1);
     for (const units of this.keptUnits) units.restore(refundId, restoresBalances === true);
     return refund.portions.map((portion) => deduct(portion.from, portion, (amount) => -amount));
   }
 
   /**
-   * Deducts a refund from the `preferred` payment parts first, then from shipping, fees and goods. Within each group it
+   * Deducts a refund from the `preferred` parts first, each up to its amount, then from shipping, fees and goods. Within each group it
    * is split proportionally.
    */
-  #takeFromParts(amount: number, preferred: readonly LimitsByPart[]): RefundedPortion[] {
+  #takeFromParts(amount: number, preferred: readonly AmountsByPart[]): RefundedPortion[] {
     const portions: RefundedPortion[] = [];
     let left = amount;
     const ofKind = (kind: string) => remainingAmountsByPart(this.parts.filter((part) => part.kind === kind));

@@ -157,11 +157,11 @@ test("a mistyped return that is reversed and refunded correctly leaves the break
       for (const { line } of lines) kept[line] = (kept[line] ?? 0) - 1;
       const typo = (): number => pick([between(1, due - 1), due + between(1, 400)]);
       const isMistyped = due > 0 && between(0, 2) > 0;
-      let actual = await wrong.takeBack(lines, isMistyped ? typo() : undefined);
+      let actual = await wrong.takeBack(lines, isMistyped ? pick([typo(), typo(), 0]) : undefined);
       if (isMistyped) {
         await wrong.reverse(actual);
         if (between(0, 2) === 0) await wrong.reverse(await wrong.refund(typo()));
-        actual = await wrong.refund(due, lines.length === 1 ? pick([{}, { line: lines[0]?.line }]) : {});
+        actual = await wrong.refund(due, pick([{}, { line: pick(lines).line }, { reference: "transfer" }]));
       }
       assert.deepEqual(actual.breakdown, expected.breakdown);
     }
