@@ -286,3 +286,10 @@ test("a row whose item or sku belongs to another line than its `line` ships noth
   );
   assert.equal((await send(`order,line,item,quantity,tracking\n${number},1,A teapot,1,A1`)).shipped, 1);
 });
+
+test("a parcel whose tracking number has lost its leading zeros is not shipped again", async (t) => {
+  const { send, parcels } = await shopWithOrders(t);
+  await send("order,line,quantity,tracking\n0,0,1,00123");
+  assert.match((await send("order,line,quantity,tracking\n0,0,1,123")).problems[0].problem, /leading zeros/);
+  assert.deepEqual(await parcels(), ["00123", "", "", ""]);
+});

@@ -114,6 +114,11 @@ function followPickList(state: OrderState, rows: readonly ParcelRow[], given: Sh
   // A text with a digit is a label's number, and names one parcel. A word such as "untracked" may name several.
   if (recorded === "changed" || (onceAfter !== undefined && /\d/.test(given.tracking)))
     return "The order has a parcel with this tracking text and other units. Undo it on the order's page, or give this parcel its own text.";
+  const withZeros = [...currentTracking(state).values()].find(
+    (text) => text !== given.tracking && text.replace(/^0+/, "") === given.tracking,
+  );
+  if (withZeros !== undefined)
+    return `The order has a parcel with the tracking text ${describeValue(withZeros)}. A spreadsheet may have dropped its leading zeros: format the column as text, and paste it again.`;
   if (wasReplaced(state, given.tracking, table.texts))
     return "The parcel with this tracking text was undone, and another was recorded since. If this one has left too, record it on the order's page.";
   const { booked } = table;
