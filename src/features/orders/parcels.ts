@@ -2,7 +2,6 @@
  * Decides which of an order's unshipped units go into a parcel, and from which shelves the parcel takes them. The units
  * may have been reserved at other locations: see market/stock/rebooking.ts.
  */
-import { sum } from "../../market/changes/line-shares.ts";
 import {
   committedParts,
   countUnits,
@@ -220,8 +219,8 @@ export const writeOffTooLarge = refusal("write-off-too-large", 238, {
 });
 
 /**
- * Refuses to write off more unshipped units at `location` than can be missing there. A bundle can be missing if one of
- * its parts is.
+ * Refuses to write off more unshipped units at `location` than can be missing there. Of a bundle, as many can be
+ * missing as it takes to write off all that the location has of one part.
  */
 export function checkWriteOff(
   market: Market,
@@ -231,8 +230,10 @@ export function checkWriteOff(
   const unshipped = lines.filter(({ uncommitted }) => uncommitted !== undefined);
   const missing = unitsByItem(unshipped.map(({ given }) => given));
   for (const { line, given, uncommitted = [] } of unshipped) {
-    const ids = [...unitsByItem(uncommitted).keys()];
-    const available = sum(ids.map((id) => onHand(stockAt(itemWithId(market, id), location))));
+    const perPart = Array.from(unitsByItem(uncommitted), ([id, units]) =>
+      Math.ceil((onHand(stockAt(itemWithId(market, id), location)) * given.quantity) / units),
+    );
+    const available = Math.max(0, ...perPart);
     const requested = missing.get(given.id) ?? 0;
     if (requested > available)
       return { reason: "write-off-too-large", line, location, requested, available } as const;

@@ -217,7 +217,7 @@ function deltaToReachQuantity(
   if (counted < held && held <= reserved)
     return `For ${about}, ${held} units are held for customers, so the counted quantity of ${counted} is too low. Count again, or release holds first.`;
   if (counted < reserved)
-    return `For ${about}, ${reserved} units are held or sold and not yet shipped, so the counted quantity of ${counted} is too low. Include those units in the count, record the parcels that have left, or return ${reserved - counted} of the unshipped units with "restock": false and "missingAt": ${JSON.stringify(location)}.`;
+    return `For ${about}, ${reserved} units are held or sold and not yet shipped, so the counted quantity of ${counted} is too low. Include those units in the count, record the parcels that have left, or return ${reserved - counted} of the unshipped units, or just enough bundles that contain them, with "restock": false and "missingAt": ${JSON.stringify(location)}.`;
   return counted - onHand(place);
 }
 

@@ -34,7 +34,7 @@ function reservedUnitsAdvice({ requested, available, locations, reserved }: Shor
   const { held, committed } = reserved;
   const missingAt = locations === undefined ? "" : ` and "missingAt": ${quoteShort(locations[0] ?? "")}`;
   const holds = ` It has ${unitsText(held)} in holds: release these with "restock": false, which writes their units off. To write off only some, pause offers to waiting lists, release the holds, and count again.`;
-  const orders = ` It has ${unitsText(committed)} committed to orders: record the parcels that have left, or return ${Math.min(committed, requested - available)} of the unshipped units with "restock": false${missingAt}.`;
+  const orders = ` It has ${unitsText(committed)} committed to orders: record the parcels that have left, or return ${Math.min(committed, requested - available)} of the unshipped units, or just enough bundles that contain them, with "restock": false${missingAt}.`;
   return (held > 0 ? holds : "") + (committed > 0 ? orders : "");
 }
 

@@ -182,7 +182,8 @@ test("a count below the committed units advises a return, which takes the unit f
   await ok("POST /orders", { name: "Tea", quantity: 2, from: ["south"] });
   await ok("POST /orders", { name: "Tea", quantity: 1 });
   await ok("POST /orders/1/fulfillments", { location: "south" });
-  const advice = /return 1 of the unshipped units with "restock": false and "missingAt": "north"/;
+  const advice =
+    /return 1 of the unshipped units, or just enough bundles that contain them, with "restock": false and "missingAt": "north"/;
   const count = { location: "north", onHand: 0, expected: 1 };
   assert.match((await refused("insufficient-stock", "PATCH /stocks/Tea", count)).message, advice);
   const { error } = await upload("/stocks/import?setStock=true", "name,location,on hand\nTea,north,0\n");
@@ -399,4 +400,22 @@ test("a packer's row for a cancelled order gets advice about the parcel", async 
     JSON.stringify(await upload("/to-ship/import", "order,tracking\n0,A1")),
     /Do not send its parcel/,
   );
+});
+
+test("no more bundles can be missing at a location than it takes to empty one of its shelves", async (t) => {
+  const { ok, add, refused } = await teaShop(t);
+  const shelves = [
+    { name: "north", quantity: 2 },
+    { name: "south", quantity: 9 },
+  ];
+  for (const name of ["Tube", "Tire"]) await add(name, { requiresShipping: true, locations: shelves });
+  await add("Kit", { uses: [{ name: "Tube", units: 2 }, { name: "Tire" }] });
+  await ok("POST /orders", { name: "Kit", quantity: 4, from: ["south"] });
+  const missing = (quantity: number) => ({
+    lines: [{ line: 0, quantity }],
+    restock: false,
+    missingAt: "north",
+  });
+  await refused("write-off-too-large", "POST /orders/0/return", missing(3));
+  await ok("POST /orders/0/return", missing(2));
 });

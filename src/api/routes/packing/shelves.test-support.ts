@@ -420,7 +420,7 @@ export class Shelves {
     this.#put(name, location, -1);
     if (error === undefined) return;
     const [, quantity, fields] =
-      /return (\d+) of the unshipped units with (.*?")\./.exec(error.message) ?? [];
+      /return (\d+) of the unshipped units, .*? with (.*?")\./.exec(error.message) ?? [];
     assert.ok(fields, error.message);
     await this.#shop.ok(`POST /orders/${listed.number}/return`, {
       lines: [{ line: part.line, quantity: Number(quantity), fulfilled: false }],
