@@ -282,6 +282,42 @@ variant(
 );
 
 variant(
+  "a host that waits for a restored market does not warn of the sales that its first host gave up",
+  async (t) => {
+    const { hosts, url, urlNamed, archive } = await setUp(t);
+    await hosts.start(["a"]);
+    dataOf(await hosts.ask("/orders", order));
+    await untilArchived(present(hosts.running[0], "a host"));
+    await hosts.destroy();
+    const [folder = ""] = readdirSync(archive);
+    const restore = async (name: string, replaced: string) => {
+      const data = join(temporaryDirectory(t), "data");
+      const target = ["--data", data, "--log", urlNamed(name), "--host-name", "a", "--replaces", replaced];
+      assert.equal((await bazaar("restore", join(archive, folder), ...target)).code, 0);
+      return { data, market: new DisposableHosts(t, urlNamed(name), archive) };
+    };
+    const second = await restore("second", url);
+    const seller = await second.market.start(["a"], ["--auto-restore"], second.data);
+    dataOf(await second.market.ask("/orders", order));
+    await untilArchived(seller);
+    await second.market.destroy();
+
+    const { data, market } = await restore("third", urlNamed("second"));
+    const refusal = await refusalOf(await market.start(["a"], ["--auto-restore"], data));
+    await market.destroy(data);
+    const waiting = await market.start(["b"]);
+    const [ignore = ""] = /--ignore-archived \S+\d/.exec(refusal) ?? [];
+    await market.start(["a"], ["--auto-restore", ...ignore.split(" ")], data);
+    await eventually("the host b", () => waiting.said.stdout.includes("ready in"), recoveryTimeoutMs);
+    await untilArchived(waiting);
+    assert.doesNotMatch(
+      (await bazaar("doctor", "--data", waiting.data)).stdout,
+      /sales that this market lacks/,
+    );
+  },
+);
+
+variant(
   "the creator finishes a large market whose creation was interrupted by the loss of its disk",
   async (t) => {
     const { hosts, url, archive } = await setUp(t);

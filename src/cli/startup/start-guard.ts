@@ -13,7 +13,11 @@ import type { OpenedCluster } from "../../processes/supervisor/data-directory/da
 import { type ComparisonFinding, compareArchive } from "../../storage/archive/comparison/compare-archive.ts";
 import type { LocalData } from "../../storage/archive/comparison/compare-folder.ts";
 import { readStartNote, writeStartNote } from "../../storage/archive/comparison/comparison-notes.ts";
-import { recordFinding, warningForFinding } from "../../storage/archive/comparison/record-findings.ts";
+import {
+  recordFinding,
+  shareAcceptedLosses,
+  warningForFinding,
+} from "../../storage/archive/comparison/record-findings.ts";
 import { openArchiveWithTimeout } from "../../storage/archive/objects/impatient-archive.ts";
 import { isUrl } from "../../storage/archive/objects/location.ts";
 import { ArchiveFailure } from "../../storage/archive/objects/objects.ts";
@@ -106,6 +110,15 @@ async function checkForMissingSales(
     for (const { title, meaning } of findings.flatMap((finding) => warningForFinding(finding) ?? []))
       warn(`The archive ${title}. ${meaning}`);
   }
+  // Hosts that wait to join compare the archive at once, so they must find this host's decision there.
+  if (data && start.engineUrl && findings.some(({ of, isForked }) => of === "own" && isForked === false))
+    await shareAcceptedLosses(
+      { storage: openArchiveWithTimeout(location), location, notes },
+      data.origin.cluster,
+    ).catch((error: unknown) => {
+      // The archive's maintenance tries again.
+      if (!(error instanceof ArchiveFailure)) throw error;
+    });
 }
 
 /**

@@ -91,7 +91,7 @@ export function marketAlreadyArchivedFailure(start: RefusedStart, missing: Findi
 }
 
 const replacedAdvice =
-  "If the other market still has its log on an engine, do not restore it: give --join its address, and --data an empty directory.";
+  "If the other market runs on an engine, or can still be started there, do not restore it: give --join its address, and --data an empty directory.";
 
 /**
  * Throws if a host would revive a stopped market on an engine although a restore of it has run since. Both would then

@@ -130,7 +130,7 @@ export function requireUnusedLog(url: string): Promise<void> {
     if (found === undefined) return;
     throw usageFailure(
       `The log at this address belongs to the market "${found.file.market.name}".`,
-      "To run that market on this host too, use --join instead of --log. For another market, and to restore a backup, add a new name to the address: etcd://HOST/NAME or postgres://HOST/DATABASE?name=NAME.",
+      "Unless a restore has replaced that market, --join instead of --log runs it on this host too. For another market, and to restore a backup, add a new name to the address: etcd://HOST/NAME or postgres://HOST/DATABASE?name=NAME.",
     );
   });
 }

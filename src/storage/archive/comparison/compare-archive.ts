@@ -64,7 +64,10 @@ type ComparisonOutcome = Omit<ComparisonFinding, keyof ComparedLocation | "of">;
 
 const uncheckedOutcome = (error: unknown): ComparisonOutcome => ({ verdict: uncheckedVerdict(error) });
 
-export const ownArchiveFolder = ({ storage, location }: ComparisonContext, id: string): MarketFolder => ({
+export const ownArchiveFolder = (
+  { storage, location }: Pick<ComparisonContext, "storage" | "location">,
+  id: string,
+): MarketFolder => ({
   id,
   location: `${location.replace(/\/+$/, "")}/${id}`,
   objects: objectsInFolder(storage, `${id}/`),
@@ -146,7 +149,8 @@ async function examineOtherFolder(
   const { notes, ignored, name, data } = comparison;
   const { id, objects } = folder;
   const exempt = lastIgnoredIndex(ignored, id);
-  const known = Math.max(noted, (await readFolderNote(notes, folder)).clearThrough);
+  const { clearThrough } = await readFolderNote(notes, folder);
+  const known = Math.max(noted, clearThrough);
   if (exempt === Number.POSITIVE_INFINITY) {
     // Record the folder's last log index, so that the orders up to that index stay ignored when the operator next
     // starts without `--ignore-archived`.
@@ -158,7 +162,8 @@ async function examineOtherFolder(
   if (data === undefined && exempt === 0) return { verdict: await compareForNewMarket(folder, name) };
   const listed = await listArchiveEnd(objects, known);
   const end = lastArchivedIndex(listed);
-  if (end <= known) return { verdict: nothingMissingVerdict };
+  // If another host has accepted the loss, recording `end` withdraws this host's warning.
+  if (end <= known) return { verdict: nothingMissingVerdict, ...(end > clearThrough && { end }) };
   const accepted = Math.max(
     Math.min(exempt, end),
     known === 0 ? await legacyAcceptedLossIndex(comparison, folder) : 0,

@@ -111,8 +111,6 @@ export async function recordFinding(
 /**
  * Repeats the check for missing sales while the market runs. Call it only after a log shipper has confirmed that the
  * log has not diverged from the market's own archive folder.
- *
- * It also records in that folder which losses the operator has accepted, for use by other hosts and by restores.
  */
 export async function compareWhileRunning(
   storage: ObjectStorage,
@@ -124,8 +122,19 @@ export async function compareWhileRunning(
   const data = { origin, replicas: [], recentIndex: 0, ifStopped: async () => undefined };
   const comparison = { storage, location, notes, ignored, name: origin.market, data };
   for (const finding of await compareArchive(comparison)) await recordFinding(comparison, finding, false);
-  const accepted = Object.entries(await readAcceptedLosses(notes));
-  const { objects } = ownArchiveFolder(comparison, origin.cluster);
+  await shareAcceptedLosses(comparison, origin.cluster);
+}
+
+/**
+ * Records in the market's own archive folder which losses the operator has accepted on this host, for use by other hosts
+ * and by restores. Call it only if the log has not diverged from that folder.
+ */
+export async function shareAcceptedLosses(
+  comparison: Pick<ComparisonContext, "storage" | "location" | "notes">,
+  cluster: string,
+): Promise<void> {
+  const accepted = Object.entries(await readAcceptedLosses(comparison.notes));
+  const { objects } = ownArchiveFolder(comparison, cluster);
   const shared = accepted.length === 0 ? {} : await readAcceptedLosses(objects);
   for (const [id, index] of accepted)
     if (index > (shared[id] ?? 0)) await writeAcceptedLoss(objects, id, index);

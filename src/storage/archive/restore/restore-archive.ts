@@ -63,8 +63,8 @@ export async function findStartingCopy({
   const next = archive.inventory.copies.find(({ atMs }) => atMs > untilMs);
   if (next === undefined) throw noUsableCopyFailure();
   throw restoreFailure(
-    `The archive does not reach back to ${isoTime(untilMs)}.`,
-    `The earliest time that can be restored is --until ${isoTime(next.atMs)}.`,
+    `This market's archive does not reach back to ${isoTime(untilMs)}.`,
+    `The earliest time that can be restored from this market's folder is --until ${isoTime(next.atMs)}. If a restore created this market, the folder of the market before it may have earlier times.`,
   );
 }
 
