@@ -66,7 +66,7 @@ export class ImportLinks {
     for (const { name, units } of uses) {
       const pool = this.#findComponent(name);
       if (pool === undefined)
-        return `The row uses ${quoteCellText(name)}, but neither the market nor the file has such an item. Correct the name, or add a row for it.`;
+        return `The row uses ${quoteCellText(name)}, but neither the market nor a valid row of the file has such an item. Correct the name or that item's row, or add a row for it.`;
       const { id } = pool;
       if (pool.hasUses || (id !== undefined && this.#bundleIds.has(id)))
         return `${quoteCellText(pool.name)} cannot be used as a component, because it uses other items itself. List those items in the uses column instead.`;
