@@ -35,9 +35,9 @@ export async function prepareReplacement(
   const isTrimmed = record.baseBytes > 0 && baseIndex > lastIndex;
   if (isTrimmed || hasSales(sales))
     throw usageFailure(
-      `The log of --replaces ${isTrimmed ? "may have orders" : `has up to ${describeMissingSales(sales)}`} that the backup or archive lacks. Nothing was restored, because nothing would remain of them, and new orders would get their numbers.`,
+      `The log of --replaces ${isTrimmed ? "may have sales" : `has up to ${describeMissingSales(sales)}`} that the backup or archive lacks. Nothing was restored, because nothing would remain of them, and order numbers could be used twice.`,
       "Start one of its hosts with --archive, on a --port that clients do not use, until `status` shows that the archive is not behind. Then stop it, and restore from that archive.",
-      "To lose those orders instead, leave --replaces out.",
+      "To lose them instead, leave --replaces out.",
     );
   return async (successor) => {
     if (await sealLog(url, record, successor).catch(() => false)) return;

@@ -73,13 +73,13 @@ function backlogNote(name: string, ratio: number): ArchiveNote {
 
 function archiveNotes(name: string, status: ArchiveStatus, hasLeader: boolean): ArchiveNote[] {
   const { lagMs, problem, isRestorable, damaged, gaps = [], warnings = [], acknowledged } = status;
-  const { unarchivedRatio = 0 } = status;
+  const { unarchivedRatio = 0, fullCopyAtMs } = status;
   const notes: ArchiveNote[] = gaps.map(({ fromMs, toMs }) => ({
     title: `${name} has a gap`,
     meaning: `Moments between ${isoTime(fromMs)} and ${isoTime(toMs)} cannot be restored.`,
     ...lossAdvice(
       damaged === undefined
-        ? "Raise --log-keep, so that a longer outage of the archive leaves no gap."
+        ? "The archive lacks that part of the log. Check that every host has --archive. If the archive was unavailable then, raise --log-keep."
         : "Later moments are not affected. Check the storage.",
       acknowledged?.gaps.some((gap) => gap.fromMs <= fromMs && toMs <= gap.toMs),
     ),
@@ -121,7 +121,10 @@ function archiveNotes(name: string, status: ArchiveStatus, hasLeader: boolean): 
   } else if (!isRestorable) {
     notes.push({
       title: `${name} cannot be restored yet`,
-      meaning: "It needs a full copy, which a working market takes by itself.",
+      meaning:
+        fullCopyAtMs === undefined
+          ? "It needs a full copy, which a working market takes by itself."
+          : "When it was last examined, its full copy and log did not reach the newest state. A working market adds what is missing.",
       advice: hasLeader
         ? "Wait until this message is gone."
         : "If the market was archived before, check that --archive names that place.",

@@ -167,8 +167,8 @@ export function readReplaceableLog(
     if (record && found?.secretHash === hashSecret(secret) && found.file.market.name === market)
       return { cluster: found.file.cluster, record };
     throw usageFailure(
-      "The address of --replaces has no market that is related to the one to restore.",
-      "Give it the --join or --log of the old hosts. If the engine has lost that market, leave --replaces out.",
+      "The address of --replaces has no market that is related to the one to restore, or that market was never started.",
+      "Give it the --join or --log of the old hosts. If that market never ran, or the engine has lost it, leave --replaces out.",
     );
   });
 }
