@@ -51,6 +51,13 @@ export class Operator {
     await this.#sendWrite(jsonRequest("PATCH", "/access", { kind, ...limits }));
   }
 
+  /** Waits until the market answers and all front-ends have had time to find its leader, and then partitions one. */
+  async isolateOnceRunning(): Promise<void> {
+    await this.#sendUntilAnswered({ method: "GET", url: "/changes?after=0&limit=1" }, undefined);
+    await this.#clients.http.wait(retryMs);
+    if (this.#context.cluster.frontends.length > 1) this.#isolateFrontend(["cut off"]);
+  }
+
   /** Periodically picks a new access mode (open, shop or private), and hides or shows the sales figures. */
   keepSwitchingAccessMode(): void {
     let changes = 0;
@@ -102,16 +109,21 @@ export class Operator {
    * send requests to it.
    */
   #maybeIsolateFrontend(): void {
+    const { schedule, frontends } = this.#context.cluster;
+    if (frontends.length > 1 && schedule.chance(partitionFrontendChance))
+      this.#isolateFrontend(["cut off", "cut off", "cut off", "restarted and cut off", "paused"]);
+  }
+
+  #isolateFrontend(ways: readonly ("cut off" | "restarted and cut off" | "paused")[]): void {
     const { cluster, nemesis, reached } = this.#context;
-    const { schedule, network, frontends } = cluster;
-    if (frontends.length === 1 || !schedule.chance(partitionFrontendChance)) return;
+    const { schedule, network } = cluster;
     const port = schedule.pick(cluster.frontendPorts);
     this.#isolatedFrontendPort = port;
     nemesis.later(0, () => {
       reached("a front-end was out of reach while the access changed");
       const machine = network.machineAt(port);
       const ms = 1_000 + nemesis.drawDurationMs(1_000, 3_000);
-      const how = schedule.pick(["cut off", "cut off", "cut off", "restarted and cut off", "paused"]);
+      const how = schedule.pick(ways);
       if (how === "paused") return nemesis.pause(machine, ms);
       if (how === "restarted and cut off") nemesis.kill(machine, 0);
       network.partition([machine], cluster.machines);

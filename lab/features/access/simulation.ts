@@ -29,6 +29,8 @@ interface AccessPlan {
    * subcommands use.
    */
   readonly hasToken: boolean;
+  /** Whether a front-end may miss the operator's first changes, and so not know that the market has keys. */
+  readonly beginsLate: boolean;
 }
 
 /**
@@ -38,7 +40,12 @@ interface AccessPlan {
 function drawAccessPlan(seed: number): AccessPlan | undefined {
   const drawn = seededRandom(seed ^ accessSalt);
   if (drawn() >= shareOfRunsWithKeys) return undefined;
-  return { startsClosed: drawn() < 0.5, switchesAccess: drawn() < 0.5, hasToken: drawn() < 0.5 };
+  return {
+    startsClosed: drawn() < 0.5,
+    switchesAccess: drawn() < 0.5,
+    hasToken: drawn() < 0.5,
+    beginsLate: drawn() < 0.5,
+  };
 }
 
 export const seedUsesApiKeys = (seed: number): boolean => drawAccessPlan(seed) !== undefined;
@@ -66,9 +73,13 @@ export const simulation: Simulation<AccessSituation> = {
     clients.sender = callers.authenticatedSender(() => operator.shopKey);
     return {
       start() {
-        void operator.setLimits(plan.startsClosed ? undefined : "shop");
-        if (plan.switchesAccess) operator.keepSwitchingAccessMode();
-        void operator.rotateKeys((key) => void useRevokedKey(clients, callers, key));
+        const begin = (): void => {
+          void operator.setLimits(plan.startsClosed ? undefined : "shop");
+          if (plan.switchesAccess) operator.keepSwitchingAccessMode();
+          void operator.rotateKeys((key) => void useRevokedKey(clients, callers, key));
+        };
+        if (plan.beginsLate && !plan.startsClosed) void operator.isolateOnceRunning().then(begin);
+        else begin();
         buyers.start();
         startStrangers(clients, callers);
         useExpiringTokens(clients, callers, () => operator.shopKey);
