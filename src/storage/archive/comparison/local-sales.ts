@@ -24,35 +24,19 @@ export async function countLocalSales(data: LocalData, after: number): Promise<L
 /** The result is empty if there is a gap between the replica's database and its log. */
 async function countInReplica({ database, readLog }: StoredReplica, after: number): Promise<LocalSales[]> {
   const rows = database ? readChangesAfter({ store: database, market: database }, position(after)) : [];
-  const stored = await countSales(rows, isFromRestore);
+  const sales = { ...(await countSales(rows, isFromRestore)), isExact: true };
   const storedIndex = database?.index ?? 0;
-  const shared = after - (database?.position ?? 0);
-  const { sales, baseIndex } = await countRequestsInLog(readLog, storedIndex, shared, stored);
-  return baseIndex > storedIndex ? [] : [sales];
-}
-
-/**
- * Adds to `counted` the requests after the entry `index` that may be sales, except among the first `skipped` commands.
- * If `baseIndex` is beyond `index`, the log no longer has them all.
- */
-export async function countRequestsInLog(
-  readLog: StoredReplica["readLog"],
-  index: number,
-  skipped = 0,
-  counted: SalesCount = { orders: 0, holds: 0, others: 0, untilMs: 0 },
-): Promise<{ readonly sales: LocalSales; readonly baseIndex: number }> {
-  const sales = { ...counted, isExact: true };
-  let seen = 0;
-  const base = await readLog(index + 1, (entry) => {
-    if (entry.payload.length === 0) return true;
-    const { at, commands } = decodeLogEntry(entry.payload, entry.index);
+  let reached: number = database?.position ?? 0;
+  const base = await readLog(storedIndex + 1, ({ index, payload }) => {
+    if (payload.length === 0) return true;
+    const { at, commands } = decodeLogEntry(payload, index);
     for (const command of commands) {
       const kinds = schema.kindOf(command).changes.map(({ name }) => name);
-      if (++seen <= skipped || !kinds.some((kind) => isIrreversible({ kind }))) continue;
+      if (++reached <= after || !kinds.some((kind) => isIrreversible({ kind }))) continue;
       sales[kinds.includes("order-placed") ? "orders" : kinds.includes("hold-made") ? "holds" : "others"]++;
       [sales.untilMs, sales.isExact] = [at, false];
     }
     return true;
   });
-  return { sales, baseIndex: base.index };
+  return base.index > storedIndex ? [] : [sales];
 }
