@@ -236,7 +236,9 @@ const checkArchiveEnabled: Check = ({ cluster, isStaging }) => {
     topic: "archive",
     severity: "warning",
     title: `T${hostText(row).slice(1)} writes no archive`,
-    meaning: "If the data is lost, or an import must be undone, all orders since the last backup are lost.",
+    meaning: cluster.processes.some(({ archive }) => archive)
+      ? "Only the other hosts archive the log. While that host leads, the log may be trimmed before they have done so."
+      : "If the data is lost, or an import must be undone, all orders since the last backup are lost.",
     remedy: { advice },
   }));
 };

@@ -36,6 +36,10 @@ export class OtherHosts {
     this.#updateEventStreams();
   }
 
+  get runningNames(): readonly string[] {
+    return this.#hosts.flatMap(({ record, isUp }) => (isUp ? record.name : []));
+  }
+
   setWatching(level: WatchLevel): void {
     if (level === this.#watchLevel) return;
     this.#watchLevel = level;

@@ -89,9 +89,11 @@ export async function routeRequest(
       await applyLinks(noLinkRules);
       return reply;
     }
-    case "down":
+    case "down": {
+      const running = others.runningNames.join(", ") || "none";
       await handleControlRequest(market, request);
-      return done("this host has stopped; the market keeps running as long as another host runs");
+      return done(`this host has stopped; other hosts that ran a moment ago: ${running}`);
+    }
     default:
       // These requests apply only to the host on which the subcommand runs.
       return await handleControlRequest(market, request);
