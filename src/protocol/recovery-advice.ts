@@ -112,7 +112,7 @@ export const isBackupSourceFailure = (message: string): boolean =>
 
 /** The failure of a host or replica that finds its log sealed by `restore --replaces`. */
 export const replacedLogRefusal =
-  "A restore has replaced the market at this address, so this host takes no orders. Start it with the restored market's address in --join, and an empty directory in --data.";
+  "A restore has replaced the market at this address, so this host takes no orders. Give --join the restored market's address. Give --data an empty directory, or the one that `restore` wrote.";
 
 /** Part of the failure of every replica that has found the log lost. `doctor` recognizes such a failure by it. */
 export const lostLogRefusal =

@@ -204,7 +204,7 @@ for (const [engine, startEngine, skip, define] of [
   ["etcd", startEtcd, skipWithoutEtcd, test],
   ["PostgreSQL", startPostgres, skipWithoutPostgres, fullTest],
 ] as const) {
-  const name = `on ${engine}, \`restore --replaces\` needs a stopped market whose sales are archived, and stops paused and forgotten hosts`;
+  const name = `on ${engine}, \`restore --replaces\` needs a stopped market whose requests are archived, and stops paused and forgotten hosts`;
   if (skip) test(name, { skip });
   else
     define(name, async (t) => {
@@ -220,9 +220,10 @@ for (const [engine, startEngine, skip, define] of [
 
       const endOutage = makeUnreadable(archive);
       for (const _ of [1, 2]) dataOf(await hosts.ask("/orders", order));
+      dataOf(await hosts.ask("/customers/forget", { body: { customer: "ann" } }));
       await hosts.destroy(first.data);
       endOutage();
-      assert.match((await restore(url)).stderr, /has up to 2 orders .* Nothing was restored/);
+      assert.match((await restore(url)).stderr, /has 3 requests .* Nothing was restored/);
       assert.match((await restore(urlNamed("typo"))).stderr, /has no market that is related/);
 
       await hosts.start(["a"], ["--auto-restore"], first.data);
@@ -271,7 +272,7 @@ variant(
     for (const _ of [1, 2]) dataOf(await later.ask("/orders", order));
     await later.destroy();
     endOutage();
-    assert.match((await restore("third", urlNamed("second"), data)).stderr, /has up to 2 orders/);
+    assert.match((await restore("third", urlNamed("second"), data)).stderr, /has 2 requests/);
 
     const third = await later.start(["a"]);
     dataOf(await later.ask("/stocks/FishCo"));

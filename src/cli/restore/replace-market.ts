@@ -1,4 +1,5 @@
 /** `restore --replaces`: seals the log of a market on etcd or PostgreSQL, in favor of a restored market. */
+import { type Command, schema } from "../../app/schema.ts";
 import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
 import { externalLogReader } from "../../processes/inspection/stored-log.ts";
 import {
@@ -6,13 +7,18 @@ import {
   readReplaceableLog,
   sealLog,
 } from "../../processes/supervisor/hosts/shared-market.ts";
-import { countRequestsInLog } from "../../storage/archive/comparison/local-sales.ts";
-import { hasSales } from "../../storage/archive/comparison/missing-sales.ts";
-import { describeMissingSales } from "../../storage/archive/comparison/record-findings.ts";
+import { countWithNoun } from "../../protocol/process-events.ts";
+import { decodeLogEntry } from "../../storage/store/entry-input.ts";
 import type { RestoreSource } from "./restore-source.ts";
 
+/** The commands that front-ends submit without a request. */
+const routineKinds: readonly string[] = ["start-access", "report-webhooks", "open-session", "acknowledge"];
+
+const isRequest = (command: Command): boolean =>
+  schema.kindOf(command).from !== "leader" && !routineKinds.includes(command.kind);
+
 /**
- * Throws `CommandFailure` unless the market at `url` is stopped, and `source` has all its sales. Returns the function that seals
+ * Throws `CommandFailure` unless the market at `url` is stopped, and `source` has all its clients' requests. Returns the function that seals
  * its log, to be called with the id of the restored market.
  */
 export async function prepareReplacement(
@@ -31,11 +37,16 @@ export async function prepareReplacement(
       "Run `bazaar down` on each of its hosts, and restore again.",
     );
   const lastIndex = await lastIndexOf(cluster);
-  const { sales, baseIndex } = await countRequestsInLog(externalLogReader(url), lastIndex);
-  const isTrimmed = record.baseBytes > 0 && baseIndex > lastIndex;
-  if (isTrimmed || hasSales(sales))
+  let requests = 0;
+  const base = await externalLogReader(url)(lastIndex + 1, ({ index, payload }) => {
+    const commands = payload.length === 0 ? [] : decodeLogEntry(payload, index).commands;
+    requests += commands.filter(isRequest).length;
+    return true;
+  });
+  const isTrimmed = record.baseBytes > 0 && base.index > lastIndex;
+  if (isTrimmed || requests > 0)
     throw usageFailure(
-      `The log of --replaces ${isTrimmed ? "may have sales" : `has up to ${describeMissingSales(sales)}`} that the backup or archive lacks. Nothing was restored, because nothing would remain of them, and order numbers could be used twice.`,
+      `The log of --replaces ${isTrimmed ? "may have requests" : `has ${countWithNoun(requests, "request")}`} that the backup or archive lacks. Nothing was restored, because they may be orders, refunds, erasures or revocations, and nothing would remain of them.`,
       "Start one of its hosts with --archive, on a --port that clients do not use, until `status` shows that the archive is not behind. Then stop it, and restore from that archive.",
       "To lose them instead, leave --replaces out.",
     );
