@@ -77,7 +77,7 @@ export function restoreChoices(start: RefusedStart, markets: readonly MarketSumm
   const several =
     "Choose the market that served your customers; the newest may be a trial. If another has sales that it lacks, `up` then counts both sides, and asks you to confirm.";
   const engine =
-    "LOG is the engine's address. Check it first: if the market's log is elsewhere, it may have orders that the archive lacks. If you chose a --host-name, pass it to `restore` too.";
+    "LOG is the engine's address. Check it first: if the market's log is elsewhere, correct --join instead of restoring, or two markets would sell the same units. If you chose a --host-name, pass it to `restore` too.";
   return [...(markets.length > 1 ? [several] : []), ...choices, ...(start.engineUrl ? [engine] : [])];
 }
 

@@ -120,17 +120,17 @@ export function isBootstrapped(url: string): Promise<boolean> {
 export function requireUnusedLog(url: string): Promise<void> {
   return withEngine(url, async (engine) => {
     const found = await readMarketRecord(engine);
-    // If hosts are registered but no market is, etcd or PostgreSQL has lost its data, and hosts that were still running
-    // have registered again.
+    // Hosts that still run register again after etcd or PostgreSQL has lost its data.
     if (found === undefined && (await engine.records(hostsPrefix)).size > 0)
       throw usageFailure(
-        "The etcd or PostgreSQL at this address has lost a market's data: hosts are registered there, but their market is gone.",
+        "Hosts are registered at the address of --log or --join, but no market is. Either the engine has lost a market's data there, or a host was started with this address by mistake.",
+        "After such a mistake, give the new or restored market another name in its address.",
         restoreAdvice,
       );
     if (found === undefined) return;
     throw usageFailure(
       `The log at this address belongs to the market "${found.file.market.name}".`,
-      "Unless a restore has replaced that market, --join instead of --log runs it on this host too. For another market, and to restore a backup, add a new name to the address: etcd://HOST/NAME or postgres://HOST/DATABASE?name=NAME.",
+      "To run that market on this host too, use --join instead of --log, unless a restore has replaced it. For another market, and to restore a backup, add a new name to the address: etcd://HOST/NAME or postgres://HOST/DATABASE?name=NAME.",
     );
   });
 }
