@@ -131,8 +131,10 @@ export class TracedMarket {
       this.#signal.throwIfAborted();
       return find();
     });
-    if (found === undefined) throw new Error(`Expected ${what} within ${pollOptions.withinMs / 1_000} s.`);
-    return found;
+    if (found !== undefined) return found;
+    // What happened meanwhile, such as an election, may explain the timeout.
+    this.printEvents(this.#takeUnprintedEvents());
+    throw new Error(`Expected ${what} within ${pollOptions.withinMs / 1_000} s.`);
   }
 
   /**

@@ -107,9 +107,8 @@ export class EntryTracer {
    * Reports the outcomes of the traced commands in an applied entry. Call this only for entries that this replica
    * proposed.
    */
-  applied({ index: entry, commands, replies, journal }: AppliedEntry): void {
+  applied({ index: entry, commands, replies }: AppliedEntry): void {
     const { process, now } = this.#owner;
-    if (process.tracesRequests === true) this.#reportRestocks(journal);
     if (this.#tracedCommands.size === 0) return;
     for (const [command, traced] of this.#tracedCommands) {
       const reply = traced.entry === entry ? replies[commands.indexOf(command)] : undefined;
@@ -120,8 +119,10 @@ export class EntryTracer {
     this.#forgetExpired();
   }
 
-  #reportRestocks(journal: AppliedEntry["journal"]): void {
+  /** Call this for each entry of a term in which this replica led, even if it has been deposed since. */
+  reportRestocks({ journal }: AppliedEntry): void {
     const { process, market } = this.#owner;
+    if (process.tracesRequests !== true) return;
     const restocks = journal.flatMap(({ entries }) => entries.filter(isRestock));
     if (restocks.length === 0) return;
     const items = takeExcerpt(restocks, ({ item: id, units }) => {

@@ -172,6 +172,7 @@ export class Replica {
   /** The number of ticks applied since the last client request or change to the market. */
   #idleTicks = 0;
   #isLogLost = false;
+  #lastProposedTerm: number | undefined;
 
   constructor(options: ReplicaOptions) {
     const { log, market, store, wallClock } = options;
@@ -582,6 +583,7 @@ export class Replica {
       this.#orderItemLookup.itemsOfOrder,
     );
     leaderTerm.appended(index, commands.length, writeSet);
+    this.#lastProposedTerm = leaderTerm.term;
     this.#tracer?.appended(index, leaderTerm.position, commands);
     if (!this.leases.held) return;
     const toClaim = this.leases.hasClaims ? itemsToClaim(writeSet) : undefined;
@@ -598,6 +600,7 @@ export class Replica {
     const hasRequests = !commands.every(isRoutineCommand);
     this.#options.shipper?.add(index, hasRequests);
     if (this.#leaderTerm?.term === term) this.#leaderTerm.applied(index, this.#market.position, items);
+    if (term === this.#lastProposedTerm) this.#tracer?.reportRestocks(entry);
     if (proposed !== undefined) {
       this.#tracer?.applied(entry);
       for (let i = 0; i < replies.length; i++) {
