@@ -13,6 +13,7 @@ import { present } from "../../src/lib/assert.ts";
 import { fullTest } from "../../src/lib/depth.test-support.ts";
 import { logIndex } from "../../src/lib/units.ts";
 import { askStatus } from "../../src/processes/supervisor/control/control-client.ts";
+import { containsCluster } from "../../src/processes/supervisor/data-directory/data-directory.ts";
 import { withEngine } from "../../src/processes/supervisor/hosts/shared-market.ts";
 import { hasEtcd, skipWithoutEtcd } from "../../src/replication/external/etcd/etcd-cluster.test-support.ts";
 import { skipWithoutPostgres } from "../../src/replication/external/postgres/postgres-cluster.test-support.ts";
@@ -231,7 +232,8 @@ for (const [engine, startEngine, skip, define] of [
       await untilArchived(first);
       hosts.signal("SIGSTOP");
       const restored = await restore(url);
-      assert.match(restored.stdout, /10 items, 3 orders/, restored.stderr);
+      assert.equal(restored.code, 0, restored.stderr);
+      assert.match(restored.stdout, /10 items, 3 orders/);
       assert.match((await restore(url)).stderr, /An earlier restore has replaced/);
 
       hosts.signal("SIGCONT");
@@ -317,6 +319,30 @@ variant(
     );
   },
 );
+
+variant("of two restores that replace one market at once, only one can be started", async (t) => {
+  const { hosts, url, urlNamed, archive } = await setUp(t);
+  const first = await hosts.start(["a"]);
+  dataOf(await hosts.ask("/orders", order));
+  await untilArchived(first);
+  await hosts.destroy();
+  const restore = async (name: string) => {
+    const data = join(temporaryDirectory(t), "data");
+    const { code } = await bazaar(
+      "restore",
+      archive,
+      "--data",
+      data,
+      "--log",
+      urlNamed(name),
+      "--replaces",
+      url,
+    );
+    return `${code === 0 ? "succeeded" : "failed"}, ${containsCluster(data) ? "with" : "without"} a market`;
+  };
+  const outcomes = await Promise.all(["second", "third"].map(restore));
+  assert.deepEqual(outcomes.sort(), ["failed, without a market", "succeeded, with a market"]);
+});
 
 variant(
   "the creator finishes a large market whose creation was interrupted by the loss of its disk",

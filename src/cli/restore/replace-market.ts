@@ -54,9 +54,10 @@ export async function prepareReplacement(
     if (await sealLog(url, record, successor).catch(() => false)) return;
     throw new CommandFailure(
       exitCodes.failure,
-      "The log of --replaces could not be sealed: its market ran during the restore, or its engine did not answer. Do not start the restored market: both would sell the same units.",
+      "The restore was not completed, because the log of --replaces could not be sealed. Its market has run meanwhile, another restore has replaced it, or its engine did not answer.",
       [
-        "Check the engine, and run `bazaar down` on each old host. Then restore again, to a new directory and a new name in --log.",
+        "If another restore has succeeded, join that market with an empty directory.",
+        "Otherwise check the engine, run `bazaar down` on each old host, and restore again, with a new name in --log.",
       ],
     );
   };

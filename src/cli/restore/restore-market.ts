@@ -2,6 +2,7 @@
 
 import { restoreMarket } from "../../app/schema.ts";
 import { webhooksTable } from "../../features/webhooks/tables.ts";
+import { present } from "../../lib/assert.ts";
 import { marketState } from "../../market/state/market.ts";
 import { rowsIn } from "../../market/tables/table.ts";
 import { storeTokenHash } from "../../processes/supervisor/data-directory/access-token.ts";
@@ -22,10 +23,12 @@ export interface RestoreTarget {
   readonly orders: string | undefined;
   /** Whether to make a copy for tests, which has no webhooks and never uses an archive. */
   readonly isStaging?: boolean;
+  /** The last step, which gets the new market's id. If it fails, the restore counts as interrupted, and cannot be started. */
+  readonly beforeCompletion?: ((cluster: string) => Promise<void>) | undefined;
 }
 
 export async function restoreInto(
-  { directory, log, host, orders, isStaging }: RestoreTarget,
+  { directory, log, host, orders, isStaging, beforeCompletion }: RestoreTarget,
   { origin, fill }: RestoreSource,
   { say, progress }: RestoreOutput,
 ): Promise<void> {
@@ -41,6 +44,7 @@ export async function restoreInto(
       createFullDiskNotifier(directory),
       log.url,
     );
+    await beforeCompletion?.(present(replicas[0], "a replica").cluster);
     if (!isStaging) printLosses(restoration, say);
     const warning = protectionWarning(origin, state);
     if (warning !== undefined) say(`Warning: ${warning}`);

@@ -6,7 +6,6 @@ import { usesEmbeddedLog } from "../../processes/inspection/replica-files.ts";
 import {
   containsCluster,
   prepareForRestore,
-  readClusterFile,
 } from "../../processes/supervisor/data-directory/data-directory.ts";
 import type { FirstStart } from "../../processes/supervisor/hosts/host-setup.ts";
 import { retryIfPruned } from "../../storage/archive/objects/pruned.ts";
@@ -83,7 +82,7 @@ async function restoreAsNewMarket(
   // The log's address may come from the original's variables or settings file, so a staging copy ignores it.
   const [directory, external] = [resolve(flags.data), isStaging ? undefined : flags.log];
   const replaced = flags.replaces?.url;
-  const replace =
+  const beforeCompletion =
     replaced === undefined
       ? undefined
       : await (await import("../restore/replace-market.ts")).prepareReplacement(replaced, source);
@@ -93,9 +92,11 @@ async function restoreAsNewMarket(
     const { engine, url } = external ?? { engine: "embedded" };
     const { host } = url === undefined ? {} : await setUpFirstHost(url, flags["host-name"]);
     await deleteArchiveNotes(directory);
-    await restoreInto({ directory, log: { engine, url }, host, orders, isStaging }, source, output);
-    const restored = readClusterFile(directory);
-    if (restored?.kind === "valid") await replace?.(restored.file.cluster);
+    await restoreInto(
+      { directory, log: { engine, url }, host, orders, isStaging, beforeCompletion },
+      source,
+      output,
+    );
   } finally {
     lock.release();
   }
