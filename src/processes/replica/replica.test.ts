@@ -34,6 +34,7 @@ interface StartOptions {
   readonly copying?: boolean;
   readonly copyState?: ReplicaOptions["copyState"];
   readonly shipper?: ReplicaOptions["shipper"];
+  readonly traceHost?: ReplicaOptions["traceHost"];
 }
 
 const openSessionCommand: Command = { kind: "open-session" };
@@ -49,7 +50,10 @@ function createReplicaGroup(t: TestContext, definition: MarketDefinition = goods
     clockMs += ms;
   };
   const logs = new MemoryLogGroup();
-  const start = (id: ReplicaId, { behind, copying = false, copyState, shipper }: StartOptions = {}) => {
+  const start = (
+    id: ReplicaId,
+    { behind, copying = false, copyState, shipper, traceHost }: StartOptions = {},
+  ) => {
     const log = new ControlledLog(logs.join(id), behind);
     const store = openMemoryStore();
     const { promise: failed, reject } = Promise.withResolvers<never>();
@@ -61,6 +65,7 @@ function createReplicaGroup(t: TestContext, definition: MarketDefinition = goods
       applied: logIndex(0),
       copying,
       shipper,
+      traceHost,
       copyState: copyState ?? (() => assert.fail("nothing is to be copied")),
       rulesKnownByPeers: () => assert.fail("a market that is bootstrapped anew has the latest rules"),
       bootstrapCommands: async (there) => bootstrapCommand(latestRules, definition, there),
@@ -232,6 +237,27 @@ test("a new leader accepts commands only after applying its predecessor's entrie
   const reply = await replied;
   assert.ok(typeof reply !== "string" && reply.kind === "placed");
   assert.equal(reply.order.number, 1);
+});
+
+test("a leader reports its restock although it was deposed before the entry was committed", async (t) => {
+  const { logs, start, pass } = createReplicaGroup(t, {
+    ...goods,
+    restock: { everyTicks: 1, when: 0, to: 20 },
+  });
+  const events: string[] = [];
+  const traceHost = { tracesRequests: true, emit: ({ kind }: { kind: string }) => void events.push(kind) };
+  const [one, two] = [start(replicaId(1), { traceHost }), start(replicaId(2))];
+  logs.elect(one.id);
+  const frontend = connectFrontend(one);
+  await frontend.leading();
+  pass(2_000);
+  // The front-end never acknowledges the invalidation, so the first tick stays uncommitted.
+  await frontend.lease();
+  await frontend.invalidated(2);
+  logs.elect(two.id);
+  pass(10_000);
+  while (one.replica.market.position < 2) await setTimeout(5);
+  assert.deepEqual(events, ["items-restocked"]);
 });
 
 /**
