@@ -65,7 +65,7 @@ function createReplicaGroup(t: TestContext, definition: MarketDefinition = goods
       applied: logIndex(0),
       copying,
       shipper,
-      traceHost,
+      ...(traceHost && { traceHost }),
       copyState: copyState ?? (() => assert.fail("nothing is to be copied")),
       rulesKnownByPeers: () => assert.fail("a market that is bootstrapped anew has the latest rules"),
       bootstrapCommands: async (there) => bootstrapCommand(latestRules, definition, there),

@@ -436,7 +436,7 @@ test("a failed return of two lines can be corrected to another amount under one 
   assert.equal((await order.read()).owedMinor, single.refundMinor);
 });
 
-test("a return that was paid in instalments attracts no later correction", async (t) => {
+test("a return that was paid in installments attracts no later correction", async (t) => {
   const order = await (await openShop(t))({ Cup: 3 });
   await order.reverse(await order.takeBack(one));
   for (const amount of [299, 1000]) await order.refund(amount, { reference: "transfer" });
