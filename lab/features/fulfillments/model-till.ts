@@ -145,10 +145,13 @@ export class OrderLedger {
       (each) =>
         each.amountMinor === amountMinor && each.target.of === target.of && each.target.line === target.line,
     );
-    const same = equal.findLast(({ preferred }) => preferred) ?? equal.at(-1);
+    const targeted = this.#amountsTargetedByRefund(target);
+    const paysReturn = [...this.#unpaidReturns].some(
+      ({ returned, lines }) => isNear(amountMinor, sum(returned)) && lines.some((line) => targeted[line]),
+    );
+    const same = equal.findLast(({ preferred }) => preferred) ?? (paysReturn ? undefined : equal.at(-1));
     const owed = this.#owedForReturns;
     const due = this.#amountsTargetedByRefund(target, addParts(owed, this.#withheld));
-    const targeted = this.#amountsTargetedByRefund(target);
     const open = [...this.#unpaidReturns].filter(
       (each) =>
         sum(defaultOf(each)) >= 0.5 && each.returned.every((amount, i) => amount < (owed[i] ?? 0) + 1),

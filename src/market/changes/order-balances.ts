@@ -118,7 +118,9 @@ export class OrderBalances {
       ({ step: was }) =>
         kind === "refund" && was.refundMinor === refundMinor && was.of === of && was.line === line,
     );
-    const original = equal.findLast(({ take }) => take) ?? equal.at(-1);
+    // The amount that is owed for a return pays that return, even if another reversed refund had this amount.
+    const paysReturn = equal.length > 0 && this.debts.hasReturnOf(refundMinor, this.#partsNamedBy(step));
+    const original = equal.findLast(({ take }) => take) ?? (paysReturn ? undefined : equal.at(-1));
     this.#repeatable = original ? this.#repeatable.filter((each) => each !== original) : [];
     const refund = kind === "return" ? this.#applyReturn(step) : this.#applyRefund(step, original);
     // Add whatever remains of each part to the order's last refund. Nothing was paid for a fully discounted part, but
@@ -219,10 +221,13 @@ export class OrderBalances {
     return deduct(part, { ...part, paid: 0, discount, taxes }, (amount) => amount);
   }
 
+  #partsNamedBy({ of, line }: RefundTarget): readonly PaymentPart[] {
+    return this.parts.filter(({ kind }, i) => i === (line ?? i) && kind === (of ?? kind));
+  }
+
   /** If the refund repeats the reversed refund `original`, it takes the same amounts. */
   #applyRefund(step: BalanceStep, original: AppliedRefund | undefined): AppliedRefund {
-    const { refundMinor, of, line } = step;
-    const meant = this.parts.filter(({ kind }, i) => i === (line ?? i) && kind === (of ?? kind));
+    const [{ refundMinor }, meant] = [step, this.#partsNamedBy(step)];
     const debts = new Map(meant.map((part) => [part, this.debts.byPart.get(part) ?? 0]));
     for (const units of this.keptUnits) if (debts.has(units.part)) addTo(debts, units.part, units.owed);
     // A correction settles the whole debt for its return, whatever its amount.

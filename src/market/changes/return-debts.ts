@@ -43,6 +43,13 @@ export class ReturnDebts<Refund extends RefundOfReturn> {
     if (defaultOf(refund) > 0) this.#correctable = [...this.#correctable, refund];
   }
 
+  /** Whether exactly `amount` is owed for a return that has one of these parts. */
+  hasReturnOf(amount: number, parts: readonly PaymentPart[]): boolean {
+    return this.#correctable.some(
+      (each) => dueOf(each) === amount && parts.some((part) => each.settled.has(part)),
+    );
+  }
+
   /** Call it after each refund has lowered the debts, with the return that it has corrected, if any. */
   dropPaid(corrected: Refund | undefined): void {
     if (corrected) this.#unpaid.delete(corrected);

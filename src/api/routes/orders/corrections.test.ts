@@ -455,3 +455,17 @@ test("a return under rules 10 that paid for a reversed one leaves the last unit 
   world.market.adoptLatestRules();
   assert.equal((await ok("POST /orders/0/return", { lines: one })).returns[2].refundMinor, 100);
 });
+
+test("paying what is owed for a return clears it, even if a reversed refund had that amount", async (t) => {
+  const place = await openShop(t);
+  await forSeeds(async ({ between, pick }) => {
+    const order = await place({ Cup: 3, Box: 1 }, [shipping]);
+    const target = pick([{}, { line: 0 }]);
+    const returned = await order.takeBack(one, prices.Cup + between(0, 1) * between(1, shipping.amountMinor));
+    const refunds = [returned, await order.refund(prices.Cup, target)];
+    for (const refund of pick([refunds, refunds.toReversed()])) await order.reverse(refund);
+    await order.refund((await order.read()).owedMinor, target);
+    const { owedMinor, returnableMinor } = await order.read();
+    assert.deepEqual([owedMinor, returnableMinor], [undefined, undefined]);
+  });
+});
