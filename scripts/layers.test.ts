@@ -56,7 +56,7 @@ const violatingImportsByRule: Readonly<Record<string, readonly string[]>> = {
     "lab/feature-parts.ts → src/app/a.ts",
     "lab/features/items/locations/model-stock.ts → lab/features/items/simulation.ts",
   ],
-  "the published protocol shares no logic with the product": ["lab/course/a.ts → src/market/core/a.ts"],
+  "the published protocol shares no logic with the product": ["published/a.ts → src/market/core/a.ts"],
   "shoppers use only the public API": ["lab/shopper/a.ts → src/storage/a.ts"],
   "pages need only Preact": ["src/ui/office/a.tsx → node:fs"],
   "the model of the pages needs neither Node nor a package": ["src/ui/model/a.ts → sold"],

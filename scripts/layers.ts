@@ -48,7 +48,7 @@ interface Import {
   readonly to: string;
 }
 
-const sourceFilePattern = /^(src|lab)\//;
+const sourceFilePattern = /^(src|published|lab)\//;
 const testFilePattern = /\.test(-support)?\.tsx?$/;
 const checkerFilePattern = /^lab\/(check\/|feature-parts\.ts$|features\/.*\/model[^/]*$)/;
 /** Code for browsers. The build bundles it with Preact, which is therefore a development dependency. */
@@ -74,10 +74,10 @@ const restrictions: Readonly<Record<string, readonly [files: RegExp, ...allowed:
     checkerFilePattern,
     checkerFilePattern,
     /^src\/lib\//,
-    /^(?!src\/|lab\/)/,
+    /^(?!src\/|published\/|lab\/)/,
   ],
   "the published protocol shares no logic with the product": [
-    /^lab\/course\//,
+    /^published\//,
     /^(?!src\/)/,
     /^src\/(lib|protocol|api\/dialects|market\/(definition|values))\//,
   ],
@@ -105,7 +105,7 @@ const restrictions: Readonly<Record<string, readonly [files: RegExp, ...allowed:
   ],
   "servers do not use the client": [/^src\/(?!(client|test-market|ui|cli)\/)/, /^(?!src\/client\/)/],
   "production code uses no test double": [/^src\/(?!.*\/doubles\/)/, /^(?!.*\/doubles\/)/],
-  "production code reaches the lab only through load-lab.ts": [/^src\//, /^(?!lab\/)/],
+  "production code reaches the lab only through load-lab.ts": [/^src\//, /^(?!(lab|published)\/)/],
   "src and lab import nothing beside them": [sourceFilePattern, /^(?!(bench|bin|examples|scripts|test)\/)/],
 };
 
@@ -191,8 +191,8 @@ function* importViolations({ source: from, dependencies }: IModule): Generator<s
  * violated rule.
  */
 export async function checkLayers(root: string): Promise<readonly string[]> {
-  const files = globSync("{src,lab}/**/*.{ts,tsx}", { cwd: root });
-  const { output } = await cruise(globSync("{src,lab}", { cwd: root }), {
+  const files = globSync("{src,published,lab}/**/*.{ts,tsx}", { cwd: root });
+  const { output } = await cruise(globSync("{src,published,lab}", { cwd: root }), {
     baseDir: root,
     parser: "swc",
     doNotFollow: { path: "node_modules" },

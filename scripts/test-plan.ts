@@ -36,7 +36,8 @@ const longUnitTests = [
   /^src\/api\/(openapi\/openapi|routes\/imports\/repeated-imports|spreadsheets\/row-limit)\.test/,
   /^src\/(cli\/restore\/|ui\/manual\/html-pages\.)/,
   /^lab\/sim\/(mutant-hunt|course-search|modules\/store-threads)\./,
-  /^lab\/(check|cli|console|course|evaluate|lessons|playground|rehearse|shopper|sim\/market|torture)\//,
+  /^published\//,
+  /^lab\/(check|cli|console|evaluate|lessons|playground|rehearse|shopper|sim\/market|torture)\//,
   /^scripts\/(api-types|layers|test-file)\./,
 ];
 
@@ -65,7 +66,7 @@ export const testGroups: readonly TestGroup[] = [
   // - orders-first: unit tests show that orders take priority over list queries.
   // - record-label: office.test.ts visits the same screens.
   defineTestGroup("variants", /^test\/processes\/(forget-customer|orders-first|record-label)\./, 600_000),
-  defineTestGroup("unit", /^(src|lab|scripts|bench|test\/frozen)\//, 300_000),
+  defineTestGroup("unit", /^(src|published|lab|scripts|bench|test\/frozen)\//, 300_000),
   defineTestGroup("histories", /^test\/sim\/histories\./, 1_200_000),
   defineTestGroup("engine-histories", /^test\/sim\/engine-histories\./, 1_200_000),
   defineTestGroup("simulator", /^test\/sim\//, 600_000),

@@ -130,7 +130,7 @@ async function runJobs(jobs: readonly Job[], concurrency: number): Promise<reado
 
 /** Returns all test files, keyed by the name of their test group. */
 function filesByGroup(): ReadonlyMap<string, readonly string[]> {
-  const files = globSync("{src,lab,scripts,bench,test}/**/*.test.ts", { cwd: root }).sort();
+  const files = globSync("{src,published,lab,scripts,bench,test}/**/*.test.ts", { cwd: root }).sort();
   const groupOf = (file: string): TestGroup | undefined => testGroups.find(({ matches }) => matches(file));
   return Map.groupBy(files, (file) => present(groupOf(file), file).name);
 }

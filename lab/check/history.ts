@@ -62,7 +62,7 @@
  * with the fields of `MarketLimits`. An omitted limit is not checked. A `"restock"` field in "rules" describes automatic
  * restocks (restocks.ts).
  *
- * A header with `"positions":false` says that the service reports no log positions (lab/course). Then no operation needs
+ * A header with `"positions":false` says that the service reports no log positions (published/). Then no operation needs
  * one, and only the linearizability search runs.
  */
 import type { LinkedCall, LinkedInitialState } from "./linked-history.ts";

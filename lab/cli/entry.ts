@@ -17,10 +17,10 @@ export const loadProgram = (subcommand: string): Promise<SubcommandProgram> =>
 export const loadConsole = (): Promise<typeof consoleLab> => import("../console/lab.ts");
 
 /**
- * Starts an order replica, catalog or front-end that runs a published protocol (lab/course) instead of Raft.
+ * Starts an order replica, catalog or front-end that runs a published protocol (published/) instead of Raft.
  */
 export async function startCourse(config: CourseConfig, host: ProcessHost): Promise<RunningProcess> {
-  const course = await import("../course/processes.ts");
+  const course = await import("../../published/programs/processes.ts");
   switch (config.role) {
     case "order":
       return course.startCourseOrder(config, host);

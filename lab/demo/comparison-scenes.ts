@@ -2,9 +2,9 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
+import type { CourseOrder } from "../../published/protocol/messages.ts";
+import { parseJsonLines } from "../../published/tiers/files.ts";
 import { openDatabaseAtPosition } from "../../src/processes/inspection/replica-files.ts";
-import { parseJsonLines } from "../course/files.ts";
-import type { CourseOrder } from "../course/messages.ts";
 import type { Market } from "../harness/market.ts";
 import type { DemoOrder } from "./demo-client.ts";
 import type { Scene } from "./scene.ts";

@@ -1,5 +1,5 @@
 /**
- * Runs the deliberately unsafe published protocols (lab/course) in the simulator, which must find their known violations.
+ * Runs the deliberately unsafe published protocols (published/) in the simulator, which must find their known violations.
  * This is evidence that the simulator and the checkers would also find such faults in Bazaar.
  */
 import assert from "node:assert/strict";

@@ -7,7 +7,7 @@ import { fileURLToPath } from "node:url";
 import { moduleUrl } from "../../src/lib/module-url.ts";
 
 /** The folders whose code runs inside the simulator: Bazaar's own source, and the published protocol. */
-const simulatedFolders = ["../../src/", "../course/"].map((folder) =>
+const simulatedFolders = ["../../src/", "../../published/"].map((folder) =>
   fileURLToPath(new URL(folder, import.meta.url)),
 );
 const replacementUrl = (name: string): string => moduleUrl(`./modules/${name}`, import.meta.url).href;
@@ -65,7 +65,7 @@ const replacedGlobals = [
   "Date",
 ] as const;
 
-/** Returns a module's path relative to src/ or lab/course/, or `undefined` if the module is in neither folder. */
+/** Returns a module's path relative to src/ or published/, or `undefined` if the module is in neither folder. */
 export function productionPathOf(url: string | undefined): string | undefined {
   if (url === undefined || !url.startsWith("file:")) return undefined;
   const path = fileURLToPath(url);

@@ -1,6 +1,6 @@
 /**
  * The process configurations for `bazaar up --log course`, which runs the published course systems' own protocols
- * (lab/course). Those protocols are unsafe, and exist for teaching and for testing the consistency checkers.
+ * (published/). Those protocols are unsafe, and exist for teaching and for testing the consistency checkers.
  */
 import type { Address, ServiceAddress } from "../lib/net/address.ts";
 import type { DialectName } from "./dialects.ts";

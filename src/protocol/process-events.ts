@@ -32,7 +32,7 @@ export const countWithNoun = (n: number, one: string, many = `${one}s`): string 
 export const formatEntryRange = ({ from, to }: EntryRange): string =>
   from === to ? `entry ${from}` : `entries ${from} to ${to}`;
 
-/** Names a leader's term. Raft's first term is 1, and the published protocols (lab/course) have none. */
+/** Names a leader's term. Raft's first term is 1, and the published protocols (published/) have none. */
 export const inTerm = (term: number): string => (term === 0 ? "" : ` in term ${term}`);
 
 const stateChangedEvent: EventKind<StateChange> = {
@@ -150,7 +150,7 @@ export const processEvents = {
   warning: bad<{ message: string; isShared?: true }>("processes", ({ message }) => message, "warn"),
   "peer-connected": quiet<{ peer: string }>("links", ({ peer }) => `connected to ${peer}`),
   "peer-lost": notable<{ peer: string }>("links", ({ peer }) => `lost the connection to ${peer}`),
-  /** The processes of the published protocols (lab/course) word their events themselves. */
+  /** The processes of the published protocols (published/) word their events themselves. */
   "course-election": notable<{ text: string }>("election", ({ text }) => text),
   "course-heartbeat": notable<{ text: string }>("links", ({ text }) => text),
   "course-resync": good<{ text: string }>("recovery", ({ text }) => text),

@@ -258,7 +258,7 @@ export interface DiskUsage {
 /** The body of `GET /cluster` and of `status --json`. */
 export interface ClusterStatus {
   readonly market: string;
-  /** Set for Pygmy's protocol (lab/course), which never has a leader, and whose order servers each keep their own orders. */
+  /** Set for Pygmy's protocol (published/), which never has a leader, and whose order servers each keep their own orders. */
   readonly isLeaderless?: true;
   /** The path of the market's items in the API, such as `stocks`. */
   readonly resource: string;

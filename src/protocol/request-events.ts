@@ -1,6 +1,6 @@
 /**
  * The events of `watch --requests`. Processes report them only while somebody is watching, and they are never written
- * to a log file. Only the published protocols (lab/course) log every request, as their originals do.
+ * to a log file. Only the published protocols (published/) log every request, as their originals do.
  *
  * They contain no client-supplied text, because that may name a customer or be a secret. So a request is shown by its
  * route's pattern instead of its URL, and an item by its stored name.

@@ -3,11 +3,11 @@
  * itself, and imports nothing from the engine, so that it cannot share a mistake with the views.
  */
 import { isDeepStrictEqual } from "node:util";
+import { FrontEnd } from "../../../published/tiers/frontend.ts";
+import { LeaderRouter } from "../../../published/tiers/leader-router.ts";
 import { decodeBatch } from "../../../src/app/schema.ts";
 import { present } from "../../../src/lib/assert.ts";
 import type { Raft } from "../../../src/replication/raft/raft.ts";
-import { FrontEnd } from "../../course/frontend.ts";
-import { LeaderRouter } from "../../course/leader-router.ts";
 import type { Machine } from "../../sim/machines/machine.ts";
 import { type Channel, Network, type Payload } from "../../sim/machines/network.ts";
 import { currentMachine } from "../../sim/modules/clock.ts";

@@ -1,11 +1,12 @@
 /**
- * Describes the network messages of the course assignment's protocol (lab/course) for the playground: it labels each
+ * Describes the network messages of the course assignment's protocol (published/) for the playground: it labels each
  * message, and derives sentences from the messages. The sentences are for a first reading, and shorter than that
  * protocol's own logs.
  */
+
+import { frameKinds } from "../../../published/programs/link.ts";
+import type { OrderRequest, Reply, Request } from "../../../published/protocol/messages.ts";
 import { countWithNoun } from "../../../src/protocol/process-events.ts";
-import { frameKinds } from "../../course/link.ts";
-import type { OrderRequest, Reply, Request } from "../../course/messages.ts";
 import type { ProcessName } from "../protocol.ts";
 import { aboutMessage, type Narrate } from "./implementation.ts";
 import { keepNewest } from "./newest.ts";

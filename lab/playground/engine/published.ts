@@ -1,12 +1,17 @@
 /**
- * Runs the course assignment's published replication protocol (lab/course) in the playground, for comparison with
+ * Runs the course assignment's published replication protocol (published/) in the playground, for comparison with
  * Bazaar.
  */
+
+import {
+  startCourseCatalog,
+  startCourseFrontend,
+  startCourseOrder,
+} from "../../../published/programs/processes.ts";
+import type { CourseItem, CourseOrder } from "../../../published/protocol/messages.ts";
+import { type Cache, itemKey } from "../../../published/tiers/cache.ts";
+import { parseJsonLines } from "../../../published/tiers/files.ts";
 import type { ProcessHost, RunningProcess } from "../../../src/protocol/process.ts";
-import { type Cache, itemKey } from "../../course/cache.ts";
-import { parseJsonLines } from "../../course/files.ts";
-import type { CourseItem, CourseOrder } from "../../course/messages.ts";
-import { startCourseCatalog, startCourseFrontend, startCourseOrder } from "../../course/processes.ts";
 import { simulatedClusterName as cluster } from "../../sim/modules/net.ts";
 import { removeTextFile, textAt } from "../../sim/modules/text-files.ts";
 import {

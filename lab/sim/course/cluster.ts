@@ -1,18 +1,22 @@
 /**
- * A published design (lab/course) as `up --log course` starts it, with each process on a machine of its own: a
+ * A published design (published/) as `up --log course` starts it, with each process on a machine of its own: a
  * front-end, and either a catalog and three order replicas, or Pygmy's two catalogs and two order servers. The designs
  * are unsafe. They are here to prove that the simulator and the checkers find their violations.
  */
 
+import {
+  startCourseCatalog,
+  startCourseFrontend,
+  startCourseOrder,
+} from "../../../published/programs/processes.ts";
+import { designs } from "../../../published/protocol/designs.ts";
+import type { CourseItem, CourseOrder } from "../../../published/protocol/messages.ts";
+import { parseJsonLines } from "../../../published/tiers/files.ts";
+import type { OrderReplica } from "../../../published/tiers/order.ts";
 import type { ServiceAddress } from "../../../src/lib/net/address.ts";
 import type { MarketDefinition } from "../../../src/market/definition/definition.ts";
 import type { DialectName } from "../../../src/protocol/dialects.ts";
 import type { ProcessHost, RunningProcess } from "../../../src/protocol/process.ts";
-import { designs } from "../../course/designs.ts";
-import { parseJsonLines } from "../../course/files.ts";
-import type { CourseItem, CourseOrder } from "../../course/messages.ts";
-import type { OrderReplica } from "../../course/order.ts";
-import { startCourseCatalog, startCourseFrontend, startCourseOrder } from "../../course/processes.ts";
 import type { SimulatedSystem } from "../faults/nemesis.ts";
 import type { Machine } from "../machines/machine.ts";
 import type { Network } from "../machines/network.ts";

@@ -305,7 +305,7 @@ export function buildProcessConfigs(
   ];
 }
 
-/** Builds the process configurations for a published protocol (lab/course). */
+/** Builds the process configurations for a published protocol (published/). */
 function buildCourseConfigs(
   {
     directory,

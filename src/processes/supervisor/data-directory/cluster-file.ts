@@ -28,7 +28,7 @@ const allowedReplicaCounts: readonly number[] = [1, 3, 5];
 
 /**
  * The ways to replicate a market's log: embedded Raft, an external engine (etcd or PostgreSQL), or the course's unsafe
- * published protocol, for teaching (lab/course).
+ * published protocol, for teaching (published/).
  */
 export const engines = ["embedded", "etcd", "postgres", "course"] as const;
 export type Engine = (typeof engines)[number];

@@ -5,8 +5,7 @@
 import { present } from "../../src/lib/assert.ts";
 import { requestLimits } from "../../src/market/values/request-limits.ts";
 import { countWithNoun } from "../../src/protocol/process-events.ts";
-import type { Design } from "./designs.ts";
-import { type CourseFiles, parseJsonLines } from "./files.ts";
+import type { Design } from "../protocol/designs.ts";
 import {
   type CourseItem,
   type Handler,
@@ -17,9 +16,10 @@ import {
   type OrderRequest,
   type Reply,
   tryToAsk,
-} from "./messages.ts";
+} from "../protocol/messages.ts";
+import { type Emit, Trace } from "../protocol/trace.ts";
+import { type CourseFiles, parseJsonLines } from "./files.ts";
 import { type CourseRules, checkStock, refusal } from "./stock-check.ts";
-import { type Emit, Trace } from "./trace.ts";
 
 const stockFile = "stock.json";
 /**

@@ -8,7 +8,7 @@ import { Dialer } from "../../src/lib/net/dialer.ts";
 import type { OutgoingFrame } from "../../src/lib/net/frame.ts";
 import { Listener } from "../../src/lib/net/listener.ts";
 import { type Hello, helloFrame, readHello } from "../../src/protocol/hello.ts";
-import { type Handler, type Link, NoAnswer, type Reply, type Request } from "./messages.ts";
+import { type Handler, type Link, NoAnswer, type Reply, type Request } from "../protocol/messages.ts";
 
 export const frameKinds = { request: 64, reply: 65, failed: 66 } as const;
 

@@ -2,8 +2,7 @@
  * The front-end of the published protocols. It answers look-ups from its cache or from a catalog, and passes orders on
  * to an order server. Its `Router` chooses the servers.
  */
-import { Cache, itemKey, topicKey } from "./cache.ts";
-import { LeaderRouter } from "./leader-router.ts";
+
 import {
   type Handler,
   type ItemUpdate,
@@ -11,7 +10,10 @@ import {
   type OrderRequest,
   type Reply,
   type Request,
-} from "./messages.ts";
+} from "../protocol/messages.ts";
+import { Trace } from "../protocol/trace.ts";
+import { Cache, itemKey, topicKey } from "./cache.ts";
+import { LeaderRouter } from "./leader-router.ts";
 import {
   type Answer,
   errorAnswer,
@@ -22,7 +24,6 @@ import {
 } from "./rendering.ts";
 import { RoundRobinRouter } from "./round-robin-router.ts";
 import type { Router, RouterDependencies } from "./router.ts";
-import { Trace } from "./trace.ts";
 
 export interface FrontEndOptions extends RouterDependencies {
   readonly labels: MarketReplySettings;

@@ -7,7 +7,7 @@ import { fromMinor } from "../../src/market/definition/currency.ts";
 import type { MarketDefinition } from "../../src/market/definition/definition.ts";
 import { textProblem } from "../../src/market/values/names.ts";
 import { requestLimits } from "../../src/market/values/request-limits.ts";
-import type { CourseItem, CourseOrder, ItemUpdate, OrderRequest, Reply } from "./messages.ts";
+import type { CourseItem, CourseOrder, ItemUpdate, OrderRequest, Reply } from "../protocol/messages.ts";
 
 export interface Answer {
   readonly status: number;

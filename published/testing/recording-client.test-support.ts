@@ -1,7 +1,7 @@
 /** Clients of the published protocol that record their requests and answers as a history for the checkers. */
-import type { HistoryHeader, Operation } from "../../check/history.ts";
-import type { OrderRequest } from "../messages.ts";
-import type { Answer } from "../rendering.ts";
+import type { HistoryHeader, Operation } from "../../lab/check/history.ts";
+import type { OrderRequest } from "../protocol/messages.ts";
+import type { Answer } from "../tiers/rendering.ts";
 import type { CourseWorld } from "./world.test-support.ts";
 
 /** The tests have no clock, so the history's timestamps are made up: consecutive events are one microsecond apart. */

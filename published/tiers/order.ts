@@ -8,8 +8,7 @@
 import { present } from "../../src/lib/assert.ts";
 import type { ProcessStatus } from "../../src/protocol/process.ts";
 import { countWithNoun } from "../../src/protocol/process-events.ts";
-import type { Design } from "./designs.ts";
-import type { CourseFiles } from "./files.ts";
+import type { Design } from "../protocol/designs.ts";
 import {
   type CourseOrder,
   type Handler,
@@ -19,10 +18,11 @@ import {
   type Reply,
   tryToAsk,
   unlessNoAnswer,
-} from "./messages.ts";
+} from "../protocol/messages.ts";
+import { type Emit, Trace } from "../protocol/trace.ts";
+import type { CourseFiles } from "./files.ts";
 import { OrderLog } from "./order-log.ts";
 import { type CourseRules, checkStock } from "./stock-check.ts";
-import { type Emit, Trace } from "./trace.ts";
 
 /** The maximum number of orders in one catch-up reply. The replica then asks for more. */
 const catchUpOrdersMax = 10_000;

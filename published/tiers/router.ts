@@ -1,7 +1,7 @@
 /** How a front-end of the published protocols chooses the server for a request. */
-import type { Design } from "./designs.ts";
-import type { Handler, Link, Reply, Request } from "./messages.ts";
-import type { Emit, Trace } from "./trace.ts";
+import type { Design } from "../protocol/designs.ts";
+import type { Handler, Link, Reply, Request } from "../protocol/messages.ts";
+import type { Emit, Trace } from "../protocol/trace.ts";
 
 /** A server that does not answer a ping within this time is taken for dead. No document names a time. */
 export const pingTimeoutMs = 500;

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { DialectName } from "../../src/protocol/dialects.ts";
-import type { CourseRules } from "./stock-check.ts";
-import { CourseWorld } from "./testing/world.test-support.ts";
+import type { CourseRules } from "../tiers/stock-check.ts";
+import { CourseWorld } from "./world.test-support.ts";
 
 const rules: CourseRules = {
   sides: ["buy"],

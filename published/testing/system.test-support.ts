@@ -4,12 +4,12 @@ import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
-import type { ServiceAddress } from "../../../src/lib/net/address.ts";
-import { Listener } from "../../../src/lib/net/listener.ts";
-import type { MarketDefinition } from "../../../src/market/definition/definition.ts";
-import type { DialectName } from "../../../src/protocol/dialects.ts";
-import type { ProcessEvent, ProcessHost, RunningProcess } from "../../../src/protocol/process.ts";
-import { startCourseCatalog, startCourseFrontend, startCourseOrder } from "../processes.ts";
+import type { ServiceAddress } from "../../src/lib/net/address.ts";
+import { Listener } from "../../src/lib/net/listener.ts";
+import type { MarketDefinition } from "../../src/market/definition/definition.ts";
+import type { DialectName } from "../../src/protocol/dialects.ts";
+import type { ProcessEvent, ProcessHost, RunningProcess } from "../../src/protocol/process.ts";
+import { startCourseCatalog, startCourseFrontend, startCourseOrder } from "../programs/processes.ts";
 
 const cluster = "c";
 

@@ -3,9 +3,16 @@
  * orders and queries. Nobody votes, and a leader has no term, so nothing stops a former leader from going on.
  */
 import { present } from "../../src/lib/assert.ts";
-import { type Handler, type Link, NoAnswer, type Reply, type Request, tryToAsk } from "./messages.ts";
+import {
+  type Handler,
+  type Link,
+  NoAnswer,
+  type Reply,
+  type Request,
+  tryToAsk,
+} from "../protocol/messages.ts";
+import { Trace } from "../protocol/trace.ts";
 import { pingTimeoutMs, type Router, type RouterDependencies } from "./router.ts";
-import { Trace } from "./trace.ts";
 
 export class LeaderRouter implements Router {
   readonly #dependencies: RouterDependencies;

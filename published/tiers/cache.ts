@@ -1,6 +1,7 @@
 /** The front-end's cache in the published protocols. It keeps a reply until it is invalidated, evicted or expired. */
+
+import { type Emit, Trace } from "../protocol/trace.ts";
 import type { Answer } from "./rendering.ts";
-import { type Emit, Trace } from "./trace.ts";
 
 /** The keys also name the entries in the logs. The quotes keep an item's name apart from a topic. */
 export const itemKey = (name: string): string => `"${name}"`;

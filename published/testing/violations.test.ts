@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
-import type { CourseRules } from "../stock-check.ts";
+import type { CourseRules } from "../tiers/stock-check.ts";
 import { assertHistoryAccepted, assertHistoryRejected } from "./judge.test-support.ts";
 import { RecordingClient } from "./recording-client.test-support.ts";
 import { CourseWorld } from "./world.test-support.ts";

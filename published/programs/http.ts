@@ -5,7 +5,7 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { Address } from "../../src/lib/net/address.ts";
 import { requestLimits } from "../../src/market/values/request-limits.ts";
-import { errorAnswer, type HttpReply, type Route, toHttpReply } from "./rendering.ts";
+import { errorAnswer, type HttpReply, type Route, toHttpReply } from "../tiers/rendering.ts";
 
 /** Starts the HTTP server. Rejects with the operating system's error if it cannot listen. */
 export async function openHttp(address: Address, route: Route): Promise<Server> {

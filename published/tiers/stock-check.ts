@@ -1,6 +1,6 @@
 /** Decides whether an item's stock allows an order. In some designs the catalog does this, in others the order server. */
 import type { MarketDefinition } from "../../src/market/definition/definition.ts";
-import type { CourseItem, OrderRequest, RefusalReason, Reply } from "./messages.ts";
+import type { CourseItem, OrderRequest, RefusalReason, Reply } from "../protocol/messages.ts";
 
 /** The market rules that the published protocols support. */
 export type CourseRules = Pick<MarketDefinition, "sides" | "items" | "maxQuantity" | "restock">;

@@ -10,18 +10,18 @@ import { residentBytes } from "../../src/lib/resident-bytes.ts";
 import type { MarketDefinition } from "../../src/market/definition/definition.ts";
 import type { CourseConfig, CourseFrontendConfig, CourseServerConfig } from "../../src/protocol/course.ts";
 import type { ProcessHost, RunningProcess } from "../../src/protocol/process.ts";
-import { CourseApi } from "./api.ts";
-import { Catalog, type CatalogDependencies } from "./catalog.ts";
-import { type Design, designs } from "./designs.ts";
+import { CourseApi } from "../api/api.ts";
+import { apiRoute, withTraces } from "../api/traced-route.ts";
+import { type Design, designs } from "../protocol/designs.ts";
+import { type Handler, type Link, type Request, tryToAsk } from "../protocol/messages.ts";
+import type { Emit } from "../protocol/trace.ts";
+import { Catalog, type CatalogDependencies } from "../tiers/catalog.ts";
+import { FrontEnd } from "../tiers/frontend.ts";
+import { OrderReplica } from "../tiers/order.ts";
+import { pingTimeoutMs } from "../tiers/router.ts";
 import { openDiskFiles } from "./disk-files.ts";
-import { FrontEnd } from "./frontend.ts";
 import { closeHttp, openHttp } from "./http.ts";
 import { DialledLink, FrontEndLink, listen } from "./link.ts";
-import { type Handler, type Link, type Request, tryToAsk } from "./messages.ts";
-import { OrderReplica } from "./order.ts";
-import { pingTimeoutMs } from "./router.ts";
-import type { Emit } from "./trace.ts";
-import { apiRoute, withTraces } from "./traced-route.ts";
 
 /** How long a starting front-end waits at least for servers that do not answer. */
 const startupTimeoutMs = 5_000;
@@ -166,7 +166,7 @@ export async function startCourseFrontend(
   const route =
     config.dialect === undefined
       ? apiRoute(api)
-      : (await import("./dialect-route.ts")).dialectRoute(config.dialect, api, market);
+      : (await import("../api/dialect-route.ts")).dialectRoute(config.dialect, api, market);
   await context.waitFor([...catalogs.values(), ...orders.values()], { kind: "ping" }, startupTimeoutMs);
   await router.heartbeat();
   if (design.needsLeaderAtStart && router.leader === undefined) {

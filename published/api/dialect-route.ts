@@ -10,7 +10,7 @@ import {
   indexDialectRoutes,
 } from "../../src/api/dialects/dialect-handler.ts";
 import type { DialectName } from "../../src/protocol/dialects.ts";
-import type { CourseApi } from "./api.ts";
+import type { Trace } from "../protocol/trace.ts";
 import {
   type Answer,
   badRequestAnswer,
@@ -18,8 +18,8 @@ import {
   type HttpReply,
   type MarketReplySettings,
   toHttpReply,
-} from "./rendering.ts";
-import type { Trace } from "./trace.ts";
+} from "../tiers/rendering.ts";
+import type { CourseApi } from "./api.ts";
 import { apiRoute, type RoutedReply, type TracedRoute } from "./traced-route.ts";
 
 type Outcome = Omit<RoutedReply, "route">;

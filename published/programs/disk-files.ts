@@ -1,7 +1,7 @@
 /** Implements `CourseFiles`, the storage of the published protocols, on the real file system. */
 import { appendFile, mkdir, readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { CourseFiles } from "./files.ts";
+import type { CourseFiles } from "../tiers/files.ts";
 
 /** Gives access to the files in `directory`, and creates the directory if necessary. */
 export function openDiskFiles(directory: string): CourseFiles {

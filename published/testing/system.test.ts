@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { MarketDefinition } from "../../src/market/definition/definition.ts";
-import { CourseSystem } from "./testing/system.test-support.ts";
+import { CourseSystem } from "./system.test-support.ts";
 
 const market: MarketDefinition = {
   name: "fish",

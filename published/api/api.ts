@@ -3,9 +3,10 @@ import { dialectAdvice } from "../../src/api/dialects/dialect-advice.ts";
 import type { ServiceAddress } from "../../src/lib/net/address.ts";
 import type { MarketDefinition } from "../../src/market/definition/definition.ts";
 import { foldName } from "../../src/market/values/names.ts";
-import { itemKey, topicKey } from "./cache.ts";
-import type { FrontEnd } from "./frontend.ts";
-import { NoAnswer } from "./messages.ts";
+import { NoAnswer } from "../protocol/messages.ts";
+import type { Trace } from "../protocol/trace.ts";
+import { itemKey, topicKey } from "../tiers/cache.ts";
+import type { FrontEnd } from "../tiers/frontend.ts";
 import {
   type Answer,
   badRequestAnswer,
@@ -13,8 +14,7 @@ import {
   readItemUpdate,
   readOrderRequest,
   unknownOutcomeAnswer,
-} from "./rendering.ts";
-import type { Trace } from "./trace.ts";
+} from "../tiers/rendering.ts";
 
 export interface ApiDependencies {
   readonly frontEnd: FrontEnd;

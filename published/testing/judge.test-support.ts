@@ -4,11 +4,11 @@
  */
 import assert from "node:assert/strict";
 import { Readable } from "node:stream";
-import type { Operation, Recording } from "../../check/history.ts";
-import { checkLinearizable } from "../../check/linearizable.ts";
-import { formatVerdict, verifyHistory } from "../../check/main.ts";
-import { minimizeHistory } from "../../check/minimize.ts";
-import { drawTimeline } from "../../check/timeline.ts";
+import type { Operation, Recording } from "../../lab/check/history.ts";
+import { checkLinearizable } from "../../lab/check/linearizable.ts";
+import { formatVerdict, verifyHistory } from "../../lab/check/main.ts";
+import { minimizeHistory } from "../../lab/check/minimize.ts";
+import { drawTimeline } from "../../lab/check/timeline.ts";
 import type { RecordingClient } from "./recording-client.test-support.ts";
 
 export async function assertHistoryAccepted(client: RecordingClient): Promise<void> {

@@ -6,12 +6,9 @@
  * Nothing else introduces delays, so a scenario always runs in the same way.
  */
 import { setImmediate } from "node:timers/promises";
-import { assert, present } from "../../../src/lib/assert.ts";
-import type { DialectName } from "../../../src/protocol/dialects.ts";
-import { Catalog } from "../catalog.ts";
-import { type Design, designs } from "../designs.ts";
-import { type CourseFiles, parseJsonLines } from "../files.ts";
-import { FrontEnd } from "../frontend.ts";
+import { assert, present } from "../../src/lib/assert.ts";
+import type { DialectName } from "../../src/protocol/dialects.ts";
+import { type Design, designs } from "../protocol/designs.ts";
 import {
   type CourseItem,
   type CourseOrder,
@@ -20,10 +17,13 @@ import {
   NoAnswer,
   type Reply,
   type Request,
-} from "../messages.ts";
-import { OrderReplica } from "../order.ts";
-import type { CourseRules } from "../stock-check.ts";
-import { type Emit, Trace } from "../trace.ts";
+} from "../protocol/messages.ts";
+import { type Emit, Trace } from "../protocol/trace.ts";
+import { Catalog } from "../tiers/catalog.ts";
+import { type CourseFiles, parseJsonLines } from "../tiers/files.ts";
+import { FrontEnd } from "../tiers/frontend.ts";
+import { OrderReplica } from "../tiers/order.ts";
+import type { CourseRules } from "../tiers/stock-check.ts";
 
 /**
  * Identifies a message. Its `leg` is "asks" for a request on its way to the receiver, and "answers" for the reply on

@@ -3,9 +3,16 @@
  * last heartbeat failed is skipped. Nothing orders two requests that reach different servers.
  */
 import { present } from "../../src/lib/assert.ts";
-import { type Handler, type Link, NoAnswer, type Reply, type Request, tryToAsk } from "./messages.ts";
+import {
+  type Handler,
+  type Link,
+  NoAnswer,
+  type Reply,
+  type Request,
+  tryToAsk,
+} from "../protocol/messages.ts";
+import { Trace } from "../protocol/trace.ts";
 import { pingTimeoutMs, type Router, type RouterDependencies } from "./router.ts";
-import { Trace } from "./trace.ts";
 
 type Tier = "orders" | "catalogs";
 

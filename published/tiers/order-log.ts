@@ -1,8 +1,8 @@
 /** An order server's orders: in memory, and as one line of JSON each in a file. */
 import { formatHash, HashSum, hash128 } from "../../src/lib/hash128.ts";
+import type { CourseOrder } from "../protocol/messages.ts";
+import type { Emit } from "../protocol/trace.ts";
 import { type CourseFiles, parseJsonLines } from "./files.ts";
-import type { CourseOrder } from "./messages.ts";
-import type { Emit } from "./trace.ts";
 
 const orderFile = "orders.log";
 const encoder = new TextEncoder();

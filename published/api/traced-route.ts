@@ -1,8 +1,8 @@
 /** Gives each HTTP request a trace (trace.ts), and logs its arrival and its answer. */
 import { traceId } from "../../src/protocol/request-events.ts";
+import { type Emit, Trace } from "../protocol/trace.ts";
+import { type HttpReply, type Route, toHttpReply } from "../tiers/rendering.ts";
 import type { CourseApi } from "./api.ts";
-import { type HttpReply, type Route, toHttpReply } from "./rendering.ts";
-import { type Emit, Trace } from "./trace.ts";
 
 export interface RoutedReply {
   readonly reply: HttpReply;
