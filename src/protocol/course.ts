@@ -32,6 +32,10 @@ export interface CourseServerConfig extends CourseProcessConfig {
   readonly role: "order" | "catalog";
   /** The directory of the order server's log file, or of the catalog's stock file. */
   readonly directory: string;
+  /** The front-end, to which the server sends invalidations. */
+  readonly frontend: ServiceAddress;
+  /** The size of the front-end's cache, if known. With 0, a catalog sends no invalidations. */
+  readonly cache?: number;
 }
 
 export interface CourseFrontendConfig extends CourseProcessConfig {
@@ -40,6 +44,8 @@ export interface CourseFrontendConfig extends CourseProcessConfig {
   readonly listen: Address;
   /** The number of replies that the front-end caches. 0 disables the cache. */
   readonly cache: number;
+  /** The Redis server in which Asterix's front-end keeps its cache. Without it, the cache is in memory. */
+  readonly redis?: Address;
   /** The published system whose API the front-end serves besides Bazaar's own. */
   readonly dialect?: DialectName;
 }

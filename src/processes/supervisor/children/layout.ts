@@ -4,6 +4,7 @@ import { randomBytes } from "node:crypto";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { present } from "../../../lib/assert.ts";
 import { programFolder } from "../../../lib/module-url.ts";
 import type { Address, ServiceAddress } from "../../../lib/net/address.ts";
 import { internalHost, PortAllocator, type PortRange } from "../../../lib/net/port-blocks.ts";
@@ -314,18 +315,26 @@ function buildCourseConfigs(
   { orders, catalogs, frontends }: Layout,
   { file: { cluster, market } }: ConfiguredCluster,
 ): readonly CourseConfig[] {
-  const common = { log: "course", protocol, cluster, orders, catalogs, market } as const;
+  const common = { log: "course", protocol, cluster, orders, catalogs, market, cache } as const;
+  const frontend = present(frontends[0], "the front-end");
   const servers = (
     role: "order" | "catalog",
     addresses: readonly ServiceAddress[],
   ): readonly CourseConfig[] =>
-    addresses.map(({ name, id }) => ({ ...common, role, name, id, directory: join(directory, name) }));
+    addresses.map(({ name, id }) => ({
+      ...common,
+      role,
+      name,
+      id,
+      frontend,
+      directory: join(directory, name),
+    }));
   return [
     ...servers("order", orders),
     ...servers("catalog", catalogs),
     ...frontends.map((listen): CourseConfig => {
       const { name, id } = listen;
-      return { ...common, role: "frontend", name, id, listen, cache, ...(dialect && { dialect }) };
+      return { ...common, role: "frontend", name, id, listen, ...(dialect && { dialect }) };
     }),
   ];
 }
