@@ -1,5 +1,5 @@
 /**
- * The process configurations for `bazaar up --log course`, which runs the published course systems' own protocols
+ * The process configurations for `bazaar up --protocol` and `tier`, which run the published course systems' own protocols
  * (published/). Those protocols are unsafe, and exist for teaching and for testing the consistency checkers.
  */
 import type { Address, ServiceAddress } from "../lib/net/address.ts";
@@ -12,6 +12,18 @@ export const defaultCourseCacheEntries = 64;
 export function courseServers(protocol: DialectName | undefined) {
   const hasLeader = protocol !== "pygmy";
   return { hasLeader, orders: hasLeader ? 3 : 2, catalogs: hasLeader ? 1 : 2 };
+}
+
+export interface TierAddress extends ServiceAddress {
+  readonly role: CourseConfig["role"];
+  /** Whether the address file marks the tier as "mine": the user runs it, and `up` leaves it out. */
+  readonly isExternal?: boolean;
+}
+
+/** Where all servers of a published system listen (published/programs/addresses.ts). */
+export interface CourseAddresses {
+  readonly tiers: readonly TierAddress[];
+  readonly redis?: Address;
 }
 
 interface CourseProcessConfig {

@@ -8,7 +8,7 @@ export const subcommandGroups: HelpGroups = {
   Sell: "import export sale rehearse key access webhook forget-customer",
   "Back up and repair": "backup restore archive check repair member log",
   "Break a market": "kill start pause resume cut slow heal torture",
-  "Learn and test": "demo playground lesson shop verify sim evaluate",
+  "Learn and test": "demo tier playground lesson shop verify sim evaluate",
 };
 
 export const upFlagGroups: HelpGroups = {

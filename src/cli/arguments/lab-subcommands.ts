@@ -3,8 +3,10 @@ import { data, json } from "../../lib/command-line/subcommand.ts";
 import { dialectNames } from "../../protocol/dialects.ts";
 import { faultNames } from "../../protocol/fault-names.ts";
 import { integerMax, replicaCounts, subcommand } from "./subcommand-spec.ts";
+import { tier } from "./tier-subcommand.ts";
 
 export const labSubcommands = {
+  tier,
   demo: subcommand({
     summary:
       "play the scenarios of the published systems, with a trace of each request; exit code 3 if one fails",

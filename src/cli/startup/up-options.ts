@@ -163,15 +163,19 @@ export function marketOfDialect(dialect: DialectName): MarketDefinition {
  * Throws `CommandFailure` if the market cannot serve the clients of this dialect (a published system's API). It must
  * use the same resource name for items, and accept the same order types (buy, sell).
  */
-export function requireMarketFitsDialect(dialect: DialectName, market: MarketDefinition): void {
+export function requireMarketFitsDialect(
+  dialect: DialectName,
+  market: MarketDefinition,
+  chosenBy: "--dialect" | "tier" = "--dialect",
+): void {
   const expected = marketOfDialect(dialect);
   const takesSides = expected.sides.every((side) => market.sides.includes(side));
   if (market.resource === expected.resource && takesSides) return;
   const described = ({ resource, sides }: MarketDefinition): string =>
     `${resource} and takes orders to ${sides.join(" and ")}`;
   throw usageFailure(
-    `\`--dialect ${dialect}\` needs a market that has ${described(expected)}; "${market.name}" has ${described(market)}.`,
-    `Leave --dialect out, or use it with \`--market ${dialects[dialect].market}\` and a --data DIR of its own.`,
+    `\`${chosenBy} ${dialect}\` needs a market that has ${described(expected)}; "${market.name}" has ${described(market)}.`,
+    `${chosenBy === "tier" ? "Use" : "Leave --dialect out, or use"} it with \`--market ${dialects[dialect].market}\` and a --data DIR of its own.`,
   );
 }
 

@@ -12,3 +12,7 @@ export interface ServiceAddress extends Address {
   readonly id: number;
   readonly name: string;
 }
+
+/** Formats an address as `HOST:PORT`, as in a URL. */
+export const formatAddress = ({ host, port }: Address): string =>
+  `${host.includes(":") ? `[${host}]` : host}:${port}`;

@@ -11,9 +11,11 @@ import { internalHost, PortAllocator, type PortRange } from "../../../lib/net/po
 import { seededRandom } from "../../../lib/random.ts";
 import type { ArchiveConfig } from "../../../protocol/archive.ts";
 import {
+  type CourseAddresses,
   type CourseConfig,
   defaultCourseCacheEntries,
   defaultCourseProtocol,
+  type TierAddress,
 } from "../../../protocol/course.ts";
 import type { DialectName } from "../../../protocol/dialects.ts";
 import type { OrderConfig, ProcessConfig } from "../../../protocol/process.ts";
@@ -89,6 +91,8 @@ export interface LayoutOptions {
   readonly outside?: InterHostAddress | undefined;
   /** The ports for the addresses of `outside`, if the operator has fixed them. */
   readonly interHostPorts?: PortRange | undefined;
+  /** With a published protocol, the contents of `--addresses`. `host` and `port` are then those of its front-end. */
+  readonly addresses?: CourseAddresses | undefined;
   readonly runSettings: RunSettings;
   readonly output: HostOutput;
   /** If set, the market is standalone, and its roles are started with this function. */
@@ -265,7 +269,11 @@ export function buildProcessConfigs(
   configured: ConfiguredCluster,
   remoteReplicas: readonly ServiceAddress[] = [],
 ): readonly ProcessConfig[] {
-  if (options.engine === "course") return buildCourseConfigs(options, layout, configured);
+  if (options.engine === "course") {
+    const { directory, runSettings, addresses = { tiers: layout.plans } } = options;
+    const all = buildCourseConfigs(directory, runSettings, addresses, configured.file);
+    return all.filter(({ name }) => layout.plans.some((plan) => plan.name === name));
+  }
   const { catalogs, frontends, outside, plainAddress } = layout;
   const orders = [...layout.orders, ...remoteReplicas];
   const { cache, dialect, guardsSells, settings, allowedOrigins, keepAliveMs, hasAccessLog } =
@@ -306,35 +314,22 @@ export function buildProcessConfigs(
   ];
 }
 
-/** Builds the process configurations for a published protocol (published/). */
-function buildCourseConfigs(
-  {
-    directory,
-    runSettings: { cache = defaultCourseCacheEntries, dialect, protocol = defaultCourseProtocol },
-  }: LayoutOptions,
-  { orders, catalogs, frontends }: Layout,
-  { file: { cluster, market } }: ConfiguredCluster,
+/** Builds the configurations of all tiers of a published protocol (published/). */
+export function buildCourseConfigs(
+  directory: string,
+  settings: Pick<RunSettings, "cache" | "dialect" | "protocol">,
+  { tiers, redis }: CourseAddresses,
+  { cluster, market }: OpenedCluster["file"],
 ): readonly CourseConfig[] {
+  const { cache = defaultCourseCacheEntries, dialect, protocol = defaultCourseProtocol } = settings;
+  const addressesOf = (role: TierAddress["role"]): readonly ServiceAddress[] =>
+    tiers.filter((tier) => tier.role === role).map(({ id, name, host, port }) => ({ id, name, host, port }));
+  const [orders, catalogs] = [addressesOf("order"), addressesOf("catalog")];
+  const frontend = present(addressesOf("frontend")[0], "the front-end");
   const common = { log: "course", protocol, cluster, orders, catalogs, market, cache } as const;
-  const frontend = present(frontends[0], "the front-end");
-  const servers = (
-    role: "order" | "catalog",
-    addresses: readonly ServiceAddress[],
-  ): readonly CourseConfig[] =>
-    addresses.map(({ name, id }) => ({
-      ...common,
-      role,
-      name,
-      id,
-      frontend,
-      directory: join(directory, name),
-    }));
-  return [
-    ...servers("order", orders),
-    ...servers("catalog", catalogs),
-    ...frontends.map((listen): CourseConfig => {
-      const { name, id } = listen;
-      return { ...common, role: "frontend", name, id, listen, ...(dialect && { dialect }) };
-    }),
-  ];
+  return tiers.map(({ role, name, id }) =>
+    role === "frontend"
+      ? { ...common, role, name, id, listen: frontend, ...(dialect && { dialect }), ...(redis && { redis }) }
+      : { ...common, role, name, id, frontend, directory: join(directory, name) },
+  );
 }

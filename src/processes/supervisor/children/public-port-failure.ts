@@ -1,5 +1,7 @@
-/** Explains why the public port cannot be used. */
+/** Explains why the public port, or the address of a published system's tier, cannot be used. */
+
 import { usageFailure } from "../../../lib/command-line/command-failure.ts";
+import { formatAddress, type ServiceAddress } from "../../../lib/net/address.ts";
 import { probePortError } from "../../../lib/net/port-blocks.ts";
 
 /** Builds the error for an unavailable public port from the operating system's error code. */
@@ -34,4 +36,14 @@ export function publicPortFailure(host: string, port: number, problem: string): 
 export async function requirePublicPort(host: string, port: number): Promise<void> {
   const problem = await probePortError(host, port);
   if (problem !== undefined) throw publicPortFailure(host, port, problem);
+}
+
+/** Throws `CommandFailure` if the tier cannot listen on its address. */
+export async function requireTierAddress(tier: ServiceAddress): Promise<void> {
+  const problem = await probePortError(tier.host, tier.port);
+  if (problem === undefined) return;
+  throw usageFailure(
+    `${tier.name} cannot listen on ${formatAddress(tier)}. ${publicPortFailure(tier.host, tier.port, problem).message}`,
+    `Give it another address in the file of --addresses: {"${tier.name}": "HOST:PORT"}. If it runs already, or on another machine, "mine": true makes \`up\` leave it out.`,
+  );
 }

@@ -3,6 +3,7 @@
  * using it.
  */
 
+import { globSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { usageFailure } from "../../../lib/command-line/command-failure.ts";
 import { OperatingFailure, systemErrorCode } from "../../../lib/failure.ts";
@@ -19,6 +20,8 @@ const supervisorLockTimeoutMs = 500;
  */
 const replicaLockTimeoutMs = 3_000;
 const lockPollMs = 20;
+/** These locks are outside the servers' folders, which users compare with `diff`. */
+const tierLocksFolder = "tier-locks";
 
 function tryLockWithTimeout(directory: string, withinMs: number): Promise<DirectoryLock | undefined> {
   return poll({ withinMs, everyMs: lockPollMs }, () => {
@@ -32,20 +35,37 @@ function tryLockWithTimeout(directory: string, withinMs: number): Promise<Direct
 }
 
 /** Locks the data directory. Throws `CommandFailure` if another process holds the lock. */
-export async function lockDataDirectory(directory: string): Promise<DirectoryLock> {
-  const lock = await tryLockWithTimeout(directory, supervisorLockTimeoutMs);
+export async function lockDataDirectory(
+  directory: string,
+  {
+    withinMs = supervisorLockTimeoutMs,
+    advice = "Show that market with `bazaar status`, stop it with `bazaar down`, or start another one with `bazaar up --data DIR --port N`.",
+  } = {},
+): Promise<DirectoryLock> {
+  const lock = await tryLockWithTimeout(directory, withinMs);
   if (lock !== undefined) return lock;
   const holder = readSupervisorFile(directory);
   const user =
     holder === undefined ? "another process" : `process ${holder.pid} (${holder.publicUrl ?? holder.url})`;
+  throw usageFailure(`${directory} is in use by ${user}.`, advice);
+}
+
+/** Locks the files of one server for `bazaar tier`. Throws `CommandFailure` if that server runs already. */
+export async function lockTier(data: string, name: string): Promise<DirectoryLock> {
+  const directory = join(data, tierLocksFolder, name);
+  mkdirSync(directory, { recursive: true, mode: 0o700 });
+  const lock = await tryLockWithTimeout(directory, supervisorLockTimeoutMs);
+  if (lock !== undefined) return lock;
   throw usageFailure(
-    `${directory} is in use by ${user}.`,
-    "Show that market with `bazaar status`, stop it with `bazaar down`, or start another one with `bazaar up --data DIR --port N`.",
+    `${data} is in use by ${name}, which was started with \`tier\`.`,
+    "Stop that tier, or choose another directory with --data DIR.",
   );
 }
 
-/** If the last supervisor was killed, waits until all its replicas have exited. */
+/** If the last supervisor was killed, waits until all its replicas have exited. Throws `CommandFailure` if a `tier` runs. */
 export async function waitForEarlierProcesses(data: string, orders: readonly number[]): Promise<void> {
+  for (const name of globSync("*", { cwd: join(data, tierLocksFolder) }))
+    (await lockTier(data, name)).release();
   const former = readSupervisorFile(data);
   if (former === undefined) return;
   if (!isRunning(former.pid)) removeSocketDirectory(former.socket);

@@ -135,14 +135,14 @@ function makePrivate(directory: string): void {
 
 /**
  * Creates the data directory if it does not exist, and restricts it to its owner. Throws `CommandFailure` if it holds
- * no market but contains unrelated files.
+ * no market but contains unrelated files. The message advises `dataFlag`.
  */
-export function prepareDirectory(directory: string): void {
-  withDirectoryErrors(directory, "Choose another directory with `bazaar up --data DIR`.", () => {
+export function prepareDirectory(directory: string, dataFlag = "`bazaar up --data DIR`"): void {
+  withDirectoryErrors(directory, `Choose another directory with ${dataFlag}.`, () => {
     makeDirectoryDurably(directory, 0o700);
     const entries = readdirSync(directory);
     if (!entries.includes(clusterJson) && !entries.includes(creatingMarker))
-      refuseOtherFiles(directory, entries);
+      refuseOtherFiles(directory, entries, dataFlag);
     makePrivate(directory);
   });
 }
@@ -174,7 +174,7 @@ export function refuseInterruptedRestore(directory: string): void {
   }
 }
 
-function refuseOtherFiles(directory: string, entries: readonly string[]): void {
+function refuseOtherFiles(directory: string, entries: readonly string[], dataFlag: string): void {
   const others = entries.filter((entry) => !isIgnorableEntry(entry));
   if (others.length === 0) return;
   refuseInterruptedRestore(directory);
@@ -182,12 +182,12 @@ function refuseOtherFiles(directory: string, entries: readonly string[]): void {
   if (others.some(isReplicaDirectoryName)) {
     throw usageFailure(
       `${directory} contains replicas (${examples}) but no ${clusterJson}, so it cannot be started.`,
-      `Restore its ${clusterJson}, or create a new market in another directory with \`bazaar up --data DIR\`. Nothing was changed.`,
+      `Restore its ${clusterJson}, or create a new market in another directory with ${dataFlag}. Nothing was changed.`,
     );
   }
   throw usageFailure(
     `${directory} is neither empty nor a data directory of Bazaar (it contains ${examples}).`,
-    "Choose an empty or new directory with `bazaar up --data DIR`.",
+    `Choose an empty or new directory with ${dataFlag}.`,
   );
 }
 

@@ -1,0 +1,26 @@
+import { integer, text } from "../../lib/command-line/flags.ts";
+import { defaultCourseCacheEntries } from "../../protocol/course.ts";
+import { dialectNames } from "../../protocol/dialects.ts";
+import { subcommand } from "./subcommand-spec.ts";
+
+export const tier = subcommand({
+  summary: "run one server of a published system alone, until Ctrl-C; for teaching, UNSAFE",
+  operands: ["SYSTEM", "ROLE", "[N]"],
+  flags: {
+    addresses: text("FILE", "where the tiers listen (default: on 127.0.0.1, at their documents' ports)"),
+    data: text("DIR", "data directory, which the tiers of one machine may share (default: data-SYSTEM)"),
+    market: text(
+      "NAME|FILE",
+      "the same for all tiers (default: as in the data directory, or the system's own)",
+    ),
+    cache: integer(
+      "N|off",
+      [0, 100_000],
+      `number of replies that the front-end caches; with off, a catalog sends no invalidations (default: ${defaultCourseCacheEntries})`,
+    ),
+  },
+  notes: [
+    `SYSTEM is one of ${dialectNames.join(", ")}. ROLE is catalog, order or frontend; start them in that order. N counts from 1, which is the default: \`tier flask order 2\`.`,
+    'An address file looks like `{"order-2": "10.0.0.5:20002", "catalog-1": {"mine": true}}`. `up --addresses` leaves out the tiers marked "mine". For asterix, "redis" is the address of a Redis for the cache.',
+  ],
+});
