@@ -2,10 +2,10 @@
 import { dialectAdvice } from "../../src/api/dialects/dialect-advice.ts";
 import type { ServiceAddress } from "../../src/lib/net/address.ts";
 import type { MarketDefinition } from "../../src/market/definition/definition.ts";
-import { foldName } from "../../src/market/values/names.ts";
+import { textProblem } from "../../src/market/values/names.ts";
+import type { MarketItems } from "../protocol/market-items.ts";
 import { NoAnswer } from "../protocol/messages.ts";
 import type { Trace } from "../protocol/trace.ts";
-import { itemKey, topicKey } from "../tiers/cache.ts";
 import type { FrontEnd } from "../tiers/frontend.ts";
 import {
   type Answer,
@@ -13,37 +13,32 @@ import {
   errorAnswer,
   readItemUpdate,
   readOrderRequest,
+  unknownItemAnswer,
   unknownOutcomeAnswer,
 } from "../tiers/rendering.ts";
 
 export interface ApiDependencies {
   readonly frontEnd: FrontEnd;
   readonly market: MarketDefinition;
+  readonly items: MarketItems;
+  /** Whether the front-end also serves a published system's routes for clients. */
+  readonly hasDialect: boolean;
   readonly orders: readonly ServiceAddress[];
-  /** Asks the supervisor for the status of all processes. */
+  /** Asks the supervisor for the status of all processes. Rejects if there is no supervisor. */
   cluster(): Promise<unknown>;
 }
 
 const notFoundAnswer = errorAnswer(
   404,
   "not-found",
-  "A market with `--log course` does not support this request.",
+  "A published protocol does not support this request. GET / lists its routes.",
 );
 
 export class CourseApi {
   readonly #dependencies: ApiDependencies;
-  /**
-   * Maps an item's case-folded name, and its id, to its exact name. The catalog and the cache look items up only by the
-   * exact name.
-   */
-  readonly #exactItemNames = new Map<string, string>();
-  readonly #topics: ReadonlySet<string | undefined>;
 
   constructor(dependencies: ApiDependencies) {
     this.#dependencies = dependencies;
-    this.#topics = new Set(dependencies.market.items.map(({ topic }) => topic));
-    for (const [i, { name }] of dependencies.market.items.entries())
-      this.#exactItemNames.set(foldName(name), name).set(String(i + 1), name);
   }
 
   /** `body` is parsed JSON, or `undefined` if there was none or it is not JSON. */
@@ -58,7 +53,8 @@ export class CourseApi {
           : await (method === "GET"
               ? this.#read(path, query, trace)
               : this.#write(method, path, body, trace));
-      const advice = answer === notFoundAnswer ? dialectAdvice(method, url) : undefined;
+      const advice =
+        answer === notFoundAnswer && !this.#dependencies.hasDialect ? dialectAdvice(method, url) : undefined;
       return advice === undefined ? answer : errorAnswer(404, "not-found", advice);
     } catch (error) {
       if (!(error instanceof NoAnswer)) throw error;
@@ -75,12 +71,16 @@ export class CourseApi {
     return ["leader", "cluster", "livez", "readyz"].includes(first ?? "") ? `/${first}` : "(no route)";
   }
 
-  /** Drops an item, given by its name or id, or a topic from the cache. Returns whether it was cached. */
-  invalidate(what: { readonly item: string } | { readonly topic: string }, trace: Trace): boolean {
-    const name = "item" in what ? this.#findItemName(what.item) : undefined;
-    const topic = "topic" in what && this.#topics.has(what.topic) ? what.topic : undefined;
-    const key = name !== undefined ? itemKey(name) : topic !== undefined ? topicKey(topic) : undefined;
-    return key !== undefined && this.#dependencies.frontEnd.cache.invalidate(key, trace);
+  /** The routes, as `GET /` lists them. */
+  get lines(): readonly string[] {
+    const items = `/api/${this.#dependencies.market.resource}`;
+    return [
+      `GET ${items}`,
+      `GET ${items}/{name}`,
+      `PATCH ${items}/{name}`,
+      "POST /api/orders",
+      "GET /api/orders/{number}",
+    ];
   }
 
   async #write(
@@ -94,13 +94,13 @@ export class CourseApi {
       const wish = readOrderRequest(body);
       return "status" in wish
         ? wish
-        : await frontEnd.order({ ...wish, name: this.#resolveItemName(wish.name) }, trace);
+        : await this.#withItem(wish.name, (name) => frontEnd.order({ ...wish, name }, trace));
     }
     if (method === "PATCH" && first === market.resource && second !== undefined) {
       const update = readItemUpdate(body);
       return "status" in update
         ? update
-        : await frontEnd.update(this.#resolveItemName(second), update, trace);
+        : await this.#withItem(second, (name) => frontEnd.update(name, update, trace));
     }
     return errorAnswer(
       405,
@@ -110,17 +110,30 @@ export class CourseApi {
   }
 
   async #read([first, second]: readonly string[], query: URLSearchParams, trace: Trace): Promise<Answer> {
-    const { frontEnd, market, orders } = this.#dependencies;
+    const { frontEnd, market, items, orders } = this.#dependencies;
     if (first === market.resource) {
-      if (second !== undefined) return await frontEnd.item(this.#resolveItemName(second), trace);
+      if (second !== undefined) return await this.#withItem(second, (name) => frontEnd.item(name, trace));
       const topic = query.get("topic") ?? undefined;
       // A topic that no item has is a client's own text, which must reach neither the cache nor its log.
-      if (topic !== undefined && !this.#topics.has(topic)) return { status: 200, body: { data: [] } };
+      if (topic !== undefined && !items.topics.has(topic)) return { status: 200, body: { data: [] } };
       return await frontEnd.list(topic, trace);
     }
-    if (first === "orders" && /^\d{1,15}$/.test(second ?? ""))
-      return await frontEnd.orderByNumber(Number(second), trace);
-    if (first === "cluster") return { status: 200, body: { data: await this.#dependencies.cluster() } };
+    if (first === "orders" && second !== undefined)
+      return /^\d{1,15}$/.test(second)
+        ? await frontEnd.orderByNumber(Number(second), trace)
+        : badRequestAnswer(
+            "An order's number must be an integer of at least 0, such as the one in the reply to an order.",
+          );
+    if (first === "cluster")
+      return await this.#dependencies.cluster().then(
+        (data) => ({ status: 200, body: { data } }),
+        () =>
+          errorAnswer(
+            503,
+            "unavailable",
+            "No supervisor answers. Only a market that `up` has started has one.",
+          ),
+      );
     if (first === "livez" || first === "readyz") return { status: 200, body: { data: { ok: true } } };
     if (first !== "leader") return notFoundAnswer;
     const leader = orders.find(({ id }) => id === frontEnd.router.leader);
@@ -128,12 +141,10 @@ export class CourseApi {
     return { status: 200, body: { data: { leader: leader.name, id: leader.id, port: leader.port } } };
   }
 
-  #resolveItemName(item: string): string {
-    return this.#findItemName(item) ?? item;
-  }
-
-  #findItemName(item: string): string | undefined {
-    return this.#exactItemNames.get(foldName(item.normalize("NFC")));
+  /** Calls `ask` with the item's exact name, unless no catalog could have such a name. */
+  async #withItem(nameOrId: string, ask: (name: string) => Promise<Answer>): Promise<Answer> {
+    const name = this.#dependencies.items.exactName(nameOrId);
+    return textProblem(name) === undefined ? await ask(name) : unknownItemAnswer(name);
   }
 }
 

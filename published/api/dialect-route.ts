@@ -2,6 +2,7 @@
  * Serves the HTTP API (dialect) of a published system to that system's own clients. It uses the same translation tables
  * as Bazaar's front-end (src/api/dialects).
  */
+
 import { dialects } from "../../src/api/dialects/all.ts";
 import type { DialectAction } from "../../src/api/dialects/dialect.ts";
 import {
@@ -9,16 +10,12 @@ import {
   indexApiCalls,
   indexDialectRoutes,
 } from "../../src/api/dialects/dialect-handler.ts";
+import type { MarketDefinition } from "../../src/market/definition/definition.ts";
 import type { DialectName } from "../../src/protocol/dialects.ts";
 import type { Trace } from "../protocol/trace.ts";
-import {
-  type Answer,
-  badRequestAnswer,
-  errorAnswer,
-  type HttpReply,
-  type MarketReplySettings,
-  toHttpReply,
-} from "../tiers/rendering.ts";
+import type { FrontEnd } from "../tiers/frontend.ts";
+import { type Answer, badRequestAnswer, errorAnswer, toHttpReply } from "../tiers/rendering.ts";
+import type { WireReply } from "../wires/codec/http-codec.ts";
 import type { CourseApi } from "./api.ts";
 import { apiRoute, type RoutedReply, type TracedRoute } from "./traced-route.ts";
 
@@ -36,26 +33,39 @@ const malformed = (message: string): Outcome => ({
 export function dialectRoute(
   name: DialectName,
   api: CourseApi,
-  { resource, currency }: MarketReplySettings,
+  frontEnd: FrontEnd,
+  { resource, currency }: MarketDefinition,
 ): TracedRoute {
   const dialect = dialects[name];
   const claims = indexDialectRoutes(dialect);
   const calls = indexApiCalls(resource);
-  const connection = dialect.connection === "closed" ? ["connection", "close"] : [];
+  const connection = dialect.connection === "closed" ? { connection: "close" } : {};
 
   const execute = async (action: DialectAction, trace: Trace): Promise<Outcome> => {
     if ("reply" in action) {
-      const reply = action.reply((read) => {
-        if (read.kind === "page") return api.invalidate({ topic: read.topic ?? "" }, trace);
-        return api.invalidate({ item: read.kind === "id" ? String(read.id) : read.name }, trace);
+      // A dialect evicts synchronously, which Redis cannot. So the first call finds the entry, and the second words the reply.
+      let eviction = Promise.resolve(false);
+      action.reply((read) => {
+        const what =
+          read.kind === "page"
+            ? { topic: read.topic ?? "" }
+            : { name: read.kind === "id" ? String(read.id) : read.name };
+        eviction = frontEnd.invalidate(what, trace);
+        return false;
       });
-      return { reply };
+      return await eviction.then(
+        (wasCached) => ({ reply: fromDialect(action.reply(() => wasCached)) }),
+        () => ({ reply: toHttpReply(errorAnswer(500, "unavailable", "Redis does not answer.")) }),
+      );
     }
     const [method, url] = calls[action.call];
     const given = await api.answer(method, url + action.at, action.body, trace);
     const answer = given.status === 500 ? noAnswerError(method) : given;
     const { status, body, headers } = toHttpReply(answer);
-    return { reply: withHeaders(action.translate(status, body), headers), reason: answer.reason };
+    return {
+      reply: withHeaders(fromDialect(action.translate(status, body)), headers),
+      reason: answer.reason,
+    };
   };
 
   return async (method, url, body, trace) => {
@@ -81,6 +91,21 @@ function noAnswerError(method: string): Answer {
   return errorAnswer(500, reason, "An order server or a catalog did not answer.");
 }
 
-function withHeaders(reply: HttpReply, headers: readonly string[]): HttpReply {
-  return { ...reply, headers: [...(reply.headers ?? []), ...headers] };
+type DialectReply = ReturnType<Extract<DialectAction, { reply: unknown }>["reply"]>;
+
+/** A dialect sets one header at most. */
+function fromDialect({ status, body, type, headers: [name, value = ""] = [] }: DialectReply): WireReply {
+  return { status, body, headers: { "content-type": type, ...(name !== undefined && { [name]: value }) } };
+}
+
+/** Adds the headers that the reply does not have. */
+function withHeaders(reply: WireReply, headers: WireReply["headers"]): WireReply {
+  return { ...reply, headers: { ...headers, ...reply.headers } };
+}
+
+/** A dialect's routes, as `GET /` lists them. */
+export function dialectLines(name: DialectName): readonly string[] {
+  return Object.keys(dialects[name].answers).map((line) =>
+    line.replace(/:(\w+)/, "{$1}").replace(/\?(\w+)/, "?$1={$1}"),
+  );
 }

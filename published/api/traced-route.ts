@@ -1,18 +1,21 @@
-/** Gives each HTTP request a trace (trace.ts), and logs its arrival and its answer. */
-import { traceId } from "../../src/protocol/request-events.ts";
+/** Answers a client's request as a trace (trace.ts), and logs its arrival and its answer. */
+
 import { type Emit, Trace } from "../protocol/trace.ts";
-import { type HttpReply, type Route, toHttpReply } from "../tiers/rendering.ts";
+import { toHttpReply } from "../tiers/rendering.ts";
+import type { WireReply, WireRequest } from "../wires/codec/http-codec.ts";
+import { tryParseJson } from "../wires/codec/template.ts";
 import type { CourseApi } from "./api.ts";
 
 export interface RoutedReply {
-  readonly reply: HttpReply;
+  readonly reply: WireReply;
   /** The method and path pattern of the route that answered. */
   readonly route: string;
   /** Why the request was refused or failed. */
   readonly reason?: string | undefined;
 }
 
-export type TracedRoute = (...request: [...Parameters<Route>, trace: Trace]) => Promise<RoutedReply>;
+/** `body` is parsed JSON, or `undefined` if there was none or it is not JSON. */
+export type TracedRoute = (method: string, url: string, body: unknown, trace: Trace) => Promise<RoutedReply>;
 
 /** Serves Bazaar's own API. */
 export function apiRoute(api: CourseApi): TracedRoute {
@@ -22,13 +25,15 @@ export function apiRoute(api: CourseApi): TracedRoute {
   };
 }
 
-export function withTraces(answer: TracedRoute, frontEndName: string, emit: Emit): Route {
-  let count = 0;
-  return async (method, url, body) => {
-    const request = traceId(frontEndName, ++count);
-    emit({ kind: "request-received", request });
-    const { reply, route, reason } = await answer(method, url, body, new Trace(emit, request));
-    emit({ kind: "request-answered", request, route, status: reply.status, reason });
-    return reply;
-  };
+/** `request` is the trace's id. */
+export async function answerTraced(
+  answer: TracedRoute,
+  { method, url, body }: WireRequest,
+  request: string,
+  emit: Emit,
+): Promise<WireReply> {
+  emit({ kind: "request-received", request });
+  const { reply, route, reason } = await answer(method, url, tryParseJson(body), new Trace(emit, request));
+  emit({ kind: "request-answered", request, route, status: reply.status, reason });
+  return reply;
 }

@@ -1,5 +1,5 @@
 /** Implements `CourseFiles`, the storage of the published protocols, on the real file system. */
-import { appendFile, mkdir, readFile, stat, writeFile } from "node:fs/promises";
+import { appendFile, mkdir, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { CourseFiles } from "../tiers/files.ts";
 
@@ -17,7 +17,13 @@ export function openDiskFiles(directory: string): CourseFiles {
     read: (name) => next(() => readFile(join(directory, name), "utf8")).catch(ifMissing("")),
     modifiedAtMs: (name) => next(async () => (await stat(join(directory, name))).mtimeMs).catch(ifMissing(0)),
     append: (name, line) => next(() => appendFile(join(directory, name), `${line}\n`, options)),
-    replace: (name, text) => next(() => writeFile(join(directory, name), text, options)),
+    replace: (name, text) =>
+      next(async () => {
+        const path = join(directory, name);
+        await writeFile(`${path}.new`, text, options);
+        await rename(`${path}.new`, path);
+      }),
+    remove: (name) => next(() => rm(join(directory, name), { force: true })),
   };
 }
 

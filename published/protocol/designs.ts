@@ -1,6 +1,6 @@
 /**
  * How the four published designs differ. Each value stands beside what the system's documents state, or beside the
- * word "silent" if they leave it open and the value is our choice. Everything else in this folder is shared.
+ * word "silent" if they leave it open and the value is our choice. Their routes and files are in ../wires.
  */
 import type { DialectName } from "../../src/protocol/dialects.ts";
 
@@ -16,6 +16,8 @@ export interface Design {
   readonly attemptsMax: number;
   /** Whether the front-end exits if no order replica answers at its start. */
   readonly needsLeaderAtStart?: true;
+  /** Whether the catalog is told who leads, although it has no use for that. */
+  readonly tellsCatalogWhoLeads?: true;
   /**
    * Who checks that the stock suffices. The `catalog` checks and changes it in one call. The `order server` makes two
    * calls, so another order can take the same units between them.
@@ -53,6 +55,8 @@ const toystore: Design = {
   heartbeatMs: 3_000,
   // An order between the crash and that heartbeat gets 500.
   attemptsMax: 1,
+  // The catalog's log shows `/accept_leader_info`.
+  tellsCatalogWhoLeads: true,
   // Silent on both.
   stockCheckedBy: "catalog",
   invalidates: "after the write",

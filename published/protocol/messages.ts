@@ -1,122 +1,134 @@
 /**
- * The messages of the published protocols. Each request has one reply, as in the HTTP and RPC calls of the published
- * systems. No order has an id, and no message has a term or a position, which is what makes the protocols unsafe.
+ * The messages of the published protocols. Each request has one reply, and ../wires says how each system writes them in
+ * HTTP. No order has an id, and no message has a term or a position, which is what makes the protocols unsafe.
  */
-import type { Side } from "../../src/market/definition/definition.ts";
+import * as v from "valibot";
+import { textProblem } from "../../src/market/values/names.ts";
+import { requestLimits } from "../../src/market/values/request-limits.ts";
 
-export interface CourseItem {
-  /** Ids count from 1, in the order of the market's definition. */
-  readonly id: number;
-  readonly name: string;
-  readonly title?: string;
-  readonly topic?: string;
-  readonly priceMinor: number;
+const integer = (min: number, max: number = Number.MAX_SAFE_INTEGER) =>
+  v.pipe(v.number(), v.integer(), v.minValue(min), v.maxValue(max));
+const text = v.pipe(
+  v.string(),
+  v.check(
+    (value) => textProblem(value) === undefined,
+    ({ input }) => `The text ${textProblem(input)}`,
+  ),
+);
+const price = integer(0, requestLimits.priceMinorMax);
+const units = integer(Number.MIN_SAFE_INTEGER);
+const message = <const Kind extends string, Fields extends v.ObjectEntries>(kind: Kind, fields: Fields) =>
+  v.object({ kind: v.literal(kind), ...fields });
+
+export const itemSchema = v.object({
+  name: text,
+  topic: v.optional(text),
+  priceMinor: price,
   /** Negative if the item was oversold. */
-  readonly quantity: number;
+  quantity: units,
   /** Units traded so far, counting purchases and sales. */
-  readonly volume: number;
-}
+  volume: v.optional(integer(0), 0),
+});
 
-/** An entry of an order log. */
-export interface CourseOrder {
-  readonly number: number;
-  readonly id: number;
-  readonly name: string;
-  readonly side: Side;
-  readonly quantity: number;
-  /** The price of one unit. */
-  readonly priceMinor: number;
-  readonly reference?: string;
-}
+const wish = v.object({
+  name: text,
+  side: v.optional(v.picklist(["buy", "sell"]), "buy"),
+  quantity: v.optional(integer(requestLimits.quantityMin, requestLimits.quantityMax), 1),
+  /** Free text that is stored with the order. In Flask, it is how the client spelled "buy" or "sell". */
+  reference: v.optional(text),
+});
 
-export interface OrderRequest {
-  readonly name: string;
-  readonly side: Side;
-  readonly quantity: number;
-  /**
-   * Free text that is stored with the order. The flask dialect uses it to remember how the client spelled "buy" or
-   * "sell".
-   */
-  readonly reference?: string;
-}
+/** An order's price for one unit. It is absent unless a catalog has named another price than the market file's. */
+const changedPriceMinor = v.optional(price);
 
-/** A direct edit of an item's stock or price, as opposed to an order. */
-export interface ItemUpdate {
+export const orderSchema = v.object({ number: integer(0), ...wish.entries, changedPriceMinor });
+
+const change = v.object({
+  name: text,
   /** Units to add to the stock; negative to remove some. */
-  readonly delta: number;
-  readonly priceMinor?: number;
-}
-
-/** A change of an item, as a catalog applies it and forwards it to its twin. */
-export interface ItemChange extends ItemUpdate {
-  readonly name: string;
+  delta: v.optional(integer(-requestLimits.stockMax, requestLimits.stockMax), 0),
+  priceMinor: v.optional(price),
   /** Units to add to the item's volume. */
-  readonly traded: number;
-}
+  traded: v.optional(integer(0, requestLimits.quantityMax), 0),
+  /** The reference of the order that causes the change. */
+  reference: v.optional(text),
+});
 
-type ToServer =
-  | { readonly kind: "ping" }
+export const requestSchema = v.variant("kind", [
+  // To catalogs and order servers.
+  message("ping", {}),
   /** Asks when the server's file was last modified. Unlike a ping, it is answered while the server is catching up. */
-  | { readonly kind: "file-time" };
-
-type ToCatalog =
-  | { readonly kind: "look-up"; readonly name: string }
-  | { readonly kind: "list"; readonly topic?: string }
-  | { readonly kind: "update"; readonly name: string; readonly update: ItemUpdate }
-  /** Check the stock for an order, and change it. */
-  | { readonly kind: "trade"; readonly wish: OrderRequest }
-  /** Change the stock for an order that the order server has checked. */
-  | { readonly kind: "take"; readonly wish: OrderRequest }
-  /** The twin forwards a change that it has made. `number` rises with each of the twin's changes. */
-  | { readonly kind: "copy"; readonly change: ItemChange; readonly number: number }
-  /** A starting twin asks for all items, and says when its own file was last modified. */
-  | { readonly kind: "resync"; readonly fileTimeMs: number };
-
-type ToOrderServer =
-  | { readonly kind: "trade"; readonly wish: OrderRequest }
-  | { readonly kind: "query"; readonly number: number }
+  message("file-time", {}),
+  /** An order server carries out the order. A catalog checks the stock for it, and changes it. */
+  message("trade", { wish }),
   /** The front-end announces its choice. */
-  | { readonly kind: "leader-is"; readonly id: number }
+  message("leader-is", { id: integer(1) }),
+
+  // To a catalog.
+  message("look-up", { name: text }),
+  message("list", {}),
+  message("search", { topic: text }),
+  /** Change an item, and forward that to the twin. Only the front-end asks for a check of the new stock. */
+  message("update", { change, isChecked: v.optional(v.literal(true)) }),
+  /** Change an item, and do not forward that. `number` rises with each change that the twin forwards. */
+  message("copy", { change, number: v.optional(integer(0)) }),
+  /** A starting twin asks for all items, and says when its own file was last modified. */
+  message("resync", { fileTimeMs: v.optional(v.number(), 0) }),
+
+  // To an order server.
+  message("query", { number: integer(-1) }),
   /** The leader tells a follower to append this order. */
-  | { readonly kind: "record"; readonly order: CourseOrder }
+  message("record", { order: orderSchema }),
   /** A restarted replica asks for the orders after this number. */
-  | { readonly kind: "missed"; readonly after: number };
+  message("missed", { after: integer(-1), limit: v.optional(integer(1)) }),
 
-type ToFrontEnd =
-  /** A catalog tells the front-end to drop an item from its cache, and the search for the item's topic. */
-  | { readonly kind: "invalidate"; readonly name: string; readonly topic?: string }
-  | { readonly kind: "who-leads" }
-  | { readonly kind: "which-catalog" };
+  // To the front-end.
+  message("invalidate", { name: text }),
+  message("invalidate-topic", { topic: text }),
+  message("who-leads", {}),
+  message("which-catalog", {}),
+  message("which-order-server", {}),
+  /** Has this catalog missed a heartbeat since it last asked? */
+  message("has-crashed", { id: integer(1) }),
+]);
 
+export const replySchema = v.variant("kind", [
+  message("done", {}),
+  /** There is no such item, order, cached entry, crash or leader, or the twin has nothing newer. */
+  message("none", {}),
+  /** A server that the receiver needs did not answer it. */
+  message("failed", {}),
+  message("refused", {
+    reason: v.picklist(["item-not-found", "insufficient-stock", "max-quantity-exceeded", "side-not-allowed"]),
+    available: v.optional(units),
+  }),
+  message("item", { item: itemSchema }),
+  /** After a resync, the items include the catalog's changes up to `lastChange`. */
+  message("items", { items: v.array(itemSchema), lastChange: v.optional(integer(0)) }),
+  /** A trade has succeeded. Neither a catalog nor Pygmy's original order server gives it a number. */
+  message("traded", { wish, number: v.optional(integer(0)), changedPriceMinor }),
+  message("order", { order: orderSchema }),
+  message("orders", { orders: v.array(orderSchema) }),
+  message("server", { id: integer(1) }),
+  message("time", { ms: v.number() }),
+]);
+
+export type CourseItem = v.InferOutput<typeof itemSchema>;
+/** An entry of an order log. */
+export type CourseOrder = v.InferOutput<typeof orderSchema>;
+export type OrderRequest = v.InferOutput<typeof wish>;
+export type ItemChange = v.InferOutput<typeof change>;
+/** A direct edit of an item's stock or price, as opposed to an order. */
+export type ItemUpdate = Pick<ItemChange, "delta" | "priceMinor">;
 /** `trace` serves only the logs: see trace.ts. */
-export type Request = (ToServer | ToCatalog | ToOrderServer | ToFrontEnd) & {
-  readonly trace?: string;
-};
-
-export type RefusalReason =
-  | "item-not-found"
-  | "insufficient-stock"
-  | "max-quantity-exceeded"
-  | "side-not-allowed";
-
-export type Reply =
-  | { readonly kind: "done" }
-  /** There is no such item, order or leader, the catalog did not answer the order server, or the twin has nothing newer. */
-  | { readonly kind: "none" }
-  | { readonly kind: "item"; readonly item: CourseItem }
-  | { readonly kind: "items"; readonly items: readonly CourseItem[] }
-  /** A catalog's items, which include its changes up to this number. */
-  | { readonly kind: "state"; readonly items: readonly CourseItem[]; readonly lastChange: number }
-  | { readonly kind: "order"; readonly order: CourseOrder }
-  | { readonly kind: "orders"; readonly orders: readonly CourseOrder[] }
-  | { readonly kind: "server"; readonly id: number }
-  | { readonly kind: "time"; readonly ms: number }
-  | { readonly kind: "refused"; readonly reason: RefusalReason; readonly available?: number };
+export type Request = v.InferOutput<typeof requestSchema> & { readonly trace?: string };
+export type Reply = v.InferOutput<typeof replySchema>;
+export type Refusal = Extract<Reply, { kind: "refused" }>;
 
 /** Handles a request. If it rejects, the sender gets no answer. */
 export type Handler = (request: Request) => Promise<Reply>;
 
-/** The other process did not answer. Whether it carried out the request is unknown. */
+/** The other process did not answer, or not as its document says. Whether it carried out the request is unknown. */
 export class NoAnswer extends Error {
   override readonly name = "NoAnswer";
 }

@@ -1,4 +1,5 @@
 /** The processes of the published protocol inside a test's process, over real TCP and files. */
+
 import assert from "node:assert/strict";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -10,6 +11,7 @@ import type { MarketDefinition } from "../../src/market/definition/definition.ts
 import type { DialectName } from "../../src/protocol/dialects.ts";
 import type { ProcessEvent, ProcessHost, RunningProcess } from "../../src/protocol/process.ts";
 import { startCourseCatalog, startCourseFrontend, startCourseOrder } from "../programs/processes.ts";
+import { createCodecs } from "../wires/all.ts";
 
 const cluster = "c";
 
@@ -78,6 +80,7 @@ export class CourseSystem {
     const config = {
       ...({ log: "course", protocol, cluster, name, id: listen.id, market: this.#market } as const),
       ...{ orders: all("order"), catalogs: all("catalog"), directory: join(this.folder, name) },
+      frontend: this.address("frontend-1"),
     };
     const running = name.startsWith("order")
       ? startCourseOrder({ ...config, role: "order" }, this.#host)
@@ -101,7 +104,8 @@ export class CourseSystem {
   }
 
   readOrderLog(name: string): Promise<string> {
-    return readFile(join(this.folder, name, "orders.log"), "utf8");
+    const { orderFile } = createCodecs(this.#options.protocol ?? "asterix", this.#market, this.address(name));
+    return readFile(join(this.folder, name, orderFile.name), "utf8");
   }
 
   async httpRequest(path: string, order?: unknown) {

@@ -66,7 +66,7 @@ test("the course system serves a subset of Bazaar's API, and reports no log posi
   assert.equal((await system.httpRequest("/orders", { name: "Nope", quantity: 1 })).status, 404);
   assert.equal((await system.httpRequest("/orders", { name: "FishCo", quantity: 0 })).status, 400);
   assert.equal((await system.httpRequest("/stocks/Nope")).status, 404);
-  assert.match((await system.httpRequest("/get_order_leader")).error.message, /--dialect asterix/);
+  assert.match((await system.httpRequest("/lookup?item=1")).error.message, /--dialect pygmy/);
   assert.equal((await system.httpRequest("/stocks")).data.length, 2);
   assert.equal((await system.httpRequest("/leader")).data.leader, "order-3");
 });
@@ -105,12 +105,12 @@ test("in the course system, the catalog keeps its stock across a restart, and a 
 
   await waitUntil("the follower has it", () => system.status("order-1")?.orders === 1);
   await system.stop("order-1");
-  await appendFile(join(system.folder, "order-1", "orders.log"), '{"number":1,"na');
+  await appendFile(join(system.folder, "order-1", "order_log_9090.csv"), "1,BoarCo,buy,2");
   await system.start("order-1");
   assert.equal(system.status("order-1")?.orders, 1);
   assert.ok(system.events.some(({ kind }) => kind === "warning"));
   await system.httpRequest("/orders", { name: "BoarCo", quantity: 1 });
   await waitUntil("the next order has its own line", async () =>
-    /^\{"number":1,"id"/m.test(await system.readOrderLog("order-1")),
+    /^1,BoarCo,buy,1$/m.test(await system.readOrderLog("order-1")),
   );
 });

@@ -130,7 +130,7 @@ test("a restarted leader still replicates old and new orders to a follower, even
 
 test("the front-end does not retry an order that failed because the leader got no answer from the catalog", async () => {
   const { world } = await startWorldAndClient();
-  world.loseMessage({ leg: "answers", from: "order-3", to: "catalog-1", kind: "take" });
+  world.loseMessage({ leg: "answers", from: "order-3", to: "catalog-1", kind: "update" });
   await assert.rejects(world.frontEnd.order(buy(4), world.trace), /no answer from the catalog/);
   assert.equal(world.stock(itemName), 6);
 });
@@ -196,7 +196,7 @@ test("2. an order is executed twice if the leader dies before replying and the f
 
 test("3. stock is taken without an order if the leader dies between updating the catalog and writing its log", async () => {
   const { world, client } = await startWorldAndClient();
-  const dead = world.onMessage({ leg: "answers", from: "order-3", to: "catalog-1", kind: "take" }, () => {
+  const dead = world.onMessage({ leg: "answers", from: "order-3", to: "catalog-1", kind: "update" }, () => {
     world.kill("order-3");
   });
   // The order is refused for lack of stock, although nobody else has bought anything.
@@ -209,7 +209,7 @@ test("3. stock is taken without an order if the leader dies between updating the
 
 test("4. a leader that resumes after a pause reuses an order number that its successor has assigned", async () => {
   const { world, client } = await startWorldAndClient();
-  const asleep = world.onMessage({ leg: "answers", from: "order-3", to: "catalog-1", kind: "take" }, () => {
+  const asleep = world.onMessage({ leg: "answers", from: "order-3", to: "catalog-1", kind: "update" }, () => {
     world.pause("order-3");
   });
   const first = client.order(1, buy(4));

@@ -5,12 +5,12 @@
  * A message arrives immediately unless the test has specified otherwise, and a process runs until the test kills it.
  * Nothing else introduces delays, so a scenario always runs in the same way.
  */
+
 import { setImmediate } from "node:timers/promises";
 import { assert, present } from "../../src/lib/assert.ts";
 import type { DialectName } from "../../src/protocol/dialects.ts";
 import { type Design, designs } from "../protocol/designs.ts";
 import {
-  type CourseItem,
   type CourseOrder,
   type Handler,
   type Link,
@@ -19,11 +19,13 @@ import {
   type Request,
 } from "../protocol/messages.ts";
 import { type Emit, Trace } from "../protocol/trace.ts";
+import { Cache } from "../tiers/cache.ts";
 import { Catalog } from "../tiers/catalog.ts";
-import { type CourseFiles, parseJsonLines } from "../tiers/files.ts";
+import type { CourseFiles } from "../tiers/files.ts";
 import { FrontEnd } from "../tiers/frontend.ts";
 import { OrderReplica } from "../tiers/order.ts";
 import type { CourseRules } from "../tiers/stock-check.ts";
+import { type Codecs, createCodecs } from "../wires/all.ts";
 
 /**
  * Identifies a message. Its `leg` is "asks" for a request on its way to the receiver, and "answers" for the reply on
@@ -84,6 +86,7 @@ export class CourseWorld {
   #messageRules: MessageRule[] = [];
   #frontEnd: FrontEnd | undefined;
 
+  readonly #codecs: Codecs;
   readonly #design: Design;
   readonly #orderIds: readonly number[];
   readonly #catalogIds: readonly number[];
@@ -95,7 +98,9 @@ export class CourseWorld {
   /** A trace for the test's own calls of the front-end. */
   readonly trace = new Trace(this.#emitter("frontend-1"));
 
-  private constructor(rules: CourseRules, design: Design) {
+  private constructor(rules: CourseRules, protocol: DialectName) {
+    const design = designs[protocol];
+    this.#codecs = createCodecs(protocol, { ...rules, currency: "USD" }, { id: 1, port: 0 });
     this.#rules = rules;
     this.#design = design;
     [this.#orderIds, this.#catalogIds] =
@@ -108,7 +113,7 @@ export class CourseWorld {
   }
 
   static async start(rules: CourseRules, protocol: DialectName = "asterix"): Promise<CourseWorld> {
-    const world = new CourseWorld(rules, designs[protocol]);
+    const world = new CourseWorld(rules, protocol);
     for (const id of world.#catalogIds) await world.startCatalog(id);
     for (const id of world.#orderIds) await world.startReplica(id);
     await world.#startFrontEnd();
@@ -186,15 +191,15 @@ export class CourseWorld {
 
   /** The content of a replica's order log. */
   orderLog(id: number): readonly CourseOrder[] {
-    return parseJsonLines<CourseOrder>(this.#disk(`order-${id}`).get("orders.log") ?? "").lines;
+    const { orderFile } = this.#codecs;
+    return orderFile.read(this.#disk(`order-${id}`).get(orderFile.name) ?? "").rows;
   }
 
   /** An item's stock according to the catalog's file. */
   stock(name: string, catalog = 1): number {
-    const [items] = parseJsonLines<readonly CourseItem[]>(
-      this.#disk(`catalog-${catalog}`).get("stock.json") ?? "",
-    ).lines;
-    const item = (items ?? this.#rules.items).find((one) => one.name === name);
+    const { catalogFile } = this.#codecs;
+    const { rows } = catalogFile.read(this.#disk(`catalog-${catalog}`).get(catalogFile.name) ?? "");
+    const item = [...rows, ...this.#rules.items].find((one) => one.name === name);
     return present(item, name).quantity;
   }
 
@@ -216,10 +221,10 @@ export class CourseWorld {
     const incarnation = this.#beginIncarnation("frontend-1");
     const frontEnd = new FrontEnd({
       design: this.#design,
-      labels: { resource: "stocks", currency: "USD" },
+      labels: { items: this.#codecs.items, currency: "USD" },
       orders: this.#links(incarnation, "order", this.#orderIds),
       catalogs: this.#links(incarnation, "catalog", this.#catalogIds),
-      cache: 3,
+      cache: new Cache(3, this.#design.cacheExpiryMs, this.#emitter(incarnation.name)),
       emit: this.#emitter(incarnation.name),
     });
     incarnation.handle = frontEnd.handle;
@@ -233,7 +238,7 @@ export class CourseWorld {
       frontEnd: this.#link(own, "frontend-1"),
       emit: this.#emitter(own.name),
     };
-    return { design: this.#design, rules: this.#rules, ...ports };
+    return { design: this.#design, rules: this.#rules, codecs: this.#codecs, ...ports };
   }
 
   #emitter(name: string): Emit {
@@ -319,6 +324,7 @@ export class CourseWorld {
       read: async (file) => disk.get(file) ?? "",
       append: (file, line) => write(file, `${disk.get(file) ?? ""}${line}\n`),
       replace: (file, text) => write(file, text),
+      remove: async (file) => void disk.delete(file),
       modifiedAtMs: async (file) => this.#modifiedAt.get(`${own.name}/${file}`) ?? 0,
     };
   }

@@ -15,8 +15,20 @@ interface Entry {
   readonly expiry: NodeJS.Timeout | undefined;
 }
 
-export class Cache {
-  readonly counts = { entries: 0, hits: 0, misses: 0, evictions: 0, bypasses: 0, lapses: 0 };
+export const noCacheCounts = { entries: 0, hits: 0, misses: 0, evictions: 0, bypasses: 0, lapses: 0 };
+
+/** A cache in memory or in Redis. */
+export interface CacheStore {
+  readonly counts: typeof noCacheCounts;
+  /** Returns the cached answer, or else calls `load`, and keeps its answer if that has the status 200. */
+  get(key: string, trace: Trace, load: () => Promise<Answer>): Promise<Answer>;
+  /** Drops an entry, and resolves to whether it was cached. Rejects with `NoAnswer` if Redis is down. */
+  invalidate(key: string, trace: Trace): Promise<boolean>;
+  close(): void;
+}
+
+export class Cache implements CacheStore {
+  readonly counts = { ...noCacheCounts };
   readonly #capacity: number;
   readonly #expiryMs: number | undefined;
   readonly #emit: Emit;
@@ -35,7 +47,6 @@ export class Cache {
     return this.#entries.get(key)?.answer;
   }
 
-  /** Returns the cached answer, or else calls `load`, and keeps its answer if that has the status 200. */
   async get(key: string, trace: Trace, load: () => Promise<Answer>): Promise<Answer> {
     const kept = this.peek(key);
     if (kept !== undefined) {
@@ -57,10 +68,9 @@ export class Cache {
     return { ...answer, cache: "miss" };
   }
 
-  /** Drops an entry, and returns whether it was cached. */
-  invalidate(key: string, trace: Trace): boolean {
+  async invalidate(key: string, trace: Trace): Promise<boolean> {
     const wasCached = this.#remove(key);
-    trace.log(`invalidation: ${wasCached ? `drops ${key}; ${this.#contents()}` : `${key} is not cached`}`);
+    if (wasCached) trace.log(`invalidation: drops ${key}; ${this.#contents()}`);
     return wasCached;
   }
 

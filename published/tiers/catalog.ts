@@ -2,7 +2,9 @@
  * The catalog of the published protocols. It stores the items and their stock, so an order changes two processes: a
  * catalog and an order server. With each change, the catalog tells the front-end to drop the item from its cache.
  */
+
 import { present } from "../../src/lib/assert.ts";
+import { OperatingFailure } from "../../src/lib/failure.ts";
 import { requestLimits } from "../../src/market/values/request-limits.ts";
 import { countWithNoun } from "../../src/protocol/process-events.ts";
 import type { Design } from "../protocol/designs.ts";
@@ -10,18 +12,18 @@ import {
   type CourseItem,
   type Handler,
   type ItemChange,
-  type ItemUpdate,
   type Link,
   NoAnswer,
   type OrderRequest,
+  type Refusal,
   type Reply,
   tryToAsk,
 } from "../protocol/messages.ts";
 import { type Emit, Trace } from "../protocol/trace.ts";
-import { type CourseFiles, parseJsonLines } from "./files.ts";
-import { type CourseRules, checkStock, refusal } from "./stock-check.ts";
+import type { Codecs } from "../wires/all.ts";
+import { type CourseFiles, DataFile } from "./files.ts";
+import { type CourseRules, changeFor, checkStock, refusal, tradeReply } from "./stock-check.ts";
 
-const stockFile = "stock.json";
 /**
  * How long the catalog waits for the front-end to acknowledge an invalidation, and for its twin to acknowledge a change.
  * Together they are shorter than the time that an order server waits for the catalog.
@@ -35,16 +37,19 @@ export interface CatalogDependencies {
   readonly design: Design;
   readonly rules: CourseRules;
   readonly files: CourseFiles;
-  readonly frontEnd: Link;
+  readonly codecs: Codecs;
+  /** Absent if the front-end has no cache to invalidate. */
+  readonly frontEnd: Link | undefined;
   /** The other catalog. Only Pygmy has one. */
   readonly twin: Link | undefined;
   readonly emit: Emit;
   /** Called for each order that has changed the stock, even if the order server has died meanwhile. */
-  readonly onTrade?: ((wish: OrderRequest) => void) | undefined;
+  readonly onTrade?: ((change: ItemChange) => void) | undefined;
 }
 
 export class Catalog {
   readonly #dependencies: CatalogDependencies;
+  readonly #file: DataFile<CourseItem>;
   readonly #items = new Map<string, CourseItem>();
   readonly #loaded = Promise.withResolvers<void>();
   #isLoaded = false;
@@ -55,37 +60,53 @@ export class Catalog {
 
   constructor(dependencies: CatalogDependencies) {
     this.#dependencies = dependencies;
+    this.#file = new DataFile(dependencies.files, dependencies.codecs.catalogFile, {
+      name: "stock.json",
+      convert: (item) => item,
+    });
   }
 
   /**
-   * Copies the state of a twin that is running, or that starts with a newer file. Otherwise it loads the stock from its own file, or the market's initial
-   * items if the file is missing or torn by a kill.
+   * Copies the state of a twin that is running, or that starts with a newer file. Otherwise it loads the stock from its
+   * own file, or the market's initial items if there is none. Throws `OperatingFailure` if it needs an unreadable file.
    */
   async load(): Promise<void> {
-    const { files, rules } = this.#dependencies;
     const copied = await this.#copyTwin();
-    const [stored] = parseJsonLines<readonly CourseItem[]>(await files.read(stockFile)).lines;
-    const initial = rules.items.map((item, i): CourseItem => ({ ...item, id: i + 1, volume: 0 }));
-    for (const item of copied ?? stored ?? initial) this.#items.set(item.name, item);
+    const { rows, unreadable } = await this.#file.load(false);
+    if (copied === undefined && unreadable > 0)
+      throw new OperatingFailure(
+        "wrong-data",
+        `The catalog cannot read all of its ${this.#file.name}. Correct the file, or delete it to begin with the market's initial stock.`,
+      );
+    const initial = this.#dependencies.rules.items.map(
+      ({ name, topic, priceMinor, quantity }): CourseItem => ({
+        name,
+        topic,
+        priceMinor,
+        quantity,
+        volume: 0,
+      }),
+    );
+    for (const item of copied ?? (rows.length > 0 ? rows : initial)) this.#items.set(item.name, item);
     if (copied !== undefined) await this.#save();
     this.#isLoaded = true;
     this.#loaded.resolve();
   }
 
   readonly handle: Handler = async (request) => {
-    const { files } = this.#dependencies;
-    if (request.kind === "file-time") return { kind: "time", ms: await files.modifiedAtMs(stockFile) };
+    if (request.kind === "file-time") return { kind: "time", ms: await this.#file.modifiedAtMs() };
     // Of two catalogs that start together, only the one with the older file waits for the other.
     if (
       request.kind === "resync" &&
       !this.#isLoaded &&
-      (await files.modifiedAtMs(stockFile)) <= request.fileTimeMs
+      (await this.#file.modifiedAtMs()) <= request.fileTimeMs
     )
       return { kind: "none" };
     await this.#loaded.promise;
     const trace = new Trace(this.#dependencies.emit, request.trace);
     switch (request.kind) {
       case "ping":
+      case "leader-is":
         return { kind: "done" };
       case "look-up": {
         const item = this.#items.get(request.name);
@@ -95,26 +116,33 @@ export class Catalog {
         return item === undefined ? { kind: "none" } : { kind: "item", item };
       }
       case "resync":
-        return { kind: "state", items: [...this.#items.values()], lastChange: this.#lastChange };
-      case "list": {
-        const { topic } = request;
+        return { kind: "items", items: [...this.#items.values()], lastChange: this.#lastChange };
+      case "list":
+      case "search": {
+        const topic = request.kind === "search" ? request.topic : undefined;
         const items = [...this.#items.values()].filter((item) => topic === undefined || item.topic === topic);
         trace.log(`returns ${countWithNoun(items.length, "item")}`);
         return { kind: "items", items };
       }
-      case "trade":
-        return this.#refuseTrade(request.wish, trace) ?? (await this.#take(request.wish, trace));
-      case "take":
-        return await this.#take(request.wish, trace);
-      case "update": {
-        const reply = await this.#update(request.name, request.update, trace);
-        if (reply.kind === "refused") trace.log(`refuses the update (${reply.reason})`);
-        return reply;
+      case "trade": {
+        const { wish } = request;
+        return (
+          this.#refuseTrade(wish, trace) ??
+          tradeReply(wish, await this.#update(changeFor(wish), trace), this.#dependencies.codecs.items)
+        );
       }
-      case "copy":
-        if (request.number <= this.#lastCopiedChange) return { kind: "done" };
+      case "update": {
+        const refused = request.isChecked && this.#checkUpdate(request.change);
+        if (refused !== undefined) trace.log(`refuses the update (${refused.reason})`);
+        return refused ?? (await this.#update(request.change, trace));
+      }
+      case "copy": {
+        const { change, number = Number.POSITIVE_INFINITY } = request;
+        const item = this.#items.get(change.name);
+        if (item !== undefined && number <= this.#lastCopiedChange) return { kind: "item", item };
         // A change that came from the twin is not forwarded again, or the two would pass it back and forth for ever.
-        return await this.#change(request.change, undefined, trace);
+        return await this.#change(change, undefined, trace);
+      }
       default:
         throw new NoAnswer(`a catalog does not handle ${request.kind} requests`);
     }
@@ -141,24 +169,21 @@ export class Catalog {
     return refused;
   }
 
-  /** Changes the stock for an order, without a check. The stock can therefore fall below zero. */
-  async #take(wish: OrderRequest, trace: Trace): Promise<Reply> {
-    const { name, side, quantity } = wish;
-    const change = { name, delta: side === "buy" ? -quantity : quantity, traded: quantity };
+  /** Changes an item without a check. The stock can therefore fall below zero. */
+  async #update(change: ItemChange, trace: Trace): Promise<Reply> {
     const reply = await this.#change(change, this.#dependencies.twin, trace);
-    this.#dependencies.onTrade?.(wish);
+    if (change.traded > 0) this.#dependencies.onTrade?.(change);
     return reply;
   }
 
-  async #update(name: string, update: ItemUpdate, trace: Trace): Promise<Reply> {
+  #checkUpdate({ name, delta }: ItemChange): Refusal | undefined {
     const { maxQuantity = requestLimits.stockMax } = this.#dependencies.rules;
-    const { delta } = update;
     const item = this.#items.get(name);
     if (item === undefined) return refusal("item-not-found");
     if (delta < 0 && item.quantity + delta < 0) return refusal("insufficient-stock", item.quantity);
     if (delta > 0 && item.quantity + delta > maxQuantity)
       return refusal("max-quantity-exceeded", maxQuantity - item.quantity);
-    return await this.#change({ name, ...update, traded: 0 }, this.#dependencies.twin, trace);
+    return undefined;
   }
 
   /**
@@ -168,6 +193,7 @@ export class Catalog {
   async #change(change: ItemChange, twin: Link | undefined, trace: Trace): Promise<Reply> {
     const { name, delta, traded, priceMinor } = change;
     const { invalidates } = this.#dependencies.design;
+    if (!this.#items.has(name)) return refusal("item-not-found");
     if (invalidates === "before the write") await this.#invalidate(name, trace);
     const old = present(this.#items.get(name), name);
     const item = {
@@ -192,17 +218,21 @@ export class Catalog {
 
   async #invalidate(name: string, trace: Trace): Promise<void> {
     const { design, frontEnd } = this.#dependencies;
+    if (frontEnd === undefined) return;
     const topic = design.cachesSearches && this.#items.get(name)?.topic;
     trace.log(`invalidates "${name}"${topic === undefined ? "" : ` and the topic "${topic}"`}`);
-    const request = { kind: "invalidate", name, ...(topic !== undefined && { topic }) } as const;
-    await trace.tryToAsk(frontEnd, request, invalidationTimeoutMs);
+    await Promise.all([
+      trace.tryToAsk(frontEnd, { kind: "invalidate", name }, invalidationTimeoutMs),
+      topic !== undefined &&
+        trace.tryToAsk(frontEnd, { kind: "invalidate-topic", topic }, invalidationTimeoutMs),
+    ]);
   }
 
   async #copyTwin(): Promise<readonly CourseItem[] | undefined> {
-    const { twin, files, emit } = this.#dependencies;
+    const { twin, emit } = this.#dependencies;
     if (twin === undefined) return undefined;
-    const reply = await tryToAsk(twin, { kind: "resync", fileTimeMs: await files.modifiedAtMs(stockFile) });
-    if (reply?.kind !== "state") {
+    const reply = await tryToAsk(twin, { kind: "resync", fileTimeMs: await this.#file.modifiedAtMs() });
+    if (reply?.kind !== "items") {
       emit({
         kind: "course-resync",
         text: `resync: gets nothing from ${twin.name}, and keeps its own items`,
@@ -210,11 +240,11 @@ export class Catalog {
       return undefined;
     }
     emit({ kind: "course-resync", text: `resync: copies all items from ${twin.name}` });
-    this.#lastCopiedChange = reply.lastChange;
+    this.#lastCopiedChange = reply.lastChange ?? 0;
     return reply.items;
   }
 
   #save(): Promise<void> {
-    return this.#dependencies.files.replace(stockFile, JSON.stringify([...this.#items.values()]));
+    return this.#file.replace(this.#items.values());
   }
 }

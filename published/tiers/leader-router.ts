@@ -87,7 +87,8 @@ export class LeaderRouter implements Router {
         const reply = await tryToAsk(replica, { kind: "leader-is", id }, pingTimeoutMs);
         log(`election: tells ${replica.name} that ${link.name} leads: ${reply ? "OK" : "no answer"}`);
       };
-      await Promise.all(replicas.map(announce));
+      const { design, catalogs } = this.#dependencies;
+      await Promise.all([...replicas, ...(design.tellsCatalogWhoLeads ? catalogs : [])].map(announce));
       this.leader = id;
       return;
     }

@@ -1,31 +1,40 @@
-/** An order server's orders: in memory, and as one line of JSON each in a file. */
+/** An order server's orders: in memory, and as one line each in a file. */
+
 import { formatHash, HashSum, hash128 } from "../../src/lib/hash128.ts";
+import { countWithNoun } from "../../src/protocol/process-events.ts";
 import type { CourseOrder } from "../protocol/messages.ts";
 import type { Emit } from "../protocol/trace.ts";
-import { type CourseFiles, parseJsonLines } from "./files.ts";
+import type { Codecs } from "../wires/all.ts";
+import { type CourseFiles, DataFile } from "./files.ts";
 
-const orderFile = "orders.log";
 const encoder = new TextEncoder();
 
 export class OrderLog {
-  readonly #files: CourseFiles;
+  readonly #file: DataFile<CourseOrder>;
   /** The orders, keyed by number, in the order of the file. Numbers may be missing. */
   readonly #orders = new Map<number, CourseOrder>();
   #hash = new HashSum();
   /** The highest order number in this log, whichever server assigned it. */
   lastNumber = -1;
 
-  constructor(files: CourseFiles) {
-    this.#files = files;
+  constructor(files: CourseFiles, { orderFile, items }: Codecs) {
+    this.#file = new DataFile(files, orderFile, {
+      name: "orders.log",
+      convert: ({ priceMinor, ...order }) =>
+        priceMinor === items.find(String(order.name))?.priceMinor
+          ? order
+          : { ...order, changedPriceMinor: priceMinor },
+    });
   }
 
   async load(emit: Emit): Promise<void> {
-    const { lines, torn } = parseJsonLines<CourseOrder>(await this.#files.read(orderFile));
-    for (const order of lines) this.#addIfNew(order);
-    if (torn === 0) return;
-    emit({ kind: "warning", message: `${torn} lines of ${orderFile} are torn` });
-    // End the incomplete line, so that the next order is written on a line of its own.
-    await this.#files.append(orderFile, "");
+    const { rows, unreadable } = await this.#file.load(true);
+    for (const order of rows) this.#addIfNew(order);
+    if (unreadable > 0)
+      emit({
+        kind: "warning",
+        message: `skips ${countWithNoun(unreadable, "unreadable line")} of ${this.#file.name}`,
+      });
   }
 
   get size(): number {
@@ -49,7 +58,7 @@ export class OrderLog {
   }
 
   modifiedAtMs(): Promise<number> {
-    return this.#files.modifiedAtMs(orderFile);
+    return this.#file.modifiedAtMs();
   }
 
   /**
@@ -58,7 +67,7 @@ export class OrderLog {
    */
   async append(order: CourseOrder): Promise<boolean> {
     const isNew = this.#addIfNew(order);
-    if (isNew) await this.#files.append(orderFile, JSON.stringify(order));
+    if (isNew) await this.#file.append(order, this.#orders.values());
     return isNew;
   }
 
@@ -68,14 +77,14 @@ export class OrderLog {
     this.#hash = new HashSum();
     this.lastNumber = -1;
     for (const order of orders) this.#addIfNew(order);
-    await this.#files.replace(orderFile, orders.map((order) => `${JSON.stringify(order)}\n`).join(""));
+    await this.#file.replace(this.#orders.values());
   }
 
   #addIfNew(order: CourseOrder): boolean {
     if (this.#orders.has(order.number)) return false;
     this.#orders.set(order.number, order);
     this.lastNumber = Math.max(this.lastNumber, order.number);
-    this.#hash.add(hash128(encoder.encode(JSON.stringify(order))));
+    this.#hash.add(hash128(encoder.encode(JSON.stringify(order, Object.keys(order).sort()))));
     return true;
   }
 }

@@ -5,7 +5,9 @@
  *
  * UNSAFE on purpose: docs/course/published-protocol.md describes the faults.
  */
+
 import { present } from "../../src/lib/assert.ts";
+import { within } from "../../src/lib/waiting.ts";
 import type { ProcessStatus } from "../../src/protocol/process.ts";
 import { countWithNoun } from "../../src/protocol/process-events.ts";
 import type { Design } from "../protocol/designs.ts";
@@ -20,12 +22,13 @@ import {
   unlessNoAnswer,
 } from "../protocol/messages.ts";
 import { type Emit, Trace } from "../protocol/trace.ts";
+import type { Codecs } from "../wires/all.ts";
 import type { CourseFiles } from "./files.ts";
 import { OrderLog } from "./order-log.ts";
-import { type CourseRules, checkStock } from "./stock-check.ts";
+import { type CourseRules, changeFor, checkStock, tradeReply } from "./stock-check.ts";
 
 /** The maximum number of orders in one catch-up reply. The replica then asks for more. */
-const catchUpOrdersMax = 10_000;
+const catchUpOrdersMax = 2_000;
 /**
  * The timeout for each call of the catalog. One silent catalog takes less time than the front-end allows for the whole
  * order; several slow answers together can take more.
@@ -42,6 +45,7 @@ export interface ReplicaDependencies {
   readonly design: Design;
   readonly rules: CourseRules;
   readonly files: CourseFiles;
+  readonly codecs: Codecs;
   readonly frontEnd: Link;
   readonly catalogs: ReadonlyMap<number, Link>;
   /** The other order servers by id, the highest first. */
@@ -56,6 +60,8 @@ export class OrderReplica {
   #leader: number | undefined;
   readonly #loaded = Promise.withResolvers<void>();
   readonly #caughtUp = Promise.withResolvers<void>();
+  /** The last order that was sent to each follower. */
+  readonly #lastSent = new Map<Link, Promise<unknown>>();
   /**
    * The order requests in progress, each with its order number once it has one. The simulator reads this map to kill a
    * leader in the middle of an order.
@@ -64,7 +70,7 @@ export class OrderReplica {
 
   constructor(dependencies: ReplicaDependencies) {
     this.#dependencies = dependencies;
-    this.#log = new OrderLog(dependencies.files);
+    this.#log = new OrderLog(dependencies.files, dependencies.codecs);
     this.#hasLeader = dependencies.design.replicates === "orders";
   }
 
@@ -110,7 +116,7 @@ export class OrderReplica {
         return order === undefined ? { kind: "none" } : { kind: "order", order };
       }
       case "missed":
-        return { kind: "orders", orders: this.#log.after(request.after).slice(0, catchUpOrdersMax) };
+        return { kind: "orders", orders: this.#log.after(request.after).slice(0, request.limit) };
       default:
         throw new NoAnswer(`an order server does not handle ${request.kind} requests`);
     }
@@ -133,20 +139,20 @@ export class OrderReplica {
   async #trade(wish: OrderRequest, trace: Trace): Promise<Reply> {
     this.executing.set(wish, undefined);
     const taken = await unlessNoAnswer(this.#takeStock(wish, trace));
-    if (taken?.kind !== "item") return taken ?? { kind: "none" };
+    if (taken?.kind !== "traded") return taken ?? { kind: "failed" };
     // The catalog has now changed the stock, but the order does not exist until it is appended to this server's file.
-    const { id, priceMinor } = taken.item;
-    const order = { number: this.#nextNumber(), id, ...wish, priceMinor };
+    const { changedPriceMinor } = taken;
+    const order = { number: this.#nextNumber(), ...wish, changedPriceMinor };
     this.executing.set(wish, order.number);
     await this.#log.append(order);
     trace.log(`appends order ${order.number} to its log: ${wish.side} ${wish.quantity} of "${wish.name}"`);
     if (this.#leader === this.#dependencies.id) await this.#replicate(order, trace);
-    return { kind: "order", order };
+    return { kind: "traded", wish, number: order.number, changedPriceMinor };
   }
 
-  /** Resolves to the changed item, or to a refusal. Rejects with `NoAnswer` if the outcome is unknown. */
+  /** Resolves to `traded`, or to a refusal. Rejects with `NoAnswer` if the outcome is unknown. */
   async #takeStock(wish: OrderRequest, trace: Trace): Promise<Reply> {
-    const { design, rules } = this.#dependencies;
+    const { design, rules, codecs } = this.#dependencies;
     const catalog = await this.#chooseCatalog(trace);
     if (design.stockCheckedBy === "catalog") {
       trace.log(`asks ${catalog.name} to check and change the stock`);
@@ -156,8 +162,10 @@ export class OrderReplica {
     const found = await trace.ask(catalog, { kind: "look-up", name: wish.name }, catalogTimeoutMs);
     const refused = checkStock(wish, found.kind === "item" ? found.item : undefined, rules);
     trace.log(refused ? `refuses the order (${refused.reason})` : `asks ${catalog.name} to change the stock`);
+    if (refused !== undefined) return refused;
     // Another order may have taken the same units since the look-up.
-    return refused ?? (await trace.ask(catalog, { kind: "take", wish }, catalogTimeoutMs));
+    const changed = await trace.ask(catalog, { kind: "update", change: changeFor(wish) }, catalogTimeoutMs);
+    return tradeReply(wish, changed, codecs.items);
   }
 
   async #chooseCatalog(trace: Trace): Promise<Link> {
@@ -186,9 +194,25 @@ export class OrderReplica {
     const { peers } = this.#dependencies;
     for (const peer of peers.values()) {
       trace.log(`sends order ${order.number} to ${peer.name}`);
-      if (await trace.tryToAsk(peer, { kind: "record", order }, replicationTimeoutMs / peers.size))
-        trace.log(`gets the OK of ${peer.name}`);
+      const sent = this.#sendInOrder(peer, order, trace);
+      this.#lastSent.set(peer, sent);
+      if (await sent) trace.log(`gets the OK of ${peer.name}`);
     }
+  }
+
+  /**
+   * HTTP requests can overtake each other. So that all files have their lines in the same order, an order waits until the
+   * follower has answered the one before it, for half of its time at most.
+   */
+  async #sendInOrder(peer: Link, order: CourseOrder, trace: Trace): Promise<Reply | undefined> {
+    const timeMs = replicationTimeoutMs / this.#dependencies.peers.size;
+    const untilMs = performance.now() + timeMs;
+    await within(timeMs / 2, Promise.resolve(this.#lastSent.get(peer)));
+    return await trace.tryToAsk(
+      peer,
+      { kind: "record", order },
+      Math.max(timeMs / 2, untilMs - performance.now()),
+    );
   }
 
   /** Copies what this replica has missed. No design checks whether the orders that it already has match the others'. */
@@ -262,9 +286,11 @@ export class OrderReplica {
 async function fetchOrdersAfter(peer: Link, number: number): Promise<readonly CourseOrder[] | undefined> {
   const orders: CourseOrder[] = [];
   for (;;) {
-    const reply = await tryToAsk(peer, { kind: "missed", after: orders.at(-1)?.number ?? number });
-    if (reply?.kind !== "orders") return undefined;
-    orders.push(...reply.orders);
-    if (reply.orders.length < catchUpOrdersMax) return orders;
+    const after = orders.at(-1)?.number ?? number;
+    const reply = await tryToAsk(peer, { kind: "missed", after, limit: catchUpOrdersMax });
+    if (reply === undefined) return undefined;
+    const page = reply.kind === "orders" ? reply.orders.filter((order) => order.number > after) : [];
+    for (const order of page) orders.push(order);
+    if (page.length < catchUpOrdersMax) return orders;
   }
 }

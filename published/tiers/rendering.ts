@@ -7,7 +7,9 @@ import { fromMinor } from "../../src/market/definition/currency.ts";
 import type { MarketDefinition } from "../../src/market/definition/definition.ts";
 import { textProblem } from "../../src/market/values/names.ts";
 import { requestLimits } from "../../src/market/values/request-limits.ts";
-import type { CourseItem, CourseOrder, ItemUpdate, OrderRequest, Reply } from "../protocol/messages.ts";
+import type { MarketItems } from "../protocol/market-items.ts";
+import type { CourseItem, CourseOrder, ItemUpdate, OrderRequest, Refusal } from "../protocol/messages.ts";
+import type { WireReply } from "../wires/codec/http-codec.ts";
 
 export interface Answer {
   readonly status: number;
@@ -17,39 +19,29 @@ export interface Answer {
   readonly reason?: string;
 }
 
-/** A serialised HTTP reply. */
-export interface HttpReply {
-  readonly status: number;
-  readonly body: string;
-  /** The body's media type. */
-  readonly type: string;
-  /** HTTP headers as a flat list: name, value, name, value, and so on. */
-  readonly headers?: readonly string[];
-}
-
-/** Answers a request. `body` is parsed JSON, or `undefined` if there was none or it is not JSON. */
-export type Route = (method: string, url: string, body: unknown) => Promise<HttpReply>;
-
-export function toHttpReply({ status, body, cache }: Answer): Required<HttpReply> {
-  const headers = cache === undefined ? [] : ["x-cache", cache];
-  return { status, body: `${JSON.stringify(body)}\n`, type: "application/json", headers };
+export function toHttpReply({ status, body, cache }: Answer): WireReply {
+  const headers = { "content-type": "application/json", ...(cache !== undefined && { "x-cache": cache }) };
+  return { status, headers, body: `${JSON.stringify(body)}\n` };
 }
 
 /** The parts of a market definition that replies need. */
-export type MarketReplySettings = Pick<MarketDefinition, "resource" | "currency">;
+export type MarketReplySettings = Pick<MarketDefinition, "currency"> & { readonly items: MarketItems };
 
-export function renderItem(item: CourseItem, { currency }: MarketReplySettings) {
-  return { ...item, price: fromMinor(item.priceMinor, currency), currency };
+export function renderItem(item: CourseItem, { currency, items }: MarketReplySettings) {
+  return { ...items.find(item.name), ...item, price: fromMinor(item.priceMinor, currency), currency };
 }
 
 export function renderOrder(
-  { id, name, side, quantity, priceMinor, reference }: CourseOrder,
-  { currency }: MarketReplySettings,
+  { name, side, quantity, changedPriceMinor, reference }: Omit<CourseOrder, "number">,
+  { currency, items }: MarketReplySettings,
 ) {
-  const price = fromMinor(priceMinor, currency);
-  const totalMinor = priceMinor * quantity;
-  const total = fromMinor(totalMinor, currency);
-  const line = { id, name, quantity, price, priceMinor };
+  const listed = items.find(name);
+  // The price is unknown if only a student's catalog has the item.
+  const priceMinor = changedPriceMinor ?? listed?.priceMinor;
+  const price = priceMinor && fromMinor(priceMinor, currency);
+  const totalMinor = priceMinor && priceMinor * quantity;
+  const total = totalMinor && fromMinor(totalMinor, currency);
+  const line = { id: listed?.id, name, quantity, price, priceMinor };
   return {
     type: side,
     status: "placed",
@@ -80,8 +72,12 @@ export function unknownOutcomeAnswer(why: string): Answer {
   );
 }
 
+export function unknownItemAnswer(name: string): Answer {
+  return errorAnswer(404, "item-not-found", `There is no item ${JSON.stringify(name)}.`);
+}
+
 export function refusalAnswer(
-  { reason, available }: Extract<Reply, { kind: "refused" }>,
+  { reason, available }: Refusal,
   action: string,
   wish: Pick<OrderRequest, "name" | "quantity">,
 ): Answer {

@@ -23,6 +23,8 @@ export class RoundRobinRouter implements Router {
   readonly #turns: Readonly<Record<Tier, (readonly [id: number, link: Link])[]>>;
   /** The servers whose last heartbeat failed. */
   readonly #down = new Set<Link>();
+  /** The servers that have missed a heartbeat, and have not yet asked whether they did. */
+  readonly #crashed = new Set<Link | undefined>();
 
   constructor(dependencies: RouterDependencies) {
     this.#dependencies = dependencies;
@@ -31,6 +33,9 @@ export class RoundRobinRouter implements Router {
 
   /** An order server asks which catalog to use, so that no order server depends on one catalog. */
   readonly handle: Handler = async (request) => {
+    if (request.kind === "has-crashed")
+      return { kind: this.#crashed.delete(this.#dependencies.catalogs.get(request.id)) ? "done" : "none" };
+    if (request.kind === "which-order-server") return { kind: "server", id: this.#takeTurn("orders")[0] };
     if (request.kind !== "which-catalog")
       throw new NoAnswer(`a front-end does not handle ${request.kind} requests`);
     const [id, { name }] = this.#takeTurn("catalogs");
@@ -64,7 +69,7 @@ export class RoundRobinRouter implements Router {
           text: `heartbeat: ${state}, and ${isUp ? "gets" : "loses"} its turns`,
         });
       if (isUp) this.#down.delete(link);
-      else this.#down.add(link);
+      else for (const servers of [this.#down, this.#crashed]) servers.add(link);
       return state;
     };
     const states = await Promise.all([...catalogs.values(), ...orders.values()].map(ping));

@@ -1,11 +1,11 @@
 /** Decides whether an item's stock allows an order. In some designs the catalog does this, in others the order server. */
+
 import type { MarketDefinition } from "../../src/market/definition/definition.ts";
-import type { CourseItem, OrderRequest, RefusalReason, Reply } from "../protocol/messages.ts";
+import type { MarketItems } from "../protocol/market-items.ts";
+import type { CourseItem, ItemChange, OrderRequest, Refusal, Reply } from "../protocol/messages.ts";
 
 /** The market rules that the published protocols support. */
 export type CourseRules = Pick<MarketDefinition, "sides" | "items" | "maxQuantity" | "restock">;
-
-export type Refusal = Extract<Reply, { kind: "refused" }>;
 
 /** Returns why the order cannot be carried out, or `undefined` if it can. */
 export function checkStock(
@@ -20,6 +20,19 @@ export function checkStock(
   return refusal(side === "buy" ? "insufficient-stock" : "max-quantity-exceeded", available);
 }
 
-export function refusal(reason: RefusalReason, available?: number): Refusal {
+export function refusal(reason: Refusal["reason"], available?: number): Refusal {
   return { kind: "refused", reason, ...(available !== undefined && { available }) };
+}
+
+/** The change of the stock that carries out an order. */
+export function changeFor({ name, side, quantity, reference }: OrderRequest): ItemChange {
+  return { name, delta: side === "buy" ? -quantity : quantity, traded: quantity, reference };
+}
+
+/** Turns a catalog's reply to that change into the reply to the order. */
+export function tradeReply(wish: OrderRequest, changed: Reply, items: MarketItems): Reply {
+  if (changed.kind !== "item") return changed;
+  const { priceMinor } = changed.item;
+  const isListed = priceMinor === items.find(wish.name)?.priceMinor;
+  return { kind: "traded", wish, ...(!isListed && { changedPriceMinor: priceMinor }) };
 }

@@ -1,0 +1,90 @@
+/** Asterix's cache in a Redis server. Entries expire there, and Redis's own settings decide what it evicts. */
+import { createClient } from "@redis/client";
+import { OperatingFailure } from "../../src/lib/failure.ts";
+import type { Address } from "../../src/lib/net/address.ts";
+import { within } from "../../src/lib/waiting.ts";
+import { NoAnswer } from "../protocol/messages.ts";
+import type { Trace } from "../protocol/trace.ts";
+import { type CacheStore, noCacheCounts } from "../tiers/cache.ts";
+import type { Answer } from "../tiers/rendering.ts";
+import { isObject, tryParseJson } from "../wires/codec/template.ts";
+
+const connectTimeoutMs = 5_000;
+/** Shorter than a catalog waits for an invalidation. */
+const commandTimeoutMs = 400;
+const pendingCommandsMax = 10_000;
+const reconnectMs = 250;
+
+/** Resolves to the command's result, or to `undefined` if Redis fails or is silent. */
+async function attempt<Result>(
+  command: Promise<Result>,
+  withinMs = commandTimeoutMs,
+): Promise<Result | undefined> {
+  const outcome = await within(
+    withinMs,
+    command.then((result) => ({ result })),
+  ).catch(() => "late" as const);
+  return outcome === "late" ? undefined : outcome.result;
+}
+
+/** Connects to Redis. `frontEnd` keeps the keys apart from those of other markets. */
+export async function openRedisCache(
+  { host, port }: Address,
+  frontEnd: Address,
+  expiryMs: number,
+): Promise<CacheStore> {
+  const client = createClient({
+    socket: { host, port, reconnectStrategy: reconnectMs },
+    disableOfflineQueue: true,
+    commandsQueueMaxLength: pendingCommandsMax,
+  });
+  // The client reconnects by itself, and each command reports its own failure.
+  client.on("error", () => undefined);
+  if (
+    !(await attempt(
+      client.connect().then(() => client.ping()),
+      connectTimeoutMs,
+    ))
+  ) {
+    client.destroy();
+    throw new OperatingFailure(
+      "wrong-data",
+      `No Redis without a password answers at ${host}:${port}. Start it, or remove "redis" from the address file.`,
+    );
+  }
+  const counts = { ...noCacheCounts };
+  const redisKey = (key: string): string => `bazaar:${frontEnd.host}:${frontEnd.port}:${key.slice(1, -1)}`;
+  return {
+    counts,
+    async get(key: string, trace: Trace, load: () => Promise<Answer>): Promise<Answer> {
+      const kept = await attempt(client.get(redisKey(key)));
+      if (kept === undefined) {
+        counts.bypasses++;
+        trace.log("Redis does not answer");
+        return { ...(await load()), cache: "bypass" };
+      }
+      const body = tryParseJson(kept ?? "");
+      if (isObject(body) && isObject(body.data)) {
+        counts.hits++;
+        trace.log(`cache HIT in Redis: ${key}`);
+        return { status: 200, body, cache: "hit" };
+      }
+      counts.misses++;
+      trace.log("cache MISS");
+      const answer = await load();
+      if (
+        answer.status === 200 &&
+        (await attempt(client.pSetEx(redisKey(key), expiryMs, JSON.stringify(answer.body))))
+      )
+        trace.log(`caches ${key} in Redis`);
+      return { ...answer, cache: "miss" };
+    },
+    async invalidate(key: string, trace: Trace): Promise<boolean> {
+      const removed = await attempt(client.del(redisKey(key)));
+      if (removed === undefined) throw new NoAnswer("Redis does not answer");
+      if (removed > 0) trace.log(`invalidation: drops ${key} from Redis`);
+      return removed > 0;
+    },
+    close: () => client.destroy(),
+  };
+}

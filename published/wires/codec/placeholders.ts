@@ -1,0 +1,121 @@
+/** What each `{placeholder}` of a template stands for. The schemas in messages.ts validate the fields that are read. */
+import type { ServiceAddress } from "../../../src/lib/net/address.ts";
+import { fromMinor, toMinor } from "../../../src/market/definition/currency.ts";
+import type { MarketItems } from "../../protocol/market-items.ts";
+
+/** A message's fields, including those of its order, item or change. */
+export type Fields = Readonly<Record<string, unknown>>;
+
+export interface WireContext {
+  readonly items: MarketItems;
+  readonly currency: string;
+  readonly orders: readonly ServiceAddress[];
+  /** The process that writes or reads. */
+  readonly self: Pick<ServiceAddress, "id" | "port">;
+}
+
+export interface Placeholder {
+  write(fields: Fields, context: WireContext): unknown;
+  /** Returns the fields that the value gives, or `undefined` if it is missing or wrong. */
+  read(value: unknown, context: WireContext): Fields | undefined;
+  /** What the value looks like inside a text, as a regular expression. By default it is one word. */
+  readonly pattern?: string;
+}
+
+/** URLs have only texts, and the originals also send some numbers as texts in JSON. */
+function toNumber(value: unknown): number | undefined {
+  if (typeof value === "string" && /^-?\d+(\.\d+)?$/.test(value)) return Number(value);
+  return typeof value === "number" ? value : undefined;
+}
+
+const found = (field: string, value: unknown): Fields | undefined =>
+  value === undefined ? undefined : { [field]: value };
+
+const number = (field: string): Placeholder => ({
+  write: (fields) => fields[field],
+  read: (value) => found(field, toNumber(value)),
+});
+
+const text = (field: string): Placeholder => ({
+  write: (fields) => fields[field],
+  read: (value) => found(field, value),
+  pattern: ".+",
+});
+
+const optional = ({ write, read }: Placeholder): Placeholder => ({
+  write,
+  read: (value, context) => (value === undefined || value === null ? {} : read(value, context)),
+});
+
+/** A value that the documents show, and that no receiver of ours needs. */
+const unread = (write: Placeholder["write"]): Placeholder => ({ write, read: () => ({}) });
+
+const price: Placeholder = {
+  write: ({ priceMinor }, { currency }) =>
+    typeof priceMinor === "number" ? fromMinor(priceMinor, currency) : undefined,
+  read: (value, { currency }) => found("priceMinor", toMinor(toNumber(value) ?? Number.NaN, currency)),
+};
+
+const readSide = (value: unknown): Fields | undefined =>
+  typeof value === "string" ? { side: value.toLowerCase() } : undefined;
+
+/** The three systems with a leader name it by its port. */
+const port: Placeholder = {
+  write: ({ id }, { orders }) => orders.find((server) => server.id === id)?.port,
+  read: (value, { orders }) => found("id", orders.find((server) => server.port === toNumber(value))?.id),
+};
+
+/** Pygmy names a book by its id. No book has the id 0. */
+const book: Placeholder = {
+  write: ({ name }, { items }) =>
+    items.find(String(name))?.id ?? (/^\d{1,15}$/.test(String(name)) ? Number(name) : 0),
+  read: (value, { items }) =>
+    /^\d+$/.test(String(value)) ? { name: items.exactName(String(value)) } : undefined,
+};
+
+const oneOf = (...values: readonly unknown[]): Placeholder => ({
+  write: () => values[0],
+  read: (value) => (values.includes(value) ? {} : undefined),
+});
+
+export const placeholders: Readonly<Record<string, Placeholder>> = {
+  name: text("name"),
+  /** A name without what would end a CSV field, or begin a spreadsheet's formula. */
+  csvName: { ...text("name"), write: ({ name }) => String(name).replace(/[",;]|^[=+@-]/g, "_") },
+  topic: text("topic"),
+  "topic?": optional(text("topic")),
+  number: number("number"),
+  after: number("after"),
+  quantity: number("quantity"),
+  volume: number("volume"),
+  "volume?": optional(number("volume")),
+  delta: number("delta"),
+  "delta?": optional(number("delta")),
+  ms: number("ms"),
+  price,
+  "price?": optional(price),
+  priceMinor: number("priceMinor"),
+  side: { write: ({ side }) => side, read: readSide },
+  Side: { write: ({ side }) => (side === "buy" ? "Buy" : "Sell"), read: readSide },
+  /** Flask's client expects its own spelling of the side when it queries the order. */
+  spelledSide: {
+    write: ({ side, reference }) => (String(reference).toLowerCase() === side ? reference : side),
+    read: (value) => {
+      const read = readSide(value);
+      return read === undefined || read.side === value ? read : { ...read, reference: value };
+    },
+  },
+  port,
+  portAsText: { ...port, write: (fields, context) => String(port.write(fields, context)) },
+  ownId: unread((_, { self }) => self.id),
+  ownPort: unread((_, { self }) => self.port),
+  book,
+  bookId: unread(book.write),
+  /** Pygmy's two servers of a tier count from 0. */
+  index: {
+    write: ({ id }) => Number(id) - 1,
+    read: (value) => (value === "0" || value === "1" ? { id: Number(value) + 1 } : undefined),
+  },
+  yes: oneOf(1, true),
+  no: oneOf(0, false, null, undefined),
+};
