@@ -56,7 +56,7 @@ test("every repository path that the docs mention exists", () => {
   const missing: string[] = [];
   for (const path of markdownPaths) {
     for (const [named] of readRepositoryFile(path).matchAll(
-      /(?<![\w./-])(?:src|lab|test|scripts|bench|bin|docs|examples)\/[\w./-]*\w/g,
+      /(?<![\w./-])(?:src|published|lab|test|scripts|bench|bin|docs|examples)\/[\w./-]*\w/g,
     )) {
       if (!existsSync(join(root, named))) missing.push(`${path}: ${named}`);
     }

@@ -289,7 +289,7 @@ if (isFullDepth) {
   // second time.
   test("installing Bazaar from a git URL gives the same files as installing the packed tarball", async (t) => {
     const repository = join(terminal.directory, "repository");
-    for (const name of ["bin", "docs", "lab", "scripts", "src"])
+    for (const name of ["bin", "docs", "lab", "published", "scripts", "src"])
       cpSync(join(root, name), join(repository, name), { recursive: true });
     for (const name of globSync("{*.md,LICENSE,NOTICE,tsconfig*.json}", { cwd: root })) {
       cpSync(join(root, name), join(repository, name));
