@@ -62,6 +62,11 @@ export class CourseSystem {
     return system;
   }
 
+  /** The processes, in an order in which they can be started one by one. */
+  get names(): readonly string[] {
+    return [...this.#addresses.keys()];
+  }
+
   get url(): string {
     const { host, port } = this.address("frontend-1");
     return `http://${host}:${port}`;

@@ -2,12 +2,14 @@
  * Tests the published course protocol with real TCP connections and files. The only faults are clean stops of
  * processes.
  */
+
 import assert from "node:assert/strict";
-import { appendFile } from "node:fs/promises";
+import { appendFile, mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { MarketDefinition } from "../../src/market/definition/definition.ts";
+import { dialectNames } from "../../src/protocol/dialects.ts";
 import { CourseSystem } from "./system.test-support.ts";
 
 const market: MarketDefinition = {
@@ -113,4 +115,45 @@ test("in the course system, the catalog keeps its stock across a restart, and a 
   await waitUntil("the next order has its own line", async () =>
     /^1,BoarCo,buy,1$/m.test(await system.readOrderLog("order-1")),
   );
+});
+
+for (const protocol of dialectNames) {
+  test(`${protocol} opens the files of version 0.6, and keeps their contents when it writes its own`, async (t) => {
+    const system = await CourseSystem.start(t, market, { protocol });
+    const restart = async (meanwhile?: (name: string) => Promise<void>): Promise<void> => {
+      for (const name of system.names) await system.stop(name);
+      for (const name of system.names) await meanwhile?.(name);
+      for (const name of system.names) await system.start(name);
+    };
+    await restart(async (name) => {
+      const folder = join(system.folder, name);
+      await rm(folder, { recursive: true, force: true });
+      await mkdir(folder);
+      if (name.startsWith("catalog"))
+        await writeFile(
+          join(folder, "stock.json"),
+          '[{"name":"FishCo","priceMinor":500,"quantity":13,"id":1,"volume":3}]',
+        );
+      if (name === "order-1")
+        await writeFile(
+          join(folder, "orders.log"),
+          '{"number":0,"id":1,"name":"FishCo","side":"sell","quantity":3,"reference":"a b","priceMinor":700}\n',
+        );
+    });
+    assert.equal((await system.httpRequest("/orders", { name: "FishCo", quantity: 1 })).data.total, 5);
+    await restart();
+    const { type, total, reference } = (await system.httpRequest("/orders/0")).data;
+    assert.deepEqual([type, total, reference], ["sell", 21, "a b"]);
+    const { quantity, volume, price } = (await system.httpRequest("/stocks/FishCo")).data;
+    assert.deepEqual([quantity, volume, price], [12, 4, 5]);
+    assert.ok(!(await readdir(join(system.folder, "order-1"))).includes("orders.log"));
+  });
+}
+
+test("a front-end lists its routes, and advises no dialect that it already serves", async (t) => {
+  const system = await CourseSystem.start(t, market, { dialect: "asterix" });
+  assert.match(await (await fetch(system.url)).text(), /^GET \/stocks\/\{name\}$/m);
+  const { status, error } = await system.httpRequest("/orders/abc");
+  assert.deepEqual([status, error.reason], [400, "malformed"]);
+  assert.match(error.message, /must be an integer/);
 });

@@ -1,0 +1,141 @@
+/** The laws of the four wires: nothing that a tier writes is lost, and nothing that it receives makes it throw. */
+import assert from "node:assert/strict";
+import { validateHeaderValue } from "node:http";
+import { test } from "node:test";
+import fc from "fast-check";
+import { dialectNames } from "../../src/protocol/dialects.ts";
+import type { Reply, Request } from "../protocol/messages.ts";
+import { createCodecs } from "./all.ts";
+
+const names = [
+  "FishCo",
+  "two words",
+  'a, "b"; qty: 3',
+  "=1+1",
+  "50%/ü?&#+",
+  " x 1 buy 2 ",
+  "{name}",
+  "本\u2028😀",
+];
+const market = { currency: "USD", items: names.map((name) => ({ name, priceMinor: 999, quantity: 5 })) };
+const servers = [1, 2, 3].map((id) => ({ id, name: `order-${id}`, host: "", port: 7_000 + id }));
+
+const absent = { nil: undefined, freq: 2 };
+const name = fc.constantFrom(...names, "unknown", "77");
+const count = fc.nat(1_000_000_000);
+const reference = fc.option(fc.constantFrom("Buy", "SELL", "buy", ...names), absent);
+const wishFields = {
+  name,
+  side: fc.constantFrom("buy", "sell"),
+  quantity: fc.integer({ min: 1, max: 1_000_000 }),
+  reference,
+};
+const wish = fc.record(wishFields);
+const order = fc.record({ ...wishFields, number: count, changedPriceMinor: fc.option(count, absent) });
+const item = fc.record({
+  name,
+  topic: fc.option(name, absent),
+  priceMinor: count,
+  quantity: fc.integer(),
+  volume: count,
+});
+const change = fc.record({
+  name,
+  delta: fc.integer(),
+  priceMinor: fc.option(count, absent),
+  traded: fc.nat(9),
+  reference,
+});
+const id = fc.constantFrom(1, 2);
+const fieldsByKind: Record<string, Record<string, fc.Arbitrary<unknown>>> = {
+  trade: { wish },
+  "leader-is": { id },
+  "has-crashed": { id },
+  "look-up": { name },
+  invalidate: { name },
+  search: { topic: name },
+  "invalidate-topic": { topic: name },
+  update: { change, isChecked: fc.constantFrom(true, undefined) },
+  copy: { change, number: count },
+  resync: { fileTimeMs: count },
+  query: { number: count },
+  record: { order },
+  missed: { after: count, limit: fc.constant(7) },
+  item: { item },
+  items: { items: fc.array(item, { maxLength: 3 }), lastChange: count },
+  traded: { number: count, changedPriceMinor: fc.option(count, absent) },
+  order: { order },
+  orders: { orders: fc.array(order, { maxLength: 3 }) },
+  server: { id },
+  time: { ms: count },
+  refused: {
+    reason: fc.constantFrom(
+      "item-not-found",
+      "insufficient-stock",
+      "max-quantity-exceeded",
+      "side-not-allowed",
+    ),
+    available: count,
+  },
+};
+const message = (kind: string) => fc.record({ kind: fc.constant(kind), ...fieldsByKind[kind] });
+const assertSame = (a: unknown, b: unknown) =>
+  assert.deepEqual(JSON.parse(JSON.stringify([a])), JSON.parse(JSON.stringify([b])));
+
+for (const protocol of dialectNames) {
+  const { http, orderFile, catalogFile } = createCodecs(protocol, market, { id: 2, port: 7_002 }, servers);
+  const routes = Object.values(http).flatMap((codec) => codec.routes.map((route) => ({ codec, route })));
+
+  test(`every request and reply of ${protocol} arrives as it was sent`, () => {
+    for (const { codec, route } of routes) {
+      const replies = route.replies.map(([meaning]) => message(meaning.includes("-") ? "refused" : meaning));
+      const arrives = (request: Request, drawn: Reply) => {
+        const reply =
+          drawn.kind === "traded" && request.kind === "trade" ? { ...drawn, wish: request.wish } : drawn;
+        const sent = codec.writeRequest(request);
+        assert.match(sent.http.url, /^[!-~]+$/);
+        const received = codec.readRequest(sent.http);
+        assert.ok("request" in received);
+        assertSame(received.request, request);
+        const answer = codec.writeReply(received, reply);
+        for (const { headers } of [sent.http, answer])
+          for (const [header, value] of Object.entries(headers)) validateHeaderValue(header, value);
+        assertSame(codec.readReply(sent.call, answer), reply);
+      };
+      fc.assert(
+        fc.property(message(route.kind), fc.oneof(...replies, message("failed")), (request, reply) =>
+          arrives(request as Request, reply as Reply),
+        ),
+      );
+    }
+  });
+
+  test(`a request of ${protocol} with any value in any place is refused, or can be passed on`, () => {
+    const odd = fc.oneof(
+      fc.jsonValue({ maxDepth: 1 }),
+      fc.constantFrom(1, "1", "buy", "FishCo", "7001", "\u001b", { toString: 1 }),
+    );
+    for (const { codec, route } of routes)
+      fc.assert(
+        fc.property(fc.infiniteStream(odd), (values) => {
+          const next = () => JSON.stringify(values.next().value);
+          const [method = "", template = ""] = route.line.split(" ");
+          const url = template.replace(/\{\w+\}/g, () => next().replaceAll('"', ""));
+          const body = JSON.stringify(route.body ?? "").replace(/"\{\w+\??\}"/g, next);
+          const read = codec.readRequest({ method, url, body, headers: {} });
+          if ("status" in read) assert.match(`${read.status} ${read.message}`, /^400 .* Send /s);
+          else assertSame(codec.writeRequest(read.request).call.request, read.request);
+        }),
+      );
+  });
+
+  test(`the files of ${protocol} keep every order and item, also with a byte order mark and CRLF`, () => {
+    fc.assert(
+      fc.property(fc.array(order), fc.array(item), fc.boolean(), (orders, items, isResaved) => {
+        const saved = (text: string) => (isResaved ? `\uFEFF${text.replaceAll("\n", "\r\n")}` : text);
+        assertSame(orderFile.read(saved(orderFile.write(orders))), { rows: orders, unreadable: 0 });
+        assertSame(catalogFile.read(saved(catalogFile.write(items))), { rows: items, unreadable: 0 });
+      }),
+    );
+  });
+}
