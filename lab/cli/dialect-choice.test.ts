@@ -75,7 +75,7 @@ const toyStoreMapping = {
   query: { request: "GET /order?id={number}", reply: toyOrderFields },
 };
 
-async function shopAndVerify(t: TestContext, mapping: object, server: FakeServerHandler) {
+async function shopAndVerify(t: TestContext, mapping: object, server: FakeServerHandler, exitCode = 0) {
   const options = {
     url: await startFakeServer(t, server),
     dialect: await chooseDialect(writeMappingFile(mapping)),
@@ -89,7 +89,7 @@ async function shopAndVerify(t: TestContext, mapping: object, server: FakeServer
     p: 0.5,
     alone: true,
   }).done;
-  assert.deepEqual([shopExitCode(report), report.ordersUnknown], [0, 0]);
+  assert.deepEqual([shopExitCode(report), report.ordersUnknown], [exitCode, 0]);
   return { report, verdict: (await verifyHistory(historyPath)).kind };
 }
 
@@ -150,6 +150,7 @@ for (const fault of ["stale cache", "false refusal", "overselling"] as const) {
       t,
       { ...toyStoreMapping, query: undefined },
       toyServer(200, fault),
+      fault === "overselling" ? 3 : 0,
     );
     assert.deepEqual([verdict, report.everyOrderQueried], ["illegal", false]);
   });

@@ -6,9 +6,9 @@ import type { ClockNs } from "../../src/client/clock.ts";
 import { ClientFailure } from "../../src/client/failure.ts";
 import type { ReplyFacts, Side } from "../../src/client/types.ts";
 import type { ShopOptions } from "./options.ts";
-import type { OrderRequest, ReportedItem, ShopService } from "./port/service.ts";
+import type { OrderRequest, Reply, ReportedItem, ReportedOrder, ShopService } from "./port/service.ts";
 import type { HistoryRecorder, RecordedOperation } from "./recorder.ts";
-import { failureText } from "./reply-text.ts";
+import { failureText, formatElapsed, formatExchange, replaceControlCharacters } from "./reply-text.ts";
 import type { SilenceWatch } from "./silence-watch.ts";
 import type { Mismatch, ShopTally } from "./tally.ts";
 import {
@@ -41,6 +41,8 @@ type OperationFields = Omit<RecordedOperation, "client" | "start" | "end" | "sta
 export class CheckedClient {
   readonly #context: ShopRunContext;
   readonly #clientNumber: number;
+  /** The first answer that found the order of `queryGivenOrder`. */
+  #givenOrder: ReportedOrder | undefined;
 
   constructor(shop: ShopRunContext, client: number) {
     this.#context = shop;
@@ -55,6 +57,7 @@ export class CheckedClient {
     const answer = await this.#tryRequest(
       "look-ups",
       name,
+      `look up ${name}`,
       () => service.item(name),
       () => this.#recordUnanswered({ op: "read", item: name }, start),
     );
@@ -68,6 +71,7 @@ export class CheckedClient {
     }
     const { item } = answer;
     await this.#record({ op: "read", item: name, value: itemValues(item) }, facts, start);
+    this.checkStock(name, item.quantity);
     this.#checkNotStale(name, floor, facts.position);
     this.#recordSeenPosition(name, facts);
     return item;
@@ -86,6 +90,7 @@ export class CheckedClient {
     const answer = await this.#tryRequest(
       "searches",
       undefined,
+      `search for ${item.topic ?? item.name}`,
       () => search(item),
       () => this.#recordUnanswered({ op: "list" }, start),
     );
@@ -97,7 +102,8 @@ export class CheckedClient {
     if (complete && !items.some(({ name }) => name === item.name)) {
       this.#reportMismatch("wrong-answer", `a search does not find ${item.name}`, item.name, undefined);
     }
-    for (const { name, topic } of items) {
+    for (const { name, topic, quantity } of items) {
+      this.checkStock(name, quantity);
       this.#checkNotStale(name, floors.get(name) ?? 0, facts.position);
       if (item.topic !== undefined && topic !== item.topic) {
         this.#reportMismatch("wrong-answer", `a search for a topic finds ${name}`, item.topic, topic);
@@ -119,6 +125,7 @@ export class CheckedClient {
     const answer = await this.#tryRequest(
       "orders",
       name,
+      `${side} ${quantity} ${name}`,
       () => service.order(request, key),
       (failure) => this.#handleFailedOrder(asked, failure, start),
     ).finally(() => tally.ordersInFlight--);
@@ -127,6 +134,7 @@ export class CheckedClient {
     tally.latencies.order.record(facts.endNs - facts.startNs);
     if (answer.kind === "refused") {
       const { reason, available } = answer;
+      if (available !== undefined) this.checkStock(name, available);
       this.#recordRefusal(reason, side);
       tally.firstRefusal ??= answer.quoted;
       const value = available === undefined ? {} : { value: { quantity: available } };
@@ -166,6 +174,7 @@ export class CheckedClient {
     const answer = await this.#tryRequest(
       "order queries",
       undefined,
+      `query order ${number}`,
       () => query(number),
       () => this.#recordUnanswered({ op: "query", number }, start),
     );
@@ -187,10 +196,55 @@ export class CheckedClient {
       start,
     );
     const told = cancelled === true ? withoutStatus(order) : { ...order, ...positionField(facts) };
-    for (const { fact, expected, got } of findDifferingFields(own, told)) {
-      this.#reportMismatch("own-order", `order ${number}: ${fact}`, expected, got, number);
-    }
+    this.#compareOrder(number, own, told);
     return true;
+  }
+
+  /** Queries an order that anybody may have placed. It need not exist, but once found it must stay as it is. */
+  async queryGivenOrder(number: number): Promise<void> {
+    const { service, tally } = this.#context;
+    const { query } = service;
+    if (query === undefined) return;
+    const answer = await this.#tryRequest("order queries", undefined, `query order ${number}`, () =>
+      query(number),
+    );
+    if (answer === undefined) return;
+    tally.latencies.query.record(answer.facts.endNs - answer.facts.startNs);
+    tally.givenOrder[answer.kind]++;
+    const first = this.#givenOrder;
+    if (answer.kind === "found") {
+      this.#compareOrder(number, first ?? { number }, answer.order);
+      this.#givenOrder ??= withoutStatus(answer.order);
+    } else if (first !== undefined)
+      this.#reportMismatch("own-order", `order ${number} is lost`, first, answer.quoted, number);
+  }
+
+  /** Checks the law "stock is never negative", which holds for every API and whoever else is ordering. */
+  checkStock(name: string, quantity: number): void {
+    if (quantity < 0)
+      this.#reportMismatch(
+        "negative-stock",
+        `stock must never be negative, but item ${name} is oversold`,
+        "0 or more",
+        quantity,
+      );
+  }
+
+  #compareOrder(number: number, known: ReportedOrder, reported: ReportedOrder): void {
+    const differences = findDifferingFields(known, reported);
+    for (const { fact, expected, got } of differences)
+      this.#reportMismatch("own-order", `order ${number}: ${fact}`, expected, got, number);
+    if (differences.length > 0) return;
+    this.#trace(() => {
+      const compared = ["number", "name", "side", "quantity"].filter(
+        (fact) => fact in known && fact in reported,
+      );
+      return `order ${number} matches: ${JSON.stringify(reported, compared)}`;
+    });
+  }
+
+  #trace(line: () => string): void {
+    this.#context.options.trace?.(replaceControlCharacters(`client ${this.#clientNumber}: ${line()}`));
   }
 
   #recordRefusal(reason: string, side: Side): void {
@@ -202,17 +256,25 @@ export class CheckedClient {
    * Runs `call`, and returns `undefined` if it throws a `ClientFailure`. The failure is counted as an error unless the
    * callback `failed` returns false.
    */
-  async #tryRequest<T>(
+  async #tryRequest<T extends Reply>(
     kind: string,
     item: string | undefined,
+    description: string,
     call: () => Promise<T>,
     failed: (failure: ClientFailure) => Promise<boolean> = () => Promise.resolve(true),
   ): Promise<T | undefined> {
-    const { watch, tally } = this.#context;
+    const { watch, tally, clock } = this.#context;
+    const startNs = clock();
     try {
-      return await (watch?.track(kind, item, call) ?? call());
+      const answer = await (watch?.track(kind, item, call) ?? call());
+      this.#trace(() => formatAnswer(description, answer));
+      return answer;
     } catch (error) {
       if (!(error instanceof ClientFailure)) throw error;
+      this.#trace(
+        () =>
+          `${description} failed: ${this.#describe(error)} (${formatElapsed({ startNs, endNs: clock() })})`,
+      );
       if (await failed(error)) tally.recordError(`client ${this.#clientNumber}: ${this.#describe(error)}`);
       return undefined;
     }
@@ -268,6 +330,7 @@ export class CheckedClient {
     got: unknown,
     orderNumber?: number,
   ): void {
+    this.#trace(() => `WRONG: ${message}; expected ${JSON.stringify(expected)}, got ${JSON.stringify(got)}`);
     const order = orderNumber === undefined ? {} : { orderNumber };
     this.#context.tally.recordMismatch({
       client: this.#clientNumber,
@@ -290,6 +353,13 @@ export class CheckedClient {
   ): Promise<void> {
     await this.#context.recorder?.add({ client: this.#clientNumber, ...what, start, end, status, position });
   }
+}
+
+/** Bazaar's typed client does not expose its HTTP messages, so its answers are shown as parsed. */
+function formatAnswer(request: string, { facts, exchange, ...parsed }: Reply): string {
+  const text =
+    exchange?.() ?? formatExchange(request, { status: facts.status, body: JSON.stringify(parsed) });
+  return `${text} (${formatElapsed(facts)}${facts.attempts > 1 ? `, ${facts.attempts} attempts` : ""})`;
 }
 
 function itemValues({ quantity, volume, priceMinor }: ReportedItem) {

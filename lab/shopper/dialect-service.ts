@@ -22,7 +22,7 @@ import {
   type OrderAnswer,
   type ShopService,
 } from "./port/service.ts";
-import { describeRequestAndReply } from "./reply-text.ts";
+import { describeRequestAndReply, formatExchange } from "./reply-text.ts";
 
 /**
  * How to treat one kind of request. `effect` says whether it may be retried. `isDenial` recognises replies that mean
@@ -90,7 +90,10 @@ export function createDialectService(choice: DialectChoice, options: ClientOptio
     const reply = {
       answer,
       quote: () => describeRequestAndReply(request, answer),
-      factsWith: (status: number) => ({ ...facts, status }),
+      replyWith: (status: number) => ({
+        facts: { ...facts, status },
+        exchange: () => formatExchange(request, answer),
+      }),
     };
     try {
       const value = call.read(body, status, about);
@@ -107,9 +110,9 @@ export function createDialectService(choice: DialectChoice, options: ClientOptio
   };
 
   const item = async (requested: string): Promise<ItemAnswer> => {
-    const { value, quote, factsWith } = await send(dialect.item, requested, requestPolicies.item);
-    if (value === undefined) return { kind: "missing", quoted: quote(), facts: factsWith(404) };
-    return { kind: "found", item: { ...value, name: requested }, facts: factsWith(200) };
+    const { value, quote, replyWith } = await send(dialect.item, requested, requestPolicies.item);
+    if (value === undefined) return { kind: "missing", quoted: quote(), ...replyWith(404) };
+    return { kind: "found", item: { ...value, name: requested }, ...replyWith(200) };
   };
 
   return {
@@ -131,31 +134,34 @@ export function createDialectService(choice: DialectChoice, options: ClientOptio
     search:
       search &&
       (async (like) => {
-        const { value: items = [], factsWith } = await send(search, like, requestPolicies.search);
-        return { items, complete: true, facts: factsWith(200) };
+        const { value: items = [], replyWith } = await send(search, like, requestPolicies.search);
+        return { items, complete: true, ...replyWith(200) };
       }),
     order: async (request): Promise<OrderAnswer> => {
-      const { value, answer, quote, factsWith } = await send(dialect.order, request, requestPolicies.order);
-      if (typeof value === "object") return { kind: "placed", order: value, facts: factsWith(200) };
+      const { value, answer, quote, replyWith } = await send(dialect.order, request, requestPolicies.order);
+      if (typeof value === "object") return { kind: "placed", order: value, ...replyWith(200) };
       const refusal = value === undefined ? parseRefusal(answer) : { reason: value, available: undefined };
       const blamesStock =
         value === undefined && request.type === "buy" && outOfStockWords.test(refusal.reason);
       const reason = blamesStock ? insufficientStockReason : refusal.reason;
-      const facts = factsWith(isClientError(answer) ? answer.status : 409);
-      return { kind: "refused", ...refusal, reason, quoted: quote(), facts };
+      const reply = replyWith(isClientError(answer) ? answer.status : 409);
+      return { kind: "refused", ...refusal, reason, quoted: quote(), ...reply };
     },
     query:
       query &&
       (async (number) => {
-        const { value, quote, factsWith } = await send(query, number, requestPolicies.query);
-        if (value === undefined) return { kind: "missing", quoted: quote(), facts: factsWith(404) };
-        return { kind: "found", order: value, facts: factsWith(200) };
+        const { value, quote, replyWith } = await send(query, number, requestPolicies.query);
+        if (value === undefined) return { kind: "missing", quoted: quote(), ...replyWith(404) };
+        return { kind: "found", order: value, ...replyWith(200) };
       }),
     close: () => sender.close(),
   };
 }
 
-function toHttpAttempt({ method, path, body, form }: DialectRequest, { token }: ClientOptions): Attempt {
+export function toHttpAttempt(
+  { method, path, body, form }: DialectRequest,
+  { token }: ClientOptions,
+): Attempt {
   const headers = {
     ...(body !== undefined && { "content-type": "application/json" }),
     ...(form !== undefined && { "content-type": "application/x-www-form-urlencoded" }),

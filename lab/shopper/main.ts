@@ -5,10 +5,11 @@
 import { randomBytes } from "node:crypto";
 import { setMaxListeners } from "node:events";
 import { monotonicNs } from "../../src/client/clock.ts";
-import type { ShopRunContext } from "./checked-client.ts";
+import { CheckedClient, type ShopRunContext } from "./checked-client.ts";
 import { createRandomChoices } from "./choices.ts";
 import { defaultIterations, defaultShopOptions, findShopOptionErrors, type ShopOptions } from "./options.ts";
 import { Pacer } from "./pacer.ts";
+import { restockPeriodically } from "./periodic-restock.ts";
 import type { ShopService } from "./port/service.ts";
 import { type ShopSnapshot, takeShopSnapshot } from "./progress.ts";
 import { HistoryRecorder } from "./recorder.ts";
@@ -113,6 +114,8 @@ async function runClients(
     seen: new Map(),
     oneSide: otherSides.length === 0 ? side : undefined,
   };
+  const firstClient = new CheckedClient(shop, 0);
+  for (const { name, quantity } of items) firstClient.checkStock(name, quantity);
   const names = items.map(({ name }) => name);
   const choices = (number: number) =>
     createRandomChoices(options, number, names, {
@@ -128,12 +131,15 @@ async function runClients(
   const timer =
     options.seconds === undefined ? undefined : setTimeout(() => stopping.abort(), options.seconds * 1_000);
   const pacer = options.rate === undefined ? undefined : new Pacer(options.rate, clock);
+  const restocking = restockPeriodically(options, names, tally, stopping.signal);
   let seconds: number;
   try {
     await settleAllOrThrow(shoppers.map((shopper) => runIterations(shopper, options, pacer, stopping)));
     seconds = (clock() - start) / 1e9;
   } finally {
     clearTimeout(timer);
+    stopping.abort();
+    await restocking;
   }
   // In query mode, the clients stop ordering on purpose.
   if (options.mode !== "query" || tally.gaveUp !== undefined) tally.markOrderGap(clock());

@@ -44,6 +44,12 @@ export interface ShopOptions {
    * - `query`: queries one of its own orders by number, having placed a few at the start
    */
   readonly mode: ShopMode;
+  /** In query mode, the order number to query. The clients then place no orders. */
+  readonly order: number | undefined;
+  /** Receives a line without control characters for each request of a client, and for each order's comparison. */
+  readonly trace: ((line: string) => void) | undefined;
+  /** Restocks as Pygmy's client does: at the catalog with this `url`, or else at the front-end. */
+  readonly periodicRestock: { readonly seconds: number; readonly url: string | undefined } | undefined;
   /** Whether a client queries all its orders at the end, or only a sample during the run. */
   readonly verify: "all" | "sample";
   /** File for the history, in the format of `bazaar verify`. */
@@ -78,6 +84,9 @@ export const defaultShopOptions: ShopOptions = {
   quantity: { low: 1, high: 10 },
   items: "uniform",
   mode: "session",
+  order: undefined,
+  trace: undefined,
+  periodicRestock: undefined,
   verify: "all",
   record: undefined,
   alone: false,

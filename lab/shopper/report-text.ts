@@ -1,5 +1,6 @@
 /** The report of `shop` as text: latencies, results of the orders, and the verdict. */
 import { faultLines } from "../check/faults.ts";
+import { copiesPerRestock } from "./periodic-restock.ts";
 import { replaceControlCharacters } from "./reply-text.ts";
 import { noOrderSucceeded, type ShopReport } from "./report.ts";
 
@@ -78,7 +79,7 @@ function failureLines(report: ShopReport): string[] {
   } else if (noOrderSucceeded(report)) lines.push("FAILED: no order was confirmed");
   if (mismatchesTotal > 0) {
     lines.push(...faultLines(report.faults ?? []));
-    lines.push(`WRONG: ${formatCount(mismatchesTotal, "contradiction")} between answers`);
+    lines.push(`WRONG: ${formatCount(mismatchesTotal, "failed check")}`);
     const examples = mismatches.map(({ client, what, message, expected, got }) => {
       const difference = `expected ${JSON.stringify(expected)}, got ${JSON.stringify(got)}`;
       return `client ${client}: ${what}: ${message}; ${difference}`;
@@ -123,17 +124,23 @@ function verificationScopeLines(report: ShopReport): string[] {
 }
 
 export function formatShopReport(report: ShopReport): string {
-  const { clients, mode, seed, rounds, seconds, roundsPerSecond, dialect } = report;
+  const { clients, mode, seed, rounds, seconds, roundsPerSecond, dialect, restocks, givenOrder } = report;
   const words = dialect === undefined ? "" : `, dialect ${dialect}`;
   const lines = [
-    `${formatCount(clients, "client")}, mode ${mode}, seed ${seed}${words}: ${formatCount(rounds, "round")} in ${seconds.toFixed(1)} s (${formatInteger(Math.round(roundsPerSecond))} a second)`,
+    `${formatCount(clients, "client")}, mode ${mode}, seed ${seed}${words}: ${formatCount(rounds, "round")} in ${seconds.toFixed(seconds < 1 ? 3 : 1)} s (${formatInteger(Math.round(roundsPerSecond))} a second)`,
     "",
     ...latencyTable(report),
     "",
     ...orderLines(report),
+    ...(restocks === undefined ? [] : [`${formatCount(restocks, "restock")} of ${copiesPerRestock} copies`]),
+    ...(givenOrder === undefined
+      ? []
+      : [
+          `order ${givenOrder.number}: found ${formatCount(givenOrder.found, "time")}, not found ${formatCount(givenOrder.missing, "time")}`,
+        ]),
     ...retryLines(report),
     ...failureLines(report),
-    ...(report.mismatchesTotal === 0 ? verificationScopeLines(report) : []),
+    ...(report.mismatchesTotal === 0 && givenOrder === undefined ? verificationScopeLines(report) : []),
   ];
   return `${lines.map(replaceControlCharacters).join("\n")}\n`;
 }

@@ -21,6 +21,10 @@ export interface ShopReport {
   readonly ordersPlaced: number;
   readonly ordersRefused: Readonly<Record<string, number>>;
   readonly ordersReplayed: number;
+  /** With `--restock-every`, the number of confirmed restocks. */
+  readonly restocks?: number;
+  /** With `--order`, how many queries found that order, and how many did not. */
+  readonly givenOrder?: { readonly number: number; readonly found: number; readonly missing: number };
   /**
    * The number of orders with unknown outcome. Each also counts as an error, unless the API has no idempotency keys
    * with which to retry.
@@ -72,7 +76,7 @@ export interface ShopReport {
 export function buildShopReport(
   tally: ShopTally,
   { counters, query, numbered }: ShopService,
-  { dialect, mode, clients, seed, verify, record, alone }: ShopOptions,
+  { dialect, mode, clients, seed, verify, record, alone, order, periodicRestock }: ShopOptions,
   seconds: number,
 ): ShopReport {
   const requests: Partial<Record<RequestKind, LatencySummary>> = {};
@@ -92,6 +96,8 @@ export function buildShopReport(
     ordersPlaced: tally.placed,
     ordersRefused: Object.fromEntries(tally.refusals),
     ordersReplayed: tally.replayedCount,
+    ...(periodicRestock && { restocks: tally.restocks }),
+    ...(order !== undefined && { givenOrder: { number: order, ...tally.givenOrder } }),
     ordersUnknown: tally.unknownOutcomeCount,
     ordersVerified: tally.verified,
     everyOrderQueried: tally.placed > 0 && query !== undefined && verify === "all" && tally.errors === 0,

@@ -37,7 +37,8 @@ export class Shopper {
 
   /** In query mode, places the initial orders. Called once, before the first iteration. */
   async prepare(): Promise<void> {
-    if (this.#context.options.mode !== "query") return;
+    const { mode, order } = this.#context.options;
+    if (mode !== "query" || order !== undefined) return;
     for (let i = 0; i < ordersBeforeQueries; i++) await this.#order(this.#choices.item());
   }
 
@@ -66,7 +67,8 @@ export class Shopper {
         break;
       case "query": {
         const own = this.#unverifiedOrders.at(this.#choices.below(Math.max(1, this.#unverifiedOrders.count)));
-        if (own === undefined) await this.#order(name);
+        if (options.order !== undefined) await this.#client.queryGivenOrder(options.order);
+        else if (own === undefined) await this.#order(name);
         else await this.#client.verifyOrder(own);
         break;
       }
@@ -100,7 +102,8 @@ export class Shopper {
     const sampled = this.#choices.chance(1 / immediateVerificationOneIn);
     const own = await this.#client.order(request);
     if (own === undefined) return;
-    if (sampled) await this.#client.verifyOrder(own);
+    // In order mode, the total time is that of the orders alone, provided that they are all verified afterwards.
+    if (sampled && (mode !== "order" || verify === "sample")) await this.#client.verifyOrder(own);
     if (verify === "sample" && mode !== "query") return;
     const forgotten = this.#unverifiedOrders.add(own);
     if (forgotten !== undefined) await this.#client.verifyOrder(forgotten);

@@ -7,7 +7,7 @@ export type RequestKind = (typeof requestKinds)[number];
 
 export interface Mismatch {
   readonly client: number;
-  readonly what: "own-order" | "backward-read" | "wrong-answer";
+  readonly what: "own-order" | "backward-read" | "wrong-answer" | "negative-stock";
   readonly message: string;
   readonly orderNumber?: number;
   readonly expected?: unknown;
@@ -40,6 +40,9 @@ export class ShopTally {
   replayedCount = 0;
   unknownOutcomeCount = 0;
   verified = 0;
+  restocks = 0;
+  /** How the queries for the order number in the options were answered. */
+  readonly givenOrder = { found: 0, missing: 0 };
   /**
    * The number of order confirmations that were compared with their request. That is possible only if a confirmation
    * repeats some field of the request.

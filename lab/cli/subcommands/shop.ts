@@ -11,13 +11,16 @@ import {
   usageFailure,
 } from "../../../src/lib/command-line/command-failure.ts";
 import { systemErrorCode } from "../../../src/lib/failure.ts";
+import { requestLimits } from "../../../src/market/values/request-limits.ts";
 import { askStatus } from "../../../src/processes/supervisor/control/control-client.ts";
 import { operatorToken, runningMarketUrl } from "../../../src/processes/supervisor/control/running-market.ts";
 import { readClusterFile } from "../../../src/processes/supervisor/data-directory/data-directory.ts";
 import { accessStatus } from "../../../src/ui/model/access-status.ts";
 import { verifyHistory } from "../../check/main.ts";
+import { createDialectService } from "../../shopper/dialect-service.ts";
+import { type DialectChoice, resolveDialect } from "../../shopper/dialects/all.ts";
 import { type RunningShop, startShop } from "../../shopper/main.ts";
-import type { ShopOptions } from "../../shopper/options.ts";
+import { defaultShopOptions, type ShopOptions } from "../../shopper/options.ts";
 import { startProgressReports } from "../../shopper/progress.ts";
 import { failureText, replaceControlCharacters } from "../../shopper/reply-text.ts";
 import { type ShopReport, shopExitCode } from "../../shopper/report.ts";
@@ -25,14 +28,48 @@ import { formatCount, formatShopReport } from "../../shopper/report-text.ts";
 import { patienceLimits } from "../../shopper/silence-watch.ts";
 import { chooseDialect, mappingAdvice } from "../dialect-choice.ts";
 
-async function resolveMarketUrl(flags: FlagsOf<"shop">): Promise<string> {
-  if (flags.url !== undefined) {
-    const url = URL.canParse(flags.url) ? new URL(flags.url) : undefined;
-    if (url?.protocol !== "http:")
-      throw usageFailure("--url must be an http:// address, such as http://127.0.0.1:8000.");
-    return flags.url;
+const dialectProbeTimeoutMs = 5_000;
+
+function parseUrlFlag(flags: FlagsOf<"shop">, name: "url" | "restock-url"): string | undefined {
+  const url = flags[name];
+  if (url !== undefined && URL.parse(url)?.protocol !== "http:")
+    throw usageFailure(`--${name} must be an http:// address, such as http://127.0.0.1:8000.`);
+  return url;
+}
+
+/** Returns the published system whose protocol runs in the data directory, unless the market lacks its API or items. */
+async function findProtocolDialect(flags: FlagsOf<"shop">, url: string): Promise<DialectChoice | undefined> {
+  const cluster = flags.url === undefined ? readClusterFile(resolve(flags.data)) : undefined;
+  const protocol = cluster?.kind === "valid" ? cluster.file.protocol : undefined;
+  if (protocol === undefined) return undefined;
+  const service = createDialectService(protocol, { url, deadlineMs: dialectProbeTimeoutMs });
+  try {
+    return (await service.list(undefined)).items.length > 0 ? protocol : undefined;
+  } catch (error) {
+    throw error instanceof ClientFailure ? explainStartFailure(url, error) : error;
+  } finally {
+    service.close();
   }
-  return await runningMarketUrl(flags.data);
+}
+
+/** Throws `CommandFailure` for the first flag that was given, but could not take effect. */
+function refuseIneffectiveFlags(flags: FlagsOf<"shop">, dialect: DialectChoice | undefined): void {
+  const { mode, order } = flags;
+  const placesOrders = mode !== "lookup" && mode !== "search" && order === undefined;
+  const conditions: readonly (readonly [keyof typeof flags, isMet: boolean, condition: string])[] = [
+    ["order", mode === "query", "with --mode query"],
+    ["order", flags.items === "uniform" && flags.record === undefined, "without --items and --record"],
+    ["p", mode === "session" || mode === "mixed", "in the modes session and mixed"],
+    ["sides", placesOrders, "if the clients place orders"],
+    ["quantity", placesOrders, "if the clients place orders"],
+    ["alone", flags.record !== undefined, "with --record FILE"],
+    ["restock-every", dialect === "pygmy", "with --dialect pygmy"],
+    ["restock-url", flags["restock-every"] !== undefined, "with --restock-every S"],
+  ];
+  for (const [name, isMet, condition] of conditions) {
+    if (!isMet && flags[name] !== undefined && flags[name] !== false)
+      throw usageFailure(`--${name} works only ${condition}.`);
+  }
 }
 
 /**
@@ -52,13 +89,22 @@ function readRestockRule({ url, data }: FlagsOf<"shop">): ShopOptions["restock"]
   return rule && { when: rule.when, to: rule.to };
 }
 
-function parseQuantityFlag(text: string): ShopOptions["quantity"] {
+function parseQuantityFlag(
+  text: string | undefined,
+  dialect: DialectChoice | undefined,
+): ShopOptions["quantity"] {
+  if (text === undefined) return defaultShopOptions.quantity;
   const match = /^(\d{1,7})(?:\.\.(\d{1,7}))?$/.exec(text);
   const low = Number(match?.[1]);
   const high = Number(match?.[2] ?? match?.[1]);
   if (match === null || low < 1 || high < low) {
     throw usageFailure("--quantity must be a number or a range such as 1..10, and at least 1.");
   }
+  const max = dialect === undefined ? requestLimits.quantityMax : resolveDialect(dialect).quantityMax;
+  if (max !== undefined && high > max)
+    throw usageFailure(
+      `--quantity is too high: an order in this API has at most ${formatCount(max, "unit")}.`,
+    );
   return { low, high };
 }
 
@@ -73,17 +119,29 @@ function parseItemsFlag(text: string): ShopOptions["items"] {
 async function shopOptionsFromFlags(
   flags: FlagsOf<"shop">,
 ): Promise<Partial<ShopOptions> & Pick<ShopOptions, "url">> {
-  const { data: _, json: __, ...options } = flags;
+  const { data: _, json, verbose, "restock-every": restockSeconds, ...options } = flags;
   if (flags.iterations !== undefined && flags.seconds !== undefined) {
     throw usageFailure("--iterations and --seconds cannot be used together.", "Leave one of them out.");
   }
+  const chosen = flags.dialect === undefined ? undefined : await chooseDialect(flags.dialect);
+  const url = parseUrlFlag(flags, "url") ?? (await runningMarketUrl(flags.data));
+  const dialect = chosen ?? (await findProtocolDialect(flags, url));
+  refuseIneffectiveFlags(flags, dialect);
+  const traceOutput = json ? process.stderr : process.stdout;
   return {
     ...options,
-    dialect: flags.dialect === undefined ? undefined : await chooseDialect(flags.dialect),
-    url: await resolveMarketUrl(flags),
+    dialect,
+    url,
+    p: flags.p ?? defaultShopOptions.p,
+    sides: flags.sides ?? defaultShopOptions.sides,
+    trace: verbose ? (line) => traceOutput.write(`${line}\n`) : undefined,
+    periodicRestock:
+      restockSeconds === undefined
+        ? undefined
+        : { seconds: restockSeconds, url: parseUrlFlag(flags, "restock-url") },
     restock: readRestockRule(flags),
     token: await chooseShopperToken(flags),
-    quantity: parseQuantityFlag(flags.quantity),
+    quantity: parseQuantityFlag(flags.quantity, dialect),
     items: parseItemsFlag(flags.items),
     patience: { ...patienceLimits, tell: printNotice },
   };
@@ -107,15 +165,20 @@ async function withFaults(report: ShopReport, record: string | undefined): Promi
  * new orders but still verifies the existing ones; the second exits at once. `announcement` is printed as soon as these
  * signal handlers are installed.
  */
-async function waitForShoppers(shop: RunningShop, announcement: string): Promise<ShopReport> {
+async function waitForShoppers(
+  shop: RunningShop,
+  announcement: string,
+  isVerbose: boolean,
+): Promise<ShopReport> {
   const { stderr } = process;
   onStopSignals({ stop: shop.stop, kill: () => process.exit(forcedStopExitCode) }, ["SIGINT"]);
   stderr.write(announcement);
-  const unwatch = stderr.isTTY
-    ? startProgressReports(shop.snapshot, (line) =>
-        stderr.write(clearLine + line.slice(0, stderr.columns - 1)),
-      )
-    : undefined;
+  const unwatch =
+    stderr.isTTY && !isVerbose
+      ? startProgressReports(shop.snapshot, (line) =>
+          stderr.write(clearLine + line.slice(0, stderr.columns - 1)),
+        )
+      : undefined;
   try {
     return await shop.done;
   } finally {
@@ -154,7 +217,10 @@ export async function run(flags: FlagsOf<"shop">): Promise<ExitCode> {
   const options = await shopOptionsFromFlags(flags);
   const announcement = `shopping at ${options.url}: ${formatCount(flags.clients, "client")}, mode ${flags.mode}\n`;
   try {
-    const report = await withFaults(await waitForShoppers(startShop(options), announcement), flags.record);
+    const report = await withFaults(
+      await waitForShoppers(startShop(options), announcement, flags.verbose),
+      flags.record,
+    );
     process.stdout.write(flags.json ? `${JSON.stringify(report)}\n` : formatShopReport(report));
     return shopExitCode(report);
   } catch (error) {

@@ -1,7 +1,11 @@
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { text } from "node:stream/consumers";
 import { type TestContext, test } from "node:test";
 import {
   type FakeAnswer,
@@ -335,4 +339,81 @@ test("if `shop` did not query every order, its report lists what was and was not
     const { report } = await shopAtFakeServer(t, dialect, { clients: 1, iterations: 12, ...options });
     assert.match(formatShopReport(report), ending);
   }
+});
+
+/** Rewrites the JSON of a fake server's answer. */
+const replaceInAnswer = (answer: FakeAnswer, pattern: RegExp, by: string): FakeAnswer => ({
+  ...answer,
+  body: JSON.parse(JSON.stringify(answer.body).replaceAll(pattern, by)),
+});
+
+for (const dialect of dialectNamesUnderTest) {
+  test(`a negative stock at a ${dialect} server fails the run, whichever reply shows it`, async (t) => {
+    for (const mode of ["order", "lookup", ...(dialect === "pygmy" ? ["search" as const] : [])] as const) {
+      // In order mode, only the initial look-ups show a stock. The other modes must find it without their help.
+      let correctAnswers = mode === "order" ? 0 : dialects[dialect].items.length;
+      const twist = (answer: FakeAnswer) =>
+        correctAnswers-- > 0 ? answer : replaceInAnswer(answer, /"(stock|qty|quantity)":\d+/g, '"$1":-12');
+      const { report } = await shopAtFakeServer(t, dialect, { mode, iterations: 1 }, { twist });
+      assert.equal(shopExitCode(report), 3);
+      assert.match(formatShopReport(report), /stock must never be negative.* got -12/);
+    }
+  });
+}
+
+test("the trace has each request with its reply and time, and each order's comparison", async (t) => {
+  const lines: string[] = [];
+  const trade = { mode: "order", items: ["Stock1"], sides: "buy", quantity: { low: 3, high: 3 } } as const;
+  await shopAtFakeServer(t, "flask", {
+    ...trade,
+    clients: 1,
+    iterations: 1,
+    trace: (line) => lines.push(line),
+  });
+  assert.deepEqual(
+    lines.map((line) => line.replace(/[\d.]+ ms/, "TIME")),
+    [
+      'client 0: POST /orders {"stock_name":"Stock1","trade_type":"Buy","quantity":3} -> 200 {"order_no":0} (TIME)',
+      'client 0: GET /orders?order_no=0 -> 200 {"data":{"order_no":0,"stock_name":"Stock1","trade_type":"Buy","quantity":"3"}} (TIME)',
+      'client 0: order 0 matches: {"number":0,"name":"Stock1","side":"buy","quantity":3}',
+    ],
+  );
+});
+
+test("a server's text cannot control the terminal through the trace", async (t) => {
+  const lines: string[] = [];
+  const twist = (answer: FakeAnswer) =>
+    replaceInAnswer(answer, /Bought /g, "Bought \\u001b[2J\\u009b\\u202e");
+  await shopAtFakeServer(t, "pygmy", { iterations: 1, trace: (line) => lines.push(line) }, { twist });
+  assert.match(lines.join(), /Bought \[2J.*WRONG/);
+  assert.doesNotMatch(lines.join(), /[\p{Cc}\p{Bidi_Control}]/u);
+});
+
+test("restocks go to the given catalog without the market's token, and a refused one fails the run", async (t) => {
+  const system = fakeSystems.pygmy;
+  const market = new FakeMarket(system.market);
+  const frontEnd = await startFakeHttp((seen, body) => system.answer(market, seen, body));
+  const updates: string[] = [];
+  const catalog = createServer(async (request, reply) => {
+    updates.push(`${request.method} ${request.url} ${await text(request)} ${request.headers.authorization}`);
+    if (updates.length === 2) shop.stop();
+    reply.writeHead(updates.length === 2 ? 404 : 200).end("{}");
+  }).listen(0, "127.0.0.1");
+  await once(catalog, "listening");
+  t.after(() => Promise.all([frontEnd.close(), catalog.close()]));
+  const periodicRestock = {
+    seconds: 0.01,
+    url: `http://127.0.0.1:${(catalog.address() as AddressInfo).port}`,
+  };
+  const shop = startShop({
+    url: frontEnd.url,
+    dialect: "pygmy",
+    items: ["2"],
+    token: "sesame",
+    seconds: 60,
+    periodicRestock,
+  });
+  const report = await shop.done;
+  assert.deepEqual(updates, Array(2).fill('POST /update?item=2 {"delta":2,"order":1} undefined'));
+  assert.deepEqual([report.restocks, shopExitCode(report)], [1, 1]);
 });

@@ -50,13 +50,15 @@ export interface ItemListing {
  */
 export const htmlPageRefusalReason = "with an HTML page";
 
-interface Reply {
+export interface Reply {
   readonly facts: ReplyFacts;
   /**
    * The raw request and reply, to quote in error messages. Set if a server other than Bazaar replied, and its reply was
    * interpreted as "missing" or "refused".
    */
   readonly quoted?: string;
+  /** With a dialect, formats the HTTP request and its reply for `--verbose`. */
+  readonly exchange?: () => string;
 }
 
 export type ItemAnswer =

@@ -36,19 +36,23 @@ export const labSubcommands = {
     flags: {
       url: text("URL", "address of the market (default: that of the data directory)"),
       clients: integer("N", [1, 10_000], "concurrent clients", 5),
-      p: number("P", [0, 1], "probability of an order in the modes session and mixed", 0.8),
+      p: number("P", [0, 1], "probability of an order in the modes session and mixed (default 0.8)"),
       iterations: integer("N", [1, 1e9], "number of rounds of each client (default 100)"),
       seconds: number("S", [0.1, 1e6], "run for this long instead of --iterations"),
       rate: number("R", [0.01, 1e6], "rounds per second of all clients together"),
       seed: integer("N", [0, integerMax], "seed of the random choices; the same seed repeats them", 1),
-      sides: choice(["buy", "sell", "mix"], "types of order", "mix"),
-      quantity: text("A..B", "range of units in an order", "1..10"),
+      sides: choice(["buy", "sell", "mix"], "types of order (default mix)"),
+      quantity: text("A..B", "range of units in an order (default 1..10; pygmy: 1)"),
       items: text("uniform|zipf|NAME,…", "how items are chosen, or their names", "uniform"),
       mode: choice(
         ["session", "mixed", "search", "lookup", "order", "query"],
         "what a client does in each round",
         "session",
       ),
+      order: integer("N", [0, integerMax], "with --mode query, query this order number and place no orders"),
+      verbose: toggle("print each request with its reply and time, and each order's comparison"),
+      "restock-every": number("S", [0.01, 1e6], "with pygmy, add 2 copies of a random book every S seconds"),
+      "restock-url": text("URL", "send those restocks to this catalog (default: the front-end)"),
       dialect: text(
         `${dialectNames.join("|")}|FILE`,
         "use the API of a published system, or of your own server (docs/course/your-own-server.md)",
@@ -62,6 +66,7 @@ export const labSubcommands = {
     },
     notes: [
       "Modes: `session` looks up an item, and may order it if it is in stock. `mixed` either orders, or looks up or searches. `search`, `lookup` and `order` do only that. `query` places a few orders, then looks them up.",
+      "If the market in --data was started with --protocol, that system's API is the default. A flag that would have no effect is refused. See docs/published-systems.md.",
       "--record leaves out items that use others. --alone allows for restocks with --data, `--dialect toystore` or a mapping's `restock`; with --url alone, the market's rule for them is not known.",
       "In a `shop` or `private` market it sends the token of its machine. With --url it sends only BAZAAR_TOKEN, which may be the secret of a key with the scope `checkout`.",
     ],
@@ -195,6 +200,7 @@ export const labSubcommands = {
         "URL",
         "place real orders in this market, and measure only latency; twice: cache on and off",
       ),
+      protocol: choice(dialectNames, "run this system's experiments on its own protocol and on Bazaar"),
       out: text("DIR", "directory for the page, index.html; its other files stay", "report"),
       quick: toggle("take less than a minute, with rough figures, instead of up to ten"),
       json,
@@ -202,7 +208,7 @@ export const labSubcommands = {
     notes: [
       "Without --url it starts markets of its own. It measures latency by order probability, the time in each tier, what coherent caches cost, what clients notice when processes are killed, and the hit rate by cache size. The page also shows the published figures.",
       "With --url it sends BAZAAR_TOKEN, and first says how many orders it will place. See docs/cloud-experiment.md.",
-      "Exit code 3: a client got an error or a wrong answer, or the databases differed from each other or from the confirmed orders.",
+      "Exit code 3: a client got an error or a wrong answer, or the databases differed from each other or from the confirmed orders. With --protocol, only Bazaar's results decide the exit code.",
     ],
   }),
 } as const;
