@@ -86,7 +86,7 @@ async function totalCacheMisses(market: Market): Promise<number> {
   return sumField(counts, "misses");
 }
 
-function orderRatesFromSamples(samples: readonly ShopSnapshot[], startNs: number): FaultRun["rates"] {
+export function orderRatesFromSamples(samples: readonly ShopSnapshot[], startNs: number): FaultRun["rates"] {
   return samples.slice(1).map((sample, i) => {
     const before = samples[i] ?? sample;
     const seconds = (sample.atNs - before.atNs) / 1e9;

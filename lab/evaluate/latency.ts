@@ -23,11 +23,11 @@ import {
   workloadClientCount,
 } from "./workload.ts";
 
-const orderProbabilities = [0, 0.2, 0.4, 0.6, 0.8] as const;
+export const orderProbabilities = [0, 0.2, 0.4, 0.6, 0.8] as const;
 const warmUpOrderProbability = 0.5;
 /** The network delay that the experiment injects in each direction, so that a round trip takes 20 ms. */
 const oneWayDelayMs = 10;
-const requestKindLabels = { lookup: "look-up", order: "order", query: "order query" } as const;
+export const requestKindLabels = { lookup: "look-up", order: "order", query: "order query" } as const;
 /** How many look-ups (each possibly followed by an order) every client makes for one point of a plot. */
 const roundCounts = { full: { loopback: 500, distant: 100 }, quick: { loopback: 10, distant: 3 } } as const;
 const networkTitles = {

@@ -32,8 +32,8 @@ const requestCounts = { full: 1_000, quick: 50 } as const;
  */
 const requestsPerTurn = 50;
 
-const operations = ["search", "lookup", "buy"] as const;
-const operationNames = { search: "search", lookup: "look-up", buy: "buy" } as const;
+export const operations = ["search", "lookup", "buy"] as const;
+export const operationNames = { search: "search", lookup: "look-up", buy: "buy" } as const;
 
 type Operation = (typeof operations)[number];
 
@@ -94,7 +94,7 @@ type TierTimesByCacheAndOperation = Readonly<
   Record<keyof MarketPair, Readonly<Record<Operation, TierTimes>>>
 >;
 
-function tierCharts(system: string, times: TierTimesByCacheAndOperation): readonly BarChart[] {
+export function tierCharts(system: string, times: TierTimesByCacheAndOperation): readonly BarChart[] {
   return operations.map((operation) => ({
     kind: "bars",
     title: `${system}: ${operationNames[operation]}`,

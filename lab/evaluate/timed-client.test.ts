@@ -14,3 +14,8 @@ test("`averageTimes` counts a cache hit as 0 ms in the catalog, and gives no ave
   const hit = { frontend: 1, client: 3 };
   assert.deepEqual(averageTimes([miss, hit]), { catalog: 1, frontend: 2, client: 4 });
 });
+
+test("an inclusive front-end time is taken as it is", () => {
+  const times = parseTierTimes("frontend;dur=1.2, order;dur=0.8, catalog;dur=0.3", 2, true);
+  assert.deepEqual(times, { frontend: 1.2, order: 0.8, catalog: 0.3, client: 2 });
+});

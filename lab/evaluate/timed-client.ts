@@ -46,15 +46,15 @@ const replyTimeoutMs = 30_000;
 /**
  * Parses a `Server-Timing` header into the time spent in each process. The returned `frontend` time includes the waits
  * for the catalog and the order replica, which the header lists separately. `client` is the latency that the client
- * measured.
+ * measured. `isInclusive` says that the header's `frontend` already includes them, as on a published protocol.
  */
-export function parseTierTimes(serverTiming: string, client: number): TierTimes {
+export function parseTierTimes(serverTiming: string, client: number, isInclusive = false): TierTimes {
   const own = new Map(
     Array.from(serverTiming.matchAll(/(\w+);dur=([\d.]+)/g), ([, tier, ms]) => [tier, Number(ms)]),
   );
   const catalog = own.get("catalog");
   const order = own.get("order");
-  const frontend = (own.get("frontend") ?? 0) + (catalog ?? 0) + (order ?? 0);
+  const frontend = (own.get("frontend") ?? 0) + (isInclusive ? 0 : (catalog ?? 0) + (order ?? 0));
   return {
     ...(catalog !== undefined && { catalog }),
     ...(order !== undefined && { order }),
@@ -77,9 +77,12 @@ export function averageTimes(all: readonly TierTimes[]): TierTimes {
 
 export class TimedClient {
   readonly #url: string;
+  readonly #isInclusive: boolean;
   readonly #agent = new Agent({ keepAlive: true, maxSockets: 1 });
 
-  constructor(url: string) {
+  /** For `isInclusive`, see `parseTierTimes`. */
+  constructor(url: string, isInclusive = false) {
+    this.#isInclusive = isInclusive;
     this.#url = url;
   }
 
@@ -105,7 +108,7 @@ export class TimedClient {
           );
         const { "server-timing": timing = "", "x-cache": cache } = reply.headers;
         resolve({
-          times: parseTierTimes(String(timing), tookMs),
+          times: parseTierTimes(String(timing), tookMs, this.#isInclusive),
           cache: cache === undefined ? cache : String(cache),
         });
       });

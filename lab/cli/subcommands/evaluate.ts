@@ -19,6 +19,11 @@ import {
   renderEvaluationPage,
   renderEvaluationSummary,
 } from "../../evaluate/main.ts";
+import {
+  evaluateProtocol,
+  isBazaarErrorFree,
+  renderProtocolEvaluation,
+} from "../../evaluate/protocol/main.ts";
 import { evaluateRemote, renderRemotePage } from "../../evaluate/remote.ts";
 
 interface ReportFile {
@@ -87,7 +92,45 @@ async function announceAndConfirm(text: string, signal: AbortSignal): Promise<vo
     throw new CommandFailure(exitCodes.failure, "The evaluation was cancelled. No order was placed.");
 }
 
-export async function run({ url: urls, out, quick, json }: FlagsOf<"evaluate">): Promise<ExitCode> {
+/** Runs the experiments that the flags choose, and renders their results. */
+async function measure(
+  { url: urls, protocol, quick }: FlagsOf<"evaluate">,
+  signal: AbortSignal,
+  version: string,
+  command: string,
+) {
+  if (protocol !== undefined) {
+    const evaluation = await evaluateProtocol(protocol, { quick, signal }, printProgress);
+    return {
+      evaluation,
+      ...renderProtocolEvaluation(evaluation, version, command),
+      isErrorFree: isBazaarErrorFree(evaluation),
+    };
+  }
+  const token = process.env.BAZAAR_TOKEN || undefined;
+  const announce = (text: string) => announceAndConfirm(text, signal);
+  const evaluation =
+    urls.length === 0
+      ? await evaluate({ quick, signal }, printProgress)
+      : await evaluateRemote({ quick, signal, urls, token, announce });
+  return {
+    evaluation,
+    page:
+      "markets" in evaluation
+        ? renderRemotePage(evaluation, version, command)
+        : renderEvaluationPage(evaluation, version, command),
+    summary: renderEvaluationSummary(evaluation),
+    isErrorFree: isEvaluationErrorFree(evaluation),
+  };
+}
+
+export async function run(flags: FlagsOf<"evaluate">): Promise<ExitCode> {
+  const { out, json } = flags;
+  if (flags.protocol !== undefined && flags.url.length > 0)
+    throw usageFailure(
+      "--protocol starts markets of its own, so it cannot be used with --url.",
+      "`shop --dialect NAME --url URL` measures a running server.",
+    );
   // The version is read first, because the sources may be edited while the evaluation runs.
   const version = exactVersion();
   const file = openReportFile(out);
@@ -104,28 +147,13 @@ export async function run({ url: urls, out, quick, json }: FlagsOf<"evaluate">):
     },
   });
   try {
-    const { signal } = stopped;
-    const token = process.env.BAZAAR_TOKEN || undefined;
-    const evaluation =
-      urls.length === 0
-        ? await evaluate({ quick, signal }, printProgress)
-        : await evaluateRemote({
-            quick,
-            signal,
-            urls,
-            token,
-            announce: (text) => announceAndConfirm(text, signal),
-          });
     const command = ["bazaar", ...process.argv.slice(2)].join(" ");
-    file.finish(
-      "markets" in evaluation
-        ? renderRemotePage(evaluation, version, command)
-        : renderEvaluationPage(evaluation, version, command),
-    );
+    const { evaluation, page, summary, isErrorFree } = await measure(flags, stopped.signal, version, command);
+    file.finish(page);
     if (json) process.stdout.write(`${JSON.stringify({ version, command, ...evaluation }, undefined, 2)}\n`);
-    else process.stdout.write(renderEvaluationSummary(evaluation));
+    else process.stdout.write(summary);
     printProgress(`written: ${file.path}`);
-    if (isEvaluationErrorFree(evaluation)) return exitCodes.ok;
+    if (isErrorFree) return exitCodes.ok;
     printProgress(
       "A client got an error or a wrong answer, or a database was wrong. The page has the details.",
     );

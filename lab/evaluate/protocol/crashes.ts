@@ -1,0 +1,171 @@
+/** What a published system's clients notice when a server is killed and restarted, on its protocol and on Bazaar. */
+import { setTimeout as sleep } from "node:timers/promises";
+import { present } from "../../../src/lib/assert.ts";
+import { exitCodes } from "../../../src/lib/command-line/command-failure.ts";
+import type { DialectName } from "../../../src/protocol/dialects.ts";
+import type { Market } from "../../harness/market.ts";
+import { eventually, poll } from "../../harness/wait.ts";
+import { startShop } from "../../shopper/main.ts";
+import { formatCount } from "../../shopper/report-text.ts";
+import { formatNumber } from "../charts.ts";
+import { type EvaluationOptions, withMarkets } from "../experiment-market.ts";
+import { type FaultRun, orderRatesFromSamples } from "../faults.ts";
+import { type ReportSection, sumField } from "../report.ts";
+import {
+  type ClientCounts,
+  clientCounts,
+  clientOptions,
+  type System,
+  systemName,
+  systemOptions,
+} from "./systems.ts";
+
+const roundsPerSecond = 40;
+const catchUpTimeoutMs = 10_000;
+const sampleIntervalMs = 250;
+/** A cache that held all items would leave the catalogs idle. */
+const cacheSize = 3;
+/** Before the kill, while the server is down, and after its restart. In a full run, the last two outlast any heartbeat. */
+const phasesMs = { full: [3_000, 7_000, 7_000], quick: [500, 1_000, 500] } as const;
+
+type Role = "follower" | "leader" | "catalog" | "order server";
+
+const rolesToKill = (protocol: DialectName): readonly Role[] =>
+  protocol === "pygmy" ? ["catalog", "order server"] : ["follower", "leader"];
+
+interface Crash extends ClientCounts, Pick<FaultRun, "rates" | "longestGapMs"> {
+  readonly role: Role;
+  readonly victim: string;
+  /** The kill and the restart, in seconds since the clients started. */
+  readonly marks: readonly { readonly at: number; readonly label: string }[];
+}
+
+export interface CrashRun {
+  readonly system: System;
+  readonly crashes: readonly Crash[];
+  /** The verdict of `bazaar check` on the order replicas. Pygmy's order servers do not replicate their logs. */
+  readonly replicas: "equal" | "of different lengths" | "not equal" | "not compared";
+  /** The output of `bazaar check`, if it failed. */
+  readonly problem?: string;
+}
+
+async function chooseVictim(market: Market, role: Role): Promise<string> {
+  if (role === "catalog") return "catalog-1";
+  if (role === "follower") return present((await market.followers())[0], "a follower");
+  return role === "leader" ? await market.leader() : ((await market.status()).leader ?? "order-1");
+}
+
+async function crash(
+  market: Market,
+  protocol: DialectName,
+  role: Role,
+  { quick, signal }: EvaluationOptions,
+): Promise<Crash> {
+  const [beforeMs, downMs, afterMs] = quick ? phasesMs.quick : phasesMs.full;
+  const shop = startShop({ ...clientOptions(market, protocol), p: 1, rate: roundsPerSecond, seconds: 600 });
+  const first = shop.snapshot();
+  const samples = [first];
+  const timer = setInterval(() => samples.push(shop.snapshot()), sampleIntervalMs);
+  const mark = (label: string) => ({ label, at: (shop.snapshot().atNs - first.atNs) / 1e9 });
+  const killAndRestart = async () => {
+    await eventually("the clients to start", () => shop.snapshot().rounds > 0);
+    await sleep(beforeMs, undefined, { signal });
+    const victim = await chooseVictim(market, role);
+    const killed = mark("killed");
+    await market.ask({ verb: "kill", name: victim, stayDown: true });
+    await sleep(downMs, undefined, { signal });
+    const revived = mark("revived");
+    await market.start(victim);
+    await eventually(`${victim} to be ready`, async () => (await market.process(victim)).life === "ready");
+    await sleep(afterMs, undefined, { signal });
+    return { victim, marks: [killed, revived] };
+  };
+  const fault = killAndRestart().finally(() => {
+    clearInterval(timer);
+    shop.stop();
+  });
+  // The clients must finish before a failure closes the market.
+  await Promise.allSettled([fault, shop.done]);
+  const report = await shop.done;
+  return {
+    role,
+    ...(await fault),
+    ...clientCounts(report),
+    rates: orderRatesFromSamples(samples, first.atNs),
+    longestGapMs: report.writeGapMs,
+  };
+}
+
+export async function measureCrashes(
+  system: System,
+  protocol: DialectName,
+  trial: EvaluationOptions,
+): Promise<CrashRun> {
+  const options = { market: systemOptions(system, protocol, { cache: cacheSize }) };
+  return await withMarkets(options, trial, async ({ market }): Promise<CrashRun> => {
+    const crashes: Crash[] = [];
+    for (const role of rolesToKill(protocol)) crashes.push(await crash(market, protocol, role, trial));
+    if (system === "protocol" && protocol === "pygmy") return { system, crashes, replicas: "not compared" };
+    // `check` compares replicas only at a common position, which one that has missed an order may never reach.
+    const haveEqualLengths = async () =>
+      new Set((await market.processes("order")).map(({ orders }) => orders)).size === 1;
+    if (!(await poll(haveEqualLengths, catchUpTimeoutMs)))
+      return { system, crashes, replicas: "of different lengths" };
+    const problem = await market.findReplicaDifferences();
+    if (problem === "") return { system, crashes, replicas: "equal" };
+    const differ = problem.startsWith(`check ended with ${exitCodes.verification}:`);
+    return { system, crashes, replicas: differ ? "not equal" : "not compared", problem };
+  });
+}
+
+const publishedCrashes = {
+  asterix:
+    "Asterix's authors stopped the leader under load, and say that clients notice nothing. They give no times.",
+  toystore:
+    "When the toy store's leader was killed, one order failed with status 500, and a new leader was chosen within about 3 s. The order files were equal afterwards.",
+  flask:
+    "Flask's document describes the election and the synchronization after a crash, but measures neither.",
+  pygmy:
+    "Pygmy's report shows the logs of crashes and of a catalog's resynchronization. Its front-end looks for failed servers every 5 s.",
+} as const satisfies Record<DialectName, string>;
+
+export function describeCrashRuns(runs: readonly CrashRun[], protocol: DialectName): ReportSection {
+  const legend = { name: "confirmed orders per second", tone: "first" } as const;
+  const all = runs.flatMap(({ system, crashes }) =>
+    crashes.map((one) => ({ ...one, title: `${systemName(system, protocol)}: ${one.victim}` })),
+  );
+  return {
+    id: "faults",
+    title: "Servers killed under load",
+    finding: runs
+      .map(
+        ({ system, crashes, replicas }) =>
+          `${systemName(system, protocol)}: clients saw ${formatCount(sumField(crashes, "errors"), "error")} and ${formatCount(sumField(crashes, "mismatches"), "wrong answer")}, and the longest time without a confirmed order was ${formatNumber(Math.max(...crashes.map((one) => one.longestGapMs)))} ms. In the end the order logs were ${replicas}.`,
+      )
+      .join(" "),
+    reading:
+      "Vertical lines mark when the server was killed and started again. In a dip, orders waited or failed.",
+    method: `The clients look up and order items ${roundsPerSecond} times a second together, and query their orders if the API can. One server at a time is killed (SIGKILL), stays down, and is started again. ${protocol === "pygmy" ? "Bazaar's killed order server is its leader. " : ""}The cache holds ${cacheSize} items. Refused orders and those of unknown outcome count as errors. One run shows only some of a protocol's faults: bazaar sim searches for the others.`,
+    published: publishedCrashes[protocol],
+    figures: [...Map.groupBy(all, ({ role }) => role)].map(([role, crashes]) => ({
+      title: `Killed: ${role}`,
+      legend: [legend],
+      charts: crashes.map(({ title, rates, marks }) => ({
+        kind: "lines",
+        title,
+        x: rates.map(({ at }) => at),
+        xTicks: "scale",
+        xLabel: "seconds",
+        yLabel: "orders per second",
+        yMax: roundsPerSecond * 1.25,
+        series: [{ ...legend, values: rates.map(({ perSecond }) => perSecond) }],
+        marks,
+      })),
+      table: {
+        caption: `What clients noticed of the killed ${role}`,
+        columns: ["victim", "orders", "errors", "wrong answers", "longest time without an order, ms"],
+        rows: crashes.map((one) => [one.title, one.orders, one.errors, one.mismatches, one.longestGapMs]),
+      },
+    })),
+  };
+}
