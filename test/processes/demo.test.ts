@@ -70,7 +70,7 @@ test("`bazaar demo` fails if an injected bug makes all replicas lose an order", 
   assert.match(output, /✗ .*Each replica has exactly the \d orders that were acknowledged/);
 });
 
-const course = (protocol: string): readonly string[] => ["--log", "course", "--protocol", protocol];
+const course = (protocol: string): readonly string[] => ["--protocol", protocol];
 
 test("`bazaar demo --log course` passes, and calls the protocols unsafe at its start and at its end", async (t) => {
   const output = await runDemo(t, byDepth(course("flask"), course("flask"), ["--log", "course"]));
@@ -143,10 +143,10 @@ fullTest(
   },
 );
 
-test("`bazaar demo` refuses --protocol without `--log course`, or with another --dialect", async () => {
-  const alone = await bazaar("demo", "--protocol", "pygmy");
-  assert.equal(alone.code, 2);
-  assert.match(alone.stderr, /needs `--log course`/);
+test("`bazaar demo` refuses --protocol with `--log embedded`, or with another --dialect", async () => {
+  const safe = await bazaar("demo", "--protocol", "pygmy", "--log", "embedded");
+  assert.equal(safe.code, 2);
+  assert.match(safe.stderr, /Leave --log out/);
   const contradicting = await bazaar("demo", ...course("pygmy"), "--dialect", "flask");
   assert.equal(contradicting.code, 2);
   assert.match(contradicting.stderr, /--protocol pygmy and --dialect flask name different systems/);

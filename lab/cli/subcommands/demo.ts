@@ -20,7 +20,7 @@ import { formatList } from "../../demo/scene.ts";
 import { Transcript } from "../../demo/transcript.ts";
 
 const unsafeAtStart: readonly string[] = [
-  "UNSAFE, for teaching: with --log course, each system runs on the protocol of its own documents.",
+  "UNSAFE, for teaching: each system runs on the protocol of its own documents.",
   "These protocols can lose confirmed orders, oversell, and show stale stock.",
 ];
 const unsafeAtEnd: readonly string[] = [
@@ -35,10 +35,10 @@ const unsafeAfterFailure: readonly string[] = [
 /** Returns the one system that the flags choose, if any. Throws `CommandFailure` if they contradict each other. */
 function chosenSystem({ dialect, protocol, log }: FlagsOf<"demo">): DialectName | undefined {
   if (protocol === undefined) return dialect;
-  if (log !== "course")
+  if (log === "embedded")
     throw usageFailure(
-      "--protocol chooses one of the unsafe published protocols, and needs `--log course`.",
-      `Add \`--log course\`. To play that system on Bazaar's protocol, use \`--dialect ${protocol}\` instead.`,
+      "--protocol chooses one of the unsafe published protocols, and `--log embedded` Bazaar's own.",
+      `Leave --log out. To play that system on Bazaar's protocol, use \`--dialect ${protocol}\` instead.`,
     );
   if (dialect !== undefined && dialect !== protocol)
     throw usageFailure(
@@ -50,7 +50,7 @@ function chosenSystem({ dialect, protocol, log }: FlagsOf<"demo">): DialectName 
 
 export async function run(flags: FlagsOf<"demo">): Promise<ExitCode> {
   const dialect = chosenSystem(flags);
-  const isCourse = flags.log === "course";
+  const isCourse = flags.log === "course" || flags.protocol !== undefined;
   const { stdout, env } = process;
   const transcript = new Transcript((line) => stdout.write(`${line}\n`), useColours(stdout, env));
   const stopped = new AbortController();
@@ -83,9 +83,7 @@ export async function run(flags: FlagsOf<"demo">): Promise<ExitCode> {
   if (isCourse) transcript.add(...unsafeAtEnd);
   const demo = commandToType("demo", env);
   if (dialect === undefined)
-    transcript.add(
-      `To see all of one system:  ${demo} ${isCourse ? "--log course --protocol" : "--dialect"} toystore`,
-    );
+    transcript.add(`To see all of one system:  ${demo} ${isCourse ? "--protocol" : "--dialect"} toystore`);
   transcript.add(`To trace a running market: ${commandToType("watch", env)} --requests`);
   return exitCodes.ok;
 }

@@ -1,5 +1,5 @@
 /**
- * The `sim` subcommand: runs the whole system in a deterministic simulation, once per seed. With `--log course`, it
+ * The `sim` subcommand: runs the whole system in a deterministic simulation, once per seed. With `--protocol`, it
  * simulates one of the four published protocols instead, to reproduce that protocol's known flaws.
  */
 import { randomInt } from "node:crypto";
@@ -26,11 +26,14 @@ const randomFirstSeed = (): number => randomInt(1e6, 2 ** 40);
 const defaultSecondsByLog = { embedded: 120, course: 20 } as const;
 
 export async function run(flags: FlagsOf<"sim">): Promise<ExitCode> {
-  if (flags["fault-model"] !== undefined && (flags.log !== "course" || flags["no-faults"]))
-    throw usageFailure("--fault-model needs `--log course`, and cannot be combined with --no-faults.");
-  if (flags.protocol !== undefined && flags.log !== "course")
-    throw usageFailure("--protocol needs `--log course`.");
-  if (flags.log === "course") return await simulateCourseProtocol(flags);
+  const { protocol, log = protocol === undefined ? "embedded" : "course" } = flags;
+  if (protocol !== undefined && log !== "course")
+    throw usageFailure(
+      `--protocol chooses a published protocol, and --log ${log} Bazaar's own. Leave one out.`,
+    );
+  if (flags["fault-model"] !== undefined && (log !== "course" || flags["no-faults"]))
+    throw usageFailure("--fault-model needs --protocol, and cannot be combined with --no-faults.");
+  if (log === "course") return await simulateCourseProtocol(flags);
   const { seed, seeds, minutes, seconds = defaultSecondsByLog.embedded, json } = flags;
   const from = flags.from ?? randomFirstSeed();
   const options: SimulateOptions = {
@@ -56,12 +59,13 @@ export async function run(flags: FlagsOf<"sim">): Promise<ExitCode> {
 }
 
 /**
- * Runs `sim --log course`. By default it starts at seed 1, not at a random seed, so that the output matches the
+ * Runs `sim --protocol`. By default it starts at seed 1, not at a random seed, so that the output matches the
  * documentation.
  */
 async function simulateCourseProtocol(flags: FlagsOf<"sim">): Promise<ExitCode> {
   const { seed, from = 1, seeds, seconds = defaultSecondsByLog.course, minutes, json } = flags;
-  if (minutes !== undefined) throw usageFailure("`--log course` does not support --minutes; use --seeds.");
+  if (minutes !== undefined)
+    throw usageFailure("A published protocol does not support --minutes; use --seeds.");
   const options: ViolationSearchOptions = {
     protocol: flags.protocol ?? defaultProtocol,
     from: seed ?? from,

@@ -12,8 +12,11 @@ export const labSubcommands = {
       "play the scenarios of the published systems, with a trace of each request; exit code 3 if one fails",
     flags: {
       dialect: choice(dialectNames, "play only this system (default: all four)"),
-      protocol: choice(dialectNames, "with --log course, the same as --dialect"),
-      log: choice(["embedded", "course"], "course: play each system on its own, unsafe protocol", "embedded"),
+      protocol: choice(dialectNames, "play only this system, on its own, unsafe protocol"),
+      log: choice(
+        ["embedded", "course"],
+        "course: play each system on its own, unsafe protocol (default: embedded)",
+      ),
     },
     notes: [
       "It starts temporary markets of its own. A scene that an earlier system has shown takes one line, unless it fails.",
@@ -134,31 +137,30 @@ export const labSubcommands = {
     flags: {
       seed: integer("S", [0, integerMax], "run only this seed, and print every event"),
       seeds: integer("N", [1, 10_000_000], "number of seeds to run", 100),
-      from: integer("S", [0, integerMax], "first seed (default: random; with --log course: 1)"),
+      from: integer("S", [0, integerMax], "first seed (default: random; with --protocol: 1)"),
       minutes: number("M", [0, 100_000], "run for this many minutes of real time instead of --seeds"),
       seconds: number(
         "S",
         [1, 100_000],
-        "simulated seconds with faults for each seed (default 120; with --log course: 20)",
+        "simulated seconds with faults for each seed (default 120; with --protocol: 20)",
       ),
-      "no-faults": toggle("run without faults; with --log course, also with only one client"),
+      "no-faults": toggle("run without faults; with --protocol, also with only one client"),
       protocol: choice(
         dialectNames,
-        "with --log course, the published system to simulate (default: asterix)",
+        "simulate this published system's protocol, until its known errors were found",
       ),
       "fault-model": choice(
         ["concurrency", "assumed", "crashes", "partitions"],
-        "with --log course, count the violations of all seeds under only these faults: none but concurrent clients, the crashes that its documents assume, any crashes, or pauses and partitions",
+        "with --protocol, count the violations of all seeds under only these faults: none but concurrent clients, the crashes that its documents assume, any crashes, or pauses and partitions",
       ),
       log: choice(
         ["embedded", "engine", "course"],
-        "which system to run; engine: with the log on an external engine; course: a published protocol, until its known errors were found",
-        "embedded",
+        "which system to run; engine: with the log on an external engine; course: that of --protocol, or asterix (default: embedded)",
       ),
       json,
     },
     notes: [
-      "With --log course, exit code 0 means that the known violations of the protocol were found; 3 means that one of them was not. With --fault-model, any counts give exit code 0.",
+      "With --protocol, exit code 0 means that the known violations of the protocol were found; 3 means that one of them was not. With --fault-model, any counts give exit code 0.",
       "The known violations of asterix are a lost order, a duplicated order and stock taken without an order; of toystore and flask, a lost order and a stale read; of pygmy, an oversold item, a stale read and catalogs that differ.",
     ],
   }),
