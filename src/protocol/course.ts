@@ -2,7 +2,7 @@
  * The process configurations for `bazaar up --protocol` and `tier`, which run the published course systems' own protocols
  * (published/). Those protocols are unsafe, and exist for teaching and for testing the consistency checkers.
  */
-import type { Address, ServiceAddress } from "../lib/net/address.ts";
+import { type Address, formatAddress, type ServiceAddress } from "../lib/net/address.ts";
 import type { DialectName } from "./dialects.ts";
 
 export const defaultCourseProtocol: DialectName = "asterix";
@@ -19,6 +19,9 @@ export interface TierAddress extends ServiceAddress {
   /** Whether the address file marks the tier as "mine": the user runs it, and `up` leaves it out. */
   readonly isExternal?: boolean;
 }
+
+export const describeExternalTier = (tier: TierAddress): string =>
+  `${tier.name} is yours to run, at http://${formatAddress(tier)}`;
 
 /** Where all servers of a published system listen (published/programs/addresses.ts). */
 export interface CourseAddresses {

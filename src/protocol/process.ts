@@ -10,7 +10,7 @@ import type { EventOf } from "../lib/event.ts";
 import type { Address, ServiceAddress } from "../lib/net/address.ts";
 import type { LinkRules } from "../lib/net/link-faults.ts";
 import type { ArchiveConfig, ArchiveStatus } from "./archive.ts";
-import type { CourseConfig } from "./course.ts";
+import type { CourseConfig, TierAddress } from "./course.ts";
 import type { Crash } from "./crash.ts";
 import type { DialectName } from "./dialects.ts";
 import type { ProcessMetrics, Sample } from "./metrics.ts";
@@ -260,6 +260,10 @@ export interface ClusterStatus {
   readonly market: string;
   /** Set for Pygmy's protocol (published/), which never has a leader, and whose order servers each keep their own orders. */
   readonly isLeaderless?: true;
+  /** The published system whose protocol runs, if any. */
+  readonly protocol?: DialectName;
+  /** The tiers that `up --addresses` leaves to the user, if any. They are not among `processes`, but one may be the leader. */
+  readonly externalTiers?: readonly TierAddress[];
   /** The path of the market's items in the API, such as `stocks`. */
   readonly resource: string;
   readonly engine: string;

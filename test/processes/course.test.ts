@@ -34,16 +34,18 @@ test("`up --log course` warns that it is unsafe, and really loses an acknowledge
     processes.map(({ name }) => name),
     ["order-1", "order-2", "order-3", "catalog-1", "frontend-1"],
   );
-  assert.match((await market.run("status")).stdout, /order-3 leads \(log course: UNSAFE\)/);
+  assert.match((await market.run("status")).stdout, /order-3 leads \(protocol asterix: UNSAFE\)/);
 
   assert.deepEqual(await place(), [200, 0]);
   await market.killAndKeepDown("order-3");
   assert.deepEqual(await place(), [200, 1]);
   await eventually("order-2 to lead", async () => (await market.status()).leader === "order-2");
   await market.start("order-3");
-  await eventually("order-3 to be back", async () => (await market.process("order-3")).life === "ready");
   const log = (name: string): string =>
-    readFileSync(join(market.replicaDirectory(name), "orders.log"), "utf8");
+    readFileSync(
+      join(market.replicaDirectory(name), `order_log_${name === "order-3" ? 9094 : 9092}.csv`),
+      "utf8",
+    );
   assert.equal(log("order-3"), log("order-2"));
 
   // Reproduce the first of the protocol's five known flaws: the leader acknowledges an order that no other replica has.
@@ -54,7 +56,7 @@ test("`up --log course` warns that it is unsafe, and really loses an acknowledge
 
   const shown = await market.run("log", "show", "order-3");
   assert.equal(shown.code, 2);
-  assert.match(shown.stderr, /orders\.log/);
+  assert.match(shown.stderr, /in the folder .*order-3/);
   await runSuccessfully(market, "down");
 
   // After a restart, order-3 leads again. It first fetches the order that only order-2 has.
@@ -72,8 +74,9 @@ test("`up --log course` warns that it is unsafe, and really loses an acknowledge
 });
 
 test("`--protocol pygmy` serves Pygmy's API from two order servers and two catalogs, logs each request in every tier, and stays in force after a restart", async (t) => {
-  const market = await startMarket(t, { words: ["--log", "course", "--protocol", "pygmy"] });
+  const market = await startMarket(t, { words: ["--protocol", "pygmy"] });
   assert.doesNotMatch(market.supervisorOutput, /no leader|not change the protocol/);
+  assert.match(market.supervisorOutput, /^try +curl 'http:\S+\/lookup\?item=1'$/m);
   const watch = spawn(process.execPath, [bazaarScriptPath, "watch", "--requests", "--data", market.data]);
   registerCleanup(t, () => watch.kill("SIGKILL"));
   const watched = collectOutput(watch);
@@ -124,7 +127,7 @@ test("`--protocol pygmy` serves Pygmy's API from two order servers and two catal
 
 test("a start with another system's dialect names that system's protocol", () => {
   const warnings = (flags: object) => courseWarnings(flags as FlagsOf<"up">).join("\n");
-  assert.match(warnings({ dialect: "flask" }), /system asterix.*`--log course --protocol flask`/s);
+  assert.match(warnings({ dialect: "flask" }), /system asterix.*`--protocol flask`/s);
   assert.doesNotMatch(warnings({ dialect: "flask", protocol: "flask" }), /--protocol/);
 });
 

@@ -345,5 +345,5 @@ test("a market created from the example with bundles in docs/market-files.md can
     "0",
   );
   assert.equal(course.code, 2);
-  assert.match(course.stderr, /`--log course` does not support products, bundles or locations/);
+  assert.match(course.stderr, /published protocol does not support products, bundles or locations/);
 });

@@ -5,6 +5,7 @@
 import { randomBytes } from "node:crypto";
 import { mkdir } from "node:fs/promises";
 import { resolve } from "node:path";
+import type { TierHost } from "../../../published/programs/processes.ts";
 import type { FlagsOf } from "../../../src/cli/arguments/subcommand-table.ts";
 import { eventLine, timeOfDay } from "../../../src/cli/output/event-text.ts";
 import {
@@ -46,7 +47,6 @@ import {
   type TierAddress,
 } from "../../../src/protocol/course.ts";
 import { type DialectName, dialectNames } from "../../../src/protocol/dialects.ts";
-import type { ProcessHost } from "../../../src/protocol/process.ts";
 import type { DirectoryLock } from "../../../src/storage/sqlite/file/directory-lock.ts";
 import { readAddressFile } from "../address-file.ts";
 import { startCourse } from "../entry.ts";
@@ -126,12 +126,12 @@ async function serve(config: CourseConfig, own: TierAddress): Promise<void> {
   onShellExit(stop);
   const files = config.role === "frontend" ? "" : `; its files are in ${config.directory}`;
   print(`starts with the protocol of ${config.protocol} (UNSAFE, for teaching)${files}`);
-  const host: Pick<ProcessHost, "emit" | "cluster"> & { printRequest(line: string): void } = {
+  const host: TierHost = {
     emit: (event) => write(eventLine({ at: Date.now(), process: own.name, event }, false)),
     cluster: () => Promise.reject(new Error("This tier runs without a supervisor.")),
     printRequest: print,
   };
-  const starting = startCourse(config, host as unknown as ProcessHost);
+  const starting = startCourse(config, host);
   // A starting server may be rewriting its file, so it finishes first. A front-end only waits for the others.
   const running = await (own.role === "frontend" ? Promise.race([starting, stopRequest.promise]) : starting);
   if (running !== undefined) print(`listens on http://${formatAddress(own)}`);

@@ -44,6 +44,8 @@ export interface Dialect {
    * Set if the dialect shows items in the same JSON format as the API, so that cached replies can be sent unchanged.
    */
   readonly itemsAsInApi?: true;
+  /** The path that looks up the market's first item, given its URL-encoded name, if it differs from the API's path. */
+  readonly examplePath?: (name: string) => string;
   /** The handler of each route. `argument` is the value of the route's path or query parameter. */
   readonly answers: Readonly<
     Record<DialectRequest, (argument: string, requested: DialectRequestData) => DialectAction>

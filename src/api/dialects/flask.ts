@@ -35,6 +35,7 @@ const failureReply = (message: string, status = 404) => ({ status, body: { order
 export const flask: Dialect = {
   market: "numbered-stocks",
   connection: "closed",
+  examplePath: (name) => `/stocks?stock_name=${name}`,
   answers: {
     "GET /stocks?stock_name": (name) =>
       lookUpItem(name, {

@@ -56,6 +56,7 @@ function buyBook(item: string): DialectAction {
 export const pygmy: Dialect = {
   market: "books",
   connection: "closed",
+  examplePath: () => "/lookup?item=1",
   answers: {
     "GET /search?topic": searchBooks,
     "GET /lookup?item": lookUpBook,

@@ -62,11 +62,15 @@ export const marketSubcommands = {
         "number of order replicas (default: as in the data directory; for a new one 3)",
       ),
       log: logFlag(
-        "what replicates the market: embedded, an etcd cluster such as etcd://10.0.0.1:2379,10.0.0.2:2379, PostgreSQL such as postgres://user:password@10.0.0.1,10.0.0.2/database, or course, a published protocol for teaching, UNSAFE: it loses and duplicates orders",
+        "what replicates the market: embedded, an etcd cluster such as etcd://10.0.0.1:2379,10.0.0.2:2379, PostgreSQL such as postgres://user:password@10.0.0.1,10.0.0.2/database, or course, UNSAFE: the data directory's --protocol, for a new one asterix",
       ),
       protocol: choice(
         dialectNames,
-        "with --log course, the published system whose protocol runs; on that system's own market, naming it also sets --dialect (default: as in the data directory; for a new one asterix)",
+        "run this published system's own protocol, for teaching, UNSAFE: it loses and duplicates orders; on that system's own market it also sets --dialect",
+      ),
+      addresses: text(
+        "FILE",
+        'with --protocol, where the tiers listen; those marked "mine" are left for you to run, see `tier --help`',
       ),
       join: engineFlag(
         "join a market that other hosts run; give the address of its --log, and its secret in the environment variable BAZAAR_SECRET",

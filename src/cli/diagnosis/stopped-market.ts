@@ -1,6 +1,8 @@
 /** Inspects the files of a stopped market to report on its databases and its last start. */
+
 import { resolve } from "node:path";
 import { allReplicaFiles } from "../../processes/inspection/replica-files.ts";
+import { engineFlagOf } from "../../processes/supervisor/data-directory/cluster-file.ts";
 import {
   containsCluster,
   readCourseClusterFile,
@@ -21,8 +23,9 @@ import { wasStandalone } from "../startup/standalone-marker.ts";
 export async function stoppedMarketAdvice(directory: string): Promise<string | undefined> {
   const data = resolve(directory);
   if (!containsCluster(data)) return undefined;
-  if (readCourseClusterFile(data) !== undefined)
-    return `Start the market again: \`${upCommand({ data })} --log course\`, with its other flags as before.`;
+  const course = readCourseClusterFile(data);
+  if (course !== undefined)
+    return `Start the market again: \`${upCommand({ data })} ${engineFlagOf(course)}\`, with its other flags as before. Servers started with \`tier\` have no supervisor to ask.`;
   const lastStart = await readStartNote(openArchiveNotes(data)).catch(() => undefined);
   const market = { data, archive: lastStart?.location, isStandalone: wasStandalone(data) };
   const lost = await lostDatabaseAdvice(market);

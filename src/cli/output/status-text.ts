@@ -3,6 +3,7 @@
 import { latestRules } from "../../app/schema.ts";
 import { type LinkRules, noLinkRules } from "../../lib/net/link-faults.ts";
 import { isDiskSpaceLow } from "../../processes/supervisor/data-directory/disk-usage.ts";
+import { describeExternalTier } from "../../protocol/course.ts";
 import type { ClusterStatus, DiskUsage, ProcessRow } from "../../protocol/process.ts";
 import { countWithNoun } from "../../protocol/process-events.ts";
 import { accessStatus } from "../../ui/model/access-status.ts";
@@ -192,9 +193,14 @@ function archiveNotes(cluster: ClusterStatus): readonly string[] {
 }
 
 export function statusText(cluster: ClusterStatus): string {
-  const without = cluster.isLeaderless ? "the servers take turns" : "no leader";
+  const without = cluster.isLeaderless
+    ? "the servers take turns"
+    : `no ${cluster.externalTiers ? "known " : ""}leader`;
   const leadership = cluster.leader === null ? without : `${cluster.leader} leads`;
-  const term = cluster.engine === "course" ? " (log course: UNSAFE)" : ` in term ${cluster.term}`;
+  const term =
+    cluster.engine === "course"
+      ? ` (protocol ${cluster.protocol ?? "of a course"}: UNSAFE)`
+      : ` in term ${cluster.term}`;
   const headline = `market ${cluster.market}, ${leadership}${term}`;
   const links = linkNotes(cluster.links ?? noLinkRules);
   const stalled = stalledRecoveryAdvice(cluster) ?? (cluster.leader === null ? cluster.obstacle : undefined);
@@ -202,6 +208,7 @@ export function statusText(cluster: ClusterStatus): string {
     cluster.standalone
       ? "standalone: both roles share one process and its memory; there is no failover\n"
       : "",
+    ...(cluster.externalTiers ?? []).map((tier) => `${describeExternalTier(tier)}\n`),
     ...accessNotes(cluster),
     ...pausedFeatureNotes(cluster).map(({ title, meaning, advice }) => `${title}. ${meaning} ${advice}\n`),
     ...(cluster.disks ?? []).map(diskNote),

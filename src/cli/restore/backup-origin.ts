@@ -18,7 +18,7 @@ export function readMarketOrigin(directory: string): MarketOrigin {
   const { cluster, engine, orders: replicas, market, restorations = [] } = parsed.file;
   if (engine === "course") {
     throw usageFailure(
-      "A market that was started with `--log course` cannot be backed up. Its logs are text files that you can copy.",
+      "A market with a published protocol (--protocol) cannot be backed up. Its logs are text files that you can copy.",
     );
   }
   const begun = new Date().toISOString();

@@ -1,14 +1,16 @@
 /** Prints the progress of `up`: the market's layout, warnings, and its addresses once it is ready. */
 
+import { dialects } from "../../api/dialects/all.ts";
 import type { EffectiveSetting } from "../../lib/command-line/setting.ts";
 import type { ServiceAddress } from "../../lib/net/address.ts";
+import { quoteForShell } from "../../lib/quote-for-shell.ts";
 import { poll } from "../../lib/waiting.ts";
 import { servedConnectionsMax } from "../../processes/frontend/connections/client-connections.ts";
 import type { RunSettings } from "../../processes/supervisor/children/layout.ts";
 import { openFilesMax } from "../../processes/supervisor/children/open-files.ts";
 import { fileSystemProblem } from "../../processes/supervisor/data-directory/file-system.ts";
 import type { RunningSystem } from "../../processes/supervisor/system.ts";
-import { courseServers } from "../../protocol/course.ts";
+import { courseServers, describeExternalTier } from "../../protocol/course.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { unusedSettingsWarning } from "../new-shop/shop-files.ts";
 import { courseWarnings } from "./course-flags.ts";
@@ -59,12 +61,15 @@ export function announceLayout(
   const connectionsMax = flags.log.engine === "course" ? undefined : servedConnectionsMax(openFilesMax());
   const text =
     `market      ${market.name}: ${market.sides.join(" and ")}${isNew ? `, created with ${items}` : ""}\n` +
-    (flags.dialect === undefined ? "" : `dialect     ${flags.dialect}; Bazaar's own API is under /api\n`) +
+    (flags.dialect === undefined || layout.externalTiers.some(({ role }) => role === "frontend")
+      ? ""
+      : `dialect     ${flags.dialect}; Bazaar's own API is under /api\n`) +
     `data        ${directory}\n` +
     (flags.standalone ? "standalone  one process and one copy of the data: no failover\n" : "") +
     `orders      ${ports(orders)}\n` +
     `catalogs    ${ports(catalogs)}\n` +
     `front-ends  ${ports(frontends)}\n` +
+    layout.externalTiers.map((tier) => `left out    ${describeExternalTier(tier)}\n`).join("") +
     (plainAddress === undefined
       ? ""
       : `plain port  ${plainAddress.port} on ${plainAddress.host}, for the subcommands and the console\n`) +
@@ -76,6 +81,7 @@ export function announceLayout(
     data: directory,
     ...(flags.standalone && { standalone: true }),
     ports: Object.fromEntries([...orders, ...catalogs, ...frontends].map(({ name, port }) => [name, port])),
+    ...(layout.externalTiers.length > 0 && { externalTiers: layout.externalTiers }),
     plainPort: plainAddress?.port,
     connectionsMax,
   });
@@ -175,7 +181,7 @@ export async function announceReady(
   flags: FlagsOf<"up">,
   output: UpOutput,
 ): Promise<void> {
-  const { supervisor, url, cluster } = system;
+  const { supervisor, url, cluster, layout } = system;
   const namesOf = (matches: (state: string) => boolean): string =>
     supervisor.processes.flatMap(({ plan, life }) => (matches(life) ? plan.name : [])).join(", ");
   const slow = setTimeout(() => {
@@ -187,16 +193,23 @@ export async function announceReady(
     );
   }, slowStartMs);
   await supervisor.started;
-  if (courseServers(flags.protocol).hasLeader) await waitForLeader(system, output);
+  // An election may need a tier that the user has not started yet.
+  if (courseServers(flags.protocol).hasLeader && layout.externalTiers.length === 0)
+    await waitForLeader(system, output);
   clearTimeout(slow);
   await announceAccess(system, flags, output);
   if (flags.office) await (await import("./announce-office.ts")).announceOffice(url, flags.data, output);
-  const failed = namesOf((state) => state === "failed");
+  const missing = [namesOf((state) => state === "failed") || [], layout.externalTiers.map(({ name }) => name)]
+    .flat()
+    .join(", ");
   const seconds = (performance.now() / 1_000).toFixed(1);
-  const message = `ready in ${seconds} s${failed === "" ? "" : ` without ${failed}`}: ${url}`;
+  const message = `ready in ${seconds} s${missing === "" ? "" : ` without ${missing}`}: ${url}`;
   const { resource, items } = cluster.file.market;
   const [item] = items;
-  const example = item && `\ntry         curl ${url}/${resource}/${encodeURIComponent(item.name)}`;
+  const pathOf = (name: string): string =>
+    (flags.dialect && dialects[flags.dialect].examplePath?.(name)) ?? `/${resource}/${name}`;
+  const target = item && url + pathOf(encodeURIComponent(item.name));
+  const example = target && `\ntry         curl ${/[?'()*![]/.test(target) ? quoteForShell(target) : target}`;
   output.announce("ready", message + (example ?? ""), { message, url });
 }
 

@@ -16,7 +16,7 @@ export function archiveConfigFromFlags(flags: FlagsOf<"up">): ArchiveConfig | un
     throw usageFailure("--auto-restore needs --archive.", "Name the archive, or leave --auto-restore out.");
   if (archive === undefined) return undefined;
   if (flags.log.engine === "course")
-    throw usageFailure("`--log course` does not support archives; leave --archive out.");
+    throw usageFailure("A published protocol (--protocol) does not support archives; leave --archive out.");
   const data = resolve(flags.data);
   const cluster = readClusterFile(data);
   if (cluster?.kind === "valid" && cluster.file.isStaging)

@@ -1,30 +1,96 @@
-/** What `--log course` and `--protocol` imply for the other flags of `up`. */
+/** What `--protocol`, `--log course` and `--addresses` imply for the other flags of `up`. */
 import { dialects } from "../../api/dialects/all.ts";
+import { featureSettings } from "../../app/operation.ts";
 import { usageFailure } from "../../lib/command-line/command-failure.ts";
 import type { EffectiveSetting } from "../../lib/command-line/setting.ts";
+import { formatAddress } from "../../lib/net/address.ts";
 import { readCourseClusterFile } from "../../processes/supervisor/data-directory/data-directory.ts";
-import { courseServers, defaultCourseCacheEntries, defaultCourseProtocol } from "../../protocol/course.ts";
+import {
+  type CourseAddresses,
+  courseServers,
+  defaultCourseCacheEntries,
+  defaultCourseProtocol,
+} from "../../protocol/course.ts";
+import type { DialectName } from "../../protocol/dialects.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
+import { loadLab } from "../programs/load-lab.ts";
 
-/** With `--log course`, sets the flags that the protocol decides, and shows them in the settings. */
-export function applyCourseFlags<Flags extends FlagsOf<"up">>(
+/** The published protocols run without these settings. Others that they lack are refused (up-options.ts). */
+const ignoredSettings: ReadonlySet<string> = new Set([
+  ..."office keep-alive log-keep log-segment archive-keep ignore-archived".split(" "),
+  ..."host-name host-address host-ports no-token BAZAAR_TOKEN".split(" "),
+  ...featureSettings.filter(({ isIgnorable }) => isIgnorable).map(({ flag }) => flag),
+]);
+
+interface CourseChoice<Flags> {
+  readonly flags: Flags;
+  readonly settings: readonly EffectiveSetting[];
+  readonly addresses?: CourseAddresses | undefined;
+  /** One for each given setting that has no effect. */
+  readonly warnings: readonly string[];
+}
+
+/** With a published protocol, sets the flags that it and its address file decide, and shows them in the settings. */
+export async function applyCourseFlags<Flags extends FlagsOf<"up">>(
   flags: Flags,
   settings: readonly EffectiveSetting[],
-): readonly [Flags, readonly EffectiveSetting[]] {
-  if (flags.log.engine !== "course") {
-    if (flags.protocol === undefined) return [flags, settings];
-    throw usageFailure(
-      "--protocol chooses one of the unsafe published protocols, and needs `--log course`.",
-      `Add \`--log course\`. To serve that system's client safely, use \`--dialect ${flags.protocol}\` instead.`,
-    );
-  }
+): Promise<CourseChoice<Flags>> {
+  const given = settings
+    .filter(({ source, value }) => source !== "default" && value !== false)
+    .map(({ name }) => name);
+  if (!choosesCourse(flags, given)) return { flags, settings, warnings: [] };
   const chosen = chooseProtocol(flags);
-  const { catalogs } = courseServers(chosen.protocol);
-  const implied = { ...chosen, catalogs, cache: flags.cache ?? defaultCourseCacheEntries };
-  return [
-    { ...flags, ...implied },
-    settings.map((setting) => ({ ...setting, value: Reflect.get(implied, setting.name) ?? setting.value })),
-  ];
+  const { protocol = defaultCourseProtocol } = chosen;
+  const { catalogs } = courseServers(protocol);
+  const addresses = await readAddresses(flags, protocol);
+  const frontend = addresses?.tiers.find(({ role }) => role === "frontend");
+  for (const name of ["host", "port"] as const)
+    if (frontend !== undefined && given.includes(name) && flags[name] !== frontend[name])
+      throw usageFailure(
+        `--${name} ${flags[name]} contradicts --addresses, by which all tiers expect the front-end at ${formatAddress(frontend)}.`,
+        `Leave --${name} out, and set "frontend-1" in ${flags.addresses}.`,
+      );
+  const { host, port } = frontend ?? flags;
+  const cache = flags.cache ?? defaultCourseCacheEntries;
+  const implied = { ...chosen, log: "course", catalogs, cache, host, port, office: false };
+  const warnings = given
+    .filter((name) => ignoredSettings.has(name) || (name === "catalogs" && flags.catalogs !== catalogs))
+    .map((name) => `${name.replace(/^(?=[a-z])/, "--")} has no effect with the protocol of ${protocol}.`);
+  if (frontend?.isExternal && flags.cache)
+    warnings.push("--cache has no effect on a front-end that you run.");
+  return {
+    flags: { ...flags, ...implied, log: { engine: "course" } },
+    settings: settings.map((setting) => ({
+      ...setting,
+      value: Reflect.get(implied, setting.name) ?? setting.value,
+    })),
+    addresses,
+    warnings,
+  };
+}
+
+/** Whether the flags choose a published protocol. `given` names those that are set. Throws `CommandFailure` if they conflict. */
+function choosesCourse({ log, protocol, addresses }: FlagsOf<"up">, given: readonly string[]): boolean {
+  if (protocol === undefined && addresses !== undefined)
+    throw usageFailure("--addresses places the tiers of a published system, and needs --protocol NAME.");
+  if (log.engine === "course" || protocol === undefined) return log.engine === "course";
+  const other = given.find((name) => ["log", "join", "standalone"].includes(name));
+  if (other === undefined) return true;
+  throw usageFailure(
+    `--protocol chooses one of the unsafe published protocols, and --${other} chooses Bazaar's own.`,
+    `Leave --${other} out. To serve that system's client safely, use \`--dialect ${protocol}\` instead.`,
+  );
+}
+
+async function readAddresses(
+  flags: FlagsOf<"up">,
+  protocol: DialectName,
+): Promise<CourseAddresses | undefined> {
+  if (flags.addresses === undefined) return undefined;
+  const orders = readCourseClusterFile(flags.data)?.orders ?? flags.orders ?? courseServers(protocol).orders;
+  const addresses = await (await loadLab()).readAddresses(flags.addresses, protocol, Number(orders));
+  if (addresses.tiers.some(({ isExternal }) => !isExternal)) return addresses;
+  throw usageFailure(`${flags.addresses} marks every tier as "mine", so \`up\` has nothing to start.`);
 }
 
 /**
@@ -39,7 +105,7 @@ function chooseProtocol(flags: FlagsOf<"up">): Partial<Pick<FlagsOf<"up">, "prot
   if (created !== undefined && created !== protocol)
     throw usageFailure(
       `The market in ${flags.data} runs the protocol ${created}, and --protocol says ${protocol}.`,
-      "Leave the flag out to continue with this market, or create a new one with another --data DIR.",
+      `Continue this market with --protocol ${created}, or create a new one with another --data DIR.`,
     );
   const { market } = dialects[protocol];
   const isOwnMarket = (flags.market ?? stored?.market.name ?? market) === market;
@@ -52,11 +118,11 @@ export function courseWarnings({
   protocol = defaultCourseProtocol,
 }: FlagsOf<"up">): readonly string[] {
   const unsafe =
-    `\n*** UNSAFE, for teaching: --log course runs the protocol of the published course system ${protocol}. ***\n` +
+    `\n*** UNSAFE, for teaching: this market runs the protocol of the published course system ${protocol}. ***\n` +
     "When a process dies or pauses at the wrong moment, such a protocol loses confirmed orders, takes stock without\n" +
     "an order or shows stale items, and some oversell without any failure. Follow it with `watch --requests`;\n" +
     "docs/course/published-protocol.md explains its faults. Do not keep real data in it.\n";
   if (dialect === undefined || dialect === protocol) return [unsafe];
-  const advice = `To run its own protocol, start a new market with \`--log course --protocol ${dialect}\`.`;
+  const advice = `To run its own protocol, start a new market with \`--protocol ${dialect}\`.`;
   return [unsafe, `--dialect ${dialect} does not change the protocol. ${advice}`];
 }

@@ -20,7 +20,7 @@ import type { FlagsOf } from "../arguments/subcommand-table.ts";
 /** Throws `CommandFailure` for a flag that `--log course`, the teaching protocol, does not support. */
 export function requireCourseSupportsFlags(flags: FlagsOf<"up">): void {
   const refuse = (what: string): never => {
-    throw usageFailure(`\`--log course\` ${what}`);
+    throw usageFailure(`A published protocol (--protocol) ${what}`);
   };
   if (flags.frontends > 1) refuse("supports only one front-end, because the front-end chooses the leader.");
   if (flags["guard-sells"])
@@ -42,8 +42,8 @@ export function requireCourseSupportsFlags(flags: FlagsOf<"up">): void {
 export function requireCourseSupportsMarket({ items, locations = [] }: MarketDefinition): void {
   if (locations.length === 0 && !items.some(hasStockFields)) return;
   throw usageFailure(
-    "`--log course` does not support products, bundles or locations, and the market file has some.",
-    "Remove them from the file, or leave --log out.",
+    "A published protocol does not support products, bundles or locations, and the market file has some.",
+    "Remove them from the file, or run the market with `up`, without --protocol.",
   );
 }
 

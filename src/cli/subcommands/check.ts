@@ -13,6 +13,7 @@ import {
 } from "../../processes/replica/state-comparison.ts";
 import type { ReplicaDigest } from "../../processes/supervisor/control/control.ts";
 import { askStatus, askSupervisorOrThrow } from "../../processes/supervisor/control/control-client.ts";
+import { describeExternalTier } from "../../protocol/course.ts";
 import type { ClusterStatus, ProcessRow } from "../../protocol/process.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { repairAdvice } from "../diagnosis/repair-advice.ts";
@@ -46,6 +47,8 @@ async function collectHashes(data: string, known: readonly ReplicaHash[]): Promi
     const down = replicas
       .filter((row) => !isLive(row))
       .map(({ name, up, life }) => `${name} is ${up ? "recovering" : life}`);
+    for (const tier of cluster.externalTiers ?? [])
+      if (tier.role === "order") down.push(describeExternalTier(tier));
     for (const row of replicas) if (isLive(row)) replicaHashesOf(row).forEach(add);
     const seen = [...sightings.values()];
     const comparison = compareStates(live, seen);
@@ -176,7 +179,7 @@ export async function run(flags: FlagsOf<"check">): Promise<ExitCode> {
   if (observed.live.length === 0) {
     throw new CommandFailure(
       exitCodes.unreachable,
-      `No order replica can be compared, because none answers: ${observed.down.join(", ")}.`,
+      `No order replica can be compared, because none answers the supervisor: ${observed.down.join(", ")}.`,
       ["Run `bazaar status` to see why."],
     );
   }

@@ -130,7 +130,9 @@ export async function run(
   _: readonly string[],
   givenSettings: readonly EffectiveSetting[],
 ): Promise<ExitCode> {
-  const { flags, settings: own } = applyStandaloneFlags(...applyCourseFlags(given, givenSettings));
+  const course = await applyCourseFlags(given, givenSettings);
+  const { flags, settings: own } = applyStandaloneFlags(course.flags, course.settings);
+  for (const warning of course.warnings) process.stderr.write(`${warning}\n`);
   const directory = resolve(flags.data);
   const hasUpFlags = own.some(
     ({ name, source }) => source === "flag" && name !== "data" && name !== "config",

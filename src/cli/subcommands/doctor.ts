@@ -8,7 +8,10 @@ import { resolve } from "node:path";
 import { type ExitCode, exitCodes } from "../../lib/command-line/command-failure.ts";
 import { askStatus, askSupervisorOrThrow } from "../../processes/supervisor/control/control-client.ts";
 import { errorMessageOf, requestAsOperator } from "../../processes/supervisor/control/running-market.ts";
-import { readClusterFile } from "../../processes/supervisor/data-directory/data-directory.ts";
+import {
+  readClusterFile,
+  readCourseClusterFile,
+} from "../../processes/supervisor/data-directory/data-directory.ts";
 import { fileSystemProblem } from "../../processes/supervisor/data-directory/file-system.ts";
 import { rewriteCommandHints } from "../arguments/invocation.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
@@ -20,6 +23,7 @@ const replyTimeoutMs = 10_000;
 
 /** Returns the `data` of an API reply, or an error message. */
 async function fetchData<Data>(data: string, path: string): Promise<Data | string> {
+  if (readCourseClusterFile(data) !== undefined) return "A published protocol has no such route.";
   try {
     const response = await requestAsOperator(data, path, { signal: AbortSignal.timeout(replyTimeoutMs) });
     return response.ok

@@ -75,7 +75,8 @@ export async function run(
   _: readonly string[],
   givenSettings: readonly EffectiveSetting[],
 ): Promise<ExitCode> {
-  const { flags, settings } = applyStandaloneFlags(...applyCourseFlags(given, givenSettings));
+  const course = await applyCourseFlags(given, givenSettings);
+  const { flags, settings } = applyStandaloneFlags(course.flags, course.settings);
   const output = new UpOutput(flags);
   const { engine } = flags.join ?? flags.log;
   const directory = resolve(flags.data);
@@ -105,7 +106,10 @@ export async function run(
     isNew: true,
     isReadingArchive: false,
   };
-  const starting = startSystem(await buildSystemOptions(up, market), stop);
+  const starting = startSystem(
+    { ...(await buildSystemOptions(up, market)), addresses: course.addresses },
+    stop,
+  );
   handleStopRequests(up, starting);
   const system = await starting.catch(async (error: unknown) => {
     // In JSON mode, also log the error as a JSON line. `main` prints it as text on standard error in either mode.
@@ -119,6 +123,7 @@ export async function run(
     stopWithError(up, `${directory} was deleted while Bazaar ran: stopping. Orders since then are lost.`),
   );
   announceStart(up, system);
+  for (const warning of course.warnings) output.say("warn", "warning", warning);
 
   const code = await ended.promise;
   await system.close();
@@ -347,7 +352,7 @@ function handleStopRequests({ output, stop }: UpContext, starting: Promise<Runni
  */
 function announceStart(up: UpContext, system: RunningSystem): void {
   const { flags, settings, directory, runSettings, output, isNew, isStopping } = up;
-  announceToken(system, output);
+  if (flags.log.engine !== "course") announceToken(system, output);
   announceLayout(system, directory, flags, output, isNew);
   for (const warning of startWarnings(system.cluster, directory, flags, settings))
     output.say("warn", "warning", warning);

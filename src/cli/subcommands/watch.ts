@@ -37,10 +37,18 @@ function parseTopicsFlag(only: string | undefined): ReadonlySet<string | undefin
 /**
  * Formats the market's current leader and unavailable processes as the line that `watch` prints before the first event.
  */
-function initialStatusLine({ market, leader, term, processes, isLeaderless }: ClusterStatus): string {
-  const without = isLeaderless ? "the servers take turns" : "no leader";
+function initialStatusLine({
+  market,
+  leader,
+  term,
+  processes,
+  isLeaderless,
+  externalTiers,
+}: ClusterStatus): string {
+  const without = isLeaderless ? "the servers take turns" : `no ${externalTiers ? "known " : ""}leader`;
   const leadership = leader === null ? without : `${leader} leads${inTerm(term)}`;
   const unavailable = processes.filter(({ up }) => !up).map(({ name, life }) => `, ${name} is ${life}`);
+  for (const { name } of externalTiers ?? []) unavailable.push(`, ${name} is yours and is not watched`);
   return `market ${market}: ${leadership}${unavailable.join("")}; waiting for events (Ctrl-C to quit)\n`;
 }
 

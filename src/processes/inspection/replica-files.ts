@@ -55,7 +55,7 @@ export function replicaFilesOf(data: string, name: string): ReplicaFiles {
   const { cluster, engine } = parsed.file;
   if (engine === "course")
     throw usageFailure(
-      `A market with \`--log course\` keeps its log as plain text: read ${join(directory, name, "orders.log")}.`,
+      `A market with a published protocol (--protocol) keeps its log as plain text, in the folder ${join(directory, name)}.`,
     );
   const replicas = replicasOf(parsed.file);
   const replica = replicas.find(({ id }) => orderReplicaName(id) === name);

@@ -8,9 +8,9 @@ import { randomBytes } from "node:crypto";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import type { EffectiveSetting } from "../../lib/command-line/setting.ts";
-import type { Address } from "../../lib/net/address.ts";
+import { type Address, formatAddress } from "../../lib/net/address.ts";
 import type { MarketDefinition } from "../../market/definition/definition.ts";
-import { courseServers } from "../../protocol/course.ts";
+import { courseServers, defaultCourseProtocol } from "../../protocol/course.ts";
 import type { Sample } from "../../protocol/metrics.ts";
 import { isRequestEvent } from "../../protocol/request-events.ts";
 import type { TimelineEvent } from "../../protocol/timeline.ts";
@@ -23,9 +23,9 @@ import {
   type LayoutOptions,
   planLayout,
   planReplica,
+  requireListenAddresses,
 } from "./children/layout.ts";
 import { openFilesMax } from "./children/open-files.ts";
-import { requirePublicPort } from "./children/public-port-failure.ts";
 import { Supervisor } from "./children/supervisor.ts";
 import { ControlServer } from "./control/control-server.ts";
 import { resolveTokens, storedTokenHash, storeTokenHash } from "./data-directory/access-token.ts";
@@ -198,7 +198,7 @@ export async function startSystem(options: SystemOptions, down: () => Promise<vo
     // lock. For an existing cluster, the lock is checked before the port, because the same market may already be
     // running on that port.
     options.requireMarketFitsFlags(requested.market ?? defaultMarket);
-    await requirePublicPort(options.host, options.port);
+    await requireListenAddresses(options);
   }
   if (!(options.restores && isBeingRestored(directory))) prepareDirectory(directory);
   const resources = new SystemResources(options, await lockDataDirectory(directory));
@@ -310,8 +310,14 @@ function startSupervisor({ options, plan, layout, resources }: StartupContext): 
   const { directory, engine, certificates } = options;
   const { market, host } = plan;
   const { disk, publicPort } = resources;
+  const { protocol = defaultCourseProtocol } = options.runSettings;
+  const course = {
+    protocol,
+    isLeaderless: !courseServers(protocol).hasLeader,
+    externalTiers: layout.externalTiers,
+  };
   const supervisor = new Supervisor(
-    { ...market, engine, isLeaderless: !courseServers(options.runSettings.protocol).hasLeader },
+    { ...market, engine, ...(engine === "course" && course) },
     layout.run,
     layout.plans,
     new HighestPosition(directory),
@@ -357,7 +363,7 @@ function openControlServer(
 
 function urlOf({ host, port }: Address, scheme: "http" | "https"): string {
   if (host === "0.0.0.0" || host === "::") return `${scheme}://127.0.0.1:${port}`;
-  return `${scheme}://${host.includes(":") ? `[${host}]` : host}:${port}`;
+  return `${scheme}://${formatAddress({ host, port })}`;
 }
 
 /** Writes the file that tells the subcommands how to reach this market. */

@@ -1,5 +1,7 @@
 /** Derives a list of problems from a cluster's status, each with an explanation and a remedy, the most severe first. */
+
 import type { LinkCut } from "../../lib/net/link-faults.ts";
+import { describeExternalTier } from "../../protocol/course.ts";
 import type { ClusterStatus, ProcessRow } from "../../protocol/process.ts";
 import { lostLogRefusal, replacedLogRefusal } from "../../protocol/recovery-advice.ts";
 import { accessStatus } from "./access-status.ts";
@@ -76,6 +78,7 @@ function majorityProblem(cluster: ClusterStatus): readonly Problem[] {
   const remedy = {
     advice: stalledRecoveryAdvice(cluster) ?? cluster.obstacle ?? "Fix the problems listed below.",
   };
+  if (cluster.externalTiers?.some(({ role }) => role === "order")) return [];
   if (spare < 0 && (!usesEmbeddedLog(cluster) || replicas === 1)) {
     return [
       {
@@ -106,15 +109,22 @@ function missingLeaderText(cluster: ClusterStatus): string {
   return "Orders wait while the replicas elect a leader, which normally takes a second or two.";
 }
 
-function courseProtocolProblem({ engine }: ClusterStatus): readonly Problem[] {
+function courseProtocolProblem({ engine, externalTiers = [] }: ClusterStatus): readonly Problem[] {
   if (engine !== "course") return [];
   return [
     {
       severity: "warning",
       title: "This market runs the published protocol, which is unsafe",
       meaning: "It is for teaching: any failure can lose or duplicate orders.",
-      remedy: { advice: "For real orders, create a market without --log course." },
+      remedy: { advice: "For real orders, create a market without --protocol." },
     },
+    ...externalTiers.map(
+      (tier): Problem => ({
+        severity: "notice",
+        title: describeExternalTier(tier),
+        meaning: "Bazaar does not start, watch or check it.",
+      }),
+    ),
   ];
 }
 

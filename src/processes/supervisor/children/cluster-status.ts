@@ -7,7 +7,7 @@ import type { SupervisedProcess } from "./supervised-process.ts";
  * The market's name, the API path segment of its items (such as `stocks`), and how its log is replicated (such as
  * `embedded` or `etcd`).
  */
-export interface MarketDescription {
+export interface MarketDescription extends Pick<ClusterStatus, "protocol" | "externalTiers"> {
   readonly name: string;
   readonly resource: string;
   readonly engine: string;
@@ -42,12 +42,18 @@ export function clusterStatus(
   const [leader] = rows
     .filter(({ up, state }) => up && state === "leader")
     .sort((a, b) => (b.term ?? 0) - (a.term ?? 0));
+  const { protocol, externalTiers = [] } = market;
+  // An external leader reports nothing. The front-end, which is the last row, knows it best, and otherwise a follower.
+  const followed = rows.findLast((row) => row.up && row.leader !== undefined)?.leader;
+  const externalLeader = externalTiers.find(({ role, id }) => role === "order" && id === followed);
   return {
     market: market.name,
     resource: market.resource,
     engine: market.engine,
     ...(market.isLeaderless === true && { isLeaderless: true }),
-    leader: leader?.name ?? null,
+    ...(protocol && { protocol }),
+    ...(externalTiers.length > 0 && { externalTiers }),
+    leader: (externalLeader ?? leader)?.name ?? null,
     term: Math.max(0, ...rows.map(({ term = 0 }) => term)),
     ...((links.cuts.length > 0 || links.slows.length > 0) && { links }),
     processes: withMemberships(rows, leader),

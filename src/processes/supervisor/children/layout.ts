@@ -27,7 +27,7 @@ import { type OpenedCluster, orderReplicaName } from "../data-directory/data-dir
 import { firstProcessIdOfHost } from "../data-directory/host-record.ts";
 import type { Child } from "./child.ts";
 import { type HostOutput, ProcessLog } from "./process-log.ts";
-import { requirePublicPort } from "./public-port-failure.ts";
+import { requirePublicPort, requireTierAddress } from "./public-port-failure.ts";
 import type { ProcessPlan } from "./supervised-process.ts";
 
 /**
@@ -131,6 +131,14 @@ export interface Layout {
   readonly outside: Map<string, Required<Address>>;
   readonly control: Required<Address> | undefined;
   readonly plans: readonly ProcessPlan[];
+  /** The tiers that the user runs. They have addresses above, but no plans. */
+  readonly externalTiers: readonly TierAddress[];
+}
+
+/** Throws `CommandFailure` if the public port, or an address that the address file gives to our tiers, is not available. */
+export async function requireListenAddresses({ host, port, addresses }: LayoutOptions): Promise<void> {
+  if (addresses === undefined) return await requirePublicPort(host, port);
+  for (const tier of addresses.tiers) if (!tier.isExternal) await requireTierAddress(tier);
 }
 
 /** Plans all processes, given the ids of the order replicas. Throws `CommandFailure` if the public port is not available. */
@@ -139,13 +147,16 @@ export async function planLayout(options: LayoutOptions, replicas: readonly numb
   const random = seededRandom(randomBytes(6).readUIntBE(0, 6));
   const ports = new PortAllocator(random);
   const outsidePorts = options.interHostPorts ? new PortAllocator(random, options.interHostPorts) : ports;
-  await requirePublicPort(host, options.port);
+  await requireListenAddresses(options);
   const publicAddress = { host, port: options.port || (await ports.choose(host)) };
   const services = async (ids: readonly number[], role: string): Promise<readonly ServiceAddress[]> => {
     const made: ServiceAddress[] = [];
     for (const id of ids) {
-      const port = await ports.choose(internalHost, publicAddress.port);
-      made.push({ id, name: `${role}-${id}`, host: internalHost, port });
+      const name = `${role}-${id}`;
+      const fixed = options.addresses?.tiers.find((tier) => tier.name === name);
+      made.push(
+        fixed ?? { id, name, host: internalHost, port: await ports.choose(internalHost, publicAddress.port) },
+      );
     }
     return made;
   };
@@ -169,13 +180,14 @@ export async function planLayout(options: LayoutOptions, replicas: readonly numb
   const control = await allocateInterHostAddress(options, outsidePorts);
   const run = randomBytes(8).toString("hex");
   mkdirSync(join(directory, "logs"), { recursive: true, mode: 0o700 });
-  const plans = [
-    ...orders.map((service) => planProcess(options, run, "order", service)),
-    ...catalogs.map((service) => planProcess(options, run, "catalog", service)),
-    ...frontends.map((service) => planProcess(options, run, "frontend", service)),
-  ];
+  const externalTiers = options.addresses?.tiers.filter(({ isExternal }) => isExternal) ?? [];
+  const plan = (role: ProcessPlan["role"], all: readonly ServiceAddress[]): readonly ProcessPlan[] =>
+    all
+      .filter(({ name }) => !externalTiers.some((tier) => tier.name === name))
+      .map((service) => planProcess(options, run, role, service));
+  const plans = [...plan("order", orders), ...plan("catalog", catalogs), ...plan("frontend", frontends)];
   const addresses = { publicAddress, plainAddress, orders, catalogs, frontends, outside, control };
-  return { run, ports, outsidePorts, ...addresses, plans };
+  return { run, ports, outsidePorts, ...addresses, plans, externalTiers };
 }
 
 /** Allocates an address at which other hosts can connect. Returns `undefined` if the market has a single host. */

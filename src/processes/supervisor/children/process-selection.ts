@@ -5,6 +5,7 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { matchesProcessName, processGroups } from "../../../lib/command-line/process-groups.ts";
+import { describeExternalTier } from "../../../protocol/course.ts";
 import type { SupervisedProcess } from "./supervised-process.ts";
 import type { Supervisor } from "./supervisor.ts";
 
@@ -64,7 +65,12 @@ export async function selectProcesses(
   if (names.some(needsLeader) && supervisor.isLeaderless)
     return names.map(() => "This market's protocol has no leader. Name a process, such as order-1.");
   const leader = names.some(needsLeader) ? await awaitStableLeader(supervisor) : null;
-  return names.map((name) => processesNamed(name, supervisor.processes, leader));
+  return names.map((name) => {
+    const selected = processesNamed(name, supervisor.processes, leader);
+    if (typeof selected !== "string") return selected;
+    const external = supervisor.market.externalTiers?.find((tier) => matchesProcessName(name, tier, leader));
+    return external ? `${describeExternalTier(external)}. The supervisor cannot act on it.` : selected;
+  });
 }
 
 /** Resolves a name to processes. `leader` is the name of the current leader, if there is one. */

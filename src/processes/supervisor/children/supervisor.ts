@@ -63,7 +63,7 @@ export class Supervisor {
   readonly highestPosition: HighestPosition;
   /** Whether all roles run in this process. */
   readonly isStandalone: boolean;
-  readonly #market: MarketDescription;
+  readonly market: MarketDescription;
   readonly #watchdog: Watchdog | undefined;
   #processes: readonly SupervisedProcess[];
   readonly #onTimelineEvent: (event: TimelineEvent) => void;
@@ -92,7 +92,7 @@ export class Supervisor {
     timeline: (event: TimelineEvent) => void,
   ) {
     this.highestPosition = highestPosition;
-    this.#market = market;
+    this.market = market;
     this.#onTimelineEvent = timeline;
     this.#processes = plans.map((plan) => this.#createProcess(plan));
     this.isStandalone = plans.some(({ inline }) => inline !== undefined);
@@ -101,7 +101,7 @@ export class Supervisor {
   }
 
   get isLeaderless(): boolean {
-    return this.#market.isLeaderless === true;
+    return this.market.isLeaderless === true;
   }
 
   #createProcess(plan: ProcessPlan): SupervisedProcess {
@@ -109,7 +109,7 @@ export class Supervisor {
       reached: (position) => this.recordReachedPosition(position),
       onEvent: (observed) => {
         const published = this.#publish(observed);
-        if (this.#market.engine === "course" || !isRequestEvent(observed.event)) plan.log.logEvent(published);
+        if (this.market.engine === "course" || !isRequestEvent(observed.event)) plan.log.logEvent(published);
       },
       changed: () => this.#onProcessChanged(),
       cluster: () => this.statusOfAllHosts(),
@@ -309,7 +309,7 @@ export class Supervisor {
     const answers = await Promise.all(processes.map((process) => process.ask("ask-status", {})));
     const responded = new Set(processes.filter((_, i) => answers[i] !== undefined));
     return {
-      ...clusterStatus(this.#market, processes, responded, this.#links),
+      ...clusterStatus(this.market, processes, responded, this.#links),
       ...(disk && { disks: [disk] }),
       ...this.#drainStatus(),
       ...(this.isStandalone && { standalone: true }),

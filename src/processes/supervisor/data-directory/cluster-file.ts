@@ -93,6 +93,10 @@ export type ParsedClusterFile =
   | { readonly kind: "valid"; readonly file: ClusterFile }
   | { readonly kind: "invalid"; readonly problems: readonly FileProblem[] };
 
+/** The flag with which `up` chooses this cluster's protocol or engine. */
+export const engineFlagOf = ({ engine, protocol }: ClusterFile): string =>
+  protocol === undefined ? `--log ${engine}` : `--protocol ${protocol}`;
+
 export function replicasOf({ orders, replicas }: ClusterFile): readonly ReplicaRecord[] {
   return replicas ?? Array.from({ length: orders }, (_, i) => ({ id: i + 1, standing: "member" }));
 }

@@ -31,6 +31,7 @@ import {
   clusterJson,
   dataFormat,
   type Engine,
+  engineFlagOf,
   type HostIdentity,
   isEditedMarket,
   isExternalEngine,
@@ -245,7 +246,7 @@ export function readCluster(directory: string, requested: RequestedCluster): Ope
         : []),
       engine === (requested.engine ?? "embedded")
         ? "Leave the flag out to continue with this market, or create a new one with another --data DIR."
-        : `Start this market with --log ${engine}${isExternalEngine(engine) ? "://HOST (or --join, if this host joined it)" : " and without --join"}, or create a new one with another --data DIR.`,
+        : `Start this market with ${engineFlagOf(parsed.file)}${isExternalEngine(engine) ? "://HOST (or --join, if this host joined it)" : ` and without ${requested.engine === "course" ? "--protocol" : "--join"}`}, or create a new one with another --data DIR.`,
       ...(engine === "embedded" && isExternalEngine(requested.engine ?? engine)
         ? ["To keep its log in etcd or PostgreSQL, restore it with --log: see docs/several-machines.md."]
         : []),

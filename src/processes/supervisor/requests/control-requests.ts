@@ -1,6 +1,7 @@
 /** Carries out the requests that arrive on the control socket. A request that cannot be carried out gets the reply `refused`. */
 import type { NamedProcess } from "../../../lib/command-line/process-groups.ts";
 import { type LinkRules, noLinkRules } from "../../../lib/net/link-faults.ts";
+import { poll } from "../../../lib/waiting.ts";
 import { areLinked, linkRulesForProcess, withCut, withSlowLinks } from "../children/link-rules.ts";
 import { selectProcesses } from "../children/process-selection.ts";
 import type { SupervisedProcess } from "../children/supervised-process.ts";
@@ -37,8 +38,25 @@ type Handler<Kind extends HandledKind> = (
 ) => Promise<ControlReply>;
 
 const membershipUnavailableMessage =
-  "Members can be changed only after the market has started, and not in a market with `--log course`.";
+  "Members can be changed only after the market has started, and not in a market with a published protocol (--protocol).";
 const untilHealText = "until `heal`";
+/** Shorter than the time for which a subcommand waits for its reply. */
+const readyPolling = { withinMs: 25_000, everyMs: 20 };
+
+/** Explains why a published protocol may not notice that an order server was killed. Empty for other markets. */
+function failoverAdvice({ protocol, isLeaderless }: Supervisor["market"]): string {
+  if (protocol === undefined || isLeaderless) return "";
+  const probe = protocol === "asterix" ? "order" : "heartbeat";
+  return `, and restarts at once. A leader that is back before the next ${probe} causes no failover; to see one, add --stay-down.`;
+}
+
+/** Waits for a published server's resynchronization. Until that ends, the death of the server's peer loses data. */
+async function awaitReady(process: SupervisedProcess, formerPid: number | undefined): Promise<ControlReply> {
+  const isReady = (): boolean => process.life === "ready" && process.pid !== formerPid;
+  await poll(readyPolling, () => isReady() || process.failure);
+  if (isReady()) return done(`${process.name} is ready`);
+  return refused(`${process.name} is not ready. ${process.failure ?? "See `status`."}`);
+}
 
 /**
  * Builds a handler that runs `act` on each process that the request's `name` selects. The request is refused only if
@@ -77,15 +95,17 @@ function singleProcessHandler<Kind extends "repair" | "member-remove">(
 const handlers: { readonly [Kind in HandledKind]: Handler<Kind> } = {
   status: async ({ supervisor }) => ({ kind: "status", cluster: await supervisor.status() }),
   digests: async ({ supervisor }) => ({ kind: "digests", digests: await supervisor.collectDigests() }),
-  kill: multiProcessHandler((process, { stayDown }) => {
+  kill: multiProcessHandler((process, { stayDown }, { market }) => {
     const { name } = process;
     if (process.pid === undefined && !stayDown) return refused(`${name} is not running.`);
     process.kill(stayDown);
-    return done(`${name} was killed${stayDown ? ` and stays down until \`start ${name}\`` : ""}`);
+    if (stayDown) return done(`${name} was killed and stays down until \`start ${name}\``);
+    return done(`${name} was killed${process.role === "order" ? failoverAdvice(market) : ""}`);
   }),
-  start: multiProcessHandler((process) => {
-    const { name } = process;
-    return process.restart() ? done(`${name} is starting`) : refused(`${name} is already running.`);
+  start: multiProcessHandler((process, _, { market }) => {
+    const { name, pid } = process;
+    if (!process.restart()) return refused(`${name} is already running.`);
+    return market.protocol === undefined ? done(`${name} is starting`) : awaitReady(process, pid);
   }),
   pause: multiProcessHandler(async (process) => {
     const { name } = process;
