@@ -32,6 +32,7 @@ test("flag values are parsed into their declared types, and omitted flags get th
   assert.deepEqual(parsed.flags, {
     market: "toys",
     dialect: undefined,
+    addresses: undefined,
     port: 9_000,
     host: "127.0.0.1",
     "tls-cert": undefined,
