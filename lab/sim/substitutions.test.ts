@@ -10,3 +10,11 @@ test("the simulator turns dynamic imports of the modules that it replaces into s
   }
   assert.equal(withSimulatedClock(file, 'await import("./other.ts");'), 'await import("./other.ts");');
 });
+
+test("a file that imports a timer under another name still gets the simulated global", () => {
+  const text = 'import { setTimeout as sleep } from "node:timers/promises"; setTimeout(run, 1);';
+  assert.match(
+    withSimulatedClock("lib/waiting.ts", text),
+    /^import \{ setTimeout \} from "file:.*\/clock\.ts"/,
+  );
+});

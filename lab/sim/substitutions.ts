@@ -102,7 +102,7 @@ export function withSimulatedClock(file: string, text: string): string {
     );
   const taken = replacedGlobals.filter((name) => {
     const used = new RegExp(String.raw`\b${name}\b`).test(text);
-    return used && !new RegExp(String.raw`import \{[^}]*\b${name}\b`).test(text);
+    return used && !new RegExp(String.raw`import \{[^}]*\b${name}\b(?! as )`).test(text);
   });
   const body = withStaticImports(file, text);
   return taken.length === 0
