@@ -116,7 +116,7 @@ export class Bazaar implements SystemImplementation {
     this.#replicas.get(name)?.wipe();
   }
 
-  describe(frame: SentFrame): FrameDescription {
+  describeFrame(frame: SentFrame): FrameDescription {
     const description = this.#frameLabeller.describe(frame);
     const { from } = frame;
     if (description.role === "invalidation" && from !== "buyers")

@@ -10,7 +10,7 @@ import type {
 } from "../../../src/protocol/process.ts";
 import type { SimProcess } from "../../sim/world/process.ts";
 import type { CacheView, LogView, ProcessName, StockView, Subject, SystemView } from "../protocol.ts";
-import type { FrameDescription, SentFrame } from "./traffic.ts";
+import type { MessageLabeller } from "./traffic.ts";
 
 /**
  * A sentence is shown with the picture at the end of its millisecond. If that picture decides the wording, give a
@@ -32,7 +32,7 @@ export type Processes = ReadonlyMap<ProcessName, SimProcess>;
 /** The latest status that each running process has reported. */
 export type ProcessStatuses = ReadonlyMap<ProcessName, ProcessStatus>;
 
-export interface SystemImplementation {
+export interface SystemImplementation extends MessageLabeller {
   readonly title: string;
   /** The name of the log implementation, such as "embedded", as it appears in `ClusterStatus`. */
   readonly engine: string;
@@ -44,10 +44,6 @@ export interface SystemImplementation {
   exited?(name: ProcessName): void;
   /** Erases the disk of a replica that is down. */
   wipe(name: ProcessName): void;
-  /**
-   * Returns the label and topic with which the page draws a network message. Called once per message, when it is sent.
-   */
-  describe(frame: SentFrame): FrameDescription;
   emitted?(name: ProcessName, event: ProcessEvent): void;
 
   leader(statuses: ProcessStatuses): ProcessName | undefined;

@@ -3,6 +3,7 @@
  * itself, and imports nothing from the engine, so that it cannot share a mistake with the views.
  */
 import { isDeepStrictEqual } from "node:util";
+import type { Cache } from "../../../published/tiers/cache.ts";
 import { FrontEnd } from "../../../published/tiers/frontend.ts";
 import { LeaderRouter } from "../../../published/tiers/leader-router.ts";
 import { decodeBatch } from "../../../src/app/schema.ts";
@@ -70,8 +71,8 @@ class WorldWitness {
     for (const message of this.undelivered) {
       const { channel, payload, generation } = message;
       const link = linkName(channel.from.name, channel.to.name);
-      const isClosed = payload.kind === "bytes" && Reflect.get(payload.socket, "destroyed");
-      if (isClosed || channel.from.generation !== generation) this.undelivered.delete(message);
+      if (payload.socket.destroyed || channel.from.generation !== generation)
+        this.undelivered.delete(message);
       else if (broken.has(link)) message.sinceMs = network.schedule.now;
       else if (network.schedule.now - message.sinceMs > deliveryMsMax)
         untruths.push(`${title}'s link from ${link} looks healthy, but delivers nothing`);
@@ -265,6 +266,24 @@ class BazaarWitness extends WorldWitness {
   }
 }
 
+/** Reads an order server's file. Fields that its document does not have follow a tab, as a URL's query. */
+function readPublishedOrders(title: string, server: string): readonly Record<string, string>[] {
+  const [file, headerLines, pattern] =
+    title === "Pygmy"
+      ? ["order_log.txt", 0, /^(?<number>\d+):Bought - (?<name>\w+)/]
+      : [
+          `order_log_${9088 + 2 * Number(server.at(-1))}.csv`,
+          1,
+          /^(?<number>\d+),(?<name>\w+),buy,(?<quantity>\d+)/,
+        ];
+  const lines = (textAt(`/${server}/${file}`) ?? "").split("\n").slice(headerLines, -1);
+  return lines.map((line) => ({
+    quantity: "1",
+    ...pattern.exec(line)?.groups,
+    ...Object.fromEntries(new URLSearchParams(line.split("\t")[1])),
+  }));
+}
+
 class PublishedWitness extends WorldWitness {
   /** The objects of the front-end, each with the generation of the process that used it. */
   frontEnd: { object: FrontEnd; generation: number } | undefined;
@@ -274,9 +293,7 @@ class PublishedWitness extends WorldWitness {
     super.check(view);
     const { title, logs, catalogs, stock, cache, cluster } = view;
     for (const { process, entries, electionTimer } of logs) {
-      const lines = (textAt(`/${process}/orders.log`) ?? "").split("\n").filter(Boolean);
-      const rows = lines.map((line, i) => {
-        const { number, quantity, name, reference } = JSON.parse(line);
+      const rows = readPublishedOrders(title, process).map(({ number, quantity, name, reference }, i) => {
         return [i + 1, `order #${number}: ${quantity} ${name}`, [Number(reference)], undefined];
       });
       expectSame(
@@ -289,9 +306,11 @@ class PublishedWitness extends WorldWitness {
       );
     }
     for (const { process, stock: shown } of catalogs) {
-      const text = textAt(`/${process}/stock.json`);
-      const items: { name: string; quantity: number }[] | undefined = text ? JSON.parse(text) : undefined;
-      const actual = items && Object.fromEntries(items.map(({ name, quantity }) => [name, quantity]));
+      const [file, name, quantity] =
+        title === "Pygmy" ? ["catalog.json", "title", "stock"] : ["stock.json", "name", "quantity"];
+      const text = textAt(`/${process}/${file}`);
+      const items: Record<string, unknown>[] | undefined = text ? JSON.parse(text) : undefined;
+      const actual = items && Object.fromEntries(items.map((item) => [item[name], item[quantity]]));
       expectSame(`${title}'s stock on ${process}`, byItem(shown), actual ?? initialStock);
     }
     for (const item of Object.keys(initialStock)) {
@@ -301,7 +320,9 @@ class PublishedWitness extends WorldWitness {
     const { generation } = this.machine("frontend-1");
     const frontEnd = this.frontEnd?.generation === generation ? this.frontEnd.object : undefined;
     const cached = Object.keys(initialStock).flatMap((item) => {
-      const body = frontEnd?.cache.peek(`"${item}"`)?.body as { data: StockView } | undefined;
+      const body = (frontEnd?.cache as Cache | undefined)?.peek(`"${item}"`)?.body as
+        | { data: StockView }
+        | undefined;
       return body === undefined ? [] : { item, quantity: body.data.quantity };
     });
     expectSame(`${title}'s cache`, cache.items, cached);

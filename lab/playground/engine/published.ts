@@ -9,11 +9,13 @@ import {
   startCourseOrder,
 } from "../../../published/programs/processes.ts";
 import type { CourseItem, CourseOrder } from "../../../published/protocol/messages.ts";
-import { type Cache, itemKey } from "../../../published/tiers/cache.ts";
-import { parseJsonLines } from "../../../published/tiers/files.ts";
+import { Cache, itemKey } from "../../../published/tiers/cache.ts";
+import { createCodecs } from "../../../published/wires/all.ts";
+import { assert, present } from "../../../src/lib/assert.ts";
 import type { ProcessHost, RunningProcess } from "../../../src/protocol/process.ts";
+import { dataDirectory, StoredFile } from "../../sim/course/stored-file.ts";
 import { simulatedClusterName as cluster } from "../../sim/modules/net.ts";
-import { removeTextFile, textAt } from "../../sim/modules/text-files.ts";
+import { removeTextFile } from "../../sim/modules/text-files.ts";
 import {
   type CacheView,
   type EntryView,
@@ -24,7 +26,7 @@ import {
   type SystemView,
 } from "../protocol.ts";
 import type { Narrate, ProcessStatuses, SystemImplementation } from "./implementation.ts";
-import { PublishedFrameLabeller } from "./published-frames.ts";
+import { PublishedMessageLabeller } from "./published-messages.ts";
 import {
   addressOf,
   leaderProcessNames,
@@ -33,9 +35,7 @@ import {
   replicaNames,
   roleOf,
 } from "./shop.ts";
-import type { FrameDescription, SentFrame } from "./traffic.ts";
-
-const logFile = (name: ProcessName): string => `/${name}/orders.log`;
+import type { FrameDescription, SentHttp } from "./traffic.ts";
 
 export const publishedDesigns = {
   asterix: { title: "Asterix", names: leaderProcessNames },
@@ -47,18 +47,21 @@ export class PublishedProtocol implements SystemImplementation {
   readonly title: string;
   readonly engine = "course";
   readonly #protocol: PublishedDesign;
-  readonly #frameLabeller: PublishedFrameLabeller;
-  /** A cache of each replica's parsed log entries, with the file text that they were parsed from. */
-  readonly #parsedLogs = new Map<
-    ProcessName,
-    { readonly text: string; readonly entries: readonly EntryView[] }
-  >();
+  readonly #labeller: PublishedMessageLabeller;
+  readonly #orderFiles = new Map<ProcessName, StoredFile<CourseOrder>>();
+  readonly #catalogFiles = new Map<ProcessName, StoredFile<CourseItem>>();
   #frontendCache: Cache | undefined;
 
   constructor(protocol: PublishedDesign, narrate: Narrate) {
     this.title = publishedDesigns[protocol].title;
     this.#protocol = protocol;
-    this.#frameLabeller = new PublishedFrameLabeller(protocol === "asterix", narrate);
+    const orders = this.#namesOf("order").map(addressOf);
+    const codecs = (name: ProcessName) => createCodecs(protocol, playgroundMarket, addressOf(name), orders);
+    for (const name of this.#namesOf("order"))
+      this.#orderFiles.set(name, new StoredFile(name, codecs(name).orderFile));
+    for (const name of this.#namesOf("catalog"))
+      this.#catalogFiles.set(name, new StoredFile(name, codecs(name).catalogFile));
+    this.#labeller = new PublishedMessageLabeller(protocol === "asterix", codecs("frontend-1").http, narrate);
   }
 
   #namesOf(role: "order" | "catalog"): readonly ProcessName[] {
@@ -66,12 +69,13 @@ export class PublishedProtocol implements SystemImplementation {
   }
 
   get doubled(): ReadonlySet<number> {
-    return this.#frameLabeller.requestsAppliedTwice;
+    return this.#labeller.requestsAppliedTwice;
   }
 
   async start(name: ProcessName, host: ProcessHost): Promise<RunningProcess> {
     const listen = addressOf(name);
     const servers = {
+      frontend: addressOf("frontend-1"),
       orders: this.#namesOf("order").map(addressOf),
       catalogs: this.#namesOf("catalog").map(addressOf),
     };
@@ -82,15 +86,16 @@ export class PublishedProtocol implements SystemImplementation {
       market: playgroundMarket,
       ...servers,
     } as const;
-    const common = { ...shop, name, id: listen.id, directory: `/${name}` };
+    const common = { ...shop, name, id: listen.id, directory: dataDirectory(name) };
     const role = roleOf(name);
     if (role === "catalog")
-      return await startCourseCatalog({ role, ...common }, host, (wish) =>
-        this.#frameLabeller.noteTrade(wish),
+      return await startCourseCatalog({ role, ...common }, host, (change) =>
+        this.#labeller.noteTrade(change),
       );
     if (role === "order") return await startCourseOrder({ role, ...common }, host);
     const cache = playgroundMarket.items.length;
     const frontend = await startCourseFrontend({ role, ...common, listen, cache }, host);
+    assert(frontend.cache instanceof Cache, "the cache is in memory");
     this.#frontendCache = frontend.cache;
     return frontend;
   }
@@ -100,11 +105,12 @@ export class PublishedProtocol implements SystemImplementation {
   }
 
   wipe(name: ProcessName): void {
-    removeTextFile(logFile(name));
+    const file = this.#orderFiles.get(name);
+    if (file !== undefined) removeTextFile(file.path);
   }
 
-  describe(frame: SentFrame): FrameDescription {
-    return this.#frameLabeller.describe(frame);
+  describeHttp(message: SentHttp): FrameDescription {
+    return this.#labeller.describe(message);
   }
 
   leader(statuses: ProcessStatuses): ProcessName | undefined {
@@ -125,13 +131,9 @@ export class PublishedProtocol implements SystemImplementation {
   }
 
   #entries(name: ProcessName): readonly EntryView[] {
-    const text = textAt(logFile(name)) ?? "";
-    const known = this.#parsedLogs.get(name);
-    if (known?.text === text) return known.entries;
-    const lines = text.split("\n").filter((line) => line !== "");
-    const skipped = Math.max(0, lines.length - logRowsMax);
-    const entries = lines.slice(skipped).map((line, i): EntryView => {
-      const { number, quantity, name: item, reference } = JSON.parse(line) as CourseOrder;
+    const { rows } = present(this.#orderFiles.get(name), name);
+    const skipped = Math.max(0, rows.length - logRowsMax);
+    return rows.slice(skipped).map(({ number, quantity, name: item, reference }, i) => {
       const label = `order #${number}: ${quantity} ${item}`;
       return {
         index: skipped + i + 1,
@@ -142,8 +144,6 @@ export class PublishedProtocol implements SystemImplementation {
         requests: [Number(reference)],
       };
     });
-    this.#parsedLogs.set(name, { text, entries });
-    return entries;
   }
 
   stock(): readonly StockView[] {
@@ -159,11 +159,9 @@ export class PublishedProtocol implements SystemImplementation {
   }
 
   catalogs(): SystemView["catalogs"] {
-    return this.#namesOf("catalog").map((process) => ({ process, stock: stockOf(process) }));
+    return Array.from(this.#catalogFiles, ([process, { rows }]) => {
+      const items = rows.length > 0 ? rows : playgroundMarket.items;
+      return { process, stock: items.map(({ name, quantity }) => ({ item: name, quantity })) };
+    });
   }
-}
-
-function stockOf(catalog: ProcessName): readonly StockView[] {
-  const [stored] = parseJsonLines<readonly CourseItem[]>(textAt(`/${catalog}/stock.json`) ?? "").lines;
-  return (stored ?? playgroundMarket.items).map(({ name, quantity }) => ({ item: name, quantity }));
 }

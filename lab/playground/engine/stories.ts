@@ -66,7 +66,11 @@ function* orderAndWaitForMessage(role: FrameDescription["role"], scene: StoryCon
 /** Kills a process so suddenly that its messages under way are lost. Returns those. */
 function crash(system: SimulatedSystem, name: ProcessName): readonly Message[] {
   const sent = system.traffic.inFlight.filter(({ view }) => view.from === name);
-  for (const { channel } of sent) system.traffic.breakChannel(channel);
+  for (const { channel, payload } of sent) {
+    system.traffic.breakChannel(channel);
+    // The kill resets all other connections, but a simulated HTTP server forgets one as soon as it has replied.
+    if (payload.kind === "http") payload.socket.destroy();
+  }
   system.act({ kind: "kill", target: name });
   return sent;
 }

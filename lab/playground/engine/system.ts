@@ -54,11 +54,7 @@ export class SimulatedSystem {
     this.#processes = new Map(names.map((name) => [name, this.#newProcess(name)]));
     this.implementation = implement(this.#processes, narrate);
     this.buyers = new Buyers(schedule, narrate, this.implementation);
-    this.traffic = new Traffic(
-      network,
-      (frame) => this.implementation.describe(frame),
-      (name) => this.#refreshStatus(name),
-    );
+    this.traffic = new Traffic(network, this.implementation, (name) => this.#refreshStatus(name));
     this.#timeline = new Timeline(
       schedule,
       () => this.traffic.lastRequest && this.buyers.pending.get(this.traffic.lastRequest),

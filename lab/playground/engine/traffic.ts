@@ -4,7 +4,7 @@
  */
 import { present } from "../../../src/lib/assert.ts";
 import { ByteReader } from "../../../src/lib/bytes.ts";
-import type { Channel, Network, NetworkTap, Payload } from "../../sim/machines/network.ts";
+import type { Channel, HttpPayload, Network, NetworkTap, Payload } from "../../sim/machines/network.ts";
 import { frameHeaderBytes } from "../../sim/modules/net.ts";
 import { type MessageView, type ProcessName, processNames } from "../protocol.ts";
 import { keepNewest } from "./newest.ts";
@@ -20,6 +20,21 @@ export interface FrameDescription extends Pick<MessageView, "label" | "topic"> {
 export interface SentFrame extends Pick<MessageView, "from" | "to"> {
   readonly kind: number;
   readonly body: ByteReader;
+}
+
+/** An HTTP message between two processes. */
+export interface SentHttp extends HttpPayload {
+  readonly from: ProcessName;
+  readonly to: ProcessName;
+}
+
+/**
+ * Gives each message between processes its label and topic, once, when it is sent. Bazaar's processes exchange frames, and
+ * the published ones HTTP.
+ */
+export interface MessageLabeller {
+  describeFrame?(frame: SentFrame): FrameDescription;
+  describeHttp?(message: SentHttp): FrameDescription;
 }
 
 export const routineDescription = (label: string): FrameDescription => ({ label, topic: "routine" });
@@ -43,7 +58,7 @@ const endpointName = ({ name }: Channel["from"]): MessageView["from"] =>
 
 export class Traffic implements NetworkTap {
   readonly #network: Network;
-  readonly #describe: (frame: SentFrame) => FrameDescription;
+  readonly #labeller: MessageLabeller;
   readonly #onActivity: (name: ProcessName) => void;
   readonly #inFlight = new Map<() => void, Message>();
   /**
@@ -65,17 +80,13 @@ export class Traffic implements NetworkTap {
   lastRequest: object | undefined;
 
   /**
-   * `describe` labels a frame. `onActivity` is called when a process receives any message, or sends one other than
-   * routine traffic such as heartbeats.
+   * `onActivity` is called when a process receives any message, or sends one other than routine traffic such as
+   * heartbeats.
    */
-  constructor(
-    network: Network,
-    describe: (frame: SentFrame) => FrameDescription,
-    onActivity: (name: ProcessName) => void,
-  ) {
+  constructor(network: Network, labeller: MessageLabeller, onActivity: (name: ProcessName) => void) {
     this.#network = network;
     this.#onActivity = onActivity;
-    this.#describe = describe;
+    this.#labeller = labeller;
   }
 
   get inFlight(): readonly Message[] {
@@ -119,7 +130,8 @@ export class Traffic implements NetworkTap {
         message.view = { ...message.view, arrivesMs: undefined };
         return void this.#caughtInCut.push(arrive);
       }
-      const view = { ...message.view, isLost: isBroken || !channel.to.isRunning };
+      const isDiscarded = payload.kind === "http" && payload.isDiscarded();
+      const view = { ...message.view, isLost: isBroken || isDiscarded || !channel.to.isRunning };
       if (this.#inFlight.delete(arrive))
         keepNewest(
           this.#deliveredMessages[view.topic === "routine" ? "routine" : "other"],
@@ -149,12 +161,21 @@ export class Traffic implements NetworkTap {
     if (hidden !== undefined) this.#inFlight.delete(hidden[0]);
   }
 
+  #describe(
+    payload: Payload,
+    { from, to }: Pick<MessageView, "from" | "to">,
+  ): readonly (FrameDescription | undefined)[] {
+    if (payload.kind === "bytes")
+      return splitFrames(payload.bytes).map((frame) =>
+        this.#labeller.describeFrame?.({ ...frame, from, to }),
+      );
+    if (from === "buyers" || to === "buyers") return [describeBuyerHttp(payload)];
+    return [this.#labeller.describeHttp?.({ ...payload, from, to })];
+  }
+
   #newMessage(channel: Channel, payload: Payload): Message {
     const ends = { from: endpointName(channel.from), to: endpointName(channel.to) };
-    const parts =
-      payload.kind === "http"
-        ? [describeHttp(payload)]
-        : splitFrames(payload.bytes).map((frame) => this.#describe({ ...frame, ...ends }));
+    const parts = this.#describe(payload, ends).map((part) => present(part, "a message's label"));
     // One socket write can contain several frames. Its label lists the frames that have a `role`. If there are none, it
     // names the first frame that is not background traffic such as a heartbeat.
     const withRole = parts.filter(({ role }) => role !== undefined);
@@ -175,7 +196,8 @@ export class Traffic implements NetworkTap {
   }
 }
 
-function describeHttp({ request, status }: Extract<Payload, { kind: "http" }>): FrameDescription {
+function describeBuyerHttp({ request, reply }: HttpPayload): FrameDescription {
+  const status = reply?.status;
   if (request.url.startsWith("/orders/")) {
     const label =
       status === undefined ? "my order?" : status === 200 ? "found" : status === 404 ? "not found" : "error";

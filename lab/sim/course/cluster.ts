@@ -11,8 +11,8 @@ import {
 } from "../../../published/programs/processes.ts";
 import { designs } from "../../../published/protocol/designs.ts";
 import type { CourseItem, CourseOrder } from "../../../published/protocol/messages.ts";
-import { parseJsonLines } from "../../../published/tiers/files.ts";
 import type { OrderReplica } from "../../../published/tiers/order.ts";
+import { createCodecs } from "../../../published/wires/all.ts";
 import type { ServiceAddress } from "../../../src/lib/net/address.ts";
 import type { MarketDefinition } from "../../../src/market/definition/definition.ts";
 import type { DialectName } from "../../../src/protocol/dialects.ts";
@@ -22,11 +22,11 @@ import type { Machine } from "../machines/machine.ts";
 import type { Network } from "../machines/network.ts";
 import type { Schedule } from "../machines/schedule.ts";
 import { simulatedClusterName } from "../modules/net.ts";
-import { textAt } from "../modules/text-files.ts";
 import { Coverage } from "../world/coverage.ts";
 import type { FinalState } from "../world/order-effects.ts";
 import { type ProcessEvents, SimProcess } from "../world/process.ts";
 import { MessageLoss } from "./message-loss.ts";
+import { dataDirectory, StoredFile } from "./stored-file.ts";
 
 const simulatedAddress = (name: string, id: number, port: number): ServiceAddress => ({
   id,
@@ -37,19 +37,6 @@ const simulatedAddress = (name: string, id: number, port: number): ServiceAddres
 const serverAddresses = (role: string, count: number, basePort: number): readonly ServiceAddress[] =>
   Array.from({ length: count }, (_, i) => simulatedAddress(`${role}-${i + 1}`, i + 1, basePort + i + 1));
 const frontendAddress = simulatedAddress("frontend-1", 1, 3_001);
-
-const dataDirectory = (name: string): string => `/${name}`;
-
-function readOrderLog({ name }: SimProcess): readonly CourseOrder[] {
-  return parseJsonLines<CourseOrder>(textAt(`${dataDirectory(name)}/orders.log`) ?? "").lines;
-}
-
-/** The units of each item that a catalog has taken from the stock, according to its file. */
-function readUnitsTaken({ name }: SimProcess): ReadonlyMap<string, number> {
-  const text = textAt(`${dataDirectory(name)}/stock.json`) ?? "";
-  const [items = []] = parseJsonLines<readonly CourseItem[]>(text).lines;
-  return new Map(items.map((item) => [item.name, item.volume]));
-}
 
 export class CourseCluster implements SimulatedSystem {
   readonly schedule: Schedule;
@@ -68,6 +55,9 @@ export class CourseCluster implements SimulatedSystem {
   /** The trades in progress at each order replica, by its name. */
   readonly #tradesInProgress = new Map<string, OrderReplica["executing"]>();
   readonly #hasLeader: boolean;
+  /** In the sequence of `orders` and `catalogs`. */
+  readonly #orderFiles: readonly StoredFile<CourseOrder>[];
+  readonly #catalogFiles: readonly StoredFile<CourseItem>[];
 
   constructor(network: Network, protocol: DialectName, market: MarketDefinition) {
     this.schedule = network.schedule;
@@ -76,10 +66,16 @@ export class CourseCluster implements SimulatedSystem {
     this.#hasLeader = designs[protocol].replicates === "orders";
     const orders = serverAddresses("order", this.#hasLeader ? 3 : 2, 1_000);
     const catalogs = serverAddresses("catalog", this.#hasLeader ? 1 : 2, 2_000);
+    const codecs = (self: ServiceAddress) => createCodecs(protocol, market, self);
+    this.#orderFiles = orders.map((self) => new StoredFile(self.name, codecs(self).orderFile));
+    this.#catalogFiles = catalogs.map((self) => new StoredFile(self.name, codecs(self).catalogFile));
+    // Randomly run with or without a cache. Without a cache, clients see errors in the catalog's stock at once. With
+    // one, they can also get stale reads.
+    const cache = this.schedule.pick([0, 8]);
     const listen = frontendAddress;
     const common = ({ name, id }: ServiceAddress) => {
       return {
-        ...({ log: "course", protocol, orders, catalogs, market } as const),
+        ...({ log: "course", protocol, orders, catalogs, frontend: listen, market, cache } as const),
         cluster: simulatedClusterName,
         name,
         id,
@@ -96,11 +92,8 @@ export class CourseCluster implements SimulatedSystem {
     this.catalogs = catalogs.map((self) =>
       this.#createProcess(self, (host) => startCourseCatalog({ ...common(self), role: "catalog" }, host)),
     );
-    // Randomly run with or without a cache. Without a cache, clients see errors in the catalog's stock at once. With
-    // one, they can also get stale reads.
-    const cache = this.schedule.pick([0, 8]);
     this.frontend = this.#createProcess(listen, (host) =>
-      startCourseFrontend({ ...common(listen), role: "frontend", listen, cache }, host),
+      startCourseFrontend({ ...common(listen), role: "frontend", listen }, host),
     );
   }
 
@@ -139,14 +132,18 @@ export class CourseCluster implements SimulatedSystem {
     const numbersAt = ({ name }: Machine) => [...(this.#tradesInProgress.get(name)?.values() ?? [])];
     if (this.catalogs.some((catalog) => catalog.machine === machine))
       return running.some((server) => numbersAt(server.machine).length > 0);
-    const logs = running.filter((server) => this.#hasLeader || server.machine === machine).map(readOrderLog);
+    const recipients = running.filter((server) => this.#hasLeader || server.machine === machine);
+    const logs = recipients.map((server) => this.#orderFiles[this.orders.indexOf(server)]?.rows ?? []);
     return numbersAt(machine).some((number) =>
       logs.some((log) => !log.some((order) => order.number === number)),
     );
   }
 
   get finalState(): FinalState {
-    return { logs: this.orders.map(readOrderLog), taken: this.catalogs.map(readUnitsTaken) };
+    return {
+      logs: this.#orderFiles.map(({ rows }) => rows),
+      taken: this.#catalogFiles.map(({ rows }) => new Map(rows.map(({ name, volume }) => [name, volume]))),
+    };
   }
 
   #createProcess(self: ServiceAddress, run: (host: ProcessHost) => Promise<RunningProcess>): SimProcess {

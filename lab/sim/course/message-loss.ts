@@ -5,17 +5,11 @@ import type { Channel, NetworkTap, Payload } from "../machines/network.ts";
 export class MessageLoss implements NetworkTap {
   /** The link whose connections break when they deliver a message. `undefined` if no link is lossy. */
   link: { readonly from: Machine; readonly to: Machine } | undefined;
-  /** A channel that has lost bytes must not deliver later ones. */
-  readonly #brokenChannels = new Set<Channel>();
 
-  sent(channel: Channel, payload: Payload, arrive: () => void): () => void {
-    if (payload.kind !== "bytes") return arrive;
+  sent({ from, to }: Channel, payload: Payload, arrive: () => void): () => void {
     return () => {
-      if (this.#brokenChannels.has(channel)) return;
-      const { from, to } = channel;
       if (from !== this.link?.from || to !== this.link.to) return arrive();
       from.schedule.trace(() => `== a message ${from.name} -> ${to.name} is lost, and its connection breaks`);
-      this.#brokenChannels.add(channel);
       payload.socket.destroy();
     };
   }

@@ -60,17 +60,32 @@ export class Channel {
   }
 }
 
-/**
- * A message's content: either bytes that were written to a socket, or an HTTP message. An HTTP message with `status` is
- * the reply to `request`.
- */
-export type Payload =
-  | { readonly kind: "bytes"; readonly bytes: Uint8Array; readonly socket: { destroy(): unknown } }
-  | {
-      readonly kind: "http";
-      readonly request: { readonly method: string; readonly url: string };
-      readonly status?: number;
-    };
+export interface HttpRequest {
+  readonly method: string;
+  readonly url: string;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body?: string;
+}
+
+export interface HttpReply {
+  readonly status: number;
+  readonly headers: ReadonlyMap<string, string>;
+  readonly body: string;
+}
+
+/** An HTTP request, or with `reply` the answer to it. */
+export interface HttpPayload {
+  readonly kind: "http";
+  readonly request: HttpRequest;
+  readonly reply?: HttpReply;
+  /** Whether the receiver will never read this message, because the client has given up. */
+  isDiscarded(): boolean;
+}
+
+/** A message's content: bytes that were written to a socket, or an HTTP message. `destroy` breaks its connection. */
+export type Payload = ({ readonly kind: "bytes"; readonly bytes: Uint8Array } | HttpPayload) & {
+  readonly socket: { readonly destroyed: boolean; destroy(): unknown };
+};
 
 /** An observer of the network. It sees each message that has a payload, and can drop it. */
 export interface NetworkTap {

@@ -1,11 +1,11 @@
 /**
- * Replaces `node:http` for simulated front-ends, with requests and replies that are already parsed. Each request
+ * Replaces `node:http` for simulated processes, with requests and replies that are already parsed. Each request
  * uses a connection of its own, so replies are not ordered.
  */
 import { EventEmitter } from "node:events";
 import { present } from "../../../src/lib/assert.ts";
 import type { Machine } from "../machines/machine.ts";
-import { Channel, type Network } from "../machines/network.ts";
+import { Channel, type HttpReply, type HttpRequest, type Network } from "../machines/network.ts";
 import { currentMachine } from "./clock.ts";
 
 let network: Network | undefined;
@@ -16,24 +16,14 @@ export function setHttpNetwork(entered: Network | undefined): void {
 
 const currentNetwork = (): Network => present(network, "a network that is simulated");
 
-export interface Request {
-  readonly method: string;
-  readonly url: string;
-  readonly headers?: Readonly<Record<string, string>>;
-  readonly body?: string;
-}
+export type Request = HttpRequest;
 
 /**
  * The result of an HTTP request, as the client sees it. "refused" means that no server was listening. "lost" means that
  * the connection ended, so the request may or may not have taken effect.
  */
 export type Outcome =
-  | {
-      readonly kind: "reply";
-      readonly status: number;
-      readonly headers: ReadonlyMap<string, string>;
-      readonly body: string;
-    }
+  | ({ readonly kind: "reply" } & HttpReply)
   | { readonly kind: "refused" }
   | { readonly kind: "lost" };
 
@@ -116,22 +106,44 @@ class HttpRoundTrip {
   readonly #onOutcome: (outcome: Outcome) => void;
   readonly #requestChannel: Channel;
   readonly #replyChannel: Channel;
+  readonly #clientGeneration: number;
   #isFinished = false;
 
   constructor(client: Machine, server: Machine, request: Request, done: (outcome: Outcome) => void) {
     this.#client = client;
+    this.#clientGeneration = client.generation;
     this.#request = request;
     this.#onOutcome = done;
     this.#requestChannel = new Channel(client, server);
     this.#replyChannel = new Channel(server, client);
   }
 
+  /** Whether the client no longer waits: it has its outcome, has given up, or has ended. */
+  get destroyed(): boolean {
+    return this.#isFinished || this.#client.generation !== this.#clientGeneration;
+  }
+
+  /** Breaks the connection. The client gets a reset. */
+  destroy(): void {
+    this.#sendOutcome({ kind: "lost" });
+  }
+
+  /**
+   * Closes the client's end. A request that is under way, or waits at a paused server, is still carried out. One that was
+   * sent over a cut link is not, because its connection never opened.
+   */
+  abandon(): void {
+    this.#isFinished = true;
+  }
+
   send(port: number): void {
     const request = this.#request;
     const net = currentNetwork();
+    const { from, to } = this.#requestChannel;
+    const wasCut = net.isCut(from, to);
+    const isDiscarded = (): boolean => wasCut && this.destroyed;
     const arrive = (): void => {
-      const { to } = this.#requestChannel;
-      if (!to.hasPower) return;
+      if (!to.hasPower || isDiscarded()) return;
       const server = net.listening.get(port)?.server;
       if (!(server instanceof Server)) {
         this.#sendOutcome({ kind: "refused" });
@@ -140,7 +152,7 @@ class HttpRoundTrip {
       net.addExitListener(to, this);
       server.receive(request, new ServerResponse(this));
     };
-    net.carry(this.#requestChannel, arrive, { kind: "http", request });
+    net.carry(this.#requestChannel, arrive, { kind: "http", request, socket: this, isDiscarded });
   }
 
   /** Called when the server process that was handling this request has ended. */
@@ -156,7 +168,7 @@ class HttpRoundTrip {
   #sendOutcome(outcome: Outcome): void {
     const client = this.#client;
     const arrive = (): void => {
-      if (this.#isFinished) return;
+      if (this.destroyed) return;
       this.#isFinished = true;
       client.schedule.runOn(client, 0, "input", () => this.#onOutcome(outcome));
     };
@@ -165,7 +177,9 @@ class HttpRoundTrip {
       currentNetwork().carry(this.#replyChannel, arrive, {
         kind: "http",
         request: this.#request,
-        status: outcome.status,
+        reply: outcome,
+        socket: this,
+        isDiscarded: () => this.destroyed,
       });
   }
 }
@@ -236,4 +250,62 @@ export function createServer(_options: unknown, handler: Handler): Server {
 /** Send a request to the server on a port. `done` is called at most once; never if the connection stays cut. */
 export function send(from: Machine, port: number, request: Request, done: (outcome: Outcome) => void): void {
   new HttpRoundTrip(from, currentNetwork().machineAt(port), request, done).send(port);
+}
+
+/** Keeps no connections, because each simulated request has its own. */
+export class Agent {
+  destroy(): void {}
+}
+
+type RequestOptions = Pick<Request, "method" | "headers"> & { readonly port: number; readonly path: string };
+
+class ClientRequest extends EventEmitter {
+  readonly #options: RequestOptions;
+  /** Set while the client waits for the outcome. */
+  #roundTrip: HttpRoundTrip | undefined;
+
+  constructor(options: RequestOptions) {
+    super();
+    this.#options = options;
+  }
+
+  end(body = ""): this {
+    const { port, method, path: url, headers = {} } = this.#options;
+    const [client, server] = [currentMachine(), currentNetwork().machineAt(port)];
+    this.#roundTrip = new HttpRoundTrip(client, server, { method, url, headers, body }, (outcome) =>
+      this.#finish(outcome),
+    );
+    this.#roundTrip.send(port);
+    return this;
+  }
+
+  /** As in Node, a request that has no reply yet fails with ECONNRESET. */
+  destroy(): this {
+    this.#roundTrip?.abandon();
+    queueMicrotask(() => this.#finish({ kind: "lost" }));
+    return this;
+  }
+
+  #finish(outcome: Outcome): void {
+    if (this.#roundTrip === undefined) return;
+    this.#roundTrip = undefined;
+    if (outcome.kind !== "reply") {
+      const code = outcome.kind === "refused" ? "ECONNREFUSED" : "ECONNRESET";
+      this.emit("error", Object.assign(new Error(code), { code }));
+      return;
+    }
+    const { status: statusCode, headers, body } = outcome;
+    const response = Object.assign(new EventEmitter(), { statusCode, rawHeaders: [...headers].flat() });
+    this.emit("response", response);
+    response.emit("data", Buffer.from(body));
+    response.emit("end");
+  }
+}
+
+/** Node's `request`. `onResponse` must add its listeners at once. */
+export function request(
+  options: RequestOptions,
+  onResponse: (response: EventEmitter) => void,
+): ClientRequest {
+  return new ClientRequest(options).once("response", onResponse);
 }

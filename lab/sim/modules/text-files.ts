@@ -68,3 +68,17 @@ export function readFile(path: string): Promise<string> {
 export async function stat(path: string): Promise<{ readonly mtimeMs: number }> {
   return { mtimeMs: await read(modifiedAtMs, path) };
 }
+
+/** Replaces `to` in one step. The file keeps the time of its last write. */
+export async function rename(from: string, to: string): Promise<void> {
+  fileContents.set(to, await readFile(from));
+  modifiedAtMs.set(to, modifiedAtMs.get(from) ?? 0);
+  removeTextFile(from);
+  await simulateDelay();
+}
+
+/** As with Node's `force`, a missing file is no error. */
+export async function rm(path: string): Promise<void> {
+  await simulateDelay();
+  removeTextFile(path);
+}

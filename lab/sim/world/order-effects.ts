@@ -13,7 +13,7 @@ export interface LoggedOrder {
   readonly number: number;
   readonly name: string;
   readonly quantity: number;
-  readonly reference?: string;
+  readonly reference?: string | undefined;
 }
 
 /** The order logs and the stock, as their files have them after all requests have ended. */

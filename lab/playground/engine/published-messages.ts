@@ -4,28 +4,27 @@
  * protocol's own logs.
  */
 
-import { frameKinds } from "../../../published/programs/link.ts";
-import type { OrderRequest, Reply, Request } from "../../../published/protocol/messages.ts";
+import type { ItemChange, OrderRequest, Reply, Request } from "../../../published/protocol/messages.ts";
+import type { Codecs } from "../../../published/wires/all.ts";
+import { assert, present } from "../../../src/lib/assert.ts";
 import { countWithNoun } from "../../../src/protocol/process-events.ts";
 import type { ProcessName } from "../protocol.ts";
 import { aboutMessage, type Narrate } from "./implementation.ts";
 import { keepNewest } from "./newest.ts";
-import { type FrameDescription, routineDescription, type SentFrame } from "./traffic.ts";
+import { roleOf } from "./shop.ts";
+import { type FrameDescription, routineDescription, type SentHttp } from "./traffic.ts";
 
-/** The number of requests that are remembered, to recognise their replies and repetitions. */
+/** The number of requests that are remembered, to recognize their repetitions. */
 const maxRememberedRequests = 500;
 
-interface Ends {
-  readonly from: ProcessName;
-  readonly to: ProcessName;
-}
+type Ends = Pick<SentHttp, "from" | "to">;
 
-export class PublishedFrameLabeller {
+export class PublishedMessageLabeller {
   /** The ids of the buyers' requests for which the catalog has taken stock more than once. */
   readonly requestsAppliedTwice = new Set<number>();
   readonly #hasLeader: boolean;
   readonly #narrate: Narrate;
-  readonly #requests: { readonly key: string; readonly request: Request }[] = [];
+  readonly #codecs: Codecs["http"];
   /**
    * The `reference` values of recent orders, kept to detect repeats. The first list has the orders that the front-end
    * sent, and the second those for which the catalog took stock.
@@ -33,36 +32,28 @@ export class PublishedFrameLabeller {
   readonly #sentReferences: OrderRequest["reference"][] = [];
   readonly #tradedReferences: OrderRequest["reference"][] = [];
 
-  constructor(hasLeader: boolean, narrate: Narrate) {
+  constructor(hasLeader: boolean, codecs: Codecs["http"], narrate: Narrate) {
+    this.#codecs = codecs;
     this.#hasLeader = hasLeader;
     this.#narrate = narrate;
   }
 
   /**
-   * Records that the catalog took stock for an order. The catalog reports this directly, because it sends no reply
-   * message if the leader has died.
+   * Records that the catalog took stock for an order. The catalog reports this directly, because it may die
+   * before it replies.
    */
-  noteTrade({ reference }: OrderRequest): void {
+  noteTrade({ reference }: ItemChange): void {
     if (this.#tradedReferences.includes(reference)) this.requestsAppliedTwice.add(Number(reference));
     else keepNewest(this.#tradedReferences, reference, maxRememberedRequests);
   }
 
-  describe(frame: SentFrame): FrameDescription {
-    const { kind, body } = frame;
-    // Buyers send only HTTP, so both ends of a frame are processes.
-    const { from, to } = frame as Ends;
-    if (kind !== frameKinds.request && kind !== frameKinds.reply)
-      return routineDescription(kind === frameKinds.failed ? "error" : "hello");
-    const key = `${kind === frameKinds.request ? [from, to] : [to, from]} ${body.varint()}`;
-    const content: unknown = JSON.parse(body.string());
-    if (kind === frameKinds.reply)
-      return this.#describeReply(
-        content as Reply,
-        this.#requests.findLast((each) => each.key === key)?.request,
-        { from, to },
-      );
-    keepNewest(this.#requests, { key, request: content as Request }, maxRememberedRequests);
-    return this.#describeRequest(content as Request, { from, to });
+  describe({ from, to, request, reply }: SentHttp): FrameDescription {
+    const codec = this.#codecs[roleOf(reply === undefined ? to : from)];
+    const call = codec.readRequest({ headers: {}, body: "", ...request });
+    assert("route" in call, "a tier's request fits a route");
+    if (reply === undefined) return this.#describeRequest(call.request, { from, to });
+    const decoded = codec.readReply(call, { ...reply, headers: Object.fromEntries(reply.headers) });
+    return this.#describeReply(present(decoded, "a reply that fits its route"), call.request, { from, to });
   }
 
   #describeRequest(request: Request, { from, to }: Ends): FrameDescription {
@@ -72,7 +63,7 @@ export class PublishedFrameLabeller {
         return from === "frontend-1"
           ? { label: "read", topic: "read" }
           : { label: "in stock?", topic: "order" };
-      case "take":
+      case "update":
         return { label: "take stock", topic: "order" };
       case "who-leads":
         return { label: "who leads?", topic: "election" };
@@ -132,17 +123,18 @@ export class PublishedFrameLabeller {
     }
   }
 
-  #describeReply(reply: Reply, request: Request | undefined, { from, to }: Ends): FrameDescription {
+  #describeReply(reply: Reply, request: Request, { from, to }: Ends): FrameDescription {
     const about = aboutMessage(from, to);
-    if (reply.kind === "orders") {
-      const label = countWithNoun(reply.orders.length, "order");
+    if (reply.kind === "failed") return { label: "error", topic: "order" };
+    if (request.kind === "missed") {
+      const label = countWithNoun(reply.kind === "orders" ? reply.orders.length : 0, "order");
       this.#narrate(
         `${to} has asked for the orders after its last one, and gets ${label}. Nobody compares the logs with the stock.`,
         aboutMessage(to, from),
       );
       return { label, topic: "replication" };
     }
-    switch (request?.kind) {
+    switch (request.kind) {
       case "trade":
         return { label: "reply", topic: "order", role: "reply" };
       case "look-up":
@@ -153,9 +145,9 @@ export class PublishedFrameLabeller {
             about,
           );
         return { label: `${reply.item.quantity} in stock`, topic: "order" };
-      case "take":
+      case "update":
         if (reply.kind === "item" && this.#hasLeader)
-          this.#narrateStockTaken(request.wish, to, reply.item.quantity);
+          this.#narrateStockTaken(request.change, to, reply.item.quantity);
         return { label: "taken", topic: "order" };
       case "record":
         this.#narrate(`${from} confirms its copy of order #${request.order.number}.`, about);
@@ -179,7 +171,7 @@ export class PublishedFrameLabeller {
       case "file-time":
         return routineDescription("ok");
       case "resync":
-        return { label: reply.kind === "state" ? "all items" : "nothing", topic: "replication" };
+        return { label: reply.kind === "items" ? "all items" : "nothing", topic: "replication" };
       case "ping":
         return this.#hasLeader ? { label: "ok", topic: "election" } : routineDescription("ok");
       case "leader-is":
@@ -190,11 +182,11 @@ export class PublishedFrameLabeller {
     }
   }
 
-  #narrateStockTaken({ name, quantity, reference }: OrderRequest, replica: ProcessName, left: number): void {
+  #narrateStockTaken({ name, traded, reference }: ItemChange, replica: ProcessName, left: number): void {
     const again = this.requestsAppliedTwice.has(Number(reference)) ? " again, for the same order" : "";
-    this.#narrate(
-      `${replica} has taken ${quantity} ${name} from the catalog's stock${again}: ${left} left.`,
-      { ...aboutMessage(replica, "catalog-1"), part: "stock" },
-    );
+    this.#narrate(`${replica} has taken ${traded} ${name} from the catalog's stock${again}: ${left} left.`, {
+      ...aboutMessage(replica, "catalog-1"),
+      part: "stock",
+    });
   }
 }
