@@ -2,17 +2,15 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import type { CourseOrder } from "../../published/protocol/messages.ts";
-import { parseJsonLines } from "../../published/tiers/files.ts";
+import { createCodecs } from "../../published/wires/all.ts";
 import { openDatabaseAtPosition } from "../../src/processes/inspection/replica-files.ts";
-import type { Market } from "../harness/market.ts";
 import type { DemoOrder } from "./demo-client.ts";
-import type { Scene } from "./scene.ts";
+import type { Scene, SceneContext } from "./scene.ts";
 
 const orderText = ({ number, side, quantity, name }: DemoOrder): string =>
   `${number}: ${side} ${quantity} ${name}`;
 
-async function readDatabase(market: Market, replica: string): Promise<readonly string[]> {
+async function readDatabase({ market }: SceneContext, replica: string): Promise<readonly string[]> {
   const database = await openDatabaseAtPosition(market.data, replica);
   try {
     return [...database.orders(database.position)].flatMap(({ order }) =>
@@ -23,9 +21,11 @@ async function readDatabase(market: Market, replica: string): Promise<readonly s
   }
 }
 
-async function readCourseLog(market: Market, replica: string): Promise<readonly string[]> {
-  const text = await readFile(join(market.replicaDirectory(replica), "orders.log"), "utf8");
-  return parseJsonLines<CourseOrder>(text).lines.map(orderText);
+async function readCourseLog({ market, client }: SceneContext, replica: string): Promise<readonly string[]> {
+  const { id, port } = await market.process(replica);
+  const { orderFile } = createCodecs(client.dialectName, client.definition, { id, port });
+  const text = await readFile(join(market.replicaDirectory(replica), orderFile.name), "utf8");
+  return orderFile.read(text).rows.map(orderText);
 }
 
 function formatColumns(columns: readonly (readonly string[])[]): readonly string[] {
@@ -41,14 +41,15 @@ function formatColumns(columns: readonly (readonly string[])[]): readonly string
 export const equalOrderLogsScene: Scene = {
   title: "Equal order logs",
   introduction: "These are the orders that the client noted, and those in the file of each replica.",
-  async play({ market, client, traced, transcript }) {
+  async play(context) {
+    const { market, client, traced, transcript } = context;
     // A published leader answers only after its followers have, so there is nothing to wait for.
     const { processes } = traced.isCourse ? await market.status() : await market.untilHealthy();
     const readStoredOrders = traced.isCourse ? readCourseLog : readDatabase;
     const replicas = processes.filter(({ role }) => role === "order").map(({ name }) => name);
     const own = client.orders.map(orderText);
     const columns = await Promise.all(
-      replicas.map(async (name) => [name, ...(await readStoredOrders(market, name))]),
+      replicas.map(async (name) => [name, ...(await readStoredOrders(context, name))]),
     );
     transcript.add(...formatColumns([["client", ...own], ...columns]), "");
     traced.expect(

@@ -7,7 +7,7 @@ import { eventsOfKind } from "../../src/cli/output/request-traces.ts";
 import type { Side } from "../../src/client/types.ts";
 import { present } from "../../src/lib/assert.ts";
 import { builtinMarkets } from "../../src/market/definition/builtin-markets.ts";
-import type { ItemDefinition } from "../../src/market/definition/definition.ts";
+import type { ItemDefinition, MarketDefinition } from "../../src/market/definition/definition.ts";
 import type { DialectName } from "../../src/protocol/dialects.ts";
 import { dialects } from "../shopper/dialects/all.ts";
 import type { Dialect, DialectCall } from "../shopper/dialects/dialect.ts";
@@ -32,17 +32,17 @@ export class DemoClient {
   readonly dialect: Dialect;
   /** The orders that were acknowledged. */
   readonly orders: DemoOrder[] = [];
-  readonly #dialectName: DialectName;
+  readonly dialectName: DialectName;
+  readonly definition: MarketDefinition;
   readonly #market: TracedMarket;
-  readonly #items: readonly ItemDefinition[];
   /** For each item, the net change of its stock since the market started. */
   readonly #stockChangeByItem = new Map<string, number>();
 
   constructor(name: DialectName, market: TracedMarket) {
     this.dialect = dialects[name];
-    this.#dialectName = name;
+    this.dialectName = name;
     this.#market = market;
-    this.#items = present(builtinMarkets.get(servers[name].market), "the dialect's market").items;
+    this.definition = present(builtinMarkets.get(servers[name].market), "the dialect's market");
   }
 
   /**
@@ -50,7 +50,7 @@ export class DemoClient {
    */
   itemDefinition(item: string): ItemDefinition {
     return present(
-      this.#items.find(({ name }, i) => name === item || `${i + 1}` === item),
+      this.definition.items.find(({ name }, i) => name === item || `${i + 1}` === item),
       item,
     );
   }
@@ -122,7 +122,7 @@ export class DemoClient {
   }
 
   async invalidate(item: string): Promise<void> {
-    const { method, path } = publishedSystems[this.#dialectName].invalidation;
+    const { method, path } = publishedSystems[this.dialectName].invalidation;
     await this.#market.send({ method, path: path + item });
   }
 }

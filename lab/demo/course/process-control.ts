@@ -35,7 +35,8 @@ export async function restart(
   name: string,
 ): Promise<readonly TimelineEvent[]> {
   const start = traced.events.length;
-  await market.start(name);
+  // The supervisor also reports a failed start as an event, which the scene judges.
+  await market.start(name).catch(() => undefined);
   return await traced.waitFor(`${name} to start or to fail`, () => {
     const own = traced.events.slice(start).filter(({ process }) => process === name);
     return eventsOfKind(own, "process-ready", "process-failed").length > 0 ? own : undefined;
