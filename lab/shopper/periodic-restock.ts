@@ -41,7 +41,8 @@ export async function restockPeriodically(
         isRejection: () => false,
       });
       trace?.(`restock: ${formatExchange(request, answer)} (${formatElapsed(facts)})`);
-      if (answer.status < 300) tally.restocks++;
+      // Pygmy answers an unknown book with 200 and an empty list.
+      if (answer.status < 300 && !/"books":\s*\[\s*\]/.test(answer.body)) tally.restocks++;
       else tally.recordError(`restock: ${describeRequestAndReply(request, answer)}`);
     } catch (error) {
       if (!(error instanceof ClientFailure)) throw error;

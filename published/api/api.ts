@@ -13,6 +13,7 @@ import {
   errorAnswer,
   readItemUpdate,
   readOrderRequest,
+  refusalAnswer,
   unknownItemAnswer,
   unknownOutcomeAnswer,
 } from "../tiers/rendering.ts";
@@ -92,9 +93,11 @@ export class CourseApi {
     const { frontEnd, market } = this.#dependencies;
     if (method === "POST" && first === "orders" && second === undefined) {
       const wish = readOrderRequest(body);
-      return "status" in wish
-        ? wish
-        : await this.#withItem(wish.name, (name) => frontEnd.order({ ...wish, name }, trace));
+      if ("status" in wish) return wish;
+      // The routes of a shop that only sells have no field for the side, so a student's tier would take this for a purchase.
+      if (!market.sides.includes(wish.side))
+        return refusalAnswer({ kind: "refused", reason: "side-not-allowed" }, wish.side, wish);
+      return await this.#withItem(wish.name, (name) => frontEnd.order({ ...wish, name }, trace));
     }
     if (method === "PATCH" && first === market.resource && second !== undefined) {
       const update = readItemUpdate(body);

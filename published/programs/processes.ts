@@ -2,12 +2,14 @@
  * Starts the tiers of the published systems, for `tier`, `up` and the simulator alike. The tiers' logic does no I/O; this
  * file connects it to HTTP, files and timers. Each function rejects with the operating system's error if its port is taken.
  */
+
 import { present } from "../../src/lib/assert.ts";
 import { OperatingFailure } from "../../src/lib/failure.ts";
 import type { ServiceAddress } from "../../src/lib/net/address.ts";
 import { residentBytes } from "../../src/lib/resident-bytes.ts";
 import type { MarketDefinition } from "../../src/market/definition/definition.ts";
 import type { CourseConfig, CourseFrontendConfig, CourseServerConfig } from "../../src/protocol/course.ts";
+import { defaultCourseCacheEntries } from "../../src/protocol/course.ts";
 import type { ProcessHost, RunningProcess } from "../../src/protocol/process.ts";
 import { traceId } from "../../src/protocol/request-events.ts";
 import { CourseApi } from "../api/api.ts";
@@ -240,6 +242,11 @@ async function openCache(
   emit: Emit,
 ): Promise<CacheStore> {
   if (redis === undefined || cache === 0) return new Cache(cache, cacheExpiryMs, emit);
+  if (cache !== defaultCourseCacheEntries)
+    emit({
+      kind: "warning",
+      message: `--cache ${cache} has no effect, because Redis's maxmemory limits the cache`,
+    });
   const { openRedisCache } = await import("./redis-cache.ts");
   return await openRedisCache(redis, listen, present(cacheExpiryMs, "an expiry for Redis"));
 }

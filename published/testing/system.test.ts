@@ -4,7 +4,7 @@
  */
 
 import assert from "node:assert/strict";
-import { appendFile, mkdir, readdir, rm, writeFile } from "node:fs/promises";
+import { appendFile, mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -111,6 +111,10 @@ test("in the course system, the catalog keeps its stock across a restart, and a 
   await system.start("order-1");
   assert.equal(system.status("order-1")?.orders, 1);
   assert.ok(system.events.some(({ kind }) => kind === "warning"));
+  assert.match(
+    await readFile(join(system.folder, "order-1", "order_log_9090.csv.damaged"), "utf8"),
+    /buy,2$/,
+  );
   await system.httpRequest("/orders", { name: "BoarCo", quantity: 1 });
   await waitUntil("the next order has its own line", async () =>
     /^1,BoarCo,buy,1$/m.test(await system.readOrderLog("order-1")),

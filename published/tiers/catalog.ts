@@ -88,7 +88,9 @@ export class Catalog {
       }),
     );
     for (const item of copied ?? (rows.length > 0 ? rows : initial)) this.#items.set(item.name, item);
-    if (copied !== undefined) await this.#save();
+    // A twin does not write its initial items, because that file would look newer than the other twin's sales.
+    if (copied !== undefined || (rows.length === 0 && this.#dependencies.twin === undefined))
+      await this.#save();
     this.#isLoaded = true;
     this.#loaded.resolve();
   }
@@ -232,7 +234,7 @@ export class Catalog {
     const { twin, emit } = this.#dependencies;
     if (twin === undefined) return undefined;
     const reply = await tryToAsk(twin, { kind: "resync", fileTimeMs: await this.#file.modifiedAtMs() });
-    if (reply?.kind !== "items") {
+    if (reply?.kind !== "items" || reply.items.length === 0) {
       emit({
         kind: "course-resync",
         text: `resync: gets nothing from ${twin.name}, and keeps its own items`,

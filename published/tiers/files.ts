@@ -42,22 +42,26 @@ export class DataFile<Row extends Fields> {
     this.#former = former;
   }
 
-  /** In a file that `isAppendedTo`, a last line without a line break is torn, and counts as unreadable. */
+  /**
+   * In a file that `isAppendedTo`, a last line without a line break is torn, and counts as unreadable. A later write may
+   * drop what is unreadable, so such a file is copied to NAME.damaged.
+   */
   async load(isAppendedTo: boolean): Promise<FileContent<Row>> {
     const text = await this.#files.read(this.#codec.name);
     const formerText = text === "" ? await this.#files.read(this.#former.name) : "";
-    if (formerText !== "") {
-      this.#state = "former";
-      const rows = formerText
-        .split("\n")
-        .filter((line) => line !== "")
-        .flatMap(tryParseJson);
-      return this.#codec.check(rows.map((row) => isObject(row) && this.#former.convert(row)));
-    }
-    if (text.endsWith("\n")) this.#state = "whole";
+    this.#state = formerText !== "" ? "former" : text.endsWith("\n") ? "whole" : "incomplete";
     const complete = isAppendedTo ? text.slice(0, text.lastIndexOf("\n") + 1) : text;
-    const { rows, unreadable } = this.#codec.read(complete);
-    return { rows, unreadable: unreadable + Number(complete !== text) };
+    const content = formerText === "" ? this.#codec.read(complete) : this.#readFormer(formerText);
+    const unreadable = content.unreadable + Number(complete !== text);
+    if (unreadable > 0) await this.#files.replace(`${this.name}.damaged`, text || formerText);
+    return { ...content, unreadable };
+  }
+
+  #readFormer(text: string): FileContent<Row> {
+    const lines = text.split("\n").filter((line) => line !== "");
+    return this.#codec.check(
+      lines.flatMap(tryParseJson).map((row) => isObject(row) && this.#former.convert(row)),
+    );
   }
 
   /** The name of the file that was loaded, or last written. */

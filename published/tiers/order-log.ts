@@ -33,7 +33,7 @@ export class OrderLog {
     if (unreadable > 0)
       emit({
         kind: "warning",
-        message: `skips ${countWithNoun(unreadable, "unreadable line")} of ${this.#file.name}`,
+        message: `skips ${countWithNoun(unreadable, "unreadable line")} of ${this.#file.name}, and keeps a copy in ${this.#file.name}.damaged`,
       });
   }
 

@@ -1,6 +1,6 @@
 /**
  * What our tiers add where a system has no route of its own for a request. These serve Bazaar's API, the common start by
- * `up`, and Flask's catch-up, whose original reads the other replicas' files. A student's tier needs none of them.
+ * `up`, and Flask's catch-up, whose original reads the other replicas' files.
  */
 import { Each, error, type FileLayout, get, post, type Routes } from "./codec/wire.ts";
 

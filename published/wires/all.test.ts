@@ -139,3 +139,16 @@ for (const protocol of dialectNames) {
     );
   });
 }
+
+test("another author's reply may be worded differently, but a refusal with the status 200 is no success", () => {
+  const { catalog } = createCodecs("flask", market, { id: 1, port: 0 }).http;
+  const { call } = catalog.writeRequest({
+    kind: "trade",
+    wish: { name: "FishCo", side: "buy", quantity: 1 },
+  });
+  const bodies = ['{"message":"ok"}', '{"message":"Trade failed!"}', '{"error":{"code":404}}'];
+  assert.deepEqual(
+    bodies.map((body) => catalog.readReply(call, { status: 200, headers: {}, body })?.kind),
+    ["traded", undefined, undefined],
+  );
+});

@@ -35,7 +35,10 @@ export const asterix: Wire = {
       ["item", 200, stock],
       ["none", ...error(404, "There is no such stock.")],
     ]),
-    post("update", "/update", { name: "{name}", delta: "{delta}" }, [["item", 200, stock], ...refusals]),
+    post("update", "/update", { name: "{name}", delta: "{delta}", price: "{price?}" }, [
+      ["item", 200, stock],
+      ...refusals,
+    ]),
   ],
   order: [
     { kind: "ping", line: "POST /ping", replies: [["done", 200, "OK"]] },

@@ -1,7 +1,7 @@
 /** The routes and files of Pygmy, as its report lists them. The bodies are as its programs send them. */
 import { Each, error, get, post, type Wire } from "./codec/wire.ts";
 
-const book = { id: "{bookId}", title: "{name}", topic: "{topic?}", cost: "{price}", stock: "{quantity}" };
+const book = { title: "{name}", id: "{bookId}", topic: "{topic?}", cost: "{price}", stock: "{quantity}" };
 const change = { delta: "{delta?}", cost: "{price?}" };
 const updated = [
   ["item", 200, { books: [book] }],

@@ -44,8 +44,7 @@ const helloFields = record("a hello", {
 
 /**
  * The handshake frame, which has kind 1. Frame kinds are unique across all protocols: 1–14 common, 15–31 and 80–95
- * front-ends and catalogs (service.ts), 32–47 the embedded log, 48–63 copying a replica's state (copy.ts), 64–66 the
- * published protocol (published/).
+ * front-ends and catalogs (service.ts), 32–47 the embedded log, 48–63 copying a replica's state (copy.ts).
  */
 export const helloFrame: OutgoingFrame<Hello> = {
   kind: 1,

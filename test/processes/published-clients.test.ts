@@ -10,7 +10,7 @@ import { fullTest } from "../../src/lib/depth.test-support.ts";
 import { dialectNames } from "../../src/protocol/dialects.ts";
 import { startMarket } from "./market.test-support.ts";
 
-test("`shop` speaks the data directory's protocol, repeats a given request, and refuses flags without effect", async (t) => {
+test("`shop` speaks the data directory's protocol, repeats a given request, and reports flags without effect", async (t) => {
   const market = await startMarket(t, { words: ["--log", "course", "--protocol", "flask"] });
   const shop = async (words: string) => {
     const { code, stdout, stderr } = await market.run(
@@ -35,11 +35,10 @@ test("`shop` speaks the data directory's protocol, repeats a given request, and 
     "--p 1 --mode order",
     "--alone",
     "--restock-every 1",
-    "--quantity 2 --dialect pygmy",
   ]) {
-    const { code, stderr } = await market.run("shop", ...words.split(" "));
-    assert.equal(code, 2, words);
-    assert.match(stderr, /works only|at most 1 unit/);
+    const { code, stderr } = await market.run("shop", "--iterations", "1", ...words.split(" "));
+    assert.equal(code, /^--(p|alone)/.test(words) ? 0 : 2, words);
+    assert.match(stderr, /works only/);
   }
 });
 

@@ -37,11 +37,16 @@ function parseUrlFlag(flags: FlagsOf<"shop">, name: "url" | "restock-url"): stri
   return url;
 }
 
-/** Returns the published system whose protocol runs in the data directory, unless the market lacks its API or items. */
+/**
+ * Returns the published system whose protocol runs in the data directory, unless the market lacks its API or items, or
+ * the flags need more than that API has.
+ */
 async function findProtocolDialect(flags: FlagsOf<"shop">, url: string): Promise<DialectChoice | undefined> {
   const cluster = flags.url === undefined ? readClusterFile(resolve(flags.data)) : undefined;
   const protocol = cluster?.kind === "valid" ? cluster.file.protocol : undefined;
-  if (protocol === undefined) return undefined;
+  const needsOrderDetails = (flags.record ?? flags.quantity) !== undefined || flags.mode === "query";
+  if (protocol === undefined || (protocol === "pygmy" ? needsOrderDetails : flags.mode === "search"))
+    return undefined;
   const service = createDialectService(protocol, { url, deadlineMs: dialectProbeTimeoutMs });
   try {
     return (await service.list(undefined)).items.length > 0 ? protocol : undefined;
@@ -52,8 +57,8 @@ async function findProtocolDialect(flags: FlagsOf<"shop">, url: string): Promise
   }
 }
 
-/** Throws `CommandFailure` for the first flag that was given, but could not take effect. */
-function refuseIneffectiveFlags(flags: FlagsOf<"shop">, dialect: DialectChoice | undefined): void {
+/** Reports flags that cannot take effect. Those that version 0.6 accepted get a warning, and the others `CommandFailure`. */
+function reportIneffectiveFlags(flags: FlagsOf<"shop">, dialect: DialectChoice | undefined): void {
   const { mode, order } = flags;
   const placesOrders = mode !== "lookup" && mode !== "search" && order === undefined;
   const conditions: readonly (readonly [keyof typeof flags, isMet: boolean, condition: string])[] = [
@@ -67,8 +72,10 @@ function refuseIneffectiveFlags(flags: FlagsOf<"shop">, dialect: DialectChoice |
     ["restock-url", flags["restock-every"] !== undefined, "with --restock-every S"],
   ];
   for (const [name, isMet, condition] of conditions) {
-    if (!isMet && flags[name] !== undefined && flags[name] !== false)
-      throw usageFailure(`--${name} works only ${condition}.`);
+    if (isMet || flags[name] === undefined || flags[name] === false) continue;
+    const message = `--${name} works only ${condition}.`;
+    if (!["p", "sides", "quantity", "alone"].includes(name)) throw usageFailure(message);
+    printNotice(message);
   }
 }
 
@@ -102,9 +109,7 @@ function parseQuantityFlag(
   }
   const max = dialect === undefined ? requestLimits.quantityMax : resolveDialect(dialect).quantityMax;
   if (max !== undefined && high > max)
-    throw usageFailure(
-      `--quantity is too high: an order in this API has at most ${formatCount(max, "unit")}.`,
-    );
+    printNotice(`--quantity is too high: an order in this API has at most ${formatCount(max, "unit")}.`);
   return { low, high };
 }
 
@@ -126,7 +131,7 @@ async function shopOptionsFromFlags(
   const chosen = flags.dialect === undefined ? undefined : await chooseDialect(flags.dialect);
   const url = parseUrlFlag(flags, "url") ?? (await runningMarketUrl(flags.data));
   const dialect = chosen ?? (await findProtocolDialect(flags, url));
-  refuseIneffectiveFlags(flags, dialect);
+  reportIneffectiveFlags(flags, dialect);
   const traceOutput = json ? process.stderr : process.stdout;
   return {
     ...options,

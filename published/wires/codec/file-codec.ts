@@ -60,7 +60,7 @@ export class FileCodec<Row extends Fields> {
 
   #readLine(line: string): Row | undefined {
     const [plain, query] = line.split("\t");
-    const fields = match(this.#layout.record, plain, this.#context);
+    const fields = match(this.#layout.record, plain?.trimEnd(), this.#context);
     const extras = [...new URLSearchParams(query)].map(([key, value]) => [
       key,
       ["name", "side", "reference", "topic"].includes(key) ? value : Number(value),

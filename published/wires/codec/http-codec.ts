@@ -1,7 +1,7 @@
 /** Converts between messages and HTTP, by the routes of one tier. It does no I/O. */
 import * as v from "valibot";
-import { assert, present } from "../../../src/lib/assert.ts";
-import { type Reply, type Request, replySchema, requestSchema } from "../../protocol/messages.ts";
+import { present } from "../../../src/lib/assert.ts";
+import { NoAnswer, type Reply, type Request, replySchema, requestSchema } from "../../protocol/messages.ts";
 import { extrasOf, withExtras } from "./extras.ts";
 import type { Fields, WireContext } from "./placeholders.ts";
 import { fill, fillText, isObject, match, tryParseJson } from "./template.ts";
@@ -104,6 +104,7 @@ export class HttpCodec {
     this.#routesByName = Map.groupBy(routes, (route) => splitUrl(splitLine(route).url).name);
   }
 
+  /** Throws `NoAnswer` if the receiver would refuse the request as malformed. */
   writeRequest(request: Request): { readonly call: Call; readonly http: WireRequest } {
     const route = present(
       this.routes.find(({ kind }) => kind === request.kind),
@@ -116,7 +117,7 @@ export class HttpCodec {
       ...this.#writeBody(route.body, fields),
     };
     const call = this.readRequest(http);
-    assert("route" in call, () => `a request fits its own route: ${JSON.stringify(call)}`);
+    if ("status" in call) throw new NoAnswer(`${route.line} cannot carry the request: ${call.message}`);
     return { call: { ...call, request }, http: addExtras(http, request, call.request) };
   }
 
@@ -161,6 +162,14 @@ export class HttpCodec {
   /** Returns `undefined` if the route has no such reply. */
   readReply({ route, sent }: Call, { status, headers, body }: WireReply): Reply | undefined {
     const replies = [...route.replies, failedReply].filter((one) => one[1] === status);
+    // A refusal that was sent with the status 200 by mistake must not pass for a success in other words.
+    const json = tryParseJson(body);
+    const isDisguised =
+      status === 200 &&
+      isObject(json) &&
+      ("error" in json ||
+        route.replies.some(([, other, template]) => other !== 200 && match(template, json, this.#context)));
+    if (isDisguised) return undefined;
     const hasOneMeaning = new Set(replies.map(([meaning]) => meaning)).size === 1;
     for (const [meaning, , template] of replies) {
       const value = readBody(template, body);

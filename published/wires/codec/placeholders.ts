@@ -110,7 +110,11 @@ export const placeholders: Readonly<Record<string, Placeholder>> = {
   ownId: unread((_, { self }) => self.id),
   ownPort: unread((_, { self }) => self.port),
   book,
-  bookId: unread(book.write),
+  /** After a title, it gives the market's name of the book, however the other tier spells that. */
+  bookId: {
+    write: book.write,
+    read: (value, { items }) => found("name", items.find(String(toNumber(value) ?? 0))?.name) ?? {},
+  },
   /** Pygmy's two servers of a tier count from 0. */
   index: {
     write: ({ id }) => Number(id) - 1,

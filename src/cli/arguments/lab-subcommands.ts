@@ -69,7 +69,7 @@ export const labSubcommands = {
     },
     notes: [
       "Modes: `session` looks up an item, and may order it if it is in stock. `mixed` either orders, or looks up or searches. `search`, `lookup` and `order` do only that. `query` places a few orders, then looks them up.",
-      "If the market in --data was started with --protocol, that system's API is the default. A flag that would have no effect is refused. See docs/published-systems.md.",
+      "If the market in --data was started with --protocol, that system's API is the default, if it can do what the flags ask. See docs/published-systems.md.",
       "--record leaves out items that use others. --alone allows for restocks with --data, `--dialect toystore` or a mapping's `restock`; with --url alone, the market's rule for them is not known.",
       "In a `shop` or `private` market it sends the token of its machine. With --url it sends only BAZAAR_TOKEN, which may be the secret of a key with the scope `checkout`.",
     ],
