@@ -23,7 +23,9 @@ interface Service {
   readonly environment?: Readonly<Record<string, string>>;
   readonly read_only: boolean;
   readonly tmpfs: readonly string[];
-  readonly volumes: readonly Mount[];
+  readonly hostname?: string;
+  readonly healthcheck?: { readonly test?: readonly string[] };
+  readonly volumes?: readonly Mount[];
   readonly secrets?: readonly Mount[];
   readonly stop_grace_period: string;
 }
@@ -66,6 +68,10 @@ export class ComposeProject {
     return project;
   }
 
+  get serviceNames(): readonly string[] {
+    return Object.keys(this.#config.services);
+  }
+
   /** The volumes that `down --volumes` removes. */
   get ownVolumes(): readonly string[] {
     return Object.entries(this.#config.volumes).flatMap(([name, { external }]) => (external ? [] : [name]));
@@ -81,7 +87,16 @@ export class ComposeProject {
 
   /** Converts a compose service to a container specification. `engine` is the etcd URL to use instead of the file's. */
   containerSpec(name: string, engine = ""): ContainerSpec {
-    const { command, environment = {}, read_only, tmpfs, volumes, secrets = [] } = this.#service(name);
+    const {
+      command,
+      environment = {},
+      read_only,
+      tmpfs,
+      volumes = [],
+      secrets = [],
+      hostname,
+      healthcheck,
+    } = this.#service(name);
     const volume = ({ type, source, target, read_only }: Mount): string =>
       `--volume=${type === "volume" ? this.#volumeNamePrefix : ""}${source}:${target}${read_only ? ":ro" : ""}`;
     const secret = ({ source, target }: Mount): string =>
@@ -90,6 +105,8 @@ export class ComposeProject {
     return {
       flags: [
         `--read-only=${read_only}`,
+        ...(hostname ? [`--hostname=${hostname}`] : []),
+        ...(healthcheck?.test ? [`--health-cmd=${JSON.stringify(healthcheck.test.slice(1))}`] : []),
         ...tmpfs.map((path) => `--tmpfs=${path}`),
         ...volumes.map(volume),
         ...secrets.map(secret),
