@@ -54,7 +54,7 @@ test("simulating the unsafe course protocol finds lost orders, doubled orders an
 });
 
 test("the published course's replication protocol loses no stock under the crashes it was designed for, but does under arbitrary ones", async () => {
-  const options = { protocol: "asterix", from: 1, seeds: 15, seconds: 5, faults: true, workers: 1 } as const;
+  const options = { protocol: "asterix", from: 13, seeds: 15, seconds: 5, faults: true, workers: 1 } as const;
   const assumed = await searchViolations({ ...options, model: "assumed" });
   assert.equal(assumed.histories, options.seeds);
   // When a leader dies just before answering, the front-end resends the order. That can cause either of two violations:
