@@ -74,6 +74,7 @@ export const testGroups: readonly TestGroup[] = [
   defineTestGroup("containers", /^test\/containers\//, 900_000),
   defineTestGroup("toolchains", /^test\/toolchains\//, 900_000),
   defineTestGroup("spreadsheets", /^test\/spreadsheets\//, 900_000),
+  defineTestGroup("tiers", /^test\/processes\/tiers-/, 600_000),
   defineTestGroup("faults", faultTests, 600_000),
   defineTestGroup("processes", /./, 600_000),
 ];
@@ -116,6 +117,7 @@ export const quickStages: readonly TestStage[] = [
 
 export const slowStages: readonly TestStage[] = [
   { groups: ["histories", "engine-histories"], concurrency: 2 },
+  { groups: ["tiers"], concurrency: 2 },
   { groups: ["servers", "faults", "processes", "long-unit"], concurrency: 3 },
 ];
 

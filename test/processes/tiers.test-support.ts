@@ -16,9 +16,6 @@ import { temporaryDirectory } from "./market.test-support.ts";
 
 const waitMs = 30_000;
 const startMs = 90_000;
-/** The shortest time after which a tier gives up on another process. */
-const shortestTimeoutMs = 400;
-const attemptsMax = 3;
 
 /** Where a tier runs. `prefix` goes before its command, and the test reaches it through `socketPath` if that is set. */
 interface Place {
@@ -39,11 +36,8 @@ interface Program {
 export class Tiers {
   readonly directory: string;
   readonly places = new Map<string, Place>();
-  /** Whether a running process may have missed one of the protocol's timeouts. */
-  hasStalled = false;
   readonly #system: string;
   readonly #programs = new Map<string, Program>();
-  readonly #ready = new Set<string>();
   readonly #folders = new Map<string, string>();
 
   constructor(system: string, directory: string) {
@@ -68,15 +62,8 @@ export class Tiers {
       return closed;
     };
     this.#programs.set(name, { output, kill });
-    child.stdout.on("data", (chunk) => {
-      for (const [, peer = ""] of String(chunk).matchAll(
-        /(\w+-\d),? (?:which )?(?:is down|does not answer)/g,
-      ))
-        this.hasStalled ||= this.#ready.has(peer);
-    });
     await eventually(`the start of ${name}`, () => ready.test(output.stdout) || hasExited(child), startMs);
     assert.match(output.stdout, ready, `${name} did not start: ${output.stderr}`);
-    this.#ready.add(name);
     return present(child.pid, "a process id");
   }
 
@@ -98,7 +85,6 @@ export class Tiers {
   }
 
   async kill(...names: readonly string[]): Promise<void> {
-    for (const name of names) this.#ready.delete(name);
     await Promise.all(names.map((name) => present(this.#programs.get(name), name).kill()));
   }
 
@@ -109,11 +95,9 @@ export class Tiers {
   /** Sends `METHOD URL [BODY]`. The reply's body is parsed if it is declared as JSON. */
   async call(name: string, line: string): Promise<{ readonly status: number; readonly body: unknown }> {
     const [method, path, ...words] = line.split(" ");
-    const [signal, startedMs] = [AbortSignal.timeout(waitMs), performance.now()];
     const sent = request({ ...present(this.places.get(name), name), method, path, signal, agent: false });
     const [reply] = (await once(sent.end(words.join(" ")), "response")) as [IncomingMessage];
     const body = await text(reply);
-    this.hasStalled ||= performance.now() - startedMs >= shortestTimeoutMs;
     const isJson = reply.headers["content-type"]?.includes("json");
     return { status: reply.statusCode ?? 0, body: isJson ? JSON.parse(body) : body };
   }
@@ -166,7 +150,7 @@ export class Tiers {
 
 /**
  * Gives each name a free port, plays the scenario, and kills its processes. The published protocols take a slow server
- * for a dead one, and then lose data by design. So a scenario that fails after a stall is played again from its start.
+ * for a dead one, and then lose data by design. So the group `tiers` does not run beside other tests.
  */
 export async function playScenario(
   t: TestContext,
@@ -174,16 +158,11 @@ export async function playScenario(
   names: readonly string[],
   scenario: (tiers: Tiers) => Promise<void>,
 ): Promise<void> {
-  for (let attempt = 1; ; attempt++) {
-    const tiers = new Tiers(system, temporaryDirectory(t));
-    for (const name of names) tiers.places.set(name, { host: "127.0.0.1", port: await choosePort() });
-    try {
-      return await scenario(tiers);
-    } catch (error) {
-      if (!tiers.hasStalled || attempt === attemptsMax) throw error;
-      t.diagnostic(`attempt ${attempt} failed after a process had stalled: ${error}`);
-    } finally {
-      await tiers.close();
-    }
+  const tiers = new Tiers(system, temporaryDirectory(t));
+  for (const name of names) tiers.places.set(name, { host: "127.0.0.1", port: await choosePort() });
+  try {
+    await scenario(tiers);
+  } finally {
+    await tiers.close();
   }
 }
