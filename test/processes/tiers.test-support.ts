@@ -95,6 +95,7 @@ export class Tiers {
   /** Sends `METHOD URL [BODY]`. The reply's body is parsed if it is declared as JSON. */
   async call(name: string, line: string): Promise<{ readonly status: number; readonly body: unknown }> {
     const [method, path, ...words] = line.split(" ");
+    const signal = AbortSignal.timeout(waitMs);
     const sent = request({ ...present(this.places.get(name), name), method, path, signal, agent: false });
     const [reply] = (await once(sent.end(words.join(" ")), "response")) as [IncomingMessage];
     const body = await text(reply);
