@@ -18,7 +18,7 @@ const bugsByQuery: Readonly<Record<string, readonly [place: RegExp, replacement:
   // Bug: Flask's returning replica looks for an older log instead of a newer one.
   "?oldest-log": [/\.ms > (newest\d*\.ms)/g, ".ms < $1"],
   // Bug: Pygmy's returning catalog fetches its twin's items, but keeps its own.
-  "?uncopied-twin": [/copied\d* \?\? (?=stored)/g, ""],
+  "?uncopied-twin": [/copied\d* \?\? (?=\(rows)/g, ""],
   // No bug: the demo stalls for longer than a heartbeat after it has killed the toy store's first leader.
   "?stall": [
     /await market\d*\.killAndKeepDown\(killed\d*\);(?=\s+const answer)/g,
@@ -26,7 +26,7 @@ const bugsByQuery: Readonly<Record<string, readonly [place: RegExp, replacement:
   ],
 };
 const changedFiles =
-  /\/(leased-reads|write-group|course\/(designs|order|catalog|toystore-scenes)|bundles\/.*)\.[jt]s$/;
+  /\/(leased-reads|write-group|protocol\/designs|tiers\/(order|catalog)|toystore-scenes|bundles\/.*)\.[jt]s$/;
 const selectedBug = bugsByQuery[new URL(import.meta.url).search];
 
 function injectBug<Source>(url: unknown, source: Source): Source | string {
