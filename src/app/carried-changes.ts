@@ -8,6 +8,7 @@
  */
 
 import type { amendments } from "../features/orders/amendments.ts";
+import type { corrections } from "../features/orders/corrections.ts";
 import type { orders } from "../features/orders/feature.ts";
 import type { fulfillments } from "../features/orders/fulfillments.ts";
 import { checkParcelStock, findMismatchedLine, packParcel } from "../features/orders/parcels.ts";
@@ -16,7 +17,12 @@ import { unitsWrittenOff } from "../features/orders/write-off.ts";
 import type { ValueOf } from "../lib/codec.ts";
 import type { OrderNumber, Position } from "../lib/units.ts";
 import type { AnyChange, PersonalRow } from "../market/changes/change.ts";
-import { refundableAmount, refundOfReturn, refundSteps } from "../market/changes/order-amounts.ts";
+import {
+  type RefundStep,
+  refundableAmount,
+  refundOfReturn,
+  refundSteps,
+} from "../market/changes/order-amounts.ts";
 import type { orderCancelled, unitsReturned } from "../market/changes/order-changes.ts";
 import { countUnits, hasReturnedUnits, unitsByLine } from "../market/changes/order-units.ts";
 import { erasedReference } from "../market/changes/shown-order.ts";
@@ -26,7 +32,7 @@ import type { OneOf } from "../market/state/reply.ts";
 import { findLocation, withCanonicalLocations } from "../market/stock/locations.ts";
 import { eventsOfKind, type RecordedEvent } from "../market/tables/order-events.ts";
 import type { OrderState } from "../market/tables/rows.ts";
-import { balancesSince } from "../market/versions.ts";
+import { allocationsSince, balancesSince } from "../market/versions.ts";
 
 /** The groups of changes that `restore --undo` accepts. */
 export const changeGroups = ["cancellations", "returns", "refunds", "fulfillments"] as const;
@@ -36,18 +42,28 @@ export type ChangeGroup = (typeof changeGroups)[number];
  * The changes of an order that a restore applies again. Metadata edits are left out: they move neither goods nor money.
  */
 export type CarriedChange =
-  | Exclude<RecordedEvent, { readonly kind: "order-changed" }>
+  | Exclude<RecordedEvent, { readonly kind: "order-changed" | "cancellation-refunded" }>
   | ValueOf<typeof unitsReturned | typeof orderCancelled>;
 
 type WithoutId<Command> = Command extends unknown ? Omit<Command, "id"> : never;
 type OrderCommand = WithoutId<
-  OneOf<(typeof orders | typeof returns | typeof amendments | typeof fulfillments)["commands"]>
+  OneOf<
+    (
+      | typeof orders
+      | typeof returns
+      | typeof amendments
+      | typeof corrections
+      | typeof fulfillments
+    )["commands"]
+  >
 >;
 
 interface CarryOverContext {
   /** The restored market. `state` is the order's current state in that market. */
   readonly market: Market;
   readonly state: OrderState;
+  /** The order in the market that recorded the change. */
+  readonly source: OrderState;
   /** All changes that the original command recorded, including the one that is being copied. */
   readonly changes: readonly AnyChange[];
   /**
@@ -159,6 +175,50 @@ function copyTracking(
 const positionOfFulfillment = ({ id }: { readonly id: number }, source: OrderState) =>
   eventsOfKind(source, "order-fulfilled")[id - 1]?.position;
 
+const markField = ({ paidElsewhere }: { readonly paidElsewhere?: boolean }) =>
+  paidElsewhere !== undefined && { paidElsewhere };
+
+const refundWithId = (state: OrderState, id: number) =>
+  refundSteps(state).find(({ refundId }) => refundId === id);
+
+const positionOfRefund = ({ refundId }: { readonly refundId: number }, source: OrderState) =>
+  refundWithId(source, refundId)?.position;
+
+/** Finds the restored order's copy of a refund. A correction has up to two refunds at its position. */
+function restoredRefund(refundId: number, { state, source, target }: CarryOverContext) {
+  const refunds = refundSteps(state).filter(
+    ({ position, kind }) => position === target && kind !== "reversal",
+  );
+  return refunds[refundWithId(source, refundId)?.freedBy === undefined ? 0 : 1];
+}
+
+function copyCorrection(change: RecordedEvent<"refund-corrected">, context: CarryOverContext): CopiedCommand {
+  const [{ order, of, line, replacement, freed }, { state, source }] = [change, context];
+  const old = restoredRefund(change.refundId, context);
+  if (old === undefined) return { isExact: false };
+  const refundMinor = Math.min(
+    replacement.refundMinor,
+    refundableAmount(state) + (change.withdrawn ? old.refundMinor : 0),
+  );
+  const reference = textsUnlessErased(change.texts, state)?.reference;
+  const part = line === undefined ? { of: of ?? ("order" as const) } : { line };
+  // What a correction frees is decided again, from the refunds before it.
+  const amounts = (steps: readonly RefundStep[]): string => steps.map((step) => step.refundMinor).join();
+  const at = refundWithId(source, replacement.allocation.refundId)?.position ?? 0;
+  return {
+    command: {
+      ...({ kind: "correct-refund", order, refundId: old.refundId, refundMinor } as const),
+      paidElsewhere: replacement.paidElsewhere,
+      freedPaidElsewhere: freed?.paidElsewhere === true,
+      ...(reference !== undefined && { reference }),
+      ...((of !== old.of || line !== old.line) && part),
+    },
+    isExact:
+      amounts(refundSteps(state)) === amounts(refundSteps(source).filter(({ position }) => position < at)),
+    rules: allocationsSince,
+  };
+}
+
 function copyRefund(change: RecordedEvent<"order-refunded">, { state }: CarryOverContext): CopiedCommand {
   const refundMinor = Math.min(change.refundMinor, refundableAmount(state));
   const isExact = refundMinor === change.refundMinor;
@@ -172,6 +232,7 @@ function copyRefund(change: RecordedEvent<"order-refunded">, { state }: CarryOve
       order,
       refundMinor,
       ...purpose,
+      ...markField(change),
       ...(reference !== undefined && { reference }),
     },
     isExact,
@@ -179,10 +240,10 @@ function copyRefund(change: RecordedEvent<"order-refunded">, { state }: CarryOve
 }
 
 function copyRefundReversal(
-  { order, refundMinor, restoresBalances }: RecordedEvent<"refund-reversed">,
-  { state, target }: CarryOverContext,
+  { order, refundId, refundMinor, restoresBalances }: RecordedEvent<"refund-reversed">,
+  context: CarryOverContext,
 ): CopiedCommand {
-  const refund = refundSteps(state).find(({ position }) => position === target);
+  const refund = restoredRefund(refundId, context);
   return {
     command: refund && { kind: "reverse-refund", order, refundId: refund.refundId },
     isExact: refund?.refundMinor === refundMinor,
@@ -202,11 +263,17 @@ interface ReturnedUnits {
  */
 function buildReturnOrRefundCommand(
   units: readonly ReturnedUnits[],
-  fields: { readonly order: OrderNumber; readonly refundMinor: number; readonly restock: boolean },
+  fields: {
+    readonly order: OrderNumber;
+    readonly refundMinor: number;
+    readonly restock: boolean;
+    readonly paidElsewhere?: boolean;
+  },
 ): OrderCommand | undefined {
   const { order, refundMinor } = fields;
   const returned = units.filter(hasUnits);
-  if (returned.length === 0) return refundMinor === 0 ? undefined : { kind: "refund", order, refundMinor };
+  if (returned.length === 0)
+    return refundMinor === 0 ? undefined : { kind: "refund", order, refundMinor, ...markField(fields) };
   const lines = returned.map(({ line, quantity }) => ({ line, quantity }));
   return { kind: "return-units", ...fields, lines, states: returned.map(({ state }) => state) };
 }
@@ -233,7 +300,7 @@ function copyReturn(
   // already taken in the restored market, which happens if two copies of the market ran at once.
   const keepsExchange = exchangedFor === undefined || !hasOrder(market, exchangedFor);
   const command = buildReturnOrRefundCommand(units, {
-    ...{ order, refundMinor, restock: change.restocked && hasLocation },
+    ...{ order, refundMinor, restock: change.restocked && hasLocation, ...markField(change) },
     ...(location !== undefined && hasLocation && { location }),
     ...(exchangedFor !== undefined && keepsExchange && { exchangedFor }),
   });
@@ -254,10 +321,11 @@ function copyCancellation(
   const order = change.order.number;
   const writeOff = changes.some(({ kind }) => kind === unitsWrittenOff.name);
   const refundMinor = refundableAmount(state);
+  const mark = markField(eventsOfKind(change, "cancellation-refunded")[0] ?? {});
   const all = unitsByLine(state);
   if (all.every(({ fulfilled }) => fulfilled.length === 0))
     return {
-      command: { kind: "cancel", order, ...(writeOff && { writeOff }) },
+      command: { kind: "cancel", order, ...(writeOff && { writeOff }), ...mark },
       isExact: refundMinor === refundableAmount(change),
     };
   // The restored order cannot be cancelled, because some of its units were shipped by another copy of the market.
@@ -270,7 +338,7 @@ function copyCancellation(
     }),
   );
   return {
-    command: buildReturnOrRefundCommand(unshipped, { order, refundMinor, restock: !writeOff }),
+    command: buildReturnOrRefundCommand(unshipped, { order, refundMinor, restock: !writeOff, ...mark }),
     isExact: false,
   };
 }
@@ -285,12 +353,8 @@ const carryOverHandlers: { readonly [Change in CarriedChange as Change["kind"]]:
     },
     "tracking-changed": { group: "fulfillments", target: positionOfFulfillment, copy: copyTracking },
     "order-refunded": { group: "refunds", copy: copyRefund },
-    "refund-reversed": {
-      group: "refunds",
-      target: ({ refundId }, source) =>
-        refundSteps(source).find((step) => step.refundId === refundId)?.position,
-      copy: copyRefundReversal,
-    },
+    "refund-reversed": { group: "refunds", target: positionOfRefund, copy: copyRefundReversal },
+    "refund-corrected": { group: "refunds", target: positionOfRefund, copy: copyCorrection },
     "units-returned": { group: "returns", location: ({ lines }) => lines[0]?.location, copy: copyReturn },
     "order-cancelled": { group: "cancellations", copy: copyCancellation },
   };

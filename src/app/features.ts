@@ -14,6 +14,7 @@ import { itemDefaults } from "../features/items/item-defaults.ts";
 import { locations } from "../features/items/locations.ts";
 import { products } from "../features/items/products.ts";
 import { amendments } from "../features/orders/amendments.ts";
+import { corrections } from "../features/orders/corrections.ts";
 import { exchanges } from "../features/orders/exchanges.ts";
 import { orders } from "../features/orders/feature.ts";
 import { fulfillments } from "../features/orders/fulfillments.ts";
@@ -41,6 +42,7 @@ export const features = [
   payments,
   itemSources,
   amendments,
+  corrections,
   fulfillments,
   exchanges,
   itemDefaults,

@@ -87,6 +87,7 @@ export const policies = {
     ],
     refund: [],
     "reverse-refund": [],
+    "correct-refund": [],
     fulfill: [],
     "cancel-fulfillment": [],
     "change-tracking": [],

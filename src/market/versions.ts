@@ -86,3 +86,11 @@ export const correctionsSince = 10;
  * - The reply to an edit of a bundle shows the limit that its components share through their product.
  */
 export const balancesSince = 11;
+
+/**
+ * From this version:
+ * - A refund's allocation to goods, shipping and taxes is stored with it.
+ * - A refund can be corrected, and can be marked as paid elsewhere.
+ * - A tax can state its taxable amount.
+ */
+export const allocationsSince = 12;

@@ -100,19 +100,19 @@ const paymentMutants: MutantTable = {
   },
   "included-tax-charged": {
     rule: "a tax that is included in the price adds nothing",
-    file: "market/changes/line-shares.ts",
+    file: "market/changes/balances/line-shares.ts",
     from: "included ? 0 : amountMinor",
     to: "amountMinor",
   },
   "discount-refunded": {
     rule: "a return refunds what was paid after discounts",
-    file: "market/changes/line-shares.ts",
+    file: "market/changes/balances/line-shares.ts",
     from: "value - (discounts[i] ?? 0)",
     to: "value",
   },
   "cents-lost-in-spreading": {
     rule: "the lines' shares add up to the cent",
-    file: "market/changes/line-shares.ts",
+    file: "market/changes/balances/line-shares.ts",
     from: "each.share++",
     to: "each.share",
   },
@@ -130,7 +130,7 @@ const paymentMutants: MutantTable = {
   },
   "return-refunds-other-tax": {
     rule: "a return refunds the taxes of its own lines",
-    file: "market/changes/order-balances.ts",
+    file: "market/changes/balances/order-balances.ts",
     from: "[values, debts, restOfPrices]",
     to: "[remainingAmountsByPart(this.parts)]",
   },

@@ -92,7 +92,11 @@ for (const { name, refusals, replies, changes } of schema.commands) {
       );
   };
   check("refusals", refusals, Object.keys(replyRenderers.refusals));
-  check("changes", changes, renderedChangeKinds);
+  check(
+    "changes",
+    changes.filter(({ shownAs }) => !shownAs),
+    renderedChangeKinds,
+  );
   if (submittedCommands.some((kind) => kind === name))
     check("replies", replies, Object.keys(replyRenderers.replies));
 }

@@ -6,19 +6,20 @@
 import { varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
 import { orderChanged, orderRefunded, refundReversed } from "../../market/changes/event-changes.ts";
-import { refundableAmount, refundSteps } from "../../market/changes/order-amounts.ts";
+import { markOf, refundableAmount, refundSteps } from "../../market/changes/order-amounts.ts";
 import { currentMetadata, metadataOwner } from "../../market/changes/shown-order.ts";
 import { affectsNoItems, command } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { refusal } from "../../market/state/reply.ts";
 import { loadOrderState, recordEvent, type Transaction } from "../../market/state/transaction.ts";
 import { eventsOfKind, type OrderEvent, refundTarget } from "../../market/tables/order-events.ts";
+import { paidElsewhereField } from "../../market/tables/refund-allocation.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { lineIndex, orderFields } from "../../market/values/field-codecs.ts";
 import { mergeMetadata, metadataChange, metadataProblem } from "../../market/values/metadata.ts";
 import { unknownLinesWork } from "../../market/values/work.ts";
-import { correctionsSince, integritySince } from "../../market/versions.ts";
-import { orderRules } from "./order-request.ts";
+import { allocationsSince, correctionsSince, integritySince } from "../../market/versions.ts";
+import { allocationField, orderRules } from "./order-request.ts";
 import { missingOrCancelledRefusals, orderStateReply, refundTooLarge, toOrderStateReply } from "./replies.ts";
 
 /**
@@ -28,6 +29,7 @@ import { missingOrCancelledRefusals, orderStateReply, refundTooLarge, toOrderSta
 export const eventsOfKindMax = 100;
 
 export const tooManyEvents = refusal("too-many-changes", 202, {});
+export const lineNotFound = refusal("line-not-found", 245, { line: lineIndex });
 export const metadataTooLarge = refusal("metadata-too-large", 220, {});
 
 export const checkEventLimit = (state: OrderState, kind: OrderEvent["kind"]) =>
@@ -50,29 +52,28 @@ export const eventCommandDefaults = {
   replies: [orderStateReply],
 } as const;
 
-const afterCancellationField = ({ cancellation }: OrderState) =>
+export const afterCancellationField = ({ cancellation }: OrderState) =>
   cancellation && ({ afterCancellation: true } as const);
 
 const refundCommand = command({
   ...eventCommandDefaults,
   kind: "refund",
   code: 200,
-  since: ({ of, line }) => ((of ?? line) === undefined ? integritySince : correctionsSince),
+  since({ of, line, paidElsewhere }) {
+    if (paidElsewhere !== undefined) return allocationsSince;
+    return (of ?? line) === undefined ? integritySince : correctionsSince;
+  },
   body: {
     order: varint<OrderNumber>(),
     refundMinor: varint(),
     reference: orderFields.reference,
     ...refundTarget,
+    ...paidElsewhereField(64),
   },
   affects: affectsNoItems,
-  refusals: [
-    ...missingOrCancelledRefusals,
-    refundTooLarge,
-    tooManyEvents,
-    refusal("line-not-found", 245, { line: lineIndex }),
-  ],
+  refusals: [...missingOrCancelledRefusals, refundTooLarge, tooManyEvents, lineNotFound],
   changes: [orderRefunded],
-  decide(transaction, { order, refundMinor, reference, of, line }) {
+  decide(transaction, { order, refundMinor, reference, of, line, paidElsewhere }) {
     const state = loadOrderState(transaction, order);
     if (state === undefined) return { reason: "order-not-found", order } as const;
     const available = state.order.side === "buy" ? refundableAmount(state) : 0;
@@ -90,9 +91,16 @@ const refundCommand = command({
       ...texts,
       ...(of && { of }),
       ...(line !== undefined && { line }),
+      ...(paidElsewhere !== undefined && { paidElsewhere }),
       ...afterCancellationField(state),
     };
-    const event = { kind: "order-refunded", order, refundMinor, ...details } as const;
+    const allocation = allocationField(transaction.market, state, {
+      ...details,
+      ...markOf(details),
+      kind: "refund",
+      refundMinor,
+    });
+    const event = { kind: "order-refunded", order, refundMinor, ...details, ...allocation } as const;
     const isRest = available > 0 && refundMinor === available;
     return (
       (isRest ? undefined : checkEventLimit(state, event.kind)) ??
@@ -104,6 +112,15 @@ const refundCommand = command({
 
 const refundIdFields = { refundId: varint() };
 
+/** The refusals of a command that names a refund. */
+export const namedRefundRefusals = [
+  missingOrCancelledRefusals[0],
+  refusal("refund-not-found", 242, refundIdFields),
+  refusal("already-reversed", 243, refundIdFields),
+  refusal("refund-exchanged", 244, { order: varint<OrderNumber>() }),
+  tooManyEvents,
+] as const;
+
 const reverseRefund = command({
   ...eventCommandDefaults,
   kind: "reverse-refund",
@@ -111,13 +128,7 @@ const reverseRefund = command({
   since: correctionsSince,
   body: { order: varint<OrderNumber>(), ...refundIdFields },
   affects: affectsNoItems,
-  refusals: [
-    missingOrCancelledRefusals[0],
-    refusal("refund-not-found", 242, refundIdFields),
-    refusal("already-reversed", 243, refundIdFields),
-    refusal("refund-exchanged", 244, { order: varint<OrderNumber>() }),
-    tooManyEvents,
-  ],
+  refusals: namedRefundRefusals,
   changes: [refundReversed],
   decide(transaction, { order, refundId }) {
     const state = loadOrderState(transaction, order);
@@ -135,6 +146,13 @@ const reverseRefund = command({
       refundMinor,
       ...afterCancellationField(state),
       ...(orderRules.of(transaction.market).refundsFollowBalances && { restoresBalances: true as const }),
+      ...(last.isExplicit && last.isPaidElsewhere && { paidElsewhere: true }),
+      ...allocationField(transaction.market, state, {
+        kind: "reversal",
+        refundId,
+        refundMinor: -refundMinor,
+        restoresBalances: true,
+      }),
     } as const;
     return checkEventLimit(state, event.kind) ?? toOrderStateReply(recordEvent(transaction, state, event));
   },

@@ -9,18 +9,19 @@
 
 import type { ValueOf } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
+import { refundableAmount, refundSteps } from "../../market/changes/order-amounts.ts";
 import { remainingLines } from "../../market/changes/order-changes.ts";
 import { remainingCommittedParts, unitsByLine } from "../../market/changes/order-units.ts";
 import type { Item, Market } from "../../market/state/market.ts";
 import { itemWithId } from "../../market/state/market.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
-import { loadOrderState, recordCancellation } from "../../market/state/transaction.ts";
+import { loadOrderState, recordCancellation, recordEvent } from "../../market/state/transaction.ts";
 import { changeCommittedUnits, checkDefaultStockChange, moveLine } from "../../market/stock/ledger.ts";
 import type { outOfRange, stockRefusals } from "../../market/stock/stock-refusals.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { countPurchases } from "../customers/purchases.ts";
-import { orderRules } from "./order-request.ts";
+import { allocationField, orderRules } from "./order-request.ts";
 import type { missingOrCancelledRefusals, shippedUnitsRefusal } from "./replies.ts";
 import { type nothingToWriteOff, writeOff } from "./write-off.ts";
 
@@ -38,11 +39,12 @@ export function findUncancelledOrder(
   return state.cancellation === undefined ? state : { reason: "already-cancelled", order: number };
 }
 
-/** Cancels an order. Returns its previous state, or a refusal. */
+/** Cancels an order. Returns its state without the cancellation's own row, or a refusal. */
 export function cancelOrder(
   transaction: Transaction,
   number: OrderNumber,
   isWrittenOff = false,
+  paidElsewhere = false,
 ): OrderState | OneOf<typeof missingOrCancelledRefusals> | Refusal {
   const { market } = transaction;
   const state = findUncancelledOrder(transaction, number);
@@ -66,7 +68,20 @@ export function cancelOrder(
   changeCommittedUnits(transaction, remainingCommittedParts(state), -1);
   recordCancellation(transaction, number);
   if (isWrittenOff) writeOff(transaction, number, remaining);
-  return state;
+  // A refund of the whole payment leaves nothing to decide.
+  if (order.side === "sell" || (!paidElsewhere && refundSteps(state).length === 0)) return state;
+  const allocation = allocationField(market, state, {
+    kind: "cancellation",
+    refundMinor: refundableAmount(state),
+  });
+  return allocation
+    ? recordEvent(transaction, state, {
+        kind: "cancellation-refunded",
+        order: number,
+        paidElsewhere,
+        ...allocation,
+      })
+    : state;
 }
 
 function checkStockForCancellation(

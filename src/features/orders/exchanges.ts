@@ -146,7 +146,7 @@ function decideExchange(transaction: Transaction, request: ExchangeRequest & Off
   const differenceMinor = grandTotal({ lines, totalMinor, details: request }) - creditMinor;
   if (request.expected !== undefined && request.expected.differenceMinor !== differenceMinor)
     return { reason: "difference-changed", differenceMinor } as const;
-  applyReturn(transaction, plan, newOrderNumber(market));
+  applyReturn(transaction, plan, { exchangedFor: newOrderNumber(market) });
   const place = (): PlacedDecision =>
     addOrder(
       transaction,
@@ -165,8 +165,12 @@ const exchangeCommand = command({
   kind: "exchange",
   code: 230,
   since({ returned, offer, adjustments }) {
-    if (!returned.restock && returned.location !== undefined) return balancesSince;
-    return offer === undefined ? minRulesForAdjustments(adjustments) : correctionsSince;
+    const isMissing = !returned.restock && returned.location !== undefined;
+    return Math.max(
+      minRulesForAdjustments(adjustments),
+      isMissing ? balancesSince : 0,
+      offer ? correctionsSince : 0,
+    );
   },
   from: "client",
   body: exchangeBody,

@@ -5,14 +5,16 @@
 
 import { bytes, varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
+import { cancellationRefunded } from "../../market/changes/event-changes.ts";
 import { orderCancelled, orderPlaced } from "../../market/changes/order-changes.ts";
 import { command, loadsNothing } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { query } from "../../market/core/query.ts";
 import { outOfRange, stockRefusals } from "../../market/stock/stock-refusals.ts";
+import { paidElsewhereField } from "../../market/tables/refund-allocation.ts";
 import { skippedOrdersTable } from "../../market/tables/skipped-orders.ts";
 import { orderWork, unknownLinesWork } from "../../market/values/work.ts";
-import { integritySince } from "../../market/versions.ts";
+import { allocationsSince, integritySince } from "../../market/versions.ts";
 import { cancelOrder } from "./cancel-order.ts";
 import { decodeOrderRequests } from "./encoded-orders.ts";
 import {
@@ -69,10 +71,11 @@ const placeCommand = command({
 const cancelCommand = command({
   kind: "cancel",
   code: 8,
-  since: ({ writeOff }) => (writeOff ? integritySince : 1),
+  since: ({ writeOff, paidElsewhere }) =>
+    paidElsewhere !== undefined ? allocationsSince : writeOff ? integritySince : 1,
   from: "client",
   body: { order: varint<OrderNumber>() },
-  later: { code: 150, body: writeOffField(1) },
+  later: { code: 150, body: { ...writeOffField(1), ...paidElsewhereField(2) } },
   loads: ({ order }) => ({ orders: [order] }),
   affects: ({ order }, writeSet) => writeSet.addItemsOfOrder(order),
   work: unknownLinesWork,
@@ -84,9 +87,9 @@ const cancelCommand = command({
     nothingToWriteOff,
     shippedUnitsRefusal,
   ],
-  changes: [orderCancelled, unitsWrittenOff],
-  decide(transaction, { order: number, writeOff }) {
-    const state = cancelOrder(transaction, number, writeOff);
+  changes: [orderCancelled, cancellationRefunded, unitsWrittenOff],
+  decide(transaction, { order: number, writeOff, paidElsewhere }) {
+    const state = cancelOrder(transaction, number, writeOff, paidElsewhere);
     if ("reason" in state) return state;
     if (state.events !== undefined) return { ...toOrderStateReply(state), cancelledAt: transaction.at };
     const { order, returns } = state;

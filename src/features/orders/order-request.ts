@@ -5,6 +5,7 @@
 
 import type { CodecValue, RecordOf } from "../../lib/codec.ts";
 import { flag, list, optional, record, varint } from "../../lib/codec.ts";
+import { allocateNext } from "../../market/changes/order-amounts.ts";
 import type { WriteSet } from "../../market/core/write-set.ts";
 import { describeReference, itemReference } from "../../market/items/item-reference.ts";
 import { locationName, perLocationListCodec } from "../../market/items/item-stock.ts";
@@ -17,6 +18,7 @@ import { metadata } from "../../market/values/metadata.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { locationsPerWorkUnit, workPerExtraStockSource } from "../../market/values/work.ts";
 import {
+  allocationsSince,
   balancesSince,
   batchKeysSince,
   integritySince,
@@ -135,10 +137,17 @@ export const orderRules = defineRuleSet(
      * balances. If not, a return refunds what was paid for its units, up to what is left of the whole order.
      */
     refundsFollowBalances: false,
+    /** Whether a refund's allocation is stored. If not, every reader computes it. */
+    storesAllocations: false,
   },
   {
     [batchKeysSince]: { cancellationMayExceedMaximum: true, ordersUseCanonicalNames: true },
     [integritySince]: { returnsRecordRefunds: true },
     [balancesSince]: { refundsFollowBalances: true },
+    [allocationsSince]: { storesAllocations: true },
   },
 );
+
+/** Returns the field that stores the allocation of an order's next refund or reversal, if the rules store one. */
+export const allocationField = (market: Market, ...next: Parameters<typeof allocateNext>) =>
+  orderRules.of(market).storesAllocations && { allocation: allocateNext(...next) };

@@ -6,8 +6,8 @@
 
 import { choice, flag, list, optional, type RecordOf, varint } from "../../lib/codec.ts";
 import type { ItemId, OrderNumber } from "../../lib/units.ts";
-import { sum } from "../../market/changes/line-shares.ts";
-import { amountsOfReturn, refundableAmount } from "../../market/changes/order-amounts.ts";
+import { sum } from "../../market/changes/balances/line-shares.ts";
+import { amountsOfReturn, markOf, refundableAmount } from "../../market/changes/order-amounts.ts";
 import { unitsReturned, withLaterChanges } from "../../market/changes/order-changes.ts";
 import {
   committedParts,
@@ -28,11 +28,13 @@ import { findLocation, type Location, movementAt } from "../../market/stock/loca
 import { outOfRange, quantityRefusalFields, unknownLocation } from "../../market/stock/stock-refusals.ts";
 import { lineQuantities } from "../../market/tables/order-events.ts";
 import { isPlainLine, linePartsOf, type OrderLine } from "../../market/tables/order-line.ts";
+import { paidElsewhereField } from "../../market/tables/refund-allocation.ts";
 import type { OrderState, ReturnRow } from "../../market/tables/rows.ts";
 import { lineIndex } from "../../market/values/field-codecs.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { unknownLinesWork } from "../../market/values/work.ts";
 import {
+  allocationsSince,
   balancesSince,
   correctionsSince,
   integritySince,
@@ -41,7 +43,7 @@ import {
 } from "../../market/versions.ts";
 import { countPurchases } from "../customers/purchases.ts";
 import { findUncancelledOrder } from "./cancel-order.ts";
-import { orderRules } from "./order-request.ts";
+import { allocationField, orderRules } from "./order-request.ts";
 import { checkWriteOff, restockAtParcelOrigin, writeOffAtShelf, writeOffTooLarge } from "./parcels.ts";
 import {
   missingOrCancelledRefusals,
@@ -210,7 +212,7 @@ export function planReturn(
 export function applyReturn(
   transaction: Transaction,
   plan: ReturnPlan,
-  exchangedFor?: OrderNumber,
+  { exchangedFor, ...mark }: Pick<ReturnRow, "exchangedFor" | "paidElsewhere">,
 ): OrderState {
   const { state, restock, target, refundMinor } = plan;
   const { order } = state;
@@ -242,6 +244,8 @@ export function applyReturn(
     restocked: restock,
     ...(orderRules.of(transaction.market).returnsRecordRefunds && { refundMinor }),
     ...(exchangedFor !== undefined && { exchangedFor }),
+    ...(mark.paidElsewhere !== undefined && { paidElsewhere: mark.paidElsewhere }),
+    ...allocationField(transaction.market, state, { kind: "return", lines, refundMinor, ...markOf(mark) }),
   };
   recordReturn(transaction, row);
   return withLaterChanges(state, { returns: [row] });
@@ -288,7 +292,8 @@ function moveReturnedUnits(
 const returnUnitsCommand = command({
   kind: "return-units",
   code: 18,
-  since({ restock, location, refundMinor, states, exchangedFor }) {
+  since({ restock, location, refundMinor, states, exchangedFor, paidElsewhere }) {
+    if (paidElsewhere !== undefined) return allocationsSince;
     if (!restock && location !== undefined) return balancesSince;
     if (exchangedFor !== undefined) return correctionsSince;
     if ((refundMinor ?? states) !== undefined) return integritySince;
@@ -303,6 +308,7 @@ const returnUnitsCommand = command({
      * return, but drops the replacement order.
      */
     exchangedFor: optional(16, varint<OrderNumber>()),
+    ...paidElsewhereField(32),
   },
   problem: validateReturnRequest,
   loads: ({ order }) => ({ orders: [order] }),
@@ -316,7 +322,7 @@ const returnUnitsCommand = command({
     if ("reason" in before) return before;
     const plan = planReturn(transaction, before, request);
     if ("reason" in plan) return plan;
-    const state = applyReturn(transaction, plan, request.exchangedFor);
+    const state = applyReturn(transaction, plan, request);
     const { order, returns = [], events } = state;
     return events === undefined ? ({ kind: "returned", order, returns } as const) : toOrderStateReply(state);
   },

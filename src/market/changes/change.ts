@@ -53,6 +53,8 @@ interface ChangeBehaviour<T> {
   movements(change: T): readonly StockMovement[];
   /** Renders the change for the feed. */
   show(change: T, renderer: Renderer, row: RenderContext): RenderedChange;
+  /** Set for a kind that the feed does not have. Returns the changes that the feed shows in its place. */
+  shownAs?(change: T): readonly AnyChange[];
   /**
    * Returns extra JSON properties, without braces. If the same command placed an order, the change feed adds them to
    * that order.

@@ -2,11 +2,19 @@
  * Declares how later events on an order, such as shipments and refunds (order-events.ts), are stored as changes and
  * shown in the change feed.
  */
-import { eventFields, type OrderEvent, type RecordedEvent } from "../tables/order-events.ts";
+
+import {
+  eventFields,
+  type OrderEvent,
+  partsOfCorrection,
+  type RecordedEvent,
+  type RefundEvent,
+} from "../tables/order-events.ts";
 import { withCommittedUnits } from "../tables/order-line.ts";
 import { metadataForApi } from "../values/metadata.ts";
 import { change, type JournalRow, type RenderedChange } from "./change.ts";
-import { fulfillmentForApi, refundForApi } from "./shown-order.ts";
+import { markOf } from "./order-amounts.ts";
+import { amountForFeed, fulfillmentForApi, refundReference } from "./shown-order.ts";
 
 function renderEvent(name: string, number: number, fields: object): RenderedChange {
   return { number, details: `"${name}":${JSON.stringify({ number, ...fields })}` };
@@ -39,13 +47,26 @@ export const trackingChanged = change({
   show: ({ order, id, texts }) => renderEvent("fulfillment", order, { id, tracking: texts.tracking }),
 });
 
+/** Readers from before the mark pay a refund unless it has a `reference`. So it has one exactly if it was paid elsewhere. */
+function refundForFeed(event: Extract<RefundEvent, { kind: "order-refunded" }>): object {
+  const { refundMinor, texts, of, line, allocation, corrects, freedBy } = event;
+  const payment = markOf(event).isPaidElsewhere
+    ? { reference: refundReference(texts) ?? "(paid elsewhere)", paidElsewhere: true }
+    : { providerReference: refundReference(texts) };
+  return { refundMinor, ...payment, of, line, refundId: allocation?.refundId, corrects, freedBy };
+}
+
+function reversalForFeed(event: Extract<RefundEvent, { kind: "refund-reversed" }>): object {
+  return { refundId: event.refundId, ...amountForFeed(event), correctedBy: event.correctedBy };
+}
+
 export const orderRefunded = change({
   kind: "order-refunded",
   code: 192,
   fields: eventFields.refunded,
   personal: "texts",
   movements: () => [],
-  show: (event) => renderEvent("refund", event.order, refundForApi(event)),
+  show: (event) => renderEvent("refund", event.order, refundForFeed(event)),
 });
 
 export const refundReversed = change({
@@ -54,7 +75,28 @@ export const refundReversed = change({
   fields: eventFields.reversed,
   personal: undefined,
   movements: () => [],
-  show: ({ order, refundId, refundMinor }) => renderEvent("reversal", order, { refundId, refundMinor }),
+  show: (event) => renderEvent("reversal", event.order, reversalForFeed(event)),
+});
+
+export const refundCorrected = change({
+  kind: "refund-corrected",
+  code: 243,
+  fields: eventFields.corrected,
+  personal: "texts",
+  movements: () => [],
+  show: ({ order }) => ({ number: order }),
+  // A refund of 0 is shown only if nothing else would tell of the correction.
+  shownAs: (event) => partsOfCorrection(event).filter(({ refundMinor }, i) => i === 0 || refundMinor > 0),
+});
+
+export const cancellationRefunded = change({
+  kind: "cancellation-refunded",
+  code: 244,
+  fields: eventFields.cancelled,
+  personal: undefined,
+  movements: () => [],
+  show: ({ order }) => ({ number: order }),
+  shownAs: () => [],
 });
 
 export const orderChanged = change({
@@ -72,6 +114,8 @@ export const eventChanges = [
   fulfillmentCancelled,
   orderRefunded,
   refundReversed,
+  refundCorrected,
+  cancellationRefunded,
   trackingChanged,
   orderChanged,
 ] as const;

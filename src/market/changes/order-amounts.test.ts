@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { itemId, orderNumber, position } from "../../lib/units.ts";
 import type { Adjustment } from "../tables/order-details.ts";
 import type { OrderRow, ReturnRow } from "../tables/rows.ts";
-import { amountsPaidPerLine } from "./line-shares.ts";
+import { amountsPaidPerLine } from "./balances/line-shares.ts";
 import { adjustmentsProblem, amountsOfReturn, grandTotal, refundableAmount } from "./order-amounts.ts";
 
 const id = itemId(1);

@@ -2,12 +2,21 @@
  * Computes what was paid for an order and what is refunded. The refunds of any sequence of returns add up exactly to
  * the amount paid for the returned lines.
  */
+
 import { present } from "../../lib/assert.ts";
 import type { Adjustment } from "../tables/order-details.ts";
-import type { LineQuantities, OrderEvent } from "../tables/order-events.ts";
+import {
+  eventsOfKind,
+  type LineQuantities,
+  type OrderEvent,
+  partsOfCorrection,
+  type RefundEvent,
+} from "../tables/order-events.ts";
+import type { Allocation } from "../tables/refund-allocation.ts";
 import type { OrderHistory, OrderRow, ReturnRow } from "../tables/rows.ts";
-import { type PricedLines, sum, sumOfAdjustments } from "./line-shares.ts";
-import { type BalanceStep, OrderBalances } from "./order-balances.ts";
+import { type PricedLines, sum, sumOfAdjustments } from "./balances/line-shares.ts";
+import type { BalanceStep } from "./balances/order-balances.ts";
+import { RefundAllocator, type UnitAmounts } from "./refund-allocator.ts";
 
 type PricedOrder = Pick<OrderRow, "lines" | "totalMinor" | "details">;
 
@@ -39,16 +48,31 @@ export const refundOfReturn = (
   sum(lines.map(({ line, quantity }) => present(order.lines[line], "a returned line").priceMinor * quantity));
 
 /** A refund of any kind, or its reversal. */
-export interface RefundStep extends BalanceStep, Pick<ReturnRow, "position" | "at" | "exchangedFor"> {
-  readonly texts?: { readonly reference?: string };
+export interface RefundStep
+  extends BalanceStep,
+    Pick<ReturnRow, "position" | "at" | "exchangedFor" | "allocation"> {
+  readonly texts?: { readonly reference?: string; readonly customer?: string };
+  readonly afterCancellation?: true;
 }
+
+/** If a request did not say how the buyer was paid, a reference means what it meant in version 0.6: paid elsewhere. */
+export const markOf = ({
+  paidElsewhere,
+  texts,
+}: {
+  readonly paidElsewhere?: boolean;
+  readonly texts?: object;
+}) => ({
+  isExplicit: paidElsewhere !== undefined,
+  isPaidElsewhere: paidElsewhere ?? texts !== undefined,
+});
 
 const sumOfRefunds = (steps: readonly RefundStep[]): number =>
   sum(steps.map(({ refundMinor }) => refundMinor));
 
 /**
  * Returns an order's refunds and reversals of refunds, oldest first. A cancellation counts as a refund of everything
- * not refunded before it.
+ * not refunded before it, and a correction as a reversal and one or two refunds.
  */
 export function refundSteps({
   order,
@@ -58,19 +82,49 @@ export function refundSteps({
 }: OrderHistory): readonly RefundStep[] {
   const steps: RefundStep[] = [];
   let lastId = 0;
+  const addEvent = (event: RefundEvent, { position, at }: OrderEvent): void => {
+    if (event.kind === "order-refunded") {
+      steps.push({ ...event, position, at, ...markOf(event), kind: "refund", refundId: ++lastId });
+      return;
+    }
+    const isPaidElsewhere =
+      steps.find(({ refundId }) => refundId === event.refundId)?.isPaidElsewhere === true;
+    const isExplicit = event.correctedBy !== undefined;
+    steps.push({
+      ...event,
+      position,
+      at,
+      isPaidElsewhere,
+      isExplicit,
+      kind: "reversal",
+      refundMinor: -event.refundMinor,
+    });
+  };
   const add = (row: ReturnRow | OrderEvent): void => {
     if ("restocked" in row)
-      steps.push({ ...row, kind: "return", refundId: ++lastId, refundMinor: refundOfReturn(order, row) });
-    else if (row.kind === "order-refunded")
-      steps.push({ ...row, isPaidAlready: row.texts !== undefined, kind: "refund", refundId: ++lastId });
-    else if (row.kind === "refund-reversed")
-      steps.push({ ...row, kind: "reversal", refundMinor: -row.refundMinor });
+      steps.push({
+        ...row,
+        ...markOf(row),
+        kind: "return",
+        refundId: ++lastId,
+        refundMinor: refundOfReturn(order, row),
+      });
+    else if (row.kind === "order-refunded" || row.kind === "refund-reversed") addEvent(row, row);
+    else if (row.kind === "refund-corrected") for (const part of partsOfCorrection(row)) addEvent(part, row);
   };
   const rows = [...returns, ...events].sort((a, b) => a.position - b.position);
   for (const row of rows) if (!("afterCancellation" in row)) add(row);
   if (cancellation === undefined) return steps;
   const refundMinor = grandTotal(order) - sumOfRefunds(steps);
-  steps.push({ ...cancellation, kind: "cancellation", refundId: ++lastId, refundMinor });
+  const [details] = eventsOfKind({ events }, "cancellation-refunded");
+  steps.push({
+    ...details,
+    ...cancellation,
+    ...markOf(details ?? {}),
+    kind: "cancellation",
+    refundId: ++lastId,
+    refundMinor,
+  });
   for (const row of rows) if ("afterCancellation" in row) add(row);
   return steps;
 }
@@ -81,43 +135,26 @@ export const refundedTotal = (history: OrderHistory): number => sumOfRefunds(ref
 export const refundableAmount = (history: OrderHistory): number =>
   grandTotal(history.order) - refundedTotal(history);
 
-/** What was paid for some units of a line, and what earlier refunds have left of it. */
-export interface UnitAmounts {
-  readonly paidMinor: number;
-  readonly leftMinor: number;
-}
-
-function amountsOfUnits({ keptUnits }: OrderBalances, lines: LineQuantities): readonly UnitAmounts[] {
-  return lines.map(({ line, quantity }) => {
-    const units = present(keptUnits[line], "a returned line");
-    return { paidMinor: units.paidFor(quantity), leftMinor: units.leftFor(quantity) };
-  });
-}
+/** Returns how much of the refunds did not go through the payment provider. */
+export const paidElsewhereTotal = (history: OrderHistory): number =>
+  sumOfRefunds(refundSteps(history).filter(({ isPaidElsewhere }) => isPaidElsewhere));
 
 /** Returns the amounts of the units that a return would take, for each of its lines. No line may be listed twice. */
-export const amountsOfReturn = (history: OrderHistory, lines: LineQuantities): readonly UnitAmounts[] =>
-  amountsOfUnits(new OrderBalances(history.order, refundSteps(history), "ignored"), lines);
+export function amountsOfReturn(history: OrderHistory, lines: LineQuantities): readonly UnitAmounts[] {
+  const steps = refundSteps(history);
+  return new RefundAllocator(history.order, steps, steps.length, "ignored").amountsOfUnits(lines);
+}
 
-/**
- * Computes how refunds have affected an order's returns.
- * - `returnable` has, for each line, what is left for the units that have not been returned. It is undefined if that
- *   is all that was paid for them.
- * - `owed` is what reversed refunds have left unpaid of returns.
- * - `overpaid` has, for each return, how much of its units' price it refunded although an earlier refund had done so.
- */
-export function returnBalances(order: OrderRow, steps: readonly RefundStep[]) {
-  const balances = new OrderBalances(order, [], "ignored");
-  const overpaid: number[] = [];
-  for (const step of steps) {
-    const amounts = amountsOfUnits(balances, step.lines ?? []);
-    const ofPrice = Math.min(step.refundMinor, sum(amounts.map(({ paidMinor }) => paidMinor)));
-    if (step.kind === "return")
-      overpaid.push(Math.max(0, ofPrice - sum(amounts.map(({ leftMinor }) => leftMinor))));
-    balances.apply(step);
-  }
-  const { keptUnits } = balances;
-  const differs = keptUnits.some((units) => units.owed > 0 || units.left !== units.paidFor(units.count));
-  const debts = sum(keptUnits.map((units) => units.owed)) + balances.debts.total;
-  const owed = Math.min(debts, grandTotal(order) - sumOfRefunds(steps));
-  return { returnable: differs ? keptUnits.map(({ left }) => left) : undefined, owed, overpaid };
+/** Returns the id that the order's next refund gets. */
+export const nextRefundId = (steps: readonly RefundStep[]): number =>
+  steps.filter(({ kind }) => kind !== "reversal").length + 1;
+
+/** Decides the allocation of the order's next step. Only a reversal names a `refundId`. */
+export function allocateNext(
+  history: OrderHistory,
+  next: Omit<BalanceStep, "refundId"> & { readonly refundId?: number },
+): Allocation {
+  const steps = refundSteps(history);
+  const step = { refundId: nextRefundId(steps), ...next };
+  return new RefundAllocator(history.order, [...steps, step], steps.length).allocate(step);
 }

@@ -3,14 +3,14 @@
 import { optional, varint } from "../../lib/codec.ts";
 import type { OrderNumber, Position } from "../../lib/units.ts";
 import type { StockMovement } from "../items/item-stock.ts";
-import { orderEvents } from "../tables/order-events.ts";
+import { eventsOfKind, orderEvents } from "../tables/order-events.ts";
 import { lineMovements, type OrderLine, withCommittedUnits } from "../tables/order-line.ts";
 import type { OrderChanges, OrderRow, OrderState, ReturnRow } from "../tables/rows.ts";
 import { orderReturnFields, orderRow, returnRows } from "../tables/rows.ts";
 import type { JournalRow } from "./change.ts";
 import { change, changesIn } from "./change.ts";
 import { remainingCommittedParts, sliceLineByRanges, unitsByLine } from "./order-units.ts";
-import { returnForApi } from "./shown-order.ts";
+import { amountForFeed, returnForApi } from "./shown-order.ts";
 
 /** Returns, for each line of an order, how many units have not been returned. */
 export function remainingUnits(
@@ -138,7 +138,13 @@ export const orderCancelled = change({
   show(cancelled, renderer, { position, at }) {
     const { number } = cancelled.order;
     const state = { ...cancelled, cancellation: { order: number, position, at } };
-    return { number, details: `"order":${renderer.order(state)}` };
+    const shown = renderer.order(state);
+    // See `amountForFeed`. The order has its own `paidElsewhereMinor`.
+    const isPaidElsewhere = eventsOfKind(state, "cancellation-refunded")[0]?.paidElsewhere;
+    return {
+      number,
+      details: `"order":${isPaidElsewhere ? JSON.stringify({ ...JSON.parse(shown), refundMinor: 0 }) : shown}`,
+    };
   },
 });
 
@@ -150,6 +156,6 @@ export const unitsReturned = change({
   movements: ({ lines, restocked }) => lines.flatMap((line) => stockMovementsOfReturn(line, restocked)),
   show: (row) => ({
     number: row.order,
-    details: `"returned":${JSON.stringify({ number: row.order, ...returnForApi(row) })}`,
+    details: `"returned":${JSON.stringify({ number: row.order, ...returnForApi(row), ...amountForFeed(row), refundId: row.allocation?.refundId })}`,
   }),
 });

@@ -5,7 +5,7 @@
 import { defaultLocation } from "../items/item-stock.ts";
 import type { OrderHistory } from "../tables/rows.ts";
 import { metadataForApi } from "../values/metadata.ts";
-import { amountsPaidPerLine } from "./line-shares.ts";
+import { amountsPaidPerLine } from "./balances/line-shares.ts";
 import { grandTotal, refundableAmount } from "./order-amounts.ts";
 import { committedParts, fulfillmentStateOf, unitsByLine } from "./order-units.ts";
 import { currentMetadata, fulfillmentsForApi, lineUnitsForApi } from "./shown-order.ts";

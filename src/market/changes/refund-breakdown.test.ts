@@ -3,8 +3,8 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { byDepth } from "../../lib/depth.test-support.ts";
 import type { Adjustment } from "../tables/order-details.ts";
-import { type PricedLines, sum, sumOfAdjustments } from "./line-shares.ts";
-import { taxesOf, taxKey } from "./payment-parts.ts";
+import { type PricedLines, sum, sumOfAdjustments } from "./balances/line-shares.ts";
+import { taxesOf, taxKey } from "./balances/payment-parts.ts";
 import { type RefundBreakdown, withBreakdowns } from "./refund-breakdown.ts";
 
 type Step = Parameters<typeof withBreakdowns>[1][number];

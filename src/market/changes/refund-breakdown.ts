@@ -1,15 +1,14 @@
 /**
- * Breaks each refund down into goods, discount, shipping, fees and each tax.
- *
- * Breakdowns are computed from the order's history and never stored, so orders from older releases have them too. A
- * refund's breakdown depends only on the refunds and reversals before it. Shops file their taxes with these results, so
- * the arithmetic must not change.
- *
- * The back office's browser code uses this file, so it must not import any binary codec.
+ * Reads what each refund has given back of goods, discount, shipping, fees and each tax. Refunds from before rules
+ * version 12 have no stored allocation, so theirs is computed from the steps before them.
  */
-import { type PricedLines, sum } from "./line-shares.ts";
-import { type BalanceStep, OrderBalances, type RefundedPortion } from "./order-balances.ts";
-import { listPriceOf, type Tax, taxesOf } from "./payment-parts.ts";
+import { present } from "../../lib/assert.ts";
+import type { Allocation } from "../tables/refund-allocation.ts";
+import type { PricedLines } from "./balances/line-shares.ts";
+import type { BalanceStep } from "./balances/order-balances.ts";
+import { paymentParts, type Tax, taxesOf } from "./balances/payment-parts.ts";
+import { type TaxWithBase, taxScopes } from "./balances/taxable-amounts.ts";
+import { RefundAllocator } from "./refund-allocator.ts";
 
 /**
  * What one refund consists of. The amounts add up to the refund, not counting taxes that are included in prices. The
@@ -23,30 +22,50 @@ export interface RefundBreakdown {
   readonly taxes: readonly Tax[];
 }
 
-/**
- * Adds a breakdown (into goods, discount, shipping, fees and taxes) to each of an order's returns, refunds, reversals
- * and cancellation. `steps` must list all of them, oldest first.
- */
-export function withBreakdowns<Given extends BalanceStep>(
+type Step = BalanceStep & { readonly allocation?: Allocation };
+type Allocated<Given> = Given & { readonly allocation: Allocation };
+
+/** In this file, `steps` must list all refunds and reversals of the order, oldest first. */
+export function withAllocations<Given extends Step>(
   order: PricedLines,
   steps: readonly Given[],
-): readonly (Given & { readonly breakdown: RefundBreakdown })[] {
-  if (steps.length === 0) return [];
-  const [balances, taxes] = [new OrderBalances(order), taxesOf(order)];
-  return steps.map((step) => ({ ...step, breakdown: breakdownOf(balances.apply(step), taxes) }));
+): readonly Allocated<Given>[] {
+  // The rules only move forward, so the steps without an allocation come first.
+  let allocator: RefundAllocator | undefined;
+  return steps.map((step) => {
+    if (step.allocation !== undefined) return { ...step, allocation: step.allocation };
+    allocator ??= new RefundAllocator(order, steps, 0);
+    return { ...step, allocation: allocator.allocate(step) };
+  });
 }
 
-function breakdownOf(portions: readonly RefundedPortion[], taxes: readonly Tax[]): RefundBreakdown {
-  const priceOf = (kind: RefundedPortion["kind"]): number =>
-    sum(portions.filter((portion) => portion.kind === kind).map((each) => listPriceOf(each, taxes)));
-  const taxAt = (i: number): number => portions.reduce((total, each) => total + (each.taxes[i] ?? 0), 0);
-  return {
-    goodsMinor: priceOf("goods"),
-    discountMinor: sum(portions.map(({ discount }) => -discount)),
-    shippingMinor: priceOf("shipping"),
-    feeMinor: priceOf("fee"),
-    taxes: taxes
-      .map((tax, i) => ({ ...tax, amountMinor: taxAt(i) }))
-      .filter(({ amountMinor }) => amountMinor !== 0),
-  };
+export function withBreakdowns<Given extends Step>(
+  order: PricedLines,
+  steps: readonly Given[],
+): readonly (Allocated<Given> & { readonly breakdown: RefundBreakdown })[] {
+  if (steps.length === 0) return [];
+  const all = taxesOf(order);
+  return withAllocations(order, steps).map((step) => {
+    const { goodsMinor, discountMinor, shippingMinor, feeMinor } = step.allocation;
+    const taxes = step.allocation.taxes
+      .filter(({ amountMinor }) => amountMinor !== 0)
+      .map(({ index, amountMinor }) => ({ ...present(all[index], "a refunded tax"), amountMinor }));
+    return { ...step, breakdown: { goodsMinor, discountMinor, shippingMinor, feeMinor, taxes } };
+  });
+}
+
+/** Adds to each refund the taxes of the parts that it takes from, even those whose refunded amount is 0. */
+export function withRefundedTaxes<Given extends Step>(
+  order: PricedLines,
+  steps: readonly Given[],
+): readonly (Given & { readonly taxes: readonly TaxWithBase[] })[] {
+  if (steps.length === 0 || taxesOf(order).length === 0) return steps.map((step) => ({ ...step, taxes: [] }));
+  const scopes = taxScopes(order, paymentParts(order));
+  return withAllocations(order, steps).map((step) => ({
+    ...step,
+    taxes: step.allocation.taxes.map(({ index, amountMinor, taxableMinor = 0 }) => {
+      const { tax, doubt } = present(scopes[index], "a refunded tax");
+      return doubt === undefined ? { ...tax, amountMinor, taxableMinor } : { ...tax, amountMinor, doubt };
+    }),
+  }));
 }

@@ -3,8 +3,8 @@
 import { eventsOfKind, type RecordedEvent } from "../tables/order-events.ts";
 import type { OrderHistory, ReturnRow } from "../tables/rows.ts";
 import { type Metadata, metadataForApi } from "../values/metadata.ts";
-import { grandTotal, refundedTotal, refundSteps, returnBalances } from "./order-amounts.ts";
-import type { BalanceStep } from "./order-balances.ts";
+import type { BalanceStep } from "./balances/order-balances.ts";
+import { grandTotal, paidElsewhereTotal, refundedTotal, refundSteps } from "./order-amounts.ts";
 import { countUnits, fulfillmentStateOf, unitsByLine } from "./order-units.ts";
 import { withBreakdowns } from "./refund-breakdown.ts";
 
@@ -61,34 +61,56 @@ export const erasedReference = "(erased)";
 export const refundReference = (texts: { readonly reference?: string } | undefined): string | undefined =>
   texts && (texts.reference ?? erasedReference);
 
-export function refundForApi({ refundMinor, texts, of, line }: RecordedEvent<"order-refunded">): object {
-  return { refundMinor, reference: refundReference(texts), of, line };
-}
+/** A refund's amount in the feed. Readers from before the mark pay `refundMinor`, so that is 0 if it was paid elsewhere. */
+export const amountForFeed = ({
+  refundMinor,
+  paidElsewhere,
+}: Pick<ReturnRow, "refundMinor" | "paidElsewhere">): object =>
+  paidElsewhere ? { refundMinor: 0, paidElsewhereMinor: refundMinor } : { refundMinor };
 
-const followsOlderRules = ({ kind, lines, restoresBalances }: BalanceStep): boolean =>
-  kind === "reversal" ? !restoresBalances : kind === "return" && lines?.[0]?.leftMinor === undefined;
+const followsOlderRules = ({ kind, lines, restoresBalances, isExplicit }: BalanceStep): boolean =>
+  kind === "reversal"
+    ? !restoresBalances && !isExplicit
+    : kind === "return" && lines?.[0]?.leftMinor === undefined;
 
 /**
  * Returns the id, amount and breakdown of each refund, grouped by whether it belongs to a return, to a cancellation or
- * to neither, and the order's `returnBalances`.
+ * to neither, and the allocation of the last step.
  */
 function refundsForApi(history: OrderHistory) {
-  const all = refundSteps(history);
+  const all = withBreakdowns(history.order, refundSteps(history));
   if (all.length === 0) return {};
-  const steps = Map.groupBy(withBreakdowns(history.order, all), ({ kind }) => kind);
+  const steps = Map.groupBy(all, ({ kind }) => kind);
   const reversed = new Map(steps.get("reversal")?.map(({ refundId, at }) => [refundId, toIsoTime(at)]));
+  const correctedBy = new Map(steps.get("refund")?.map(({ corrects, refundId }) => [corrects, refundId]));
   const [ofReturns, withoutGoods, ofCancellation] = (["return", "refund", "cancellation"] as const).map(
     (kind) =>
-      steps.get(kind)?.map(({ refundMinor, refundId, breakdown }) => ({
-        refundMinor,
-        refundId,
-        breakdown,
+      steps.get(kind)?.map(({ at, refundMinor, texts, of, line, refundId, breakdown, ...step }) => ({
+        ...{
+          at: toIsoTime(at),
+          refundMinor,
+          reference: refundReference(texts),
+          of,
+          line,
+          refundId,
+          breakdown,
+        },
         reversedAt: reversed.get(refundId),
+        overpaidMinor: step.allocation.overpaidMinor,
+        paidElsewhere: step.isPaidElsewhere || undefined,
+        correctedBy: correctedBy.get(refundId),
+        corrects: step.corrects,
+        freedBy: step.freedBy,
       })),
   );
-  const { returnable, owed, overpaid } = returnBalances(history.order, all);
   const older = 1 + all.findLastIndex(followsOlderRules);
-  return { ofReturns, withoutGoods, ofCancellation: ofCancellation?.[0], returnable, owed, overpaid, older };
+  return {
+    ofReturns,
+    withoutGoods,
+    ofCancellation: ofCancellation?.[0],
+    last: all.at(-1)?.allocation,
+    older,
+  };
 }
 
 export function fulfillmentsForApi(history: OrderHistory): readonly object[] | undefined {
@@ -124,8 +146,7 @@ export function historyForApi(history: OrderHistory): object {
   if (order.side === "sell") return { cancelledAt, metadata: metadataForApi(currentMetadata(history)) };
   const { adjustments, holdReference, exchange } = order.details ?? {};
   const [grandTotalMinor, refundedMinor] = [grandTotal(order), refundedTotal(history)];
-  const { ofReturns, withoutGoods, ofCancellation, returnable, owed, overpaid, older } =
-    refundsForApi(history);
+  const { ofReturns, withoutGoods, ofCancellation, last, older } = refundsForApi(history);
 
   return {
     cancelledAt,
@@ -133,7 +154,6 @@ export function historyForApi(history: OrderHistory): object {
       at: toIsoTime(row.at),
       ...returnForApi(row),
       ...ofReturns?.[i],
-      overpaidMinor: overpaid?.[i] || undefined,
     })),
     adjustments,
     grandTotalMinor,
@@ -141,15 +161,14 @@ export function historyForApi(history: OrderHistory): object {
     refundId: ofCancellation?.refundId,
     refundBreakdown: ofCancellation?.breakdown,
     refundReversedAt: ofCancellation?.reversedAt,
+    refundCorrectedBy: ofCancellation?.correctedBy,
+    refundPaidElsewhere: ofCancellation?.paidElsewhere,
     refundedMinor,
-    returnableMinor: cancellation ? undefined : returnable,
-    owedMinor: (cancellation ? grandTotalMinor - refundedMinor : owed) || undefined,
+    paidElsewhereMinor: (last && paidElsewhereTotal(history)) || undefined,
+    returnableMinor: cancellation ? undefined : last?.returnableMinor,
+    owedMinor: last?.owedMinor,
     olderRefundSteps: older || undefined,
-    refunds: undefinedIfEmpty(eventsOfKind(history, "order-refunded"))?.map((event, i) => ({
-      at: toIsoTime(event.at),
-      ...refundForApi(event),
-      ...withoutGoods?.[i],
-    })),
+    refunds: withoutGoods,
     metadata: metadataForApi(currentMetadata(history)),
     holdReference,
     exchange: exchange && { ...exchange, differenceMinor: grandTotalMinor - exchange.creditMinor },

@@ -10,14 +10,15 @@ import { present } from "../../lib/assert.ts";
 import { ByteWriter } from "../../lib/bytes.ts";
 import { type CodecValue, record } from "../../lib/codec.ts";
 import { quarterHourMs } from "../../lib/iso-time.ts";
+import { collectedTaxes, type TaxWithBase } from "../changes/balances/taxable-amounts.ts";
 import { type RefundStep, refundSteps } from "../changes/order-amounts.ts";
 import { remainingUnits } from "../changes/order-changes.ts";
+import { withRefundedTaxes } from "../changes/refund-breakdown.ts";
 import type { Mutable, OrderRow, OrderState } from "../tables/rows.ts";
 import { addPayment, type CashTotals, zeroCashTotals } from "./cash-totals.ts";
 import { addExact, exactSum } from "./exact-sum.ts";
 import { writeItemSales } from "./item-sums.ts";
 import { TaxSums, zeroTaxTotals } from "./tax-totals.ts";
-import { collectedTaxes, type TaxWithBase, withRefundedTaxes } from "./taxable-amounts.ts";
 
 export const revenueTotals = record("totals of sales", {
   revenueMinor: exactSum,

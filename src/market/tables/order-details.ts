@@ -14,7 +14,7 @@ import type { OrderNumber } from "../../lib/units.ts";
 import { existingItemId, lineIndex, text } from "../values/field-codecs.ts";
 import { metadata } from "../values/metadata.ts";
 import { requestLimits } from "../values/request-limits.ts";
-import { correctionsSince, integritySince } from "../versions.ts";
+import { allocationsSince, correctionsSince, integritySince } from "../versions.ts";
 
 const { adjustmentsPerOrder, linesPerOrder, priceMinorMax, usesPerItem } = requestLimits;
 
@@ -30,6 +30,8 @@ const adjustment = record("an adjustment", {
   included: optional(8, constant(true)),
   /** Set for a discount or tax that applies to the shipping charge. */
   of: optional(16, choice(["shipping"])),
+  /** For a tax: the amount on which it was charged, without the tax. */
+  taxableMinor: optional(32, varint()),
 });
 export type Adjustment = CodecValue<typeof adjustment>;
 
@@ -37,7 +39,16 @@ export type Adjustment = CodecValue<typeof adjustment>;
  * Validates an adjustment, such as a fee or a discount. Returns the problem as the rest of a sentence about the
  * adjustment, such as "has an amountMinor that is too large".
  */
-export function adjustmentProblem({ kind, amountMinor, included, line, of }: Adjustment): string | undefined {
+export function adjustmentProblem({
+  kind,
+  amountMinor,
+  included,
+  line,
+  of,
+  taxableMinor,
+}: Adjustment): string | undefined {
+  if (taxableMinor !== undefined && kind !== "tax") return 'is not a tax; leave out "taxableMinor"';
+  if ((taxableMinor ?? 0) > priceMinorMax) return "has a taxableMinor that is too large";
   if (of && kind !== "discount" && kind !== "tax") return 'is neither a discount nor a tax; leave out "of"';
   if (of && line !== undefined)
     return 'cannot belong to both a line and the shipping; leave out "line" or "of"';
@@ -55,8 +66,10 @@ export const adjustments = list(
 );
 
 /** Returns the lowest rules version that supports all fields of these adjustments. */
-export const minRulesForAdjustments = (all: readonly Adjustment[] | undefined): number =>
-  all?.some(({ of }) => of) ? correctionsSince : integritySince;
+export function minRulesForAdjustments(all: readonly Adjustment[] = []): number {
+  if (all.some(({ taxableMinor }) => taxableMinor !== undefined)) return allocationsSince;
+  return all.some(({ of }) => of) ? correctionsSince : integritySince;
+}
 
 const shippingLine = record("a line that ships", {
   line: lineIndex,

@@ -2,10 +2,12 @@
  * Defines order events: the changes to an order after it was placed, such as shipments and refunds. Returns and the
  * cancellation are not events. A command records at most one event in the journal.
  */
+
 import {
   type CodecValue,
   choice,
   constant,
+  flag,
   list,
   member,
   optional,
@@ -19,6 +21,7 @@ import { locationName } from "../items/item-stock.ts";
 import { existingItemId, lineIndex, orderFields, quantity, text } from "../values/field-codecs.ts";
 import { metadata } from "../values/metadata.ts";
 import { requestLimits } from "../values/request-limits.ts";
+import { allocation, paidElsewhereField } from "./refund-allocation.ts";
 
 /** The units that an order event commits (sets aside for shipping) or uncommits. */
 export const committedUnits = list(
@@ -70,6 +73,13 @@ export type RefundTarget = RecordOf<typeof refundTarget>;
  */
 const afterCancellationFlag = optional(64, constant(true));
 
+/** A refund that a correction withdraws or records. */
+const allocatedRefund = record("an allocated refund", {
+  refundMinor: varint(),
+  paidElsewhere: flag(1),
+  allocation,
+});
+
 /** The fields of each kind of order event. `id` is the number of a fulfillment, counted from 1 within its order. */
 export const eventFields = {
   fulfilled: {
@@ -92,6 +102,8 @@ export const eventFields = {
     texts: optional(1, personalEventFields),
     ...refundTarget,
     afterCancellation: afterCancellationFlag,
+    ...paidElsewhereField(2),
+    allocation: optional(4, allocation),
   },
   reversed: {
     order: orderNumberField,
@@ -100,7 +112,25 @@ export const eventFields = {
     afterCancellation: afterCancellationFlag,
     /** Set from rules version 11: the same refund again has the same breakdown. */
     restoresBalances: optional(1, constant(true)),
+    /** Set if the reversed refund had this mark. */
+    ...paidElsewhereField(2),
+    allocation: optional(4, allocation),
   },
+  corrected: {
+    order: orderNumberField,
+    refundId: varint(),
+    /** Absent if the refund was reversed before. */
+    withdrawn: optional(2, allocatedRefund),
+    /** What is right. `texts`, `of` and `line` belong to it. */
+    replacement: allocatedRefund,
+    texts: optional(1, personalEventFields),
+    ...refundTarget,
+    /** What the correction frees for units that were returned or cancelled after the wrong refund. */
+    freed: optional(4, allocatedRefund),
+    afterCancellation: afterCancellationFlag,
+  },
+  /** Recorded with a cancellation, unless that simply refunds the whole payment through the provider. */
+  cancelled: { order: orderNumberField, paidElsewhere: flag(1), allocation },
   changed: { order: orderNumberField, texts: personalEventFields },
   tracked: { order: orderNumberField, id: varint(), texts: personalEventFields },
 };
@@ -114,6 +144,8 @@ const orderEvent = union("an order's event", ({ kind }) => kind, [
   member("kind", "order-changed", 4, { ...eventFields.changed, ...positionAndTime }),
   member("kind", "refund-reversed", 5, { ...eventFields.reversed, ...positionAndTime }),
   member("kind", "tracking-changed", 6, { ...eventFields.tracked, ...positionAndTime }),
+  member("kind", "refund-corrected", 7, { ...eventFields.corrected, ...positionAndTime }),
+  member("kind", "cancellation-refunded", 8, { ...eventFields.cancelled, ...positionAndTime }),
 ]);
 export type OrderEvent = CodecValue<typeof orderEvent>;
 export const orderEvents = list(orderEvent, 1);
@@ -129,3 +161,25 @@ export const eventsOfKind = <Kind extends OrderEvent["kind"]>(
   { events = [] }: { readonly events?: readonly OrderEvent[] },
   kind: Kind,
 ): readonly EventOf<Kind>[] => events.filter((event): event is EventOf<Kind> => event.kind === kind);
+
+/** A refund or a reversal, which may be a part of a correction. The added fields are ids of refunds. */
+export type RefundEvent =
+  | (RecordedEvent<"order-refunded"> & { readonly corrects?: number; readonly freedBy?: number })
+  | (RecordedEvent<"refund-reversed"> & { readonly correctedBy?: number });
+
+/** Returns the reversal and the refunds of which a correction consists, in their order. */
+export function partsOfCorrection({
+  refundId,
+  withdrawn,
+  replacement,
+  freed,
+  ...own
+}: RecordedEvent<"refund-corrected">): readonly RefundEvent[] {
+  const [{ order }, id] = [own, replacement.allocation.refundId];
+  const parts: readonly (RefundEvent | undefined)[] = [
+    withdrawn && { ...withdrawn, kind: "refund-reversed", order, refundId, correctedBy: id },
+    { ...own, ...replacement, kind: "order-refunded", corrects: refundId },
+    freed && { ...freed, kind: "order-refunded", order, freedBy: id },
+  ];
+  return parts.filter((part) => part !== undefined);
+}

@@ -1,4 +1,5 @@
 /** The rows that belong to no feature: items, orders with their cancellations and returns, and front-end sessions. */
+
 import type { ByteReader, ByteWriter } from "../../lib/bytes.ts";
 import {
   type Codec,
@@ -33,6 +34,7 @@ import { requestLimits } from "../values/request-limits.ts";
 import { orderDetails } from "./order-details.ts";
 import { committedUnits, type OrderEvent, orderEvents } from "./order-events.ts";
 import { orderLines } from "./order-line.ts";
+import { allocation, paidElsewhereField } from "./refund-allocation.ts";
 import { createRowHasher, table } from "./table.ts";
 
 /** Removes `readonly`, so that a row can be built step by step and absent properties stay absent. */
@@ -165,6 +167,8 @@ export const orderReturnFields = {
   refundMinor: optional(2, varint()),
   /** In an exchange, the new order to which the refund was credited instead of being paid out. */
   exchangedFor: optional(4, varint<OrderNumber>()),
+  ...paidElsewhereField(8),
+  allocation: optional(16, allocation),
 };
 
 const returnRow = record("a return", {

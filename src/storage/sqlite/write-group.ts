@@ -156,7 +156,14 @@ export function appendOnlyWriters(
           if (event.kind === "order-refunded") addRefund.run(event.position, event.at, event.refundMinor);
           else if (event.kind === "refund-reversed")
             addRefund.run(event.position, event.at, -event.refundMinor);
-          else fulfillments.touch(event.order);
+          else if (event.kind === "refund-corrected") {
+            const { withdrawn, replacement, freed } = event;
+            addRefund.run(
+              event.position,
+              event.at,
+              replacement.refundMinor + (freed?.refundMinor ?? 0) - (withdrawn?.refundMinor ?? 0),
+            );
+          } else fulfillments.touch(event.order);
         }
       },
       end() {

@@ -9,8 +9,8 @@ import {
   amountsPaidPerLine,
   splitByWeight,
   sum,
-} from "../../market/changes/line-shares.ts";
-import { taxKey } from "../../market/changes/payment-parts.ts";
+} from "../../market/changes/balances/line-shares.ts";
+import { taxKey } from "../../market/changes/balances/payment-parts.ts";
 import { withBreakdowns } from "../../market/changes/refund-breakdown.ts";
 import type { FormValues } from "./form-values.ts";
 import { type Api, type Office, type Order, type SendRequest, withQuery } from "./office.ts";

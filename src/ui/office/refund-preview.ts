@@ -1,8 +1,8 @@
 /** Works out what a return, refund, cancellation or reversal will record, with the functions that the market uses. */
 import { present } from "../../lib/assert.ts";
-import { type PricedLines, sum } from "../../market/changes/line-shares.ts";
-import { type BalanceStep, OrderBalances } from "../../market/changes/order-balances.ts";
-import { paidAmounts } from "../../market/changes/payment-parts.ts";
+import { type PricedLines, sum } from "../../market/changes/balances/line-shares.ts";
+import { type BalanceStep, OrderBalances } from "../../market/changes/balances/order-balances.ts";
+import { paidAmounts } from "../../market/changes/balances/payment-parts.ts";
 import { withBreakdowns } from "../../market/changes/refund-breakdown.ts";
 import { balancesSince, integritySince } from "../../market/versions.ts";
 import { type FeedChange, withOriginalChangeFields } from "./item-history.ts";

@@ -40,7 +40,11 @@ export function* renderChanges(renderer: Renderer, rows: Uint8Array): Generator<
   const reader = new ByteReader(rows);
   for (let left = reader.varint(); left > 0; left--) {
     const row = readChangeRow(reader);
-    for (const change of row.changes) if (change.kind !== "acted") yield renderChange(renderer, row, change);
+    for (const change of row.changes) {
+      if (change.kind === "acted") continue;
+      const shown = (schema.kindOfChange(change).shownAs?.(change) ?? [change]) as readonly JournalChange[];
+      for (const [part, each] of shown.entries()) yield renderChange(renderer, row, each, part);
+    }
   }
   reader.end();
 }
@@ -87,10 +91,12 @@ function renderMovement({
   return `{"id":${id},"quantity":${quantity}${held === 0 ? "" : `,"held":${held}`}${committed === undefined ? "" : `,"committed":${committed}`}${where}}`;
 }
 
+/** `part` counts the feed's changes that stand for one recorded change. */
 function renderChange(
   renderer: Renderer,
   row: ChangeRow<JournalChange>,
   change: JournalChange,
+  part: number,
 ): RenderedChange {
   const { position, at } = row;
   const orderFields =
@@ -112,7 +118,7 @@ function renderChange(
     origin === undefined
       ? own
       : `,"original":{"position":${origin},"kind":"${change.kind}","number":${number}${own}}`;
-  const id = `${position}-${kind}-${number}`;
+  const id = `${position}-${kind}-${number}${part === 0 ? "" : `-${part}`}`;
   const json = `{"id":"${id}","position":${position},"at":"${time}","kind":"${kind}","stock":[${stock.join(",")}]${fields}${attribution === undefined ? "" : `,${JSON.stringify(attribution).slice(1, -1)}`}}`;
   return { id, kind, row, change, json };
 }

@@ -12,8 +12,7 @@ import {
   orderPathParameter,
   orderReply,
   pickedParts,
-  returnDestinationFields,
-  returnedUnitsFields,
+  returnInFeed,
 } from "../orders/schemas.ts";
 import { ChangeReads, changeFilters } from "./change-reads.ts";
 import { exportMovements } from "./export-movements.ts";
@@ -49,7 +48,7 @@ const changeBeforeRestoreSchema = reply(
   },
   {
     order: orderReply,
-    returned: reply({ number: integer, ...returnedUnitsFields }, returnDestinationFields),
+    returned: returnInFeed,
     ...orderEventSchemas["order-refunded"],
     ...orderEventSchemas["refund-reversed"],
     fulfillment: reply(

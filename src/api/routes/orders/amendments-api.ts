@@ -1,4 +1,4 @@
-/** The HTTP routes that amend an order: refunds without goods, reversals of refunds, and changes of its metadata. */
+/** The HTTP routes that amend an order: refunds without goods, their corrections and reversals, and changes of its metadata. */
 
 import { eventsOfKindMax } from "../../../features/orders/amendments.ts";
 import { refundableParts } from "../../../market/tables/order-events.ts";
@@ -6,11 +6,19 @@ import { metadataLimits } from "../../../market/values/metadata.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { allowOperators } from "../../http/request/caller.ts";
 import { noteField, route, submit } from "../../http/route.ts";
-import { integerIn, oneOfWords, text } from "../../http/schemas/fields.ts";
-import { annotate, convert, describe, invalid, object, optional } from "../../http/schemas/reader.ts";
+import { flag, integerIn, oneOfWords, text } from "../../http/schemas/fields.ts";
+import {
+  annotate,
+  convert,
+  describe,
+  type Invalid,
+  invalid,
+  object,
+  optional,
+} from "../../http/schemas/reader.ts";
 import { data, integer } from "../../http/schemas/replies.ts";
 import { metadataChangeField } from "./detail-fields.ts";
-import { lineUnitsFields } from "./return-fields.ts";
+import { lineUnitsFields, paidElsewhereFields } from "./return-fields.ts";
 import { orderPathParameter, orderReply } from "./schemas.ts";
 
 export const orderChangeCounter = {
@@ -24,20 +32,55 @@ export const orderRouteOptions = {
   reply: data(orderReply),
 };
 
+const partFields = {
+  line: optional(describe("Instead of `of`: the line that it is for, from 0.", lineUnitsFields.line)),
+};
+
+const withOnePart = <Body extends { readonly of?: string; readonly line?: number }>(
+  body: Body,
+): Body | Invalid =>
+  body.of && body.line !== undefined ? invalid('a refund takes either "of" or "line"; leave one out') : body;
+
 const refundBody = convert(
   object("a refund", {
     refundMinor: integerIn(1),
     of: optional(
       describe("What it is for. By default all that is left, in proportion.", oneOfWords(...refundableParts)),
     ),
-    line: optional(describe("Instead of `of`: the line that it is for, from 0.", lineUnitsFields.line)),
-    reference: optional(text),
+    ...partFields,
+    reference: optional(
+      describe(
+        "Your text for the refund, such as a dispute's id. If you leave out `paidElsewhere`, it makes that true.",
+        text,
+      ),
+    ),
+    ...paidElsewhereFields,
     ...noteField,
   }),
-  (body) =>
-    body.of && body.line !== undefined
-      ? invalid('a refund takes either "of" or "line"; leave one out')
-      : body,
+  withOnePart,
+);
+
+const correctionBody = convert(
+  object("a correction", {
+    refundId: describe("The wrong refund, which may be that of a return or the cancellation.", integerIn(1)),
+    refundMinor: optional(describe("The right amount, or 0 to withdraw the refund.", integerIn(0))),
+    of: optional(
+      describe(
+        "What it is for. `order` means all parts, in proportion.",
+        oneOfWords(...refundableParts, "order"),
+      ),
+    ),
+    ...partFields,
+    reference: optional(
+      describe("The right reference. The old one stays, unless `paidElsewhere` changes.", text),
+    ),
+    ...paidElsewhereFields,
+    freedPaidElsewhere: optional(
+      describe("Marks the refund of what the correction frees as paid elsewhere. Default: false.", flag),
+    ),
+    ...noteField,
+  }),
+  withOnePart,
 );
 
 export const api = featureApi({
@@ -69,10 +112,29 @@ export const api = featureApi({
         submit(call, { kind: "refund", order: call.parameter, ...refund }, { note });
       },
     }),
+    route("POST /orders/:number/refunds/correct", {
+      ...orderRouteOptions,
+      summary:
+        "Replace a wrong refund by the right one. What you leave out stays as it was, and so does the stock.",
+      body: annotate(correctionBody, {
+        title: "RefundCorrection",
+        not: { required: ["of", "line"] },
+        examples: [{ refundId: 1, refundMinor: 1 }],
+      }),
+      changes: { commands: ["correct-refund"], counter: orderChangeCounter },
+      handle(call) {
+        const { note, ...correction } = call.body;
+        submit(
+          call,
+          { kind: "correct-refund", order: call.parameter, freedPaidElsewhere: false, ...correction },
+          { note },
+        );
+      },
+    }),
     route("POST /orders/:number/refunds/reverse", {
       ...orderRouteOptions,
       summary:
-        "Reverse a refund that was mistyped or has failed, also that of a return or a cancellation. The stock does not change.",
+        "Withdraw a refund without saying what is right, which can leave a debt. Prefer `refunds/correct`.",
       body: annotate(object("a reversal", { refundId: integerIn(1), ...noteField }), {
         title: "RefundReversal",
         examples: [{ refundId: 1 }],
@@ -102,11 +164,24 @@ export const api = featureApi({
       message: ({ refundId }) =>
         `Refund ${refundId} is already reversed. To pay it after all, record a new refund.`,
     },
+    "already-corrected": {
+      status: 409,
+      meaning: "The refund was corrected before. `correctedBy` names its replacement.",
+      facts: { correctedBy: integer },
+      message: ({ refundId, correctedBy }) =>
+        `Refund ${refundId} was already replaced by refund ${correctedBy}. If that is wrong too, correct refund ${correctedBy}.`,
+    },
+    "refund-has-no-part": {
+      status: 422,
+      meaning: "The refund is for returned or cancelled units, so it cannot be moved to another part.",
+      message:
+        'This refund is for returned or cancelled units, and stays with them. Leave out "of" and "line".',
+    },
     "refund-exchanged": {
       status: 409,
-      meaning: "The refund was the credit of an exchange, and cannot be reversed.",
+      meaning: "The refund was the credit of an exchange, and cannot be corrected or reversed.",
       message: ({ order }) =>
-        `This refund was credited to order ${order}, so it cannot be reversed. Refund or cancel that order instead.`,
+        `This refund was credited to order ${order}, so it cannot be corrected or reversed. Refund or cancel that order instead.`,
     },
     "metadata-too-large": {
       status: 422,

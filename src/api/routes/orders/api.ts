@@ -24,6 +24,7 @@ import { placeBatch } from "./place-batch.ts";
 import { ordersProblem, orderTraits } from "./place-order.ts";
 import { orderRefusals } from "./refusals.ts";
 import { buildWriteOffField, restockField } from "./restock.ts";
+import { paidElsewhereFields } from "./return-fields.ts";
 import { orderEventSchemas, orderPathParameter, orderReply, placedOrderReply, secret } from "./schemas.ts";
 
 export const orderCounter: WriteCounterDefinition = {
@@ -130,7 +131,7 @@ export const api = featureApi({
       summary: "Cancel an order, and reverse what it did to the stock, exactly once.",
       allow: allowOperators("checkout"),
       parameter: orderPathParameter,
-      body: object("a cancellation", { restock: restockField, ...noteField }),
+      body: object("a cancellation", { restock: restockField, ...paidElsewhereFields, ...noteField }),
       reply: data(orderReply),
       changes: {
         commands: ["cancel"],
@@ -139,7 +140,12 @@ export const api = featureApi({
       handle: (call) =>
         submit(
           call,
-          { kind: "cancel", order: call.parameter, ...buildWriteOffField(call.body.restock) },
+          {
+            kind: "cancel",
+            order: call.parameter,
+            ...buildWriteOffField(call.body.restock),
+            ...(call.body.paidElsewhere && { paidElsewhere: true }),
+          },
           { note: call.body.note },
         ),
     }),

@@ -33,6 +33,12 @@ const adjustmentSchema = convert(
     label: optional(text),
     line: optional(describe("The line to which it applies, from 0.", integerIn(0, linesPerOrder - 1))),
     included: optional(describe("Whether the prices already contain this tax.", flag)),
+    taxableMinor: optional(
+      describe(
+        "For a tax: the amount on which it was charged, without the tax.",
+        integerIn(0, priceMinorMax),
+      ),
+    ),
     of: optional(
       describe("For a discount or tax that belongs to the shipping charge.", oneOfWords("shipping")),
     ),

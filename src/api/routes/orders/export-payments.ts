@@ -3,15 +3,15 @@
  * with a payment provider's statement, or to add up taxes.
  */
 
-import { sum } from "../../../market/changes/line-shares.ts";
+import { sum } from "../../../market/changes/balances/line-shares.ts";
+import { collectedTaxes, type TaxWithBase } from "../../../market/changes/balances/taxable-amounts.ts";
 import { grandTotal, type RefundStep, refundSteps } from "../../../market/changes/order-amounts.ts";
-import { type RefundBreakdown, withBreakdowns } from "../../../market/changes/refund-breakdown.ts";
-import { refundReference } from "../../../market/changes/shown-order.ts";
 import {
-  collectedTaxes,
-  type TaxWithBase,
+  type RefundBreakdown,
+  withBreakdowns,
   withRefundedTaxes,
-} from "../../../market/revenue/taxable-amounts.ts";
+} from "../../../market/changes/refund-breakdown.ts";
+import { refundReference } from "../../../market/changes/shown-order.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { isInPeriod, type Period, type TableReads } from "../../http/exports/table-reads.ts";
 import type { Cell, CsvLineFormatter } from "../../spreadsheets/cells/csv-table.ts";

@@ -3,7 +3,7 @@
  * The bundles that remain need parts from several locations. They belong to the location of their first part, so that
  * no unit gets two labels.
  */
-import { sum } from "../../../market/changes/line-shares.ts";
+import { sum } from "../../../market/changes/balances/line-shares.ts";
 import type { PackingOrder } from "../../../market/changes/packing-order.ts";
 import { unitsByItem } from "../../../market/changes/parcel-parts.ts";
 

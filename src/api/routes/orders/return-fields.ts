@@ -40,6 +40,15 @@ const returnedLine = {
 
 export const returnedLines = distinctLinesSchema(object("a returned line", returnedLine));
 
+export const paidElsewhereFields = {
+  paidElsewhere: optional(
+    describe(
+      "Whether the buyer got the money without your payment provider: as cash, a bank transfer or a chargeback.",
+      flag,
+    ),
+  ),
+};
+
 export const returnFields = {
   restock: restockField,
   location: optional(describe("The location for returned units. Default: their original location.", text)),

@@ -4,16 +4,25 @@ import { featureApi } from "../../http/feature-api.ts";
 import { allowOperators } from "../../http/request/caller.ts";
 import { noteField, route, submit } from "../../http/route.ts";
 import { annotate, convert, Invalid, object } from "../../http/schemas/reader.ts";
-import { data, integer, reply, string } from "../../http/schemas/replies.ts";
+import { data, integer, string } from "../../http/schemas/replies.ts";
 import { quantityErrorFields, quote, unitsText } from "../items/refusals.ts";
-import { readReturn, returnedLines, returnFields, writeOffWithLocationSchema } from "./return-fields.ts";
-import { orderPathParameter, orderReply, returnDestinationFields, returnedUnitsFields } from "./schemas.ts";
+import {
+  paidElsewhereFields,
+  readReturn,
+  returnedLines,
+  returnFields,
+  writeOffWithLocationSchema,
+} from "./return-fields.ts";
+import { orderPathParameter, orderReply, returnInFeed } from "./schemas.ts";
 
 const returnBody = convert(
-  object("a return", { lines: returnedLines, ...returnFields, ...noteField }),
+  object("a return", { lines: returnedLines, ...returnFields, ...paidElsewhereFields, ...noteField }),
   (body) => {
     const returned = readReturn(body.lines, body);
-    return returned instanceof Invalid ? returned : { returned, note: body.note };
+    const { note, paidElsewhere } = body;
+    return returned instanceof Invalid
+      ? returned
+      : { returned: { ...returned, ...(paidElsewhere !== undefined && { paidElsewhere }) }, note };
   },
 );
 
@@ -53,7 +62,7 @@ export const api = featureApi({
       meaning: "Refunds would exceed what was paid. `available` says how much is left.",
       facts: { requested: integer, available: integer },
       message: ({ requested, available }) =>
-        `Refunds cannot exceed what was paid, so refundMinor can be at most ${available}, not ${requested}.`,
+        `Refunds cannot exceed what was paid, so refundMinor can be at most ${available}, not ${requested}. If another refund of this order is too high, correct that one first.`,
     },
     "return-too-large": {
       status: 409,
@@ -72,7 +81,7 @@ export const api = featureApi({
   },
   changes: {
     "units-returned": {
-      returned: reply({ number: integer, ...returnedUnitsFields }, returnDestinationFields),
+      returned: returnInFeed,
     },
   },
 });

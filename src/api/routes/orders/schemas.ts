@@ -94,12 +94,12 @@ const orderRequiredFields = {
 
 const lineUnits = { line: describe("The line's index in the order, from 0.", integer), quantity: integer };
 
-export const returnedUnitsFields = {
+const returnedUnitsFields = {
   lines: array(reply(lineUnits, { fulfilled: describe("Only if the units had been shipped.", boolean) })),
   restocked: describe("Whether the units returned to the stock. Otherwise they were written off.", boolean),
 };
 
-export const returnDestinationFields = {
+const returnDestinationFields = {
   location: describe(
     "Where the units went, or were missing. Absent if the request named no location.",
     string,
@@ -128,13 +128,36 @@ const refundBreakdownSchema = describe(
 const refundCommonFields = {
   refundId: describe("An order's returns, refunds and cancellation share one sequence, from 1.", integer),
   breakdown: refundBreakdownSchema,
-  reversedAt: describe("When the refund was reversed.", timestamp),
+  reversedAt: describe("When the refund was reversed or corrected.", timestamp),
+  correctedBy: describe("The `refundId` of the refund that has replaced this one.", integer),
+  paidElsewhere: describe("True if the buyer got the money without the payment provider.", boolean),
 };
+
+const refundInFeedFields = {
+  refundId: describe(
+    "The id that a correction or reversal names. Refunds from before 0.7 have it only in their order.",
+    integer,
+  ),
+};
+const paidElsewhereMinor = describe(
+  "The amount, if it was paid elsewhere. `refundMinor` is then 0.",
+  integer,
+);
+
+export const returnInFeed = reply(
+  { number: integer, ...returnedUnitsFields },
+  { ...returnDestinationFields, ...refundInFeedFields, paidElsewhereMinor },
+);
 
 const refundOptionalFields = {
   reference: describe("`(erased)` once the customer is erased.", string),
   of: stringEnum(...refundableParts),
   line: integer,
+  corrects: describe("The `refundId` of the refund that this one replaces.", integer),
+  freedBy: describe(
+    "The `refundId` of the correction that freed this amount for units that had come back since.",
+    integer,
+  ),
 };
 
 const orderReturnSchema = namedSchema(
@@ -170,15 +193,24 @@ export const orderOptionalFields = {
       "Adjustment",
       reply(
         { kind: stringEnum(...adjustmentKinds), amountMinor: integer },
-        { label: string, line: integer, included: boolean, of: stringEnum("shipping") },
+        {
+          label: string,
+          line: integer,
+          included: boolean,
+          of: stringEnum("shipping"),
+          taxableMinor: integer,
+        },
       ),
     ),
   ),
   grandTotalMinor: describe("What was paid: the goods and the adjustments. Absent: `totalMinor`.", integer),
-  refundMinor: describe("What the cancellation refunds.", integer),
+  refundMinor: describe("What the cancellation refunds. The feed shows 0 if it was paid elsewhere.", integer),
   refundId: describe("The id of the cancellation's refund.", integer),
   refundBreakdown: refundBreakdownSchema,
   refundReversedAt: refundCommonFields.reversedAt,
+  refundCorrectedBy: refundCommonFields.correctedBy,
+  refundPaidElsewhere: refundCommonFields.paidElsewhere,
+  paidElsewhereMinor: describe("The part of `refundedMinor` that was paid elsewhere. Absent: 0.", integer),
   refundedMinor: describe(
     "The sum over returns, refunds and the cancellation, less reversals. Absent: 0.",
     integer,
@@ -188,10 +220,7 @@ export const orderOptionalFields = {
     array(integer),
   ),
   owedMinor: describe("What reversed refunds have left unpaid of returns or the cancellation.", integer),
-  olderRefundSteps: describe(
-    "How many of the first refunds and reversals follow rules before 11. Previews need it.",
-    integer,
-  ),
+  olderRefundSteps: describe("How many of the first refunds and reversals follow rules before 11.", integer),
   refunds: describe(
     "Refunds without goods.",
     array(
@@ -224,8 +253,27 @@ export const orderOptionalFields = {
 export const orderEventSchemas = {
   "order-fulfilled": { fulfillment: reply({ number: integer, ...fulfillmentFields }, parcelFields) },
   "fulfillment-cancelled": { fulfillment: reply({ number: integer, id: integer }) },
-  "order-refunded": { refund: reply({ number: integer, refundMinor: integer }, refundOptionalFields) },
-  "refund-reversed": { reversal: reply({ number: integer, refundId: integer, refundMinor: integer }) },
+  "order-refunded": {
+    refund: reply(
+      { number: integer, refundMinor: integer },
+      {
+        ...refundOptionalFields,
+        ...refundInFeedFields,
+        paidElsewhere: refundCommonFields.paidElsewhere,
+        reference: describe(
+          "Present exactly if the refund was paid elsewhere. It can be `(paid elsewhere)` or `(erased)`.",
+          string,
+        ),
+        providerReference: describe("The reference of a refund that was not paid elsewhere.", string),
+      },
+    ),
+  },
+  "refund-reversed": {
+    reversal: reply(
+      { number: integer, refundId: integer, refundMinor: integer },
+      { paidElsewhereMinor, correctedBy: refundCommonFields.correctedBy },
+    ),
+  },
   "tracking-changed": { fulfillment: reply({ number: integer, id: integer }, { tracking: string }) },
   "order-changed": { changed: reply({ number: integer, metadata: metadataReply }) },
 };

@@ -12,7 +12,7 @@ import {
 } from "../../../features/orders/fulfillments.ts";
 import { hasDuplicateLine } from "../../../features/orders/returns.ts";
 import { type OrderNumber, position } from "../../../lib/units.ts";
-import { sum } from "../../../market/changes/line-shares.ts";
+import { sum } from "../../../market/changes/balances/line-shares.ts";
 import { type PackingOrder, packingOrder } from "../../../market/changes/packing-order.ts";
 import { currentTracking } from "../../../market/changes/shown-order.ts";
 import { eventsOfKind, type LineQuantities, type OrderEvent } from "../../../market/tables/order-events.ts";

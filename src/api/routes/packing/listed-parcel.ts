@@ -3,7 +3,7 @@
  * a row leaves open is taken from the pick list, because that is what the packers had in their hands.
  */
 import { activeFulfillments, parcelsWithTracking } from "../../../features/orders/fulfillments.ts";
-import { sum } from "../../../market/changes/line-shares.ts";
+import { sum } from "../../../market/changes/balances/line-shares.ts";
 import type { PackingOrder } from "../../../market/changes/packing-order.ts";
 import { unitsTakenByLine } from "../../../market/changes/parcel-parts.ts";
 import { currentTracking } from "../../../market/changes/shown-order.ts";

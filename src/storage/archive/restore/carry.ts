@@ -113,7 +113,7 @@ export async function applyCarriedChange(
   const state = present((await store.ordersNumbered([order]))[0], "a surviving order");
   const origins = later.target === undefined ? [] : await readChangeOrigins(restored, order);
   const target = [...origins].find(([, origin]) => origin === later.target)?.[0];
-  const context = { market, state, changes, target };
+  const context = { market, state, source: later.source, changes, target };
   const { command, isExact, rules } = carryOverHandlerFor(change).copy(change, context);
   // The copy of an exchange lacks the new order. If that was another customer's, erasing them would miss the note.
   const isShared = changes.some(

@@ -90,7 +90,7 @@ function orderFromColumns([side, at, lines, , totalMinor, details]: OrderColumns
 interface RefundedOrder {
   readonly state: OrderState;
   /** The order's refunds, keyed by the position at which each was made. */
-  readonly refunds: ReadonlyMap<number, RefundForRevenue>;
+  readonly refunds: ReadonlyMap<number, readonly RefundForRevenue[]>;
 }
 
 /**
@@ -138,7 +138,7 @@ export function createRevenueSummer(
         present(oneOrder.get(number) as OrderStateColumns, `order ${number}`),
       );
       const current = { order: found.order, ...changesAsOf(withChanges(found), toPosition(position)) };
-      const refunds = new Map(refundsForRevenue(current).map((refund) => [refund.position, refund]));
+      const refunds = Map.groupBy(refundsForRevenue(current), (refund) => refund.position);
       // Count the order's refunds as work, capped at half of `workMax`. Without the cap, an order with very many
       // refunds would use up the limit at once, and be read again for each refund.
       unsummed.work += Math.min(refunds.size - 1, workMax / 2);
@@ -161,7 +161,8 @@ export function createRevenueSummer(
         const number = orderNumberOf(row);
         const found = known.get(number) ?? lookUp(number);
         known.set(number, found);
-        sums.addRefund(found.state, present(found.refunds.get(row.position), `a refund of order ${number}`));
+        for (const refund of present(found.refunds.get(row.position), `a refund of order ${number}`))
+          sums.addRefund(found.state, refund);
         unsummed.work += revenueWorkLimits.lookUp + countParts(found.state.order.lines);
         mark[table] = row.position;
       }

@@ -7,7 +7,7 @@ import type { JournalRow } from "../../../market/changes/change.ts";
 import type { Outcome, StoredReply } from "../../../market/state/reply.ts";
 import type { OrderDetails } from "../../../market/tables/order-details.ts";
 import type { OrderLine } from "../../../market/tables/order-line.ts";
-import type { CancellationRow, OrderRow, OrderState, ReturnRow } from "../../../market/tables/rows.ts";
+import type { CancellationRow, OrderRow, OrderState } from "../../../market/tables/rows.ts";
 import type { StoredReplyId } from "../../../market/values/request-id.ts";
 
 /**
@@ -102,31 +102,6 @@ export interface CancellationColumns {
 
 export function cancellationFromColumns(row: CancellationColumns): CancellationRow {
   return { order: orderNumber(row.number), position: position(row.position), at: checkedInteger(row.at) };
-}
-
-/** The FROM clause of a query that selects `ReturnColumns`. */
-export const returnsWithDetailsSql = "returns LEFT JOIN return_details USING (position)";
-
-export interface ReturnColumns {
-  readonly position: number;
-  readonly number: number;
-  readonly at: number;
-  readonly lines: string;
-  readonly restocked: number;
-  readonly refund_minor: number | null;
-  readonly exchanged_for: number | null;
-}
-
-export function returnFromColumns(row: ReturnColumns): ReturnRow {
-  return {
-    order: orderNumber(row.number),
-    position: position(row.position),
-    at: checkedInteger(row.at),
-    lines: JSON.parse(row.lines) as ReturnRow["lines"],
-    restocked: row.restocked === 1,
-    ...(row.refund_minor !== null && { refundMinor: checkedInteger(row.refund_minor) }),
-    ...(row.exchanged_for !== null && { exchangedFor: orderNumber(row.exchanged_for) }),
-  };
 }
 
 export interface JournalColumns {

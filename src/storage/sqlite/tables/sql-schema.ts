@@ -101,6 +101,7 @@ CREATE TABLE IF NOT EXISTS erasures (
 /**
  * Tables for data that only some orders and returns have. `order_events` indexes the journal rows that contain an
  * order's events. `refunds` holds a copy of each refund in the journal that involved no return of goods.
+ * `return_details` serves earlier versions, which do not read returns from the journal.
  */
 const detailTablesSql = `
 CREATE TABLE IF NOT EXISTS order_details (

@@ -18,7 +18,7 @@ import {
 } from "../../../lib/units.ts";
 import type { JournalRow } from "../../../market/changes/change.ts";
 import { orderEventsIn } from "../../../market/changes/event-changes.ts";
-import { changesAsOf, withLaterChanges } from "../../../market/changes/order-changes.ts";
+import { changesAsOf, returnsIn, withLaterChanges } from "../../../market/changes/order-changes.ts";
 import type { StoredReply } from "../../../market/state/reply.ts";
 import type { MarketState } from "../../../market/state/state.ts";
 import { buildTableFields } from "../../../market/state/state.ts";
@@ -41,9 +41,6 @@ import {
   type OrderStateColumns,
   orderFromColumns,
   orderStateFromColumns,
-  type ReturnColumns,
-  returnFromColumns,
-  returnsWithDetailsSql,
 } from "./columns.ts";
 import { readTable } from "./described-tables.ts";
 
@@ -230,15 +227,15 @@ const answersJoinBatchesSql = "answers LEFT JOIN batches USING (position)";
 /** Returns a function that adds an order's returns and events to its state. */
 export function orderChangesLoader(database: Database.Database): (state: OrderState) => OrderState {
   const select = database.prepare(
-    `SELECT * FROM ${returnsWithDetailsSql} WHERE number = +? ORDER BY position`,
+    "SELECT journal.* FROM returns CROSS JOIN journal USING (position) WHERE number = +? ORDER BY returns.position",
   );
   const selectEvents = database.prepare(
     "SELECT journal.* FROM order_events JOIN journal USING (position) WHERE number = +? ORDER BY order_events.position",
   );
   return (state) => {
-    const rows = select.all(state.order.number) as ReturnColumns[];
+    const rows = (select.all(state.order.number) as JournalColumns[]).map(journalFromColumns);
     const journal = (selectEvents.all(state.order.number) as JournalColumns[]).map(journalFromColumns);
-    return withLaterChanges(state, { returns: rows.map(returnFromColumns), events: orderEventsIn(journal) });
+    return withLaterChanges(state, { returns: returnsIn(rows), events: orderEventsIn(journal) });
   };
 }
 

@@ -1,13 +1,12 @@
 /**
  * Tracks what an order's buyer is owed for returns whose refund was reversed, and decides which of these returns a new
- * refund corrects. Like line-shares.ts, this file must not import any binary codec.
+ * refund corrects.
  */
-import { addTo } from "./kept-units.ts";
-import { sum } from "./line-shares.ts";
-import type { PaymentPart } from "./payment-parts.ts";
 
-/** An amount for some parts of a payment: lines, shipping or fees. */
-export type AmountsByPart = ReadonlyMap<PaymentPart, number>;
+import { addTo } from "../balances/kept-units.ts";
+import { sum } from "../balances/line-shares.ts";
+import type { PaymentPart } from "../balances/payment-parts.ts";
+import { type AmountsByPart, totalOf } from "../balances/portions.ts";
 
 /** A return, or a refund that corrects one. */
 export interface RefundOfReturn {
@@ -17,7 +16,6 @@ export interface RefundOfReturn {
   readonly values: AmountsByPart | undefined;
 }
 
-export const totalOf = (amounts: AmountsByPart = new Map()): number => sum([...amounts.values()]);
 const dueOf = ({ settled }: RefundOfReturn): number => totalOf(settled);
 const defaultOf = ({ values }: RefundOfReturn): number => totalOf(values);
 
@@ -41,6 +39,14 @@ export class ReturnDebts<Refund extends RefundOfReturn> {
   markUnpaid(refund: Refund): void {
     this.#unpaid.add(refund);
     if (defaultOf(refund) > 0) this.#correctable = [...this.#correctable, refund];
+  }
+
+  /** Closes the debt of a reversed refund, unless it was a return's and another refund has corrected it. */
+  close(refund: Refund, isOfReturn: boolean): void {
+    if (isOfReturn && !this.#unpaid.has(refund)) return;
+    for (const [part, due] of refund.settled)
+      addTo(this.byPart, part, -Math.min(due, this.byPart.get(part) ?? 0));
+    this.dropPaid(refund);
   }
 
   /** Whether exactly `amount` is owed for a return that has one of these parts. */

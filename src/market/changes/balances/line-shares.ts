@@ -3,8 +3,8 @@
  * that is done with BigInt. The back office uses this file too, so it must import no codec: codecs generate code, which
  * the page's Content Security Policy forbids.
  */
-import type { Adjustment } from "../tables/order-details.ts";
-import type { OrderRow } from "../tables/rows.ts";
+import type { Adjustment } from "../../tables/order-details.ts";
+import type { OrderRow } from "../../tables/rows.ts";
 
 export const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
 

@@ -1,10 +1,8 @@
 /**
  * Splits an order's payment into parts: each line, the shipping, and the fees. Each part has its own discount and
  * taxes.
- *
- * Like line-shares.ts, this file must not import any binary codec.
  */
-import type { Adjustment } from "../tables/order-details.ts";
+import type { Adjustment } from "../../tables/order-details.ts";
 import { lineAmounts, type PricedLines, splitByWeight, sum, sumOfAdjustments } from "./line-shares.ts";
 
 /** Identifies a tax. Two taxes are the same if both fields are equal. */

@@ -1,0 +1,79 @@
+/** Decides from which goods, discounts, shipping, fees and taxes each refund of an order is taken. */
+import { present } from "../../lib/assert.ts";
+import type { LineQuantities } from "../tables/order-events.ts";
+import type { Allocation } from "../tables/refund-allocation.ts";
+import { type PricedLines, sum } from "./balances/line-shares.ts";
+import { type BalanceStep, OrderBalances } from "./balances/order-balances.ts";
+import { listPriceOf, type PaymentPart } from "./balances/payment-parts.ts";
+import { totalOf } from "./balances/portions.ts";
+import { refundedTaxes, type TaxScope, taxScopes } from "./balances/taxable-amounts.ts";
+import { InferredDebts } from "./inferred-debts/inferred-debts.ts";
+
+/** What was paid for some units of a line, and what earlier refunds have left of it. */
+export interface UnitAmounts {
+  readonly paidMinor: number;
+  readonly leftMinor: number;
+}
+
+export class RefundAllocator {
+  readonly #balances: OrderBalances;
+  readonly #debts: InferredDebts | undefined;
+  readonly #scopes: readonly TaxScope[];
+
+  /**
+   * Begins after the first `count` of `steps`, which are the order's refunds and reversals, oldest first. With taxes
+   * "ignored", it cannot allocate.
+   */
+  constructor(order: PricedLines, steps: readonly BalanceStep[], count: number, taxes?: "ignored") {
+    this.#balances = new OrderBalances(order, taxes);
+    this.#scopes = taxes === "ignored" ? [] : taxScopes(order, this.#balances.parts);
+    const opensDebts = steps.some(({ kind, isExplicit }) => kind === "reversal" && !isExplicit);
+    this.#debts = opensDebts ? new InferredDebts(this.#balances) : undefined;
+    for (const step of steps.slice(0, count)) (this.#debts ?? this.#balances).apply(step);
+  }
+
+  /** What reversals have left unpaid. */
+  get owedMinor(): number {
+    return this.#debts?.owed ?? 0;
+  }
+
+  /** What the last correction has freed for units that were returned or cancelled since. */
+  get freedMinor(): number {
+    return totalOf(this.#balances.freed);
+  }
+
+  /** Returns the amounts of the units that a return would take, for each of its lines. No line may be listed twice. */
+  amountsOfUnits(lines: LineQuantities): readonly UnitAmounts[] {
+    return lines.map(({ line, quantity }) => {
+      const units = present(this.#balances.keptUnits[line], "a returned line");
+      return { paidMinor: units.paidFor(quantity), leftMinor: units.leftFor(quantity) };
+    });
+  }
+
+  /** Applies the order's next step. */
+  allocate(step: BalanceStep): Allocation {
+    const returned = this.amountsOfUnits(step.lines ?? []);
+    const ofPrice = Math.min(step.refundMinor, sum(returned.map(({ paidMinor }) => paidMinor)));
+    const overpaidMinor = ofPrice - sum(returned.map(({ leftMinor }) => leftMinor));
+    const portions = (this.#debts ?? this.#balances).apply(step);
+    const [{ parts, keptUnits }, { owedMinor }, taxes] = [
+      this.#balances,
+      this,
+      this.#scopes.map(({ tax }) => tax),
+    ];
+    const priceOf = (kind: PaymentPart["kind"]): number =>
+      sum(portions.filter((portion) => portion.kind === kind).map((each) => listPriceOf(each, taxes)));
+    const differs = keptUnits.some((units) => units.owed > 0 || units.left !== units.paidFor(units.count));
+    return {
+      refundId: step.refundId,
+      goodsMinor: priceOf("goods"),
+      discountMinor: sum(portions.map(({ discount }) => -discount)),
+      shippingMinor: priceOf("shipping"),
+      feeMinor: priceOf("fee"),
+      taxes: refundedTaxes(this.#scopes, parts, portions),
+      ...(differs && { returnableMinor: keptUnits.map(({ left }) => left) }),
+      ...(owedMinor > 0 && { owedMinor }),
+      ...(overpaidMinor > 0 && { overpaidMinor }),
+    };
+  }
+}
