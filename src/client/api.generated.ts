@@ -237,23 +237,29 @@ export interface components {
             readonly adjustments?: readonly components["schemas"]["Adjustment"][];
             /** @description What was paid: the goods and the adjustments. Absent: `totalMinor`. */
             readonly grandTotalMinor?: number;
-            /** @description What the cancellation refunds. */
+            /** @description What the cancellation refunds. The feed shows 0 if it was paid elsewhere. */
             readonly refundMinor?: number;
             /** @description The id of the cancellation's refund. */
             readonly refundId?: number;
             readonly refundBreakdown?: components["schemas"]["RefundBreakdown"];
             /**
              * Format: date-time
-             * @description When the refund was reversed.
+             * @description When the refund was reversed or corrected.
              */
             readonly refundReversedAt?: string;
+            /** @description The `refundId` of the refund that has replaced this one. */
+            readonly refundCorrectedBy?: number;
+            /** @description True if the buyer got the money without the payment provider. */
+            readonly refundPaidElsewhere?: boolean;
+            /** @description The part of `refundedMinor` that was paid elsewhere. Absent: 0. */
+            readonly paidElsewhereMinor?: number;
             /** @description The sum over returns, refunds and the cancellation, less reversals. Absent: 0. */
             readonly refundedMinor?: number;
             /** @description For each line, what is left to refund for its units that are not returned, with what reversed refunds withheld from its returns. Absent if no refund has changed it, or if the order is cancelled. */
             readonly returnableMinor?: readonly number[];
             /** @description What reversed refunds have left unpaid of returns or the cancellation. */
             readonly owedMinor?: number;
-            /** @description How many of the first refunds and reversals follow rules before 11. Previews need it. */
+            /** @description How many of the first refunds and reversals follow rules before 11. */
             readonly olderRefundSteps?: number;
             /** @description Refunds without goods. */
             readonly refunds?: readonly components["schemas"]["OrderRefund"][];
@@ -313,6 +319,8 @@ export interface components {
                 readonly line?: number;
                 /** @description Whether the prices already contain this tax. */
                 readonly included?: boolean;
+                /** @description For a tax: the amount on which it was charged, without the tax. */
+                readonly taxableMinor?: number;
                 /**
                  * @description For a discount or tax that belongs to the shipping charge.
                  * @enum {string}
@@ -350,6 +358,8 @@ export interface components {
                 readonly line?: number;
                 /** @description Whether the prices already contain this tax. */
                 readonly included?: boolean;
+                /** @description For a tax: the amount on which it was charged, without the tax. */
+                readonly taxableMinor?: number;
                 /**
                  * @description For a discount or tax that belongs to the shipping charge.
                  * @enum {string}
@@ -385,6 +395,8 @@ export interface components {
                 readonly line?: number;
                 /** @description Whether the prices already contain this tax. */
                 readonly included?: boolean;
+                /** @description For a tax: the amount on which it was charged, without the tax. */
+                readonly taxableMinor?: number;
                 /**
                  * @description For a discount or tax that belongs to the shipping charge.
                  * @enum {string}
@@ -470,6 +482,8 @@ export interface components {
             readonly missingAt?: string;
             /** @description By default the returned units' price, with their share of discounts and tax, less their share of earlier refunds. */
             readonly refundMinor?: number;
+            /** @description Whether the buyer got the money without your payment provider: as cash, a bank transfer or a chargeback. */
+            readonly paidElsewhere?: boolean;
             /** @description Why the stock changes. The feed shows it. */
             readonly note?: string;
         };
@@ -597,6 +611,8 @@ export interface components {
                 readonly line?: number;
                 /** @description Whether the prices already contain this tax. */
                 readonly included?: boolean;
+                /** @description For a tax: the amount on which it was charged, without the tax. */
+                readonly taxableMinor?: number;
                 /**
                  * @description For a discount or tax that belongs to the shipping charge.
                  * @enum {string}
@@ -1270,7 +1286,10 @@ export interface components {
             readonly of?: "goods" | "shipping" | "fee";
             /** @description Instead of `of`: the line that it is for, from 0. */
             readonly line?: number;
+            /** @description Your text for the refund, such as a dispute's id. If you leave out `paidElsewhere`, it makes that true. */
             readonly reference?: string;
+            /** @description Whether the buyer got the money without your payment provider: as cash, a bank transfer or a chargeback. */
+            readonly paidElsewhere?: boolean;
             /** @description Why the stock changes. The feed shows it. */
             readonly note?: string;
         };
@@ -1341,6 +1360,8 @@ export interface components {
                 readonly line?: number;
                 /** @description Whether the prices already contain this tax. */
                 readonly included?: boolean;
+                /** @description For a tax: the amount on which it was charged, without the tax. */
+                readonly taxableMinor?: number;
                 /**
                  * @description For a discount or tax that belongs to the shipping charge.
                  * @enum {string}
@@ -1427,6 +1448,7 @@ export interface components {
             readonly included?: boolean;
             /** @enum {string} */
             readonly of?: "shipping";
+            readonly taxableMinor?: number;
         };
         /** @description What the refund gives back. Without included taxes, the amounts add up to `refundMinor`. */
         readonly RefundBreakdown: {
@@ -1450,14 +1472,22 @@ export interface components {
             /** @enum {string} */
             readonly of?: "goods" | "shipping" | "fee";
             readonly line?: number;
+            /** @description The `refundId` of the refund that this one replaces. */
+            readonly corrects?: number;
+            /** @description The `refundId` of the correction that freed this amount for units that had come back since. */
+            readonly freedBy?: number;
             /** @description An order's returns, refunds and cancellation share one sequence, from 1. */
             readonly refundId?: number;
             readonly breakdown?: components["schemas"]["RefundBreakdown"];
             /**
              * Format: date-time
-             * @description When the refund was reversed.
+             * @description When the refund was reversed or corrected.
              */
             readonly reversedAt?: string;
+            /** @description The `refundId` of the refund that has replaced this one. */
+            readonly correctedBy?: number;
+            /** @description True if the buyer got the money without the payment provider. */
+            readonly paidElsewhere?: boolean;
         };
         readonly Fulfillment: {
             /** Format: date-time */
@@ -1498,9 +1528,13 @@ export interface components {
             readonly breakdown?: components["schemas"]["RefundBreakdown"];
             /**
              * Format: date-time
-             * @description When the refund was reversed.
+             * @description When the refund was reversed or corrected.
              */
             readonly reversedAt?: string;
+            /** @description The `refundId` of the refund that has replaced this one. */
+            readonly correctedBy?: number;
+            /** @description True if the buyer got the money without the payment provider. */
+            readonly paidElsewhere?: boolean;
             /** @description How much of the units' price this return refunded beyond what was left of it. Absent: 0. */
             readonly overpaidMinor?: number;
         };

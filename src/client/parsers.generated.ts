@@ -127,6 +127,7 @@ export const optionalOfAdjustment = {
   line: f.integer,
   included: f.flag,
   of: f.word<"shipping">,
+  taxableMinor: f.integer,
 };
 
 export function parseAdjustment(value: unknown) {
@@ -166,9 +167,13 @@ export const optionalOfOrderRefund = {
   reference: f.text,
   of: f.word<"goods" | "shipping" | "fee">,
   line: f.integer,
+  corrects: f.integer,
+  freedBy: f.integer,
   refundId: f.integer,
   breakdown: f.nested(parseRefundBreakdown),
   reversedAt: f.text,
+  correctedBy: f.integer,
+  paidElsewhere: f.flag,
 };
 
 export function parseOrderRefund(value: unknown) {
@@ -244,6 +249,8 @@ export const optionalOfOrderReturn = {
   refundId: f.integer,
   breakdown: f.nested(parseRefundBreakdown),
   reversedAt: f.text,
+  correctedBy: f.integer,
+  paidElsewhere: f.flag,
   overpaidMinor: f.integer,
 };
 
@@ -263,6 +270,9 @@ export const optionalOfOrder = {
   refundId: f.integer,
   refundBreakdown: f.nested(parseRefundBreakdown),
   refundReversedAt: f.text,
+  refundCorrectedBy: f.integer,
+  refundPaidElsewhere: f.flag,
+  paidElsewhereMinor: f.integer,
   returnableMinor: f.each(f.integer),
   owedMinor: f.integer,
   olderRefundSteps: f.integer,
@@ -831,6 +841,11 @@ export const optionalOfOrderRefunded_refund = {
   reference: f.text,
   of: f.word<"goods" | "shipping" | "fee">,
   line: f.integer,
+  corrects: f.integer,
+  freedBy: f.integer,
+  refundId: f.integer,
+  paidElsewhere: f.flag,
+  providerReference: f.text,
 };
 
 export function parseOrderRefunded_refund(value: unknown) {
@@ -850,12 +865,18 @@ export function parseOrderRefunded(value: unknown) {
   };
 }
 
+export const optionalOfRefundReversed_reversal = {
+  paidElsewhereMinor: f.integer,
+  correctedBy: f.integer,
+};
+
 export function parseRefundReversed_reversal(value: unknown) {
   const from = f.fields(value, "RefundReversed.reversal");
   return {
     number: f.integer(from, "number"),
     refundId: f.integer(from, "refundId"),
     refundMinor: f.integer(from, "refundMinor"),
+    ...f.optionalFields(from, optionalOfRefundReversed_reversal),
   };
 }
 
@@ -921,6 +942,8 @@ export const optionalOfUnitsReturned_returned = {
   location: f.text,
   refundMinor: f.integer,
   exchangedFor: f.integer,
+  refundId: f.integer,
+  paidElsewhereMinor: f.integer,
 };
 
 export function parseUnitsReturned_returned(value: unknown) {
@@ -1006,6 +1029,8 @@ export const optionalOfChangeCarried_original_returned = {
   location: f.text,
   refundMinor: f.integer,
   exchangedFor: f.integer,
+  refundId: f.integer,
+  paidElsewhereMinor: f.integer,
 };
 
 export function parseChangeCarried_original_returned(value: unknown) {
@@ -1022,6 +1047,11 @@ export const optionalOfChangeCarried_original_refund = {
   reference: f.text,
   of: f.word<"goods" | "shipping" | "fee">,
   line: f.integer,
+  corrects: f.integer,
+  freedBy: f.integer,
+  refundId: f.integer,
+  paidElsewhere: f.flag,
+  providerReference: f.text,
 };
 
 export function parseChangeCarried_original_refund(value: unknown) {
@@ -1033,12 +1063,18 @@ export function parseChangeCarried_original_refund(value: unknown) {
   };
 }
 
+export const optionalOfChangeCarried_original_reversal = {
+  paidElsewhereMinor: f.integer,
+  correctedBy: f.integer,
+};
+
 export function parseChangeCarried_original_reversal(value: unknown) {
   const from = f.fields(value, "ChangeCarried.original.reversal");
   return {
     number: f.integer(from, "number"),
     refundId: f.integer(from, "refundId"),
     refundMinor: f.integer(from, "refundMinor"),
+    ...f.optionalFields(from, optionalOfChangeCarried_original_reversal),
   };
 }
 
@@ -1413,6 +1449,8 @@ export const refusalDetails = {
   "line-not-found": { parsers: {line: f.number}, required: ["line"] },
   "refund-not-found": { parsers: {}, required: [] },
   "already-reversed": { parsers: {}, required: [] },
+  "already-corrected": { parsers: {correctedBy: f.number}, required: ["correctedBy"] },
+  "refund-has-no-part": { parsers: {}, required: [] },
   "refund-exchanged": { parsers: {}, required: [] },
   "metadata-too-large": { parsers: {}, required: [] },
   "too-many-changes": { parsers: {}, required: [] },
