@@ -152,7 +152,7 @@ export class Transport {
     if (reply === undefined) {
       const text = call.route.line.includes(" /bazaar/")
         ? `${to.name} lacks ${call.route.line}, which its document does not have. Without it, ${self.name} cannot ${role === this.#options.role ? "catch up from it" : "serve this part of Bazaar's API"}`
-        : `${to.name} answers ${call.route.line} with status ${answer.status} and a body that its document does not have`;
+        : `${to.name} answers ${call.route.line} with status ${answer.status} and a body that its document does not have. Expected: ${call.route.replies.map(([, status, body]) => `${status} ${JSON.stringify(body)}`).join(", or ")}`;
       emit({ kind: "warning", message: text });
       throw new NoAnswer(text);
     }

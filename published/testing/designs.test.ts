@@ -74,6 +74,10 @@ for (const [protocol, kept] of [
       world.orderLog(3).map(({ name }) => name),
       [kept, "c"],
     );
+    assert.equal(
+      world.log.some((line) => line.includes("LOSES its order 0")),
+      kept === "b",
+    );
   });
 }
 

@@ -8,6 +8,7 @@ import type { Codecs } from "../wires/all.ts";
 import { type CourseFiles, DataFile } from "./files.ts";
 
 const encoder = new TextEncoder();
+const canonicalText = (order: CourseOrder): string => JSON.stringify(order, Object.keys(order).sort());
 
 export class OrderLog {
   readonly #file: DataFile<CourseOrder>;
@@ -50,6 +51,12 @@ export class OrderLog {
     return this.#orders.get(number);
   }
 
+  /** Whether the log has this very order, and not just its number. */
+  has(order: CourseOrder): boolean {
+    const own = this.get(order.number);
+    return own !== undefined && canonicalText(own) === canonicalText(order);
+  }
+
   /** The orders with a higher number than `number`, sorted by number. */
   after(number: number): readonly CourseOrder[] {
     return [...this.#orders.values()]
@@ -84,7 +91,7 @@ export class OrderLog {
     if (this.#orders.has(order.number)) return false;
     this.#orders.set(order.number, order);
     this.lastNumber = Math.max(this.lastNumber, order.number);
-    this.#hash.add(hash128(encoder.encode(JSON.stringify(order, Object.keys(order).sort()))));
+    this.#hash.add(hash128(encoder.encode(canonicalText(order))));
     return true;
   }
 }

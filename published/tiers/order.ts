@@ -266,8 +266,11 @@ export class OrderReplica {
       orders.filter(({ number }) => !this.#log.get(number)).length,
       "missed order",
     );
+    const own = this.#log.after(-1);
     await this.#log.replace(orders);
+    const lost = own.filter((order) => !this.#log.has(order));
     this.#logResync(`takes the newest log, that of ${peer.name}, with ${missed}`);
+    for (const { number } of lost) this.#logResync(`LOSES its order ${number}, which that log lacks`);
   }
 
   #logResync(text: string): void {

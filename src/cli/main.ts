@@ -1,7 +1,9 @@
 /** The entry point of the command line: runs the subcommand, and turns every failure into a message and an exit code. */
+
 import { unreachable } from "../lib/assert.ts";
 import { CommandFailure, type ExitCode, exitCodes } from "../lib/command-line/command-failure.ts";
 import { askSupervisorOrThrow } from "../processes/supervisor/control/control-client.ts";
+import { readCourseClusterFile } from "../processes/supervisor/data-directory/data-directory.ts";
 import { isDiskFull } from "../replication/wal/disk-full.ts";
 import { npmBannerWarning, rewriteCommandHints } from "./arguments/invocation.ts";
 import {
@@ -74,7 +76,8 @@ async function run(words: readonly string[]): Promise<ExitCode> {
 
 /**
  * If `status`, `doctor` or `check` failed because the market is not running, returns an error that explains how to
- * start it, or why it cannot be started. These and `down` also say if the market is just starting.
+ * start it, or why it cannot be started. These and `down` also say if the market is just starting. For a published
+ * system all subcommands explain, because its tiers may run without a supervisor.
  */
 async function explainNotRunning(
   error: unknown,
@@ -82,7 +85,8 @@ async function explainNotRunning(
   { flags }: ResolvedFlags,
 ): Promise<CommandFailure | undefined> {
   const diagnoses = ["status", "doctor", "check", "down"].includes(subcommand);
-  if (!diagnoses || !(error instanceof Error) || error.name !== "NotRunning") return undefined;
+  if (!(error instanceof Error) || error.name !== "NotRunning") return undefined;
+  if (!diagnoses && readCourseClusterFile(String(flags.data)) === undefined) return undefined;
   const { pendingMarketText, stoppedMarketAdvice } = await import("./diagnosis/stopped-market.ts");
   const pending = pendingMarketText(String(flags.data));
   if (pending !== undefined) return new CommandFailure(exitCodes.unreachable, pending);

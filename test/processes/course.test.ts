@@ -51,6 +51,9 @@ test("`up --log course` warns that it is unsafe, and really loses an acknowledge
   // Reproduce the first of the protocol's five known flaws: the leader acknowledges an order that no other replica has.
   await runSuccessfully(market, "cut", "order-2", "followers");
   assert.deepEqual(await place(), [200, 2]);
+  const compared = await market.run("check");
+  assert.equal(compared.code, 3);
+  assert.match(compared.stdout, /DIFFERENT numbers of orders.*order-1 2\n +order-2 3\n/s);
   await market.killAndKeepDown("order-2");
   assert.equal((await call(`${market.url}/orders/2`)).status, 400, "asterix's status for an unknown order");
 

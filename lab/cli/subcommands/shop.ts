@@ -68,7 +68,7 @@ function reportIneffectiveFlags(flags: FlagsOf<"shop">, dialect: DialectChoice |
     ["sides", placesOrders, "if the clients place orders"],
     ["quantity", placesOrders, "if the clients place orders"],
     ["alone", flags.record !== undefined, "with --record FILE"],
-    ["restock-every", dialect === "pygmy", "with --dialect pygmy"],
+    ["restock-every", dialect === "pygmy", "with --dialect pygmy, and without --record"],
     ["restock-url", flags["restock-every"] !== undefined, "with --restock-every S"],
   ];
   for (const [name, isMet, condition] of conditions) {

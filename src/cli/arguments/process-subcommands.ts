@@ -39,7 +39,7 @@ export const processSubcommands = {
     operands: ["A", "B"],
     flags: { "one-way": toggle("block only what A sends to B"), data },
     notes: [
-      "Connections stay open, and blocked data arrives after `heal`. Connections of clients are not affected.",
+      "Connections stay open, and blocked data arrives after `heal`. In a published protocol, a request that times out meanwhile is lost. Connections of clients are not affected.",
       "A and B are names of processes, or leader, followers (the other order replicas), frontends, catalogs or all: `cut leader followers`.",
     ],
     request: ([a = "", b = ""], flags) => ({ verb: "cut", a, b, oneWay: flags["one-way"] }),

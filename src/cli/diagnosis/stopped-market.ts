@@ -25,7 +25,7 @@ export async function stoppedMarketAdvice(directory: string): Promise<string | u
   if (!containsCluster(data)) return undefined;
   const course = readCourseClusterFile(data);
   if (course !== undefined)
-    return `Start the market again: \`${upCommand({ data })} ${engineFlagOf(course)}\`, with its other flags as before. Servers started with \`tier\` have no supervisor to ask.`;
+    return `Servers started with \`tier\` have no supervisor to ask; give \`shop\` their --url and --dialect. If none runs, start the market again: \`${upCommand({ data })} ${engineFlagOf(course)}\`, with its other flags as before.`;
   const lastStart = await readStartNote(openArchiveNotes(data)).catch(() => undefined);
   const market = { data, archive: lastStart?.location, isStandalone: wasStandalone(data) };
   const lost = await lostDatabaseAdvice(market);

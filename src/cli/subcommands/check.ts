@@ -104,7 +104,19 @@ async function recomputeDigests(data: string): Promise<DigestFindings> {
   return evaluateDigests(reply.digests);
 }
 
-function formatResult({ comparison, live, down }: CollectedHashes, deep: DigestFindings | undefined): string {
+/**
+ * In a published protocol, a position is a number of orders, and no replica catches up by itself. So replicas differ if
+ * they have stayed at different positions for the whole wait.
+ */
+const haveUnequalLogs = ({ cluster, comparison, sightings, live }: CollectedHashes): boolean =>
+  cluster.engine === "course" &&
+  comparison.kind === "no-common-position" &&
+  live.length > 1 &&
+  sightings.length === live.length &&
+  new Set(sightings.map(({ name }) => name)).size === live.length;
+
+function formatResult(observed: CollectedHashes, deep: DigestFindings | undefined): string {
+  const { comparison, live, down, sightings } = observed;
   const lines = [...down.map((what) => `not compared: ${what}`)];
   const others = new Set(down.map((what) => what.split(" ")[0]));
   const missing = (deep?.missing ?? []).filter((what) => !others.has(what.split(":")[0]));
@@ -113,6 +125,9 @@ function formatResult({ comparison, live, down }: CollectedHashes, deep: DigestF
   if (comparison.kind === "different") {
     lines.push(`DIFFERENT at position ${comparison.position}:`);
     lines.push(...comparison.hashes.map(({ name, hash }) => `  ${name} ${hash}`));
+  } else if (haveUnequalLogs(observed)) {
+    lines.push("DIFFERENT numbers of orders; `diff` the replicas' files to see which:");
+    lines.push(...sightings.map(({ name, position }) => `  ${name} ${position}`));
   } else if (isOnlyOneReplicaUp({ live, down })) {
     lines.push(`nothing to compare: only ${live.join()} is up`);
   } else if (comparison.kind === "equal") {
@@ -160,7 +175,11 @@ function replicasExitedDuringCheck(
 }
 
 function checkExitCode(observed: CollectedHashes, deep: DigestFindings | undefined): ExitCode {
-  if (observed.comparison.kind === "different" || (deep !== undefined && deep.problems.length > 0)) {
+  if (
+    observed.comparison.kind === "different" ||
+    haveUnequalLogs(observed) ||
+    (deep !== undefined && deep.problems.length > 0)
+  ) {
     return exitCodes.verification;
   }
   if (observed.comparison.kind === "no-common-position" || isOnlyOneReplicaUp(observed))
