@@ -132,8 +132,8 @@ export class CourseApi {
         (data) => ({ status: 200, body: { data } }),
         () =>
           errorAnswer(
-            503,
-            "unavailable",
+            404,
+            "not-found",
             "No supervisor answers. Only a market that `up` has started has one.",
           ),
       );
