@@ -107,32 +107,34 @@ export function tradedUnits({ orders, cancellations, journal }: ReplicaRows): Tr
       );
     return present(states.get(order)?.[line], "a changed line");
   };
-  const returned = journal
-    .flatMap(({ entries }) => entries)
-    .flatMap((entry) => {
-      if (entry.kind === "order-fulfilled")
-        for (const { line, quantity } of entry.lines)
-          changeStateOfFirstUnits(statesOf(entry.order, line), quantity, "unshipped", entry.id, (i) =>
-            stockTakenByLine(present(linesOf(entry.order)[line], "a shipped line"), i, i + 1).every(
-              ({ location, isUnstocked }) => isUnstocked || location === entry.location,
-            ),
-          );
-      if (entry.kind === "fulfillment-cancelled")
-        for (const units of states.get(entry.order) ?? [])
-          changeStateOfFirstUnits(units, units.length, entry.id, "unshipped");
-      if (entry.kind !== "units-returned") return [];
-      return entry.lines.flatMap(({ line, quantity, fulfilled, location, moved = [] }) =>
-        markLastUnitsReturned(statesOf(entry.order, line), quantity, fulfilled)
-          .flatMap((i) => stockTakenByLine(present(linesOf(entry.order)[line], "a returned line"), i, i + 1))
-          .map((units) => {
-            // A download stays at `default`, whatever location the return names.
-            const isDownload =
-              units.location === "default" && moved.some((each) => each.id === units.id && !each.location);
-            const to = isDownload ? units.location : (location ?? units.location);
-            return { units, to: entry.restocked ? to : undefined };
-          }),
-      );
-    });
+  const changes = journal.flatMap(({ entries }) => entries);
+  const parcels = changes.filter((entry) => entry.kind === "order-fulfilled");
+  const returned = changes.flatMap((entry) => {
+    if (entry.kind === "order-fulfilled")
+      for (const { line, quantity } of entry.lines)
+        markShipped(statesOf(entry.order, line), quantity, entry.id, (i) =>
+          stockTakenByLine(present(linesOf(entry.order)[line], "a shipped line"), i, i + 1).every(
+            ({ location, isUnstocked }) => isUnstocked || location === entry.location,
+          ),
+        );
+    if (entry.kind === "fulfillment-cancelled") {
+      const parcel = parcels.find(({ order, id }) => order === entry.order && id === entry.id);
+      for (const { line, quantity } of present(parcel, "an undone parcel").lines)
+        markUnshipped(statesOf(entry.order, line), quantity, entry.id);
+    }
+    if (entry.kind !== "units-returned") return [];
+    return entry.lines.flatMap(({ line, quantity, fulfilled, location, moved = [] }) =>
+      markLastUnitsReturned(statesOf(entry.order, line), quantity, fulfilled)
+        .flatMap((i) => stockTakenByLine(present(linesOf(entry.order)[line], "a returned line"), i, i + 1))
+        .map((units) => {
+          // A download stays at `default`, whatever location the return names.
+          const isDownload =
+            units.location === "default" && moved.some((each) => each.id === units.id && !each.location);
+          const to = isDownload ? units.location : (location ?? units.location);
+          return { units, to: entry.restocked ? to : undefined };
+        }),
+    );
+  });
   const kept = orders
     .filter(({ number }) => !cancellations.has(number))
     .flatMap(({ number, side, lines }) =>
@@ -143,16 +145,22 @@ export function tradedUnits({ orders, cancellations, journal }: ReplicaRows): Tr
   return { kept, returned };
 }
 
-function changeStateOfFirstUnits(
+function markShipped(
   states: UnitState[],
   count: number,
-  from: UnitState,
-  to: UnitState,
-  isPreferred = (_: number): boolean => true,
+  parcel: number,
+  isPreferred: (unit: number) => boolean,
 ): void {
-  const indexes = [...states.keys()].filter((at) => states[at] === from);
+  const indexes = [...states.keys()].filter((at) => states[at] === "unshipped");
   indexes.sort((a, b) => Number(isPreferred(b)) - Number(isPreferred(a)));
-  for (const i of indexes.slice(0, count)) states[i] = to;
+  for (const i of indexes.slice(0, count)) states[i] = parcel;
+}
+
+/** All `count` units of an undone parcel are to ship again. The line's last shipped units stand in for returned ones. */
+function markUnshipped(states: UnitState[], count: number, parcel: number): void {
+  const indexes = [...states.keys()].filter((at) => typeof states[at] === "number");
+  indexes.sort((a, b) => Number(states[a] === parcel) - Number(states[b] === parcel));
+  for (const i of indexes.slice(-count)) states[i] = "unshipped";
 }
 
 /** Marks the last `count` shipped (or unshipped) units of a line as returned, and returns their indexes. */
