@@ -9,7 +9,7 @@ import { hasArchive } from "./market/disposable-hosts.ts";
 import { hasStaleCacheScenario } from "./market/overtaken-orders.ts";
 import { applyMutant, type Mutant, mutantEdits } from "./mutant.ts";
 import { mutantNamed } from "./mutants.ts";
-import { runTasks } from "./runner.ts";
+import { runTasks, WorkerEnded } from "./runner.ts";
 import type { Task, TaskResult } from "./world/task.ts";
 
 export interface HuntOptions {
@@ -69,12 +69,30 @@ export function mutatedSources(name: string): readonly string[] {
 
 /**
  * Simulates one seed after another with the named mutant, until one run detects it. If `mutant` is `undefined`, it runs
- * the unchanged code.
+ * the unchanged code. Throws if the detecting seed also fails without the mutant: that seed has found another bug.
  */
 export async function huntMutant(mutant: string | undefined, options: HuntOptions): Promise<HuntResult> {
   // First verify that the mutant still applies to the source. Otherwise every worker would crash, and that would look
   // like a detection.
   if (mutant !== undefined) mutatedSources(mutant);
+  const result = await findFailingSeed(tasksForMutant(options, mutant), mutant, options);
+  if (mutant === undefined || result.caught === undefined) return result;
+  const again = { ...options, from: result.caught.seed, seeds: 1, workers: 1 };
+  return confirmCatch(mutant, result, await findFailingSeed(tasksForMutant(again, mutant), undefined, again));
+}
+
+/** Returns `result`, or throws if `control`, the run of its failing seed without the mutant, has failed too. */
+export function confirmCatch(mutant: string, result: HuntResult, control: HuntResult): HuntResult {
+  if (control.caught === undefined) return result;
+  const { seed, by } = control.caught;
+  throw new Error(`seed ${seed} also fails without the mutant ${mutant}; fix that failure first: ${by}`);
+}
+
+async function findFailingSeed(
+  tasks: Iterable<Task>,
+  mutant: string | undefined,
+  options: HuntOptions,
+): Promise<HuntResult> {
   let caught: HuntResult["caught"];
   let done = 0;
   let cpuMs = 0;
@@ -90,15 +108,16 @@ export async function huntMutant(mutant: string | undefined, options: HuntOption
   try {
     const { workers } = options;
     await runTasks({
-      tasks: tasksForMutant(options, mutant),
+      tasks,
       limitMs: historyLimitMs,
       answered,
       ...(mutant !== undefined && { mutant }),
       ...(workers !== undefined && { workers }),
     });
   } catch (error) {
+    if (!(error instanceof WorkerEnded)) throw error;
     // A deliberate bug (mutant) that crashes the worker process also counts as caught.
-    caught ??= { seed: options.from + done, by: firstInformativeLine(String(error)) };
+    caught ??= { seed: error.seed, by: firstInformativeLine(String(error)) };
   }
   // A ReferenceError means that the mutant's text uses a name that the code no longer has. That must not count as
   // detecting the bug.

@@ -21,6 +21,16 @@ export interface RunOptions {
   readonly answered: (answer: TaskResult) => boolean;
 }
 
+/** A worker has crashed or exceeded its time limit while it simulated `seed`. */
+export class WorkerEnded extends Error {
+  readonly seed: number;
+
+  constructor(seed: number, cause: unknown) {
+    super(`seed ${seed} ended its worker`, { cause });
+    this.seed = seed;
+  }
+}
+
 class WorkerProcess {
   readonly #child: ChildProcess;
   #pendingResult: PromiseWithResolvers<TaskResult> | undefined;
@@ -79,7 +89,7 @@ export async function runTasks({
       for (let next = rest.next(); next.done !== true && !enough; next = rest.next()) {
         const task = next.value;
         const answer = await worker.runTask(task, limitMs).catch((cause: unknown) => {
-          throw new Error(`seed ${task.seed} ended its worker`, { cause });
+          throw new WorkerEnded(task.seed, cause);
         });
         if (answered(answer)) enough = true;
       }

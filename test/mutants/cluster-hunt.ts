@@ -5,7 +5,7 @@
 import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import type { HuntResult } from "../../lab/sim/mutant-hunt.test-support.ts";
+import { confirmCatch, type HuntResult } from "../../lab/sim/mutant-hunt.test-support.ts";
 
 const mutantHooksUrl = new URL("../../lab/sim/hooks.ts", import.meta.url).href;
 const clusterRunnerPath = fileURLToPath(new URL("../cluster/run.ts", import.meta.url));
@@ -16,8 +16,12 @@ interface RunOutput {
   readonly stdout: string;
 }
 
-/** Runs the Raft simulation with the mutant in a child process. Returns its output, even if it failed or timed out. */
-async function runSimulationWithMutant(mutant: string, from: number, histories: number): Promise<string> {
+/** Runs the Raft simulation with the mutant, if any, in a child process. Returns its output, even if it failed or timed out. */
+async function runSimulationWithMutant(
+  mutant: string | undefined,
+  from: number,
+  histories: number,
+): Promise<string> {
   const words = ["--seeds", `${histories}`, "--from", `${from}`, "--first"];
   const flags = [
     "--disable-warning=ExperimentalWarning",
@@ -34,8 +38,19 @@ async function runSimulationWithMutant(mutant: string, from: number, histories: 
   }
 }
 
+/** Throws if the detecting seed also fails without the mutant. */
 export async function findMutantInClusterSimulation(
   mutant: string,
+  from: number,
+  histories: number,
+): Promise<HuntResult> {
+  const result = await findFailingSeed(mutant, from, histories);
+  if (result.caught === undefined) return result;
+  return confirmCatch(mutant, result, await findFailingSeed(undefined, result.caught.seed, 1));
+}
+
+async function findFailingSeed(
+  mutant: string | undefined,
   from: number,
   histories: number,
 ): Promise<HuntResult> {

@@ -7,7 +7,8 @@
  * minute. If that misses it, the simulation of the whole system is used.
  *
  * As a control, the unmodified code must first pass `--control` seeds. With `--part`, only the first part does this.
- * Exits with 3 if the control fails or a bug is not caught.
+ * Exits with 3 if the control fails or a bug is not caught. A seed that catches a bug is run again without it. If it
+ * fails then too, this program stops with that error.
  */
 import { parseArgs } from "node:util";
 import { type HuntOptions, type HuntResult, huntMutant } from "../../lab/sim/mutant-hunt.test-support.ts";
