@@ -11,6 +11,8 @@ import {
   type LineUnits,
   type OrderAction,
   type ParcelRow,
+  type PaymentMark,
+  postageTaxLabel,
   type Return,
   regularItemNames,
 } from "./model-actions.ts";
@@ -18,7 +20,7 @@ import type { Order, Unit } from "./model-order.ts";
 import type { ShopModel } from "./model-shop.ts";
 
 const locations = ["default", "annex"] as const;
-const officeActions = ["refund", "cancel", "edit"] as const;
+const officeActions = ["refund", "refund", "cancel", "edit"] as const;
 const warehouseActions = [
   "ship",
   "ship",
@@ -33,6 +35,10 @@ const warehouseActions = [
   "exchange",
 ] as const;
 const refundTargets = [{}, {}, { of: "goods" }, { of: "shipping" }, { of: "fee" }, { line: 0 }] as const;
+const marks: readonly PaymentMark[] = [{}, {}, { paidElsewhere: false }, { paidElsewhere: true }];
+const references: readonly PaymentMark[] = [{}, {}, { reference: "transfer 1" }];
+/** Only every third order gets reversals, because fewer laws hold once the market infers debts. */
+const getsReversals = (number: number): boolean => number % 3 === 0;
 /**
  * Only this many of the newest orders are changed, so that several changes hit the same order, concurrently or in
  * sequence.
@@ -62,12 +68,13 @@ export function drawRound(schedule: Schedule, shop: ShopModel): readonly Action[
   const refunded = [...shop.orders]
     .filter(([, { till }]) => till.refunds.length > 0)
     .slice(-recentOrdersToChange);
-  if (refunded.length > 0 && schedule.chance(0.5)) {
-    const corrected = schedule.pick(refunded);
-    actions.push(
-      drawOrderChange(schedule, "reverse", ...corrected),
-      drawOrderChange(schedule, "refund", ...corrected),
-    );
+  for (const [number, order] of refunded) {
+    if (schedule.chance(0.4)) actions.push(drawOrderChange(schedule, "correct", number, order));
+    if (getsReversals(number) && schedule.chance(0.4))
+      actions.push(
+        drawOrderChange(schedule, "reverse", number, order),
+        drawOrderChange(schedule, "refund", number, order),
+      );
   }
   return actions;
 }
@@ -153,7 +160,7 @@ function drawBasket(schedule: Schedule, customer: string): Basket {
     { kind: "tax", amountMinor: amount(), label: "VAT" },
     { kind: "tax", amountMinor: amount(), line: line(), label: "VAT" },
     { kind: "tax", amountMinor: amount(), line: line(), label: "VAT", included: true },
-    { kind: "tax", amountMinor: amount(), of: "shipping", label: "VAT" },
+    { kind: "tax", amountMinor: amount(), of: "shipping", label: postageTaxLabel },
     { kind: "tax", amountMinor: amount(), included: true },
   ];
   const adjustments = schedule.chance(0.2) ? [] : possible.filter(() => schedule.chance(0.5));
@@ -195,7 +202,7 @@ function drawOrderChange(
       return { kind: "track", number, id, tracking: schedule.pick([null, "DHL 2", "DHL 3"]) };
     }
     case "return":
-      return { kind, number, back: drawReturn(schedule, order) };
+      return { kind, number, back: drawReturn(schedule, order), mark: schedule.pick(marks) };
     case "exchange":
       return {
         kind,
@@ -204,11 +211,19 @@ function drawOrderChange(
         basket: drawBasket(schedule, order.basket.customer),
       };
     case "refund":
-      return { kind, number, refundMinor: drawRefund(schedule, order), target: schedule.pick(refundTargets) };
+      return {
+        kind,
+        number,
+        refundMinor: drawRefund(schedule, order),
+        target: schedule.pick(refundTargets),
+        mark: { ...schedule.pick(marks), ...schedule.pick(references) },
+      };
+    case "correct":
+      return drawCorrection(schedule, number, order);
     case "reverse":
       return { kind, number, refundId: schedule.between(1, order.till.refunds.length) };
     case "cancel":
-      return { kind, number };
+      return { kind, number, mark: schedule.pick(marks) };
     case "edit": {
       const value = schedule.chance(0.3) ? null : `text ${schedule.between(1, 99)}`;
       return { kind, number, metadata: { [schedule.pick(["address", "note"])]: value } };
@@ -229,6 +244,22 @@ function drawUnits(schedule: Schedule, units: readonly Unit[]): readonly LineUni
 
 const drawRefund = (schedule: Schedule, { balanceMinor }: Order): number =>
   Math.max(1, schedule.pick([schedule.between(1, 900), balanceMinor - 300, balanceMinor, balanceMinor + 1]));
+
+/** Prefers standing refunds without goods, since their corrections can free money for later returns. */
+function drawCorrection(schedule: Schedule, number: number, { till }: Order): OrderAction {
+  const preferred = till.standingRefunds.filter(({ target }) => target !== undefined);
+  const old = schedule.pick(preferred.length > 0 && schedule.chance(0.6) ? preferred : till.refunds);
+  const most = old.amountMinor + till.balanceMinor;
+  const amounts = [0, schedule.between(0, old.amountMinor), schedule.between(0, most), most, most + 1];
+  const correction = {
+    ...(schedule.chance(0.7) && { refundMinor: schedule.pick(amounts) }),
+    ...(old.target && schedule.chance(0.3) && { target: schedule.pick(refundTargets) }),
+    ...(schedule.chance(0.3) && { freedPaidElsewhere: true }),
+    ...schedule.pick(marks),
+    ...schedule.pick(references),
+  };
+  return { kind: "correct", number, refundId: old.id, correction };
+}
 
 function drawReturn(schedule: Schedule, order: Order): Return {
   const lines = drawUnits(schedule, order.keptUnits()).map((units) => ({

@@ -34,6 +34,9 @@ export interface Line {
   readonly quantity: number;
 }
 
+/** The tax on shipping has its own label, so that a breakdown tells how much money was for shipping. */
+export const postageTaxLabel = "VAT on postage";
+
 export interface Adjustment {
   readonly kind: "shipping" | "fee" | "tax" | "discount";
   readonly amountMinor: number;
@@ -46,6 +49,18 @@ export interface Adjustment {
 export interface RefundTarget {
   readonly of?: "goods" | "shipping" | "fee";
   readonly line?: number;
+}
+
+/** What a request says about how the buyer gets a refund. */
+export interface PaymentMark {
+  readonly paidElsewhere?: boolean;
+  readonly reference?: string;
+}
+
+export interface Correction extends PaymentMark {
+  readonly refundMinor?: number;
+  readonly target?: RefundTarget;
+  readonly freedPaidElsewhere?: boolean;
 }
 
 export interface Basket {
@@ -85,11 +100,12 @@ export type OrderAction = { readonly number: number } & Readonly<
   | ({ kind: "ship" } & Shipment)
   | { kind: "track"; id: number; tracking: string | null }
   | { kind: "undo"; id: number }
-  | { kind: "return"; back: Return }
+  | { kind: "return"; back: Return; mark: PaymentMark }
   | { kind: "exchange"; back: Return; basket: Basket; offer?: string }
-  | { kind: "refund"; refundMinor: number; target: RefundTarget }
+  | { kind: "refund"; refundMinor: number; target: RefundTarget; mark: PaymentMark }
+  | { kind: "correct"; refundId: number; correction: Correction }
   | { kind: "reverse"; refundId: number }
-  | { kind: "cancel" }
+  | { kind: "cancel"; mark: PaymentMark }
   | { kind: "edit"; metadata: Readonly<Record<string, string | null>> }
 >;
 
@@ -120,12 +136,18 @@ export interface ReplyTax {
   readonly amountMinor: number;
 }
 
+export interface Breakdown
+  extends Readonly<Record<`${"goods" | "discount" | "shipping" | "fee"}Minor`, number>> {
+  readonly taxes: readonly ReplyTax[];
+}
+
 interface ReplyRefund {
   readonly refundId: number;
   readonly refundMinor: number;
-  readonly breakdown: Readonly<Record<`${"goods" | "discount" | "shipping" | "fee"}Minor`, number>> & {
-    readonly taxes: readonly ReplyTax[];
-  };
+  readonly breakdown: Breakdown;
+  readonly paidElsewhere?: true;
+  readonly reversedAt?: string;
+  readonly freedBy?: number;
 }
 
 /**
@@ -143,7 +165,12 @@ export interface ReplyData {
   readonly returns?: readonly ReplyRefund[];
   readonly refunds?: readonly ReplyRefund[];
   readonly refundId?: number;
-  readonly refundBreakdown?: ReplyRefund["breakdown"];
+  readonly refundBreakdown?: Breakdown;
+  readonly refundPaidElsewhere?: true;
+  readonly refundReversedAt?: string;
+  readonly paidElsewhereMinor?: number;
+  readonly returnableMinor?: readonly number[];
+  readonly owedMinor?: number;
   readonly exchange?: { readonly differenceMinor: number };
   readonly fulfillment?: string;
   readonly fulfillments?: readonly { readonly tracking?: string }[];

@@ -1,40 +1,73 @@
-/**
- * The model's own money calculations, written from the manual and independently of the production code. All amounts are
- * small, so multiplying them loses no precision.
- */
-import { type Adjustment, type Basket, type Line, shopItems, sum } from "./model-actions.ts";
+/** What a buyer can work out from the receipt with a calculator. Nothing here is rounded to cents. */
+import { present } from "../../../src/lib/assert.ts";
+import {
+  type Adjustment,
+  type Basket,
+  type Breakdown,
+  type Line,
+  type ReplyTax,
+  shopItems,
+  sum,
+} from "./model-actions.ts";
 
 export const lineListPrice = ({ name, quantity }: Line): number => shopItems[name].priceMinor * quantity;
 
+export const sumAmounts = (all: readonly { readonly amountMinor: number }[]): number =>
+  sum(all.map(({ amountMinor }) => amountMinor));
+
+export const nameOfTax = ({ label, included = false }: Omit<ReplyTax, "amountMinor">): string =>
+  `${label}/${included}`;
+
+export const amountOfTax = (name: string, taxes: readonly ReplyTax[]): number =>
+  sumAmounts(taxes.filter((tax) => nameOfTax(tax) === name));
+
 function sumAdjustments({ adjustments = [] }: Basket, counts: (adjustment: Adjustment) => boolean): number {
-  return sum(adjustments.filter((each) => !each.included && counts(each)).map((each) => each.amountMinor));
+  return sumAmounts(adjustments.filter((each) => !each.included && counts(each)));
 }
 
 /** What the shop charges for the basket. */
 export const basketGrandTotal = (basket: Basket): number =>
   sum(basket.lines.map(lineListPrice)) + sumAdjustments(basket, () => true);
 
-/**
- * Splits `amount` among lines in proportion to `weights`, and returns the share of line `line`. Leftover cents go to
- * the lines with the largest remainders (the largest remainder method).
- */
-function proratedShare(amount: number, weights: readonly number[], line: number): number {
-  const total = sum(weights);
-  const remainders = weights.map((weight) => (amount * weight) % total);
-  const own = remainders[line] ?? 0;
-  const before = remainders.filter((other, i) => other > own || (other === own && i < line)).length;
-  return (amount * (weights[line] ?? 0) - own) / total + (before < sum(remainders) / total ? 1 : 0);
+/** The payment, in the form of a refund's breakdown. */
+export function receiptOf(basket: Basket): Breakdown {
+  const total = (name: Adjustment["kind"]): number => sumAdjustments(basket, ({ kind }) => kind === name);
+  return {
+    goodsMinor: sum(basket.lines.map(lineListPrice)),
+    discountMinor: total("discount"),
+    shippingMinor: total("shipping"),
+    feeMinor: total("fee"),
+    taxes: basket.adjustments?.filter(({ kind }) => kind === "tax") ?? [],
+  };
 }
 
-/**
- * What the buyer paid for `units` units of an order line, including discounts and taxes, rounded down. Assumes that no
- * discount makes a line free.
- */
-export function amountPaidForUnits(basket: Basket, line: number, units: number): number {
-  const of = (kind: Adjustment["kind"], at?: number): number =>
-    sumAdjustments(basket, (each) => each.kind === kind && each.line === at && each.of === undefined);
-  const reduced = basket.lines.map((each, i) => lineListPrice(each) + of("discount", i));
-  const net = reduced.map((value, i) => value - proratedShare(-of("discount"), reduced, i));
-  const gross = (net[line] ?? 0) + proratedShare(of("tax"), net, line) + of("tax", line);
-  return Math.floor((gross * units) / (basket.lines[line]?.quantity ?? 1));
+/** How much of an adjustment belongs to a line. One for all goods is the same percentage of each line. */
+function amountOnLine(basket: Basket, line: number, adjustment: Adjustment): number {
+  const { kind, of, included, amountMinor } = adjustment;
+  if (kind === "shipping" || kind === "fee" || of) return 0;
+  if (adjustment.line !== undefined) return adjustment.line === line ? amountMinor : 0;
+  const values = basket.lines.map((each, i) =>
+    included
+      ? paidForLine(basket, i)
+      : lineListPrice(each) + sumAdjustments(basket, (own) => own.kind === "discount" && own.line === i),
+  );
+  return (amountMinor * present(values[line], "a line")) / sum(values);
+}
+
+function paidForLine(basket: Basket, line: number): number {
+  const added = basket.adjustments?.filter(({ included }) => !included) ?? [];
+  return (
+    lineListPrice(present(basket.lines[line], "a line")) +
+    sum(added.map((each) => amountOnLine(basket, line, each)))
+  );
+}
+
+/** What one unit of a line has cost, with discounts and taxes. Assumes that no discount makes a line free. */
+export const paidPerUnit = (basket: Basket, line: number): number =>
+  paidForLine(basket, line) / present(basket.lines[line], "a line").quantity;
+
+/** The fraction of a line's payment that is the tax `name`. */
+export function taxRate(basket: Basket, line: number, name: string): number {
+  const taxes = basket.adjustments?.filter((each) => each.kind === "tax" && nameOfTax(each) === name) ?? [];
+  return sum(taxes.map((tax) => amountOnLine(basket, line, tax))) / paidForLine(basket, line);
 }

@@ -1,9 +1,9 @@
 /** The reference model's record of an order: where each unit is, and how much of the payment the shop still has. */
 import { present } from "../../../src/lib/assert.ts";
 import { type Basket, type LineUnits, type Return, shopItems, sum } from "./model-actions.ts";
-import { amountPaidForUnits, lineListPrice } from "./model-cash.ts";
+import { lineListPrice } from "./model-cash.ts";
 import type { Piece } from "./model-shelf.ts";
-import { OrderLedger, roundingToleranceMinor } from "./model-till.ts";
+import { Till } from "./model-till.ts";
 
 export interface Unit {
   readonly line: number;
@@ -17,18 +17,10 @@ export interface Unit {
   isReshelved?: boolean;
 }
 
-export interface ReturnPlan {
-  readonly units: readonly Unit[];
-  readonly shares: readonly number[];
-  readonly refundMinor: number;
-  /** By how much the market's refund may differ from `refundMinor`. */
-  readonly toleranceMinor: number;
-}
-
 export class Order {
   readonly basket: Basket;
   readonly units: readonly Unit[];
-  readonly till: OrderLedger;
+  readonly till: Till;
   metadata: object;
   /** Each fulfillment's tracking text. The index is the fulfillment's id minus one. */
   readonly parcels: { tracking: string | undefined; readonly isImported: boolean }[] = [];
@@ -39,7 +31,7 @@ export class Order {
   constructor(basket: Basket, units: readonly Unit[]) {
     this.basket = basket;
     this.units = units;
-    this.till = new OrderLedger(basket);
+    this.till = new Till(basket);
     this.metadata = basket.metadata ?? {};
   }
 
@@ -93,28 +85,18 @@ export class Order {
   }
 
   /**
-   * Works out which units a return takes back, how much was paid for them on each order line, and the refund. Returns
-   * `undefined` if a line has too few units, or if it is unclear whether shipped or unshipped units are meant.
+   * Selects the units that a return takes back. Returns `undefined` if the refund is too large, if a line has too few
+   * units, or if it is unclear whether shipped or unshipped units are meant.
    */
-  planReturn(back: Return): ReturnPlan | undefined {
+  unitsToReturn(back: Return): readonly Unit[] | undefined {
     const units: Unit[] = [];
-    const shares = this.basket.lines.map(() => 0);
     for (const { line, quantity, fulfilled } of back.lines) {
       const meant = this.keptUnits(line, fulfilled);
       const states = new Set(meant.map(({ parcel }) => parcel === undefined));
       if (meant.length < quantity || states.size > 1) return undefined;
       units.push(...meant.slice(-quantity));
-      const before = this.units.filter((unit) => unit.line === line && unit.isReturned).length;
-      shares[line] =
-        amountPaidForUnits(this.basket, line, before + quantity) -
-        amountPaidForUnits(this.basket, line, before);
     }
-    const left = sum(this.till.leftOf(shares));
-    const { refundMinor = Math.min(Math.round(left), this.balanceMinor) } = back;
-    // The model does not round the shares of earlier refunds.
-    const toleranceMinor =
-      back.refundMinor === undefined && left !== sum(shares) ? roundingToleranceMinor : 0;
-    return refundMinor > this.balanceMinor ? undefined : { units, shares, refundMinor, toleranceMinor };
+    return (back.refundMinor ?? 0) > this.balanceMinor ? undefined : units;
   }
 
   get fulfillmentStatus(): string | undefined {

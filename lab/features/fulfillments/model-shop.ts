@@ -3,14 +3,15 @@
  * log order. The market must accept exactly the actions that are possible in this model, and must report the same stock
  * and money. The model throws an error on any difference.
  */
-import { isDeepStrictEqual } from "node:util";
 import { assert, present } from "../../../src/lib/assert.ts";
+import { assertMatchesModel } from "./assert-matches-model.ts";
 import {
   type Action,
   type Basket,
   badgeLine,
   type OrderAction,
   type ParcelRow,
+  type PaymentMark,
   type ReplyData,
   type Return,
   type Shipment,
@@ -18,10 +19,11 @@ import {
   shopItems,
   sum,
 } from "./model-actions.ts";
-import { basketGrandTotal } from "./model-cash.ts";
-import { Order, type ReturnPlan, type Unit } from "./model-order.ts";
+import { amountOfTax, basketGrandTotal, nameOfTax, receiptOf } from "./model-cash.ts";
+import { Order, type Unit } from "./model-order.ts";
+import { checkDefaultRefund, checkRefunds } from "./model-refund-laws.ts";
 import { type Piece, Shelf, stockUsedPerUnit } from "./model-shelf.ts";
-import { nameOfTax } from "./model-till.ts";
+import type { Refund } from "./model-till.ts";
 
 /**
  * What the model expects of an action. If the market must accept the action, this is a function that applies the
@@ -55,18 +57,20 @@ interface ImportSummary {
   readonly problems: readonly object[];
 }
 
-function assertMatchesModel(what: string, shown: unknown, actual: unknown): void {
-  assert(
-    isDeepStrictEqual(shown, actual),
-    () => `${what}: the market shows ${JSON.stringify(shown)}, the shop has ${JSON.stringify(actual)}`,
-  );
-}
-
 const piecesOfUnits = (units: readonly Unit[]): readonly Piece[] => units.flatMap(({ pieces }) => pieces);
 
-/** Returns the market's refund if it differs from the planned one only by rounding, and otherwise the planned one. */
-const expectedRefund = ({ refundMinor, toleranceMinor }: ReturnPlan, given = refundMinor): number =>
-  Math.abs(given - refundMinor) <= toleranceMinor ? given : refundMinor;
+/** Checks the amount that the market has refunded or credited for a return, and records it. */
+function refundReturn(
+  order: Order,
+  back: Return,
+  refund: Pick<Refund, "amountMinor" | "mark" | "state">,
+): void {
+  const isDefault = back.refundMinor === undefined;
+  if (isDefault) checkDefaultRefund(order, back.lines, refund.amountMinor);
+  else assertMatchesModel("the chosen refund for a return", refund.amountMinor, back.refundMinor);
+  order.till.hasChosenAmount ||= !isDefault;
+  order.till.refundUnits({ ...refund, lines: isDefault ? back.lines.map(({ line }) => line) : undefined });
+}
 
 export class ShopModel {
   readonly shelf = new Shelf();
@@ -90,7 +94,12 @@ export class ShopModel {
     if (typeof answer === "string") {
       // The model does not know the market's maximum quantities, which vary between runs. Other checkers verify that
       // kind of refusal.
-      const isRight = effect === undefined || answer === "max-quantity-exceeded";
+      const isRight =
+        effect === undefined ||
+        answer === "max-quantity-exceeded" ||
+        (answer === "already-reversed" &&
+          action.kind === "correct" &&
+          this.orders.get(action.number)?.till.isDebtUnknown(action.refundId) === true);
       assert(isRight, () => `refused as ${answer}, though possible: ${JSON.stringify(action)}`);
       return;
     }
@@ -133,7 +142,7 @@ export class ShopModel {
     const order = present(this.orders.get(number), `order ${number} in the shop`);
     assertMatchesModel(`the payment of order ${number}`, grandTotalMinor, basketGrandTotal(order.basket));
     assertMatchesModel(`the cash of order ${number}`, grandTotalMinor - refundedMinor, order.balanceMinor);
-    order.till.checkRefunds({ ...shown, number, totalMinor });
+    checkRefunds(order, { ...shown, number, totalMinor });
     assertMatchesModel(`the metadata of order ${number}`, shown.metadata ?? {}, order.metadata);
     assertMatchesModel(`the fulfillment of order ${number}`, shown.fulfillment, order.fulfillmentStatus);
     assertMatchesModel(
@@ -202,15 +211,18 @@ export class ShopModel {
       netMinor - ofOthers,
       sum(orders.map(({ balanceMinor }) => balanceMinor)),
     );
-    const kept = Map.groupBy(
-      orders.flatMap(({ till }) => till.taxes),
-      ({ name }) => name,
-    );
+    const booked = {
+      collectedMinor: orders.flatMap(({ basket }) => receiptOf(basket).taxes),
+      refundedMinor: orders
+        .flatMap(({ till }) => till.standingRefunds)
+        .flatMap(({ breakdown }) => present(breakdown, "a breakdown").taxes),
+    };
+    const names = new Set(booked.collectedMinor.map(nameOfTax));
     for (const field of ["collectedMinor", "refundedMinor"] as const)
       assertMatchesModel(
         `${field} of each tax`,
         Object.fromEntries(taxes.map((tax) => [nameOfTax(tax), tax[field]])),
-        Object.fromEntries(Array.from(kept, ([name, all]) => [name, sum(all.map((tax) => tax[field]))])),
+        Object.fromEntries(Array.from(names, (name) => [name, amountOfTax(name, booked[field])])),
       );
   }
 
@@ -240,7 +252,8 @@ export class ShopModel {
 
   #planOrderAction(action: OrderAction): ModelUpdate {
     const order = present(this.orders.get(action.number), "a changed order");
-    if (order.isCancelled && !["edit", "refund", "reverse"].includes(action.kind)) return undefined;
+    if (order.isCancelled && !["edit", "refund", "correct", "reverse"].includes(action.kind))
+      return undefined;
     switch (action.kind) {
       case "ship":
         return this.#planShipment(order, action);
@@ -252,17 +265,28 @@ export class ShopModel {
       case "undo":
         return this.#planUndoShipment(order, action.id);
       case "return":
-        return this.#planReturn(order, action.back);
+        return this.#planReturn(order, action.back, action.mark);
       case "exchange":
         return this.#planExchange(order, action);
       case "cancel":
-        return this.#planCancellation(order);
+        return this.#planCancellation(order, action.mark);
       case "refund":
         if (action.refundMinor > order.balanceMinor) return undefined;
-        return () => order.till.refund(action.refundMinor, action.target);
+        return () =>
+          order.till.refund({
+            amountMinor: action.refundMinor,
+            target: action.target,
+            mark: action.mark,
+            state: "paid",
+          });
+      case "correct": {
+        const old = order.till.refunds[action.refundId - 1];
+        if (old === undefined || !order.till.canCorrect(old, action.correction)) return undefined;
+        return (shown) => order.till.correct(old, action.correction, shown);
+      }
       case "reverse": {
         const refund = order.till.refunds[action.refundId - 1];
-        return refund?.state === "paid" ? () => order.till.reverseRefund(refund) : undefined;
+        return refund?.state === "paid" ? () => order.till.reverse(refund) : undefined;
       }
       case "edit":
         return () => {
@@ -370,15 +394,13 @@ export class ShopModel {
     };
   }
 
-  #planReturn(order: Order, back: Return): ModelUpdate {
-    const plan = order.planReturn(back);
-    if (plan === undefined) return undefined;
-    return ({ number, returns }) => {
-      const given = returns?.at(-1)?.refundMinor;
-      const refundMinor = expectedRefund(plan, given);
-      assertMatchesModel(`the refund for a return of order ${number}`, given, refundMinor);
-      order.till.refundReturn(refundMinor, plan.shares, "paid");
-      this.#returnUnits(order, plan.units, back);
+  #planReturn(order: Order, back: Return, mark: PaymentMark): ModelUpdate {
+    const units = order.unitsToReturn(back);
+    if (units === undefined) return undefined;
+    return ({ returns }) => {
+      const amountMinor = present(returns?.at(-1), "the new return").refundMinor;
+      refundReturn(order, back, { amountMinor, mark, state: "paid" });
+      this.#returnUnits(order, units, back);
     };
   }
 
@@ -386,11 +408,11 @@ export class ShopModel {
     order: Order,
     { back, basket, offer = "" }: Extract<Action, { kind: "exchange" }>,
   ): ModelUpdate {
-    const plan = order.planReturn(back);
-    if (plan === undefined) return undefined;
+    const units = order.unitsToReturn(back);
+    if (units === undefined) return undefined;
     // In an exchange, the new order may reuse the units of a returned line, but only if all of them are restocked at
     // their original locations.
-    const reusable = [...Map.groupBy(plan.units, ({ line }) => line).values()]
+    const reusable = [...Map.groupBy(units, ({ line }) => line).values()]
       .map(piecesOfUnits)
       .filter(
         (pieces) => back.restock && pieces.every(({ location }) => location === (back.location ?? location)),
@@ -399,20 +421,11 @@ export class ShopModel {
     const hasPieces = offer
       ? offered?.customer === basket.customer
       : this.shelf.hasEnoughFor(basket.lines, reusable.flat());
-    if (!hasPieces || !this.#isWithinLimits(basket, plan.units)) return undefined;
+    if (!hasPieces || !this.#isWithinLimits(basket, units)) return undefined;
     return (shown) => {
-      const creditMinor = expectedRefund(
-        plan,
-        basketGrandTotal(basket) - (shown.exchange?.differenceMinor ?? 0),
-      );
-      const difference = basketGrandTotal(basket) - creditMinor;
-      assertMatchesModel(
-        `the difference to pay for order ${shown.number}`,
-        shown.exchange?.differenceMinor,
-        difference,
-      );
-      order.till.refundReturn(creditMinor, plan.shares, "credited");
-      this.#returnUnits(order, plan.units, back);
+      const amountMinor = basketGrandTotal(basket) - present(shown.exchange, "an exchange").differenceMinor;
+      refundReturn(order, back, { amountMinor, mark: {}, state: "credited" });
+      this.#returnUnits(order, units, back);
       this.offers.delete(offer);
       if (offered) offered.piece.state = "free";
       const metadata = { ...order.metadata, ...basket.metadata };
@@ -420,11 +433,11 @@ export class ShopModel {
     };
   }
 
-  #planCancellation(order: Order): ModelUpdate {
+  #planCancellation(order: Order, mark: PaymentMark): ModelUpdate {
     if (order.keptUnits(undefined, true).length > 0) return undefined;
     return ({ number, refundMinor }) => {
       assertMatchesModel(`the refund for cancelling order ${number}`, refundMinor, order.balanceMinor);
-      order.till.refund(order.balanceMinor);
+      order.till.cancel(mark);
       order.isCancelled = true;
       this.#returnUnits(order, order.keptUnits(), { restock: true });
     };

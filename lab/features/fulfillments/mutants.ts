@@ -154,6 +154,33 @@ const paymentMutants: MutantTable = {
   },
 };
 
+const correctionMutants: MutantTable = {
+  "correction-keeps-freed-money": {
+    rule: "a correction refunds what later returns would have had more",
+    file: "market/changes/balances/kept-units.ts",
+    from: "let due = returned;",
+    to: "let due = 0;",
+  },
+  "correction-drops-the-mark": {
+    rule: "what a correction leaves out stays as it was",
+    file: "features/orders/corrections.ts",
+    from: "paidElsewhere = wasPaidElsewhere",
+    to: "paidElsewhere = false",
+  },
+  "correction-repeats-a-change-id": {
+    rule: "each refund of a correction has its own id in the feed",
+    file: "api/http/pages/render-change-page.ts",
+    from: "part === 0",
+    to: "true",
+  },
+  "cash-refund-paid-again": {
+    rule: "older readers of the feed skip what was paid elsewhere",
+    file: "market/changes/event-changes.ts",
+    from: ' ?? "(paid elsewhere)"',
+    to: "",
+  },
+};
+
 const recordMutants: MutantTable = {
   "bundle-escapes-the-limit": {
     rule: "a limit that covers bundles counts every unit in them",
@@ -188,8 +215,7 @@ const recordMutants: MutantTable = {
 };
 
 export const mutants: MutantTable = Object.fromEntries(
-  Object.entries({ ...stockMutants, ...paymentMutants, ...recordMutants }).map(([name, mutant]) => [
-    name,
-    { ...mutant, needsShipping: true },
-  ]),
+  Object.entries({ ...stockMutants, ...paymentMutants, ...correctionMutants, ...recordMutants }).map(
+    ([name, mutant]) => [name, { ...mutant, needsShipping: true }],
+  ),
 );

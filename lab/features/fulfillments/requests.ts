@@ -60,7 +60,7 @@ export function requestForAction(clients: Clients, action: Action): Request {
     case "undo":
       return jsonRequest("POST", `/orders/${action.number}/fulfillments/cancel`, { id: action.id });
     case "return":
-      return jsonRequest("POST", `/orders/${action.number}/return`, action.back);
+      return jsonRequest("POST", `/orders/${action.number}/return`, { ...action.back, ...action.mark });
     case "exchange": {
       const { number, back, basket, offer } = action;
       return jsonRequest("POST", `/orders/${number}/exchange`, {
@@ -74,11 +74,21 @@ export function requestForAction(clients: Clients, action: Action): Request {
       return jsonRequest("POST", `/orders/${action.number}/refunds`, {
         refundMinor: action.refundMinor,
         ...action.target,
+        ...action.mark,
       });
+    case "correct": {
+      const { target, ...fields } = action.correction;
+      const part = target && Object.keys(target).length === 0 ? { of: "order" } : target;
+      return jsonRequest("POST", `/orders/${action.number}/refunds/correct`, {
+        refundId: action.refundId,
+        ...fields,
+        ...part,
+      });
+    }
     case "reverse":
       return jsonRequest("POST", `/orders/${action.number}/refunds/reverse`, { refundId: action.refundId });
     case "cancel":
-      return jsonRequest("POST", `/orders/${action.number}/cancel`, {});
+      return jsonRequest("POST", `/orders/${action.number}/cancel`, action.mark);
     case "edit":
       return jsonRequest("PATCH", `/orders/${action.number}`, { metadata: action.metadata });
   }

@@ -19,6 +19,7 @@ import { sellsScarceGoods } from "../waiting-room/simulation.ts";
 import { operatorToken, withOperatorToken } from "../waiting-room/storefront.ts";
 import { drawParcelTable, drawRound } from "./draw-actions.ts";
 import { type Action, type ReplyData, shopItemNames, shopItems } from "./model-actions.ts";
+import { checkFeed, type FeedChange } from "./model-feed.ts";
 import { type ReportTotal, ShopModel } from "./model-shop.ts";
 import { parcelImportRequest, requestForAction } from "./requests.ts";
 
@@ -35,6 +36,7 @@ const situations: Readonly<Record<string, string>> = {
   return: "a return was refunded",
   exchange: "units were exchanged",
   refund: "money was refunded without goods",
+  correct: "a refund was corrected",
   reverse: "a refund was reversed",
   cancel: "a cancellation refunded the rest",
   edit: "an order's metadata was changed",
@@ -42,10 +44,13 @@ const situations: Readonly<Record<string, string>> = {
   "offer-mismatch": "an exchange was refused another customer's offer",
   "order-fulfilled": "a shipped order could not be cancelled",
   "fulfillment-returned": "a returned parcel could not be undone",
+  "already-corrected": "a refund could not be corrected twice",
   "refund-too-large": "a refund would have exceeded the payment",
 };
 
 const offerExchangedSituation = "units were exchanged for an offer";
+const freedSituation = "a correction freed money";
+const paidElsewhereSituation = "a refund was paid elsewhere";
 const importRepeatedSituation = "a parcel was imported again";
 
 /**
@@ -75,7 +80,13 @@ const items = shopItemNames.map((name): ItemDefinition => {
 });
 
 export const simulation: Simulation = {
-  situations: [...Object.values(situations), offerExchangedSituation, importRepeatedSituation],
+  situations: [
+    ...Object.values(situations),
+    offerExchangedSituation,
+    freedSituation,
+    paidElsewhereSituation,
+    importRepeatedSituation,
+  ],
   items: (seed) => (hasMailOrderShop(seed) ? items : []),
   locations: (seed) => (hasMailOrderShop(seed) ? [{ name: "annex", sells: true }] : []),
   frontendSettings: (seed) => (hasMailOrderShop(seed) ? { localToken: operatorToken } : {}),
@@ -131,6 +142,7 @@ class MailOrderParticipant implements Participant {
       ),
     ]);
     shop.checkReport((await this.#readData<{ total: ReportTotal }>(report)).total);
+    checkFeed(shop.orders, await this.#readFeed());
   }
 
   async #runRounds(): Promise<void> {
@@ -144,7 +156,10 @@ class MailOrderParticipant implements Participant {
         this.#shopModel.applyAnswer(action, answer);
         const situation = situations[typeof answer === "string" ? answer : action.kind];
         if (situation !== undefined) reached(situation);
-        if ("offer" in action && typeof answer !== "string") reached(offerExchangedSituation);
+        if (typeof answer === "string") continue;
+        if ("offer" in action) reached(offerExchangedSituation);
+        if (action.kind === "correct" && answer.refunds?.at(-1)?.freedBy) reached(freedSituation);
+        if ("mark" in action && action.mark.paidElsewhere) reached(paidElsewhereSituation);
       }
       if (schedule.chance(importChance)) await this.#importParcels();
       await this.#checkStockLevels();
@@ -223,6 +238,11 @@ class MailOrderParticipant implements Participant {
   async #readOrders<Order>(url: string, before = ""): Promise<readonly Order[]> {
     const { data, next } = await this.#getJson<readonly Order[]>(url + before);
     return next ? [...data, ...(await this.#readOrders<Order>(url, `&before=${next}`))] : data;
+  }
+
+  async #readFeed(after = "0"): Promise<readonly FeedChange[]> {
+    const { data, next } = await this.#getJson<readonly FeedChange[]>(`/changes?after=${after}&limit=1000`);
+    return next === after ? data : [...data, ...(await this.#readFeed(next))];
   }
 
   async #getJson<Data>(url: string): Promise<{ readonly data: Data; readonly next?: string }> {
