@@ -2,8 +2,9 @@
  * Records the behaviour of the newest rules version at its release, so that tests can detect later changes to it: `node
  * test/frozen/freeze.ts`.
  *
- * It saves a random history of log entries with the resulting hashes. It also adds samples of any new shapes of
- * commands, replies and rows, and the API's new operations and fields. Existing records are never changed.
+ * It saves a random history of log entries with the resulting hashes, and continues the history in shop/. It also adds
+ * samples of any new shapes of commands, replies and rows, and the API's new operations and fields.
+ * Existing records are never changed.
  */
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { gzipSync } from "node:zlib";
@@ -27,6 +28,7 @@ import { StoredRowCache } from "../../src/market/state/stored-rows.ts";
 import { startWorld } from "../../src/processes/frontend/testing/fake-world.test-support.ts";
 import { listApiFacts } from "./api-facts.test-support.ts";
 import { replay } from "./replay.test-support.ts";
+import { recordShopHistory } from "./shop/recordings.test-support.ts";
 
 const file = (name: string): URL => new URL(name, import.meta.url);
 const readLines = (name: string): string[] => readFileSync(file(name), "utf8").trim().split("\n");
@@ -115,6 +117,7 @@ function findHistoryCoveringNewTables(): Uint8Array[] {
 }
 
 const entries = findHistoryCoveringNewTables();
+await recordShopHistory();
 visitEncodedValues(entries, appendSampleIfNewShape);
 const history = { entries: entries.map(hex), ...(await replay(entries)) };
 writeFileSync(historyFile, gzipSync(JSON.stringify(history), { level: 9 }));

@@ -144,8 +144,8 @@ export class FakeMarket {
     this.#cancellations.push(...rows.cancellations);
     this.#journal.push(...rows.journal);
     for (const { orders, rows: erased } of erasuresIn(rows.journal)) {
-      for (const number of orders)
-        this.#orders[number] = withoutCustomer(present(this.#orders[number], `order ${number}`));
+      for (const [i, order] of this.#orders.entries())
+        if (orders.includes(order.number)) this.#orders[i] = withoutCustomer(order);
       for (const [i, row] of this.#journal.entries())
         this.#journal[i] = eraseFromJournalRow(schema, row, erased);
     }

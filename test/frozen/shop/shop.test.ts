@@ -1,0 +1,142 @@
+/**
+ * Replays one shop's history, of which each release since 0.4 recorded a part with its own code. A failure means that
+ * a released market's orders would be decided or shown differently after an upgrade.
+ */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import {
+  apply,
+  commandText,
+  decodeBatch,
+  emptyMarket,
+  estimateCommandWork,
+  replyText,
+  requiredRules,
+  schema,
+} from "../../../src/app/schema.ts";
+import { present } from "../../../src/lib/assert.ts";
+import { longTest } from "../../../src/lib/depth.test-support.ts";
+import { combinePendingEffects } from "../../../src/market/core/write-set.ts";
+import { StoredRowCache } from "../../../src/market/state/stored-rows.ts";
+import { linePartsOf } from "../../../src/market/tables/order-line.ts";
+import { computeWriteSet } from "../../../src/processes/replica/affected-items.ts";
+import { replay } from "../replay.test-support.ts";
+import { kindsWithoutSuccess, listOutcomes, readViews } from "./observe.test-support.ts";
+import { entriesOf, readRecordings } from "./recordings.test-support.ts";
+
+const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === "object" && value !== null;
+
+/**
+ * Asserts that `actual` equals `recorded`, apart from new fields. A field is new only if the recording never has it in
+ * such a place: an `owedMinor` on an order that had none is a difference.
+ */
+function assertSameExceptNewFields(actual: unknown, recorded: unknown, name: string, rules: number): void {
+  const fieldsByPlace = new Map<string, Set<string>>();
+  const placeOf = (value: Readonly<Record<string, unknown>>, parent: string): string =>
+    `${parent}/${value.kind ?? ""}`;
+  const learn = (value: unknown, parent: string): void => {
+    if (Array.isArray(value)) for (const member of value) learn(member, parent);
+    else if (isObject(value)) {
+      const place = placeOf(value, parent);
+      const fields = fieldsByPlace.get(place) ?? new Set();
+      fieldsByPlace.set(place, fields);
+      for (const [field, inner] of Object.entries(value)) {
+        fields.add(field);
+        learn(inner, `${place}.${field}`);
+      }
+    }
+  };
+  const differences: string[] = [];
+  const compare = (now: unknown, then: unknown, parent: string, path: string): void => {
+    if (now === then) return;
+    // Before 0.6, an erased reference was left out.
+    if (rules < 11 && now === "(erased)" && !then) return;
+    if (Array.isArray(now) && Array.isArray(then)) {
+      for (let i = 0; i < Math.max(now.length, then.length); i++)
+        compare(now[i], then[i], parent, `${path}[${i}]`);
+    } else if (isObject(now) && isObject(then) && Array.isArray(now) === Array.isArray(then)) {
+      const place = placeOf(then, parent);
+      for (const field of fieldsByPlace.get(place) ?? [])
+        compare(now[field], then[field], `${place}.${field}`, `${path}.${field}`);
+    } else differences.push(`${path} was ${JSON.stringify(then)}, and is ${JSON.stringify(now)}`);
+  };
+  learn(recorded, "");
+  compare(actual, recorded, "", name);
+  assert.ok(
+    differences.length === 0,
+    [`${differences.length} differences`, ...differences.slice(0, 10)].join("\n"),
+  );
+}
+
+/** Exports whose rows the following release changed, keyed by rules. That release's recording covers the same orders. */
+const changedExports: Readonly<Record<number, readonly string[]>> = {
+  // 0.5 sorts an order's returns and refunds by time.
+  9: ["/orders?format=csv&payments=true"],
+  // 0.6 also has rows for taxes of which nothing was refunded.
+  10: ["/orders?format=csv&payments=true&breakdown=taxes"],
+};
+
+const recordings = readRecordings();
+
+for (const [i, recording] of recordings.entries()) {
+  const { rules } = recording;
+  const entries = entriesOf(recordings.slice(0, i + 1));
+
+  test(`under rules ${rules}, every kind of command succeeds, and each command leaves its order as in the release`, () => {
+    const outcomes = listOutcomes(entries, entries.length - recording.entries.length);
+    assertSameExceptNewFields(outcomes, recording.outcomes, "outcomes", rules);
+    assert.deepEqual(kindsWithoutSuccess(recording.kinds, outcomes), []);
+  });
+
+  // The newest recording's views include the entries of the earlier ones.
+  const testViews = recording === recordings.at(-1) ? test : longTest;
+
+  longTest(
+    `the shop's history up to rules ${rules} gives the release's state hashes, replies, changes and tables`,
+    async () => {
+      const { stateHashes, digests } = await replay(entries);
+      assert.deepEqual(stateHashes, recording.stateHashes);
+      assert.partialDeepStrictEqual(digests, recording.digests);
+    },
+  );
+
+  testViews(
+    `the shop's history up to rules ${rules} gives the release's orders, feed, reports and exports`,
+    async () => {
+      const paths = Object.keys(recording.views).filter((path) => !changedExports[rules]?.includes(path));
+      const views = await readViews(entries, paths);
+      for (const path of paths) assertSameExceptNewFields(views[path], recording.views[path], path, rules);
+    },
+  );
+}
+
+longTest(
+  "a replica admits each recorded command under its rules, loads its rows, foresees its items, and can print it",
+  () => {
+    const [market, stored] = [emptyMarket(), new StoredRowCache(schema)];
+    for (const batch of entriesOf(recordings).map(decodeBatch)) {
+      const command = present(batch.commands[0], "a command");
+      const text = commandText(command);
+      assert.ok(requiredRules(command) <= market.rules.version, `${text} needs newer rules`);
+      assert.ok(estimateCommandWork(command, market) >= 0, text);
+      const { orders = [], journal = [] } = schema.kindOf(command).loads(command);
+      const lines = orders.flatMap((number) => stored.order(number)?.order.lines ?? []);
+      const foreseen = computeWriteSet(market, [command], combinePendingEffects([]), () =>
+        linePartsOf(lines).map(({ id }) => id),
+      );
+      const itemCount = market.items.length;
+      const { replies, rows, items } = apply(market, batch, {
+        answer: (key) => stored.answer(key),
+        order: (number) =>
+          orders.includes(number) ? stored.order(number) : assert.fail(`${text} lacks order ${number}`),
+        journalRow: (at) =>
+          journal.includes(at) ? stored.journalRow(at) : assert.fail(`${text} lacks change ${at}`),
+      });
+      stored.remember(rows);
+      for (const { id } of items)
+        assert.ok(foreseen.all || foreseen.items.has(id) || id > itemCount, `${text} changes item ${id}`);
+      assert.doesNotMatch(`${text}: ${replies.map(replyText)}`, /undefined|NaN|\[object/);
+    }
+  },
+);
