@@ -15,8 +15,9 @@ import type { OrderFilter } from "../../storage/store/port.ts";
  */
 export function buildOrderFilter(
   market: Market,
-  { item, uses, customer, reference, after, before, time, search, limit }: Extract<Query, { kind: "orders" }>,
+  query: Extract<Query, { kind: "orders" }>,
 ): OrderFilter | undefined {
+  const { item, uses, customer, reference, after, before, time, search, owed, limit } = query;
   const found = item === undefined ? undefined : lookUpByCleanName(market, { kind: "name", name: item });
   if (item !== undefined && found === undefined) return undefined;
   const used = uses && lookUpByCleanName(market, { kind: "name", name: uses.item });
@@ -29,6 +30,7 @@ export function buildOrderFilter(
     ...(customer !== undefined && { customer }),
     ...(reference !== undefined && { reference }),
     ...(q !== undefined && { search: { text: normalizeForSearch(q), items: itemsMatching(market, q) } }),
+    ...(owed && { owed }),
     ...(fulfillment && { fulfillment }),
     ...(after !== undefined && { after: orderNumber(after) }),
     before: orderNumber(Math.min(before ?? market.nextOrder, market.nextOrder)),

@@ -127,6 +127,8 @@ type OrdersQuery = ValueOf<typeof originalOrdersQuery> & {
   readonly time?: CodecValue<typeof timeAndStatusFilter>;
   readonly search?: CodecValue<typeof searchFilter>;
   readonly uses?: CodecValue<typeof usedItemFilter>;
+  /** Selects the orders with an open debt. Needs rules version 12. */
+  readonly owed?: true;
 };
 
 /**
@@ -147,6 +149,14 @@ const orderListEncodings = [
     uses: usedItemFilter,
     search: optionalWithMarker(searchFilter),
     time: optionalWithMarker(timeAndStatusFilter),
+    withinMs,
+    ...orderFilterFields,
+  }),
+  member("kind", "orders", 252, {
+    owed: optional(1, constant(true)),
+    uses: optional(2, usedItemFilter),
+    search: optional(4, searchFilter),
+    time: optional(8, timeAndStatusFilter),
     withinMs,
     ...orderFilterFields,
   }),
@@ -193,6 +203,7 @@ export type Query = ItemQuery | OrdersQuery | OneOf<typeof storeQueries> | Featu
 
 function queryEncodingName(query: Query): string {
   if (query.kind !== "orders") return query.kind;
+  if (query.owed) return "252";
   if (query.uses !== undefined) return "251";
   if (query.search !== undefined) return "240";
   return query.time !== undefined ? "13" : query.withinMs === undefined ? "4" : "7";

@@ -25,6 +25,11 @@ import { orderChangesLoader } from "./tables/tables.ts";
  */
 const orderStatesSql = `SELECT *, (SELECT next_item FROM state WHERE NOT EXISTS (SELECT 1 FROM copying)) AS next_item FROM order_states ${joinOrderDetailsSql}`;
 
+/** Only a reversal opens a debt. The index `negative_refunds` finds the reversals, also those that older releases wrote. */
+const ordersWithReversalSql = `SELECT DISTINCT entry.value ->> 'order' AS number
+  FROM refunds CROSS JOIN journal USING (position), json_each(journal.entries) AS entry
+  WHERE refund_minor < 0 AND entry.value ->> 'kind' = 'refund-reversed' ORDER BY number DESC`;
+
 interface OrderColumnsWithNextItem extends OrderStateColumns {
   readonly next_item: number | null;
 }
@@ -73,6 +78,7 @@ export function prepareOrderQueries(
     "SELECT 1 FROM state WHERE next_order > +$number AND NOT EXISTS (SELECT 1 FROM orders WHERE number = +$number) " +
       "AND NOT EXISTS (SELECT 1 FROM skipped_orders WHERE first <= +$number AND next > +$number)",
   );
+  const withReversal = database.prepare(ordersWithReversalSql).pluck();
   const finder = orderFinder(database);
   const { ofSearch, ofUsedItem } = searchFinder(database);
   const ofFulfillment = fulfillmentFinder(database);
@@ -98,6 +104,7 @@ export function prepareOrderQueries(
     customer,
     reference,
     fulfillment,
+    owed,
     asOf,
     after = -1 as OrderNumber,
   }: OrderFilter): DescendingList[] => {
@@ -112,6 +119,10 @@ export function prepareOrderQueries(
     }
     if (item !== undefined) found.push((before) => finder.ofItem(item, after, before));
     if (fulfillment !== undefined) found.push(ofFulfillment(fulfillment, after, asOf));
+    if (owed) {
+      const numbers = withReversal.all() as number[];
+      found.push((before) => numbers.filter((number) => number > after && number < before));
+    }
     return found;
   };
 

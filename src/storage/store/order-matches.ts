@@ -2,7 +2,10 @@
  * Decides whether an order meets the conditions of a filter. A store's indexes only narrow down the candidates, and
  * these checks make the final decision.
  */
+
+import { refundSteps } from "../../market/changes/order-amounts.ts";
 import { fulfillmentStateOf, unitsByLine } from "../../market/changes/order-units.ts";
+import { withAllocations } from "../../market/changes/refund-breakdown.ts";
 import { currentMetadata, currentTracking } from "../../market/changes/shown-order.ts";
 import { linePartsOf } from "../../market/tables/order-line.ts";
 import type { OrderHistory, OrderRow } from "../../market/tables/rows.ts";
@@ -32,13 +35,14 @@ export function matchesFilter(order: OrderRow, filter: OrderFilter): boolean {
 
 /**
  * Checks the conditions of an order filter that depend on what happened after the order was placed: `fulfillment`,
- * `search` and `shippingMissed`. The caller checks `status`.
+ * `search`, `owed` and `shippingMissed`. The caller checks `status`.
  */
 export function matchesHistory(history: OrderHistory, filter: OrderFilter): boolean {
-  const { search, fulfillment, uses, shippingMissed } = filter;
+  const { search, fulfillment, uses, shippingMissed, owed } = filter;
   const state = fulfillment && fulfillmentStateOf(history);
   return (
     (fulfillment === undefined || (state !== undefined && fulfillment.includes(state))) &&
+    (!owed || !!withAllocations(history.order, refundSteps(history)).at(-1)?.allocation.owedMinor) &&
     (search === undefined || matchesSearch(history, search)) &&
     (uses === undefined || !shippingMissed || hasUnitsSoldWithoutShipping(history, uses))
   );
@@ -78,7 +82,7 @@ function hasUnitsSoldWithoutShipping(history: OrderHistory, item: number): boole
  * without decoding them.
  */
 export function needsNoOrderContent(filter: OrderFilter): boolean {
-  const { item, uses, customer, reference, since, until, search, fulfillment } = filter;
-  const conditions = [item, uses, customer, reference, since, until, search, fulfillment];
+  const { item, uses, customer, reference, since, until, search, fulfillment, owed } = filter;
+  const conditions = [item, uses, customer, reference, since, until, search, fulfillment, owed];
   return conditions.every((value) => value === undefined);
 }

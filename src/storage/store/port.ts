@@ -107,6 +107,8 @@ export interface OrderFilter {
   readonly search?: { readonly text: string; readonly items: ReadonlySet<number> };
   /** Selects the orders that are in any of these states of fulfilment. */
   readonly fulfillment?: readonly FulfillmentState[];
+  /** Selects the orders in which a reversed refund has left a debt. */
+  readonly owed?: true;
   /** Order numbers above `after` and below `before`, both exclusive. */
   readonly after?: OrderNumber;
   readonly before?: OrderNumber;

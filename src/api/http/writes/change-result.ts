@@ -88,10 +88,7 @@ function getReplyView({ views }: ViewContext, { kind }: Decision): ReplyView<Dec
 }
 
 /** Renders a successful write's result as JSON, for a whole reply or for one element of a batch's reply. */
-export function renderResult(
-  context: ViewContext,
-  { reply }: Extract<ChangeResult, { kind: "done" }>,
-): string {
+export function renderResult(context: ViewContext, { reply }: { readonly reply: Decision }): string {
   return `{"data":${present(getReplyView(context, reply), "the view of a reply").show(reply, context)}}`;
 }
 

@@ -18,6 +18,7 @@ import {
 } from "../../http/schemas/reader.ts";
 import { data, integer } from "../../http/schemas/replies.ts";
 import { metadataChangeField } from "./detail-fields.ts";
+import { dryRunQuery, submitOrDryRun } from "./dry-run.ts";
 import { lineUnitsFields, paidElsewhereFields } from "./return-fields.ts";
 import { orderPathParameter, orderReply } from "./schemas.ts";
 
@@ -101,6 +102,7 @@ export const api = featureApi({
     route("POST /orders/:number/refunds", {
       ...orderRouteOptions,
       summary: "Record a refund without goods, for example of the shipping charge.",
+      query: dryRunQuery,
       body: annotate(refundBody, {
         title: "NewRefund",
         not: { required: ["of", "line"] },
@@ -108,14 +110,15 @@ export const api = featureApi({
       }),
       changes: { commands: ["refund"], counter: orderChangeCounter },
       handle(call) {
-        const { note, ...refund } = call.body;
-        submit(call, { kind: "refund", order: call.parameter, ...refund }, { note });
+        const { note: _, ...refund } = call.body;
+        submitOrDryRun(call, { kind: "refund", order: call.parameter, ...refund });
       },
     }),
     route("POST /orders/:number/refunds/correct", {
       ...orderRouteOptions,
       summary:
         "Replace a wrong refund by the right one. What you leave out stays as it was, and so does the stock.",
+      query: dryRunQuery,
       body: annotate(correctionBody, {
         title: "RefundCorrection",
         not: { required: ["of", "line"] },
@@ -123,12 +126,13 @@ export const api = featureApi({
       }),
       changes: { commands: ["correct-refund"], counter: orderChangeCounter },
       handle(call) {
-        const { note, ...correction } = call.body;
-        submit(
-          call,
-          { kind: "correct-refund", order: call.parameter, freedPaidElsewhere: false, ...correction },
-          { note },
-        );
+        const { note: _, ...correction } = call.body;
+        submitOrDryRun(call, {
+          kind: "correct-refund",
+          order: call.parameter,
+          freedPaidElsewhere: false,
+          ...correction,
+        });
       },
     }),
     route("POST /orders/:number/refunds/reverse", {

@@ -15,6 +15,8 @@ import { object } from "../../http/schemas/reader.ts";
 import { anyError, array, data, page, rawJsonSchema } from "../../http/schemas/replies.ts";
 import { freshnessParameters, parameter } from "../../http/schemas/url.ts";
 import { invalidTicketError, withAdmission } from "../waiting-room/ticket.ts";
+import { debtWarning } from "./debt-warning.ts";
+import { dryRunQuery, submitOrDryRun } from "./dry-run.ts";
 import { exportOrders, orderExportParameters, orderExportProblem } from "./export-orders.ts";
 import { createFailedOrderReporter } from "./failed-order-events.ts";
 import { batchBody, orderBody } from "./order-body.ts";
@@ -73,7 +75,9 @@ function renderChangedOrder(
   { renderer }: { readonly renderer: Renderer },
 ): string {
   const cancellation = at === undefined ? undefined : { order: history.order.number, position, at };
-  return renderer.order({ ...history, cancellation });
+  const state = { ...history, cancellation };
+  const [shown, warning] = [renderer.order(state), debtWarning(state, position)];
+  return warning === undefined ? shown : `${shown.slice(0, -1)},"warnings":${JSON.stringify([warning])}}`;
 }
 
 export const api = featureApi({
@@ -131,6 +135,7 @@ export const api = featureApi({
       summary: "Cancel an order, and reverse what it did to the stock, exactly once.",
       allow: allowOperators("checkout"),
       parameter: orderPathParameter,
+      query: dryRunQuery,
       body: object("a cancellation", { restock: restockField, ...paidElsewhereFields, ...noteField }),
       reply: data(orderReply),
       changes: {
@@ -138,16 +143,12 @@ export const api = featureApi({
         counter: { name: "bazaar_cancellations_total", help: "Answered cancellations of orders by outcome." },
       },
       handle: (call) =>
-        submit(
-          call,
-          {
-            kind: "cancel",
-            order: call.parameter,
-            ...buildWriteOffField(call.body.restock),
-            ...(call.body.paidElsewhere && { paidElsewhere: true }),
-          },
-          { note: call.body.note },
-        ),
+        submitOrDryRun(call, {
+          kind: "cancel",
+          order: call.parameter,
+          ...buildWriteOffField(call.body.restock),
+          ...(call.body.paidElsewhere && { paidElsewhere: true }),
+        }),
     }),
   ],
   replies: {

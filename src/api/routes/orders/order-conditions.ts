@@ -1,6 +1,6 @@
 /** The parameters that select orders, in lists and exports. */
 import { fulfillmentStates } from "../../../market/changes/order-units.ts";
-import { correctionsSince, integritySince } from "../../../market/versions.ts";
+import { allocationsSince, correctionsSince, integritySince } from "../../../market/versions.ts";
 import type { RulesNotice } from "../../../protocol/service.ts";
 import { periodParameters } from "../../http/exported.ts";
 import type { OrderSelection } from "../../http/exports/table-reads.ts";
@@ -41,6 +41,7 @@ export const orderConditions = {
     "Only orders that are `unfulfilled`, `partial` or `fulfilled`. Separate several states with commas.",
     fulfillmentStatesField,
   ),
+  owed: parameter("If true, only orders with `owedMinor`.", queryBoolean),
   after: parameter("Only higher numbers.", queryInteger(0)),
   before: parameter("Only lower numbers; the `next` of the previous page.", queryInteger(0)),
 };
@@ -57,6 +58,7 @@ export function toOrderSelection(conditions: OrderConditions): OrderSelection {
     fulfillment,
     uses,
     shippingMissed,
+    owed,
     ...others
   } = convertNumberSearchToRange(conditions);
   const time = {
@@ -69,6 +71,7 @@ export function toOrderSelection(conditions: OrderConditions): OrderSelection {
     ...(Object.keys(time).length > 0 && { time }),
     ...(Object.keys(search).length > 0 && { search }),
     ...(uses !== undefined && { uses: { item: uses, ...(shippingMissed && { shippingMissed }) } }),
+    ...(owed && { owed }),
     ...(item !== undefined && { item }),
     ...others,
   };
@@ -92,8 +95,10 @@ export function orderConditionsProblem(
   rules: RulesNotice | undefined,
 ): Problem | undefined {
   const { time, search, uses } = toOrderSelection(conditions);
+  if (conditions.shippingMissed && uses === undefined)
+    return malformed("shippingMissed=true requires an item; name it with uses=");
+  if (conditions.owed) return rulesVersionProblem(rules, allocationsSince, "this filter");
   if (uses !== undefined) return rulesVersionProblem(rules, correctionsSince, "this filter");
-  if (conditions.shippingMissed) return malformed("shippingMissed=true requires an item; name it with uses=");
   return (
     (search ?? time) && rulesVersionProblem(rules, search === undefined ? 4 : integritySince, "this filter")
   );

@@ -2,10 +2,11 @@
 
 import { featureApi } from "../../http/feature-api.ts";
 import { allowOperators } from "../../http/request/caller.ts";
-import { noteField, route, submit } from "../../http/route.ts";
+import { noteField, route } from "../../http/route.ts";
 import { annotate, convert, Invalid, object } from "../../http/schemas/reader.ts";
 import { data, integer, string } from "../../http/schemas/replies.ts";
 import { quantityErrorFields, quote, unitsText } from "../items/refusals.ts";
+import { dryRunQuery, submitOrDryRun } from "./dry-run.ts";
 import {
   paidElsewhereFields,
   readReturn,
@@ -33,6 +34,7 @@ export const api = featureApi({
         "Take back some units of an order that bought them. They return to the stock, unless `restock` is false.",
       allow: allowOperators("checkout"),
       parameter: orderPathParameter,
+      query: dryRunQuery,
       body: annotate(returnBody, {
         title: "NewReturn",
         not: writeOffWithLocationSchema,
@@ -43,10 +45,8 @@ export const api = featureApi({
         commands: ["return-units"],
         counter: { name: "bazaar_returns_total", help: "Answered returns of units by outcome." },
       },
-      handle(call) {
-        const { note, returned } = call.body;
-        submit(call, { kind: "return-units", order: call.parameter, ...returned }, { note });
-      },
+      handle: (call) =>
+        submitOrDryRun(call, { kind: "return-units", order: call.parameter, ...call.body.returned }),
     }),
   ],
   refusals: {

@@ -305,6 +305,10 @@ export const orderReply = namedSchema(
       "The order stays `filled`. Cancelling it later returns only the rest.",
       array(orderReturnSchema),
     ),
+    warnings: describe(
+      "Only in the reply to a refund or return that closed more debt than it paid.",
+      array(string),
+    ),
     hold: describe("In the feed's `order-placed`: the hold that became this order.", secret),
   }),
 );

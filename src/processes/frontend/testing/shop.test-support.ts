@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
-import { startWorldForTest, type WorldOptions } from "./fake-world.test-support.ts";
+import { startWorldForTest, until, type WorldOptions } from "./fake-world.test-support.ts";
 
 // biome-ignore lint/suspicious/noExplicitAny: tests look into replies of every shape
 type Json = any;
@@ -35,6 +35,15 @@ export async function shopFor(t: TestContext, options?: WorldOptions) {
       const { data, error } = await send(...call);
       assert.equal(error?.reason, reason, JSON.stringify(error ?? data));
       return error;
+    },
+    /** Upgrades the market's rules, and waits until the front-end knows. */
+    async upgrade(): Promise<void> {
+      world.market.adoptLatestRules();
+      world.replicas[0]?.lead(2, 1, true);
+      await until(
+        "the rules are known",
+        () => world.events.filter(({ kind }) => kind === "leader-seen").length > 1,
+      );
     },
     add: (name: string, fields: object): Promise<Json> =>
       ok("POST /stocks", { name, priceMinor: 100, ...fields }),
