@@ -64,7 +64,7 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
   /** Saves the dialog, and returns the order that the market answered with. */
   const save = async (name: string) => {
     const [reply] = await Promise.all([
-      page.waitForResponse((each) => each.request().method() === "POST"),
+      page.waitForResponse((each) => each.request().method() === "POST" && !each.url().includes("dryRun")),
       press(name),
     ]);
     await dialog.waitFor({ state: "hidden" });
@@ -173,12 +173,16 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
     await field("Applies to").selectOption("Pen");
     assert.match(
       await review("a refund"),
-      /Only €9\.98 is left.*from Poster \(€35\.02\), the shipping \(€4\.90\)/,
+      /Goods€45\.00Shipping€4\.90.*The rest is taken from Poster, the shipping/,
     );
     await save("Refund");
-    await open(`/orders/${number}`, "Reverse");
-    assert.match(await review("a reversal"), /Refund-€49\.90.*€72\.88 of the order's payment remains/);
-    await save("Reverse");
+    await open(`/orders/${number}`, "Correct");
+    await field("Right amount").fill("0");
+    assert.match(
+      await review("a correction"),
+      /€72\.88 of the order's payment remains.*has €49\.90 too much/,
+    );
+    await save("Correct");
     await open(`/orders/${number}`, "Cancel the order");
     assert.match(await review("a cancellation"), /Refund€72\.88.*2 × Pen: back into stock at south/);
     await api("POST", `orders/${number}/refunds`, { refundMinor: 288 });
@@ -294,6 +298,79 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
     await field("Units counted").fill("0");
     await dialog.getByText(/Only \d+ of them are neither held nor sold/).waitFor();
   });
+
+  for (const [name, priceMinor] of Object.entries({ Wine: 8_900, Oil: 1_070 }))
+    await api("POST", "items", { name, priceMinor, locations: [{ name: "south", quantity: 50 }] });
+  const buyWineAndOil = async (): Promise<string> =>
+    `orders/${await buy(["Wine", "Oil"], [{ kind: "shipping", amountMinor: 690 }, vat(19, 1_421, 0), vat(7, 70, 1)])}`;
+  const enter = async (order: string, action: string, fields: Record<string, string>): Promise<void> => {
+    await open(`/${order}`, action);
+    for (const [label, text] of Object.entries(fields)) await field(label).fill(text);
+  };
+
+  await t.test("5.00 for the wait leaves a reversed return's debt open, until it is settled", async () => {
+    const order = await buyWineAndOil();
+    await api("POST", `${order}/return`, { lines: [{ line: 0, quantity: 1 }] });
+    await api("POST", `${order}/refunds/reverse`, { refundId: 1 });
+    await api("PATCH", order, { metadata: { payout: "The transfer <re_1> of 89.00 failed." } });
+    await enter(order, "Refund", { "Refund amount": "5" });
+    assert.match(await review(), /still owed €89\.00 afterwards/);
+    assert.equal((await save("Refund")).owedMinor, 8_900);
+    assert.match(
+      (await page.getByRole("region", { name: "Unsettled money" }).textContent()) ?? "",
+      /<re_1> of 89\.00 failed.*owed €89\.00/,
+    );
+    await assertAccessible(page, "an open debt");
+    await page.goto(`${market.url}/office#/orders`);
+    await page.getByLabel("Refund owed").selectOption("still owed");
+    await page.getByRole("main").getByRole("button", { name: "Search" }).click();
+    await page.getByRole("row").nth(2).waitFor({ state: "detached" });
+    await page.getByRole("row", { name: /€89\.00 owed/ }).waitFor();
+    await enter(order, "Settle refund 1", { "Right amount": "89" });
+    assert.match(await review(), /Refund €89\.00 with your payment provider/);
+    assert.equal((await save("Correct")).refundedMinor, 9_400);
+    assert.deepEqual(await api("GET", "orders?owed=true"), []);
+  });
+
+  await t.test(
+    "the provider's id on a corrected return does not change what a later return pays",
+    async () => {
+      for (const Reference of ["re_1", ""]) {
+        const order = await buyWineAndOil();
+        await api("POST", `${order}/return`, { lines: [{ line: 0, quantity: 1 }], refundMinor: 959 });
+        await enter(order, "Correct", { "Right amount": "95.90", Reference });
+        assert.match(await review(), /Goods€89\.00Shipping€6\.90.*Refund €86\.31 with/);
+        await save("Correct");
+        await enter(order, "Return units", { Oil: "1" });
+        assert.match(await review(), /Refund€10\.70/);
+        const { returns, paidElsewhereMinor } = await save("Return them");
+        assert.deepEqual([returns[1].refundMinor, paidElsewhereMinor], [1_070, undefined]);
+      }
+    },
+  );
+
+  await t.test(
+    "a refund, return and cancellation can be paid elsewhere, and a correction says what it frees",
+    async () => {
+      const order = await buyWineAndOil();
+      for (const [action, fields, button] of [
+        ["Refund", { "Refund amount": "50" }, "Refund"],
+        ["Return units", { Oil: "1" }, "Return them"],
+        ["Cancel the order", {}, "Cancel the order"],
+      ] as const) {
+        await enter(order, action, fields);
+        await dialog.getByLabel("Paid elsewhere:").check();
+        assert.match(await review(), /do not pay it again/);
+        const { paidElsewhereMinor, refundedMinor } = await save(button);
+        assert.equal(paidElsewhereMinor, refundedMinor);
+      }
+      await page.getByRole("row", { name: /^3\. Cancellation, paid elsewhere/ }).waitFor();
+      await page.getByTitle("Correct refund 1 ").click();
+      await field("Right amount").fill("5");
+      assert.match(await review(), /frees €45\.00.*Refund €45\.00 with/);
+      assert.equal((await save("Correct")).paidElsewhereMinor, 6_160);
+    },
+  );
 
   await t.test("drawn returns and refunds record the rows that they showed", async () => {
     const random = seededRandom(testSeed);

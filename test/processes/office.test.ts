@@ -451,7 +451,7 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
         await click(action);
         for (const [label, text] of Object.entries(fields))
           await dialog.getByLabel(label, { exact: true }).fill(text);
-        if (action === "Refund" || action === "Reverse") await click("Review", dialog);
+        if (action === "Refund" || action === "Correct") await click("Review", dialog);
         await looksRight(action);
         await click(button, dialog);
       };
@@ -505,8 +505,8 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
       await submit("Edit notes", { note: "too small" }, "Save");
       await row(/^Notes changed/).waitFor();
       await submit("Refund", { "Refund amount": "40.90" });
-      await submit("Reverse", {});
-      await row(/Shipping €4\.46.*€40\.90 reversed/).waitFor();
+      await submit("Correct", { "Right amount": "0" });
+      await row(/Shipping €4\.46.*€40\.90 replaced by 2/).waitFor();
       await submit("Refund", { "Refund amount": "4.90" });
       await told("Refund €4.90");
       await click("Exchange");

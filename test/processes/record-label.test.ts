@@ -218,30 +218,23 @@ test("a music shop sells a limited edition through the back office, from adding 
     },
   );
 
-  await t.test(
-    "the owner reverses a mistyped refund, records the right amount, and takes back a returned book",
-    async () => {
-      const refund = async (amount: string): Promise<void> => {
-        await enter("Refund", { "Refund amount": amount });
-        await dialog.getByLabel("Applies to").selectOption({ label: "LP" });
-        await click("Review");
-        await save("Refund");
-      };
-      await show("Orders", "#0");
-      await refund("25");
-      await click("Reverse");
-      await click("Review");
-      await save("Reverse");
-      await row(/€25\.00 reversed/);
-      await refund("2.50");
-      await row("VAT 19%, included €0.40");
-      await show("Orders", "#2");
-      await enter("Return units", { Book: "1" });
-      await click("Review");
-      await save("Return them");
-      await sees("Refund €13.41");
-    },
-  );
+  await t.test("the owner corrects a mistyped refund, and takes back a returned book", async () => {
+    await show("Orders", "#0");
+    await enter("Refund", { "Refund amount": "25" });
+    await dialog.getByLabel("Applies to").selectOption({ label: "LP" });
+    await click("Review");
+    await save("Refund");
+    await enter("Correct", { "Right amount": "2.50" });
+    await click("Review");
+    await save("Correct");
+    await row(/€25\.00 replaced by/);
+    await row("VAT 19%, included €0.40");
+    await show("Orders", "#2");
+    await enter("Return units", { Book: "1" });
+    await click("Review");
+    await save("Return them");
+    await sees("Refund €13.41");
+  });
 
   await t.test(
     "counting seven LPs on the shelf leaves five available, because two are sold but not yet shipped",

@@ -44,7 +44,7 @@ export function EraseCustomer({ customer }: { readonly customer: string }): JSX.
     return `The customer is erased from ${plural(orders, "order")}.`;
   };
   return (
-    <DialogButton label="Erase the customer" submit="Erase for good" kind="danger" run={erase}>
+    <DialogButton label="Erase the customer" submit="Erase for good" kind="danger" isQuiet run={erase}>
       <p>
         “{customer}” and their references, metadata and tracking are removed from this and every other order
         of theirs, and from their holds. Their offers from waiting lists end. The orders and their sums stay.

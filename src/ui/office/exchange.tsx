@@ -65,7 +65,7 @@ export function ExchangeDialog({ order }: OrderProps): JSX.Element {
     return {
       summary: (
         <>
-          <RefundSummary order={order} shown={shown.credit} result="Credit" />
+          <RefundSummary shown={shown.credit} result="Credit" />
           <PurchaseSummary {...shown.purchase} ending={ending} />
           {offer && <p>This uses the customer's offer from the waiting list.</p>}
           {warnings.length > 0 && <p class="failure">{warnings.join(" ")}</p>}

@@ -20,6 +20,10 @@ export const noteFromForm = ({ note }: FormValues): { readonly note?: string } =
 export const restockFromForm = ({ writeOff }: FormValues): { readonly restock?: false } =>
   writeOff ? { restock: false } : {};
 
+/** The form lacks this field while the market's rules do not know it. */
+export const markFromForm = ({ paidElsewhere }: FormValues): { readonly paidElsewhere?: boolean } =>
+  paidElsewhere === undefined ? {} : { paidElsewhere: paidElsewhere === "on" };
+
 /** A row of `PickedItems`: the name of an item or a product, and its units. */
 export type Picked = Readonly<{ name: string; units: number }>;
 

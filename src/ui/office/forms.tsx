@@ -126,6 +126,8 @@ type DialogProps = DialogAction & {
   /** The label of the button that submits the dialog. The default is `label`. */
   readonly submit?: string;
   readonly kind?: "danger" | "primary";
+  /** Makes the opening button inconspicuous, for a rare action. */
+  readonly isQuiet?: boolean;
   /** Describes the effect of submitting the current values. The text updates as the user types. */
   preview?(values: FormValues): string;
   readonly children?: ComponentChildren;
@@ -139,7 +141,7 @@ export function DialogButton(props: DialogProps): JSX.Element {
     <div class="action">
       <button
         type="button"
-        class={kind}
+        class={props.isQuiet ? "quiet" : kind}
         aria-haspopup="dialog"
         title={title}
         onClick={() => setOpened(props)}

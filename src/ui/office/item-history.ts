@@ -12,10 +12,10 @@ export interface FeedChange {
   readonly note?: string;
   readonly order?: Api["Order"];
   readonly hold?: Api["Hold"];
-  readonly returned?: Omit<Api["OrderReturn"], "at"> & { readonly number: number };
+  readonly returned?: Omit<Api["OrderReturn"], "at"> & Pick<Api["Order"], "number" | "paidElsewhereMinor">;
   readonly fulfillment?: { readonly number: number };
-  readonly refund?: { readonly refundMinor: number; readonly reference?: string };
-  readonly reversal?: { readonly refundId: number; readonly refundMinor: number };
+  readonly refund?: Omit<Api["OrderRefund"], "at">;
+  readonly reversal?: Pick<Api["OrderRefund"], "refundId" | "correctedBy">;
   readonly counted?: boolean;
   readonly transfer?: Api["Transfer"];
   /**

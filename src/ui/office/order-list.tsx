@@ -15,7 +15,7 @@ import {
   Pager,
   WhenLoaded,
 } from "./pieces.tsx";
-import { returnedUnitsOfLine } from "./refund-preview.ts";
+import { netPayment, returnedUnitsOfLine } from "./refund-preview.ts";
 
 const rowsPerPage = 50;
 const refreshMs = 10_000;
@@ -30,6 +30,7 @@ const filterFields: readonly FieldProps[] = [
   { label: "From", name: "from", type: "date" },
   { label: "To", name: "to", type: "date" },
   { label: "Status", name: "status", options: statusOptions },
+  { label: "Refund owed", name: "debt", options: Object.entries({ "": "any", owed: "still owed" }) },
 ];
 
 export function orderStatusLabel(order: Order): string {
@@ -50,10 +51,6 @@ export function orderLinesSummary({ lines }: Pick<Order, "lines">): string {
   );
 }
 
-/** The amount paid for the order minus all refunds, in the currency's smallest unit. */
-export const netPayment = ({ totalMinor, grandTotalMinor = totalMinor, refundedMinor = 0 }: Order): number =>
-  grandTotalMinor - refundedMinor;
-
 export const fulfillmentBadge = ({ fulfillment }: Order): JSX.Element | undefined =>
   fulfillment && <Badge status={fulfillment === "partial" ? "partially fulfilled" : fulfillment} />;
 
@@ -67,6 +64,8 @@ export function OrderTable(props: { readonly rows: readonly Order[]; readonly em
   ];
   const status = (order: Order): ComponentChildren => [
     <Badge status={orderStatusLabel(order)} />,
+    order.owedMinor && <small class="failure">{money(order.owedMinor)} owed</small>,
+    order.metadata?.payout && <small class="failure">check the payout</small>,
     <small class="on-phone">{fulfillmentBadge(order)}</small>,
   ];
   const payment = (order: Order): ComponentChildren => [
@@ -98,7 +97,8 @@ export function OrderList(): JSX.Element {
   const single = number
     ? { before: Number(number) + 1, after: number === "0" ? "" : Number(number) - 1 }
     : {};
-  const filters = { q, customer, reference, name, uses, shippingMissed, status, ...period, ...single };
+  const owed = given.debt && "true";
+  const filters = { q, customer, reference, name, uses, shippingMissed, status, owed, ...period, ...single };
   const mayList = may("read") || Boolean(customer || reference);
   const list = useApiList<Order>(
     (next = before) =>

@@ -1,6 +1,6 @@
 /** The page of one order: its lines, its history, and actions such as return, exchange, refund and cancel. */
 import type { JSX } from "preact";
-import { refundOfReturn } from "../../market/changes/order-amounts.ts";
+import { sum } from "../../market/changes/balances/line-shares.ts";
 import { formatInteger } from "../shared/format.ts";
 import { ActionButton, Section } from "../shared/parts.tsx";
 import { saveFile } from "../shared/save-file.ts";
@@ -12,7 +12,7 @@ import type { FormValues } from "./form-values.ts";
 import { DialogButton, Field } from "./forms.tsx";
 import { type FeedChange, withOriginalChangeFields } from "./item-history.ts";
 import { type Api, type Office, type Order, useApiGet, useOffice } from "./office.ts";
-import { fulfillmentBadge, netPayment, orderStatusLabel } from "./order-list.tsx";
+import { fulfillmentBadge, orderStatusLabel } from "./order-list.tsx";
 import {
   actorText,
   Badge,
@@ -26,19 +26,32 @@ import {
   WhenLoaded,
 } from "./pieces.tsx";
 import { adjustmentText, orderReceipt } from "./receipt.ts";
-import { returnedUnitsOfLine } from "./refund-preview.ts";
-import { RefundDialog, RefundList } from "./refunds.tsx";
+import { netPayment, returnedUnitsOfLine } from "./refund-preview.ts";
+import { RefundDialog, RefundList, UnsettledMoney } from "./refunds.tsx";
 import { CancelDialog, ReturnUnitsDialog } from "./returns.tsx";
 import { Fulfillments, unitsText } from "./shipping.tsx";
 
 const refreshMs = 5_000;
 
-/** The refund of one event in the order's history. Only a reference tells that a refund was paid, so none is called due. */
+/** The refund of one event in the order's history. Bazaar does not know what the provider has paid, so none is called due. */
 function renderRefund(order: Order, change: FeedChange, money: Office["money"]): JSX.Element | false {
   const { kind, returned, refund } = withOriginalChangeFields(change);
-  const ofReturn = returned && returned.exchangedFor === undefined && refundOfReturn(order, returned);
+  // The feed has no amount for returns from before 0.4, which refunded the price of their units.
+  const prices = (returned?.lines ?? []).map(
+    ({ line, quantity }) => quantity * (order.lines[line]?.priceMinor ?? 0),
+  );
+  const ofReturn =
+    returned &&
+    returned.exchangedFor === undefined &&
+    (returned.paidElsewhereMinor ?? returned.refundMinor ?? sum(prices));
   const minor = kind === "order-cancelled" ? order.refundMinor : (refund?.refundMinor ?? ofReturn);
-  const paid = refund?.reference ? `, already paid as ${refund.reference}` : "";
+  const isElsewhere =
+    kind === "order-cancelled"
+      ? order.refundPaidElsewhere
+      : (refund?.reference ?? returned?.paidElsewhereMinor);
+  const how =
+    refund?.reference && refund.reference !== "(paid elsewhere)" ? `as ${refund.reference}` : "elsewhere";
+  const paid = isElsewhere ? `, already paid ${how}` : "";
   const restored = change.original ? ", recorded before the restore" : "";
   return !!minor && order.type === "buy" && <small>{`Refund of ${money(minor)}${paid}${restored}`}</small>;
 }
@@ -139,7 +152,13 @@ const historyLabelsByKind: Readonly<Record<string, string>> = {
   "order-changed": "Notes changed",
 };
 
-function historyEventText(order: Order, { kind, returned, order: placed }: FeedChange): string {
+function historyEventText(
+  order: Order,
+  { kind, returned, refund, reversal, order: placed }: FeedChange,
+): string {
+  if (reversal?.correctedBy) return `Refund ${reversal.refundId} withdrawn`;
+  if (refund?.corrects) return `Refund ${refund.corrects} corrected`;
+  if (refund?.freedBy) return "Freed by the correction";
   if (kind === "order-placed") return placed?.hold === undefined ? "Placed" : "Placed, from a hold";
   if (returned === undefined) return historyLabelsByKind[kind] ?? kind;
   return `${returned.exchangedFor === undefined ? "Returned" : "Exchanged"} ${unitsText(order, returned.lines)}${returned.restocked ? "" : ", written off"}`;
@@ -155,13 +174,13 @@ export function OrderPage({ id }: { readonly id: string }): JSX.Element {
       <WhenLoaded loaded={loaded}>
         {(order) => (
           <>
+            <UnsettledMoney order={order} />
             <div class="card">
               <DescriptionList
                 kind="figures"
                 pairs={[
                   ["Total", money(order.grandTotalMinor ?? order.totalMinor)],
                   ["Net payment", Boolean(order.refundedMinor) && money(netPayment(order))],
-                  ["Still owed", order.owedMinor !== undefined && money(order.owedMinor)],
                   ["Status", <Badge status={orderStatusLabel(order)} />],
                   ["Fulfillment", fulfillmentBadge(order)],
                 ]}

@@ -1,10 +1,10 @@
-/** What the office shows before a return, refund, cancellation, reversal or exchange is what the market records. */
+/** What the office shows before a return, refund, cancellation, correction or exchange is what the market records. */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { testSeed } from "../../../scripts/test-seed.ts";
 import { byDepth } from "../../lib/depth.test-support.ts";
 import { integerBetween, seededRandom } from "../../lib/random.ts";
-import { balancesSince } from "../../market/versions.ts";
+import { allocationsSince } from "../../market/versions.ts";
 import { previewExchange, proposeTaxes, readBoughtLines, returnedAmounts } from "./exchange-quote.ts";
 import type { FormValues } from "./form-values.ts";
 import type { Api } from "./office.ts";
@@ -197,7 +197,13 @@ test("a refund above what is left of its line shows which parts the rest is take
   const shop = await openShop(t);
   const { number } = await buy(shop, ["Pen", "M"], [{ kind: "shipping", amountMinor: 490 }]);
   const { shown } = await previewRefund(shop, number, "refund", { line: 0, refundMinor: 3_330 });
-  assert.partialDeepStrictEqual(shown, { meantMinor: 333, beyond: [0, 2_507, 490, 0] });
+  assert.deepEqual(shown.beyond, ["M", "the shipping"]);
+  assert.deepEqual(
+    (await previewRefund(shop, number, "refund", { line: 0, refundMinor: 333 })).shown.beyond,
+    [],
+  );
+  const returned = await previewRefund(shop, number, "return", { ...oneOf(0), refundMinor: 334 });
+  assert.partialDeepStrictEqual(returned.shown, { defaultMinor: 333, beyond: ["the shipping"] });
   await assert.rejects(previewRefund(shop, number, "refund", { refundMinor: 12_724 }), /Only 12723 is left/);
 });
 
@@ -238,11 +244,14 @@ async function drawOrder(shop: Shop, seed: number, seen: Set<string>): Promise<(
     const kind = pick([
       ...(lines.length > 0 ? (["return", "return", "exchange"] as const) : []),
       ...(left > 0 ? (["refund", "refund"] as const) : []),
-      ...(reversible.length > 0 ? (["reversal", "reversal"] as const) : []),
+      ...(reversible.length > 0
+        ? (["reversal", shop.caller.rules === 10 ? "reversal" : "correction"] as const)
+        : []),
       ...(!order.cancelledAt && random() < 0.3 ? (["cancellation"] as const) : []),
     ]);
     if (kind === undefined) return;
     const returning = { lines, ...(random() < 0.3 && { refundMinor: amount }) };
+    const refundId = reversible.length > 0 ? pick(reversible).refundId : 0;
     const asked = {
       return: returning,
       exchange: returning,
@@ -250,9 +259,14 @@ async function drawOrder(shop: Shop, seed: number, seen: Set<string>): Promise<(
         refundMinor: amount,
         ...pick([{}, { of: "shipping" }, { of: "goods" }, { line: 0 }] as const),
       },
-      reversal: { refundId: reversible.length > 0 ? pick(reversible).refundId : 0 },
+      reversal: { refundId },
+      correction: { refundId, refundMinor: amount },
       cancellation: {},
     }[kind];
+    if (kind === "reversal") {
+      order = await shop.ok(`POST /orders/${number}/refunds/reverse`, asked);
+      return void seen.add(kind);
+    }
     const note = `${kind} in the history of seed ${seed}`;
     const swap =
       kind === "exchange" &&
@@ -264,8 +278,8 @@ async function drawOrder(shop: Shop, seed: number, seen: Set<string>): Promise<(
     order = await shop.ok(`GET /orders/${number}`);
     seen.add(kind);
     assert.equal((order.grandTotalMinor ?? 0) - (order.refundedMinor ?? 0), shown.remainingMinor, note);
-    assert.equal(left - shown.remainingMinor, shown.refundMinor, note);
-    if (kind !== "reversal") assert.deepEqual(refundRows(order).at(-1)?.breakdown, shown.breakdown, note);
+    assert.equal(left - shown.remainingMinor, shown.payoutMinor, note);
+    assert.deepEqual(refundRows(order)[rows.length]?.breakdown, shown.breakdown, note);
     if (swap) assert.deepEqual(saved.adjustments, swap.shown.purchase.adjustments, note);
     if (swap) assert.equal(saved.exchange?.differenceMinor, swap.body.differenceMinor, note);
   };
@@ -274,12 +288,20 @@ async function drawOrder(shop: Shop, seed: number, seen: Set<string>): Promise<(
 for (const rules of [10, undefined])
   test(`in drawn histories under ${rules ? `rules ${rules}` : "the newest rules"}, what the preview showed is what was recorded`, async (t) => {
     const [shop, seen] = [await openShop(t, rules), new Set<string>()];
+    const kinds = [
+      "cancellation",
+      ...(rules ? [] : ["correction"]),
+      "exchange",
+      "refund",
+      "return",
+      "reversal",
+    ];
     // Some seeds need more orders until each kind of change has been drawn.
-    for (let i = 0; i < (seen.size < 5 ? 200 : byDepth(6, 12, 200)); i++) {
+    for (let i = 0; i < (seen.size < kinds.length ? 200 : byDepth(6, 12, 200)); i++) {
       const change = await drawOrder(shop, testSeed + i, seen);
       for (let step = 0; step < 8; step++) await change();
     }
-    assert.deepEqual([...seen].sort(), ["cancellation", "exchange", "refund", "return", "reversal"]);
+    assert.deepEqual([...seen].sort(), kinds);
   });
 
 test("across an upgrade of the rules, what the preview showed is what was recorded", async (t) => {
@@ -288,8 +310,8 @@ test("across an upgrade of the rules, what the preview showed is what was record
   for (let i = 0; i < byDepth(4, 10, 200); i++) orders.push(await drawOrder(shop, testSeed + i, seen));
   for (let step = 0; step < 8; step++) {
     if (step === 3) {
-      shop.world.market.adoptLatestRules();
-      Object.assign(shop.caller, { rules: balancesSince });
+      await shop.upgrade();
+      Object.assign(shop.caller, { rules: allocationsSince });
     }
     for (const change of orders) await change();
   }

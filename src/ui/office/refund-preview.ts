@@ -1,21 +1,24 @@
-/** Works out what a return, refund, cancellation or reversal will record, with the functions that the market uses. */
+/** Asks the market with a dry run what a return, refund, cancellation or correction will record. */
 import { present } from "../../lib/assert.ts";
-import { type PricedLines, sum } from "../../market/changes/balances/line-shares.ts";
-import { type BalanceStep, OrderBalances } from "../../market/changes/balances/order-balances.ts";
-import { paidAmounts } from "../../market/changes/balances/payment-parts.ts";
-import { withBreakdowns } from "../../market/changes/refund-breakdown.ts";
-import { balancesSince, integritySince } from "../../market/versions.ts";
-import { type FeedChange, withOriginalChangeFields } from "./item-history.ts";
-import type { Api, Office, Order, SendRequest } from "./office.ts";
+import {
+  amountPaidForUnits,
+  amountsPaidPerLine,
+  type PricedLines,
+  sum,
+} from "../../market/changes/balances/line-shares.ts";
+import { paymentParts } from "../../market/changes/balances/payment-parts.ts";
+import { integritySince } from "../../market/versions.ts";
+import type { Api, Office, Order } from "./office.ts";
 
-export type RefundRow = BalanceStep & Partial<Omit<Api["OrderReturn"] & Api["OrderRefund"], "lines">>;
-/** The body of the request. Without `refundMinor`, the preview proposes an amount. */
+export type RefundRow = Partial<Api["OrderReturn"] & Api["OrderRefund"]> &
+  Readonly<{ kind: "return" | "refund" | "cancellation"; refundId: number; refundMinor: number }>;
+/** The body of the request. Without `refundMinor`, the market proposes an amount. */
 export type RefundRequest = Partial<
-  Api["NewReturn"] & Pick<RefundRow, "refundId" | "of" | "line" | "reference">
+  Api["NewReturn"] & Pick<RefundRow, "refundId" | "line" | "reference"> & { of: string }
 >;
 
-const routes = { return: "return", refund: "refunds", cancellation: "cancel", reversal: "refunds/reverse" };
-const refundingChanges = ["units-returned", "order-refunded", "order-cancelled"];
+const routes = { return: "return", refund: "refunds", cancellation: "cancel", correction: "refunds/correct" };
+export type RefundAction = keyof typeof routes;
 
 export const isSame = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);
 
@@ -29,87 +32,109 @@ export const returnedUnitsOfLine = ({ returns = [] }: Order, line: number): numb
 
 /** The order's returns, refunds and cancellation, oldest first. */
 export function refundRows(order: Order): readonly RefundRow[] {
-  const { cancelledAt: at, refundId, refundMinor, refundBreakdown: breakdown, refundReversedAt } = order;
+  const { cancelledAt: at, refundId, refundMinor, refundBreakdown: breakdown } = order;
+  const {
+    refundReversedAt: reversedAt,
+    refundCorrectedBy: correctedBy,
+    refundPaidElsewhere: paidElsewhere,
+  } = order;
   const rows = [
     ...(order.returns ?? []).map((each) => ({ ...each, kind: "return" })),
     ...(order.refunds ?? []).map((each) => ({ ...each, kind: "refund" })),
-    { kind: "cancellation", at, refundId, refundMinor, breakdown, reversedAt: refundReversedAt },
+    { kind: "cancellation", at, refundId, refundMinor, breakdown, reversedAt, correctedBy, paidElsewhere },
   ] as RefundRow[];
   return rows.filter((row) => row.refundId).sort((a, b) => a.refundId - b.refundId);
 }
 
-/** Adds the reversals to `refundRows`. Only the history tells their places, because times can be equal. */
-async function readSteps(request: SendRequest, order: Order): Promise<readonly RefundRow[]> {
-  const rows = refundRows(order);
-  if (!rows.some(({ reversedAt }) => reversedAt)) return rows;
-  const { data } = await request<readonly FeedChange[]>("GET", `orders/${order.number}/history`);
-  let next = 0;
-  return data.map(withOriginalChangeFields).flatMap(({ kind, reversal }): RefundRow | [] => {
-    if (reversal) return { ...reversal, kind: "reversal", refundMinor: -reversal.refundMinor };
-    return (refundingChanges.includes(kind) && rows[next++]) || [];
-  });
-}
+/** The amount paid for the order minus all refunds, in the currency's smallest unit. */
+export const netPayment = ({ totalMinor, grandTotalMinor = totalMinor, refundedMinor = 0 }: Order): number =>
+  grandTotalMinor - refundedMinor;
 
-/** Applies the steps. The first `older` of them follow the rules before `balancesSince`. */
-function replay(order: PricedLines, given: readonly RefundRow[], older: number) {
-  const balances = new OrderBalances(order);
-  const steps = given.map((step, i): RefundRow => {
-    const lines = (step.lines ?? []).map((each) => ({
-      ...each,
-      leftMinor: present(balances.keptUnits[each.line], "a returned line").leftFor(each.quantity),
-    }));
-    const ruled =
-      i < older
-        ? step
-        : ({ ...step, lines, restoresBalances: true, isPaidAlready: !!step.reference } as const);
-    balances.apply(ruled);
-    return ruled;
+/** Reads from a reply what its request has recorded. The cancellation of a sale to the shop has no refund of its own. */
+export function recordedRefund(before: Order, reply: Order) {
+  const rows = refundRows(reply);
+  const [own, freed] = rows.slice(rows.at(-1)?.freedBy ? -2 : -1);
+  const old = refundRows(before).find(
+    ({ refundId, reversedAt }) => refundId === own?.corrects && !reversedAt,
+  );
+  const viaProvider = (row?: RefundRow): number => (row && !row.paidElsewhere ? row.refundMinor : 0);
+  return {
+    refundMinor: own?.refundMinor ?? reply.totalMinor,
+    breakdown: own?.breakdown,
+    paidElsewhere: own?.paidElsewhere,
+    overpaidMinor: own?.overpaidMinor,
+    freedMinor: freed?.refundMinor,
+    /** How much more the payment provider is to refund than before. */
+    payoutMinor: viaProvider(own) + viaProvider(freed) - viaProvider(old),
+  };
+}
+export type RecordedRefund = ReturnType<typeof recordedRefund>;
+
+/** Names the parts of the payment that a refund has taken from, although it was meant for others. */
+function otherPartsTaken(before: Order, after: Order, { of, line, lines }: RefundRequest): readonly string[] {
+  const [priced, { breakdown }] = [toPricedLines(before), recordedRefund(before, after)];
+  const shares = amountsPaidPerLine(priced);
+  return paymentParts(priced).flatMap(({ kind, paid }, i) => {
+    const isMeant =
+      lines?.some((each) => each.line === i) ?? (i === (line ?? i) && [kind, "order"].includes(of ?? kind));
+    if (isMeant || paid === 0) return [];
+    if (kind !== "goods") return breakdown?.[`${kind}Minor`] ? `the ${kind}` : [];
+    const [{ name, quantity }, returned] = [
+      present(before.lines[i], "a line"),
+      returnedUnitsOfLine(before, i),
+    ];
+    const untouched = Math.min(
+      paid,
+      amountPaidForUnits(shares[i] ?? 0, quantity, returned, quantity - returned),
+    );
+    return (after.returnableMinor?.[i] ?? untouched) < (before.returnableMinor?.[i] ?? untouched) ? name : [];
   });
-  return { balances, breakdowns: withBreakdowns(order, steps).map(({ breakdown }) => breakdown) };
 }
 
 /** Reads the order afresh, and returns the request that records the result. Throws an error to show to the user. */
 export async function previewRefund(
   { request, money, caller: { rules = 0 } }: Pick<Office, "request" | "money" | "caller">,
   number: number,
-  kind: BalanceStep["kind"],
+  kind: RefundAction,
   asked: RefundRequest,
 ) {
-  const { data: order } = await request<Order>("GET", `orders/${number}`);
-  const [priced, steps] = [toPricedLines(order), await readSteps(request, order)];
-  const older = rules < balancesSince ? steps.length + 1 : (order.olderRefundSteps ?? 0);
-  const { parts, keptUnits } = replay(priced, steps, older).balances;
-  if (asked.lines?.some(({ line, quantity }) => quantity > (keptUnits[line]?.count ?? 0)))
-    throw new Error(
-      "Some of these units were returned after you opened this dialog. Close it, and start again.",
+  const path = `orders/${number}/${routes[kind]}`;
+  const dryRun = (body: object): Promise<Order> =>
+    request<Order>("POST", `${path}?dryRun=true`, body).then(
+      ({ data }) => data,
+      (error) => {
+        const { reason, available } = error.details ?? {};
+        throw reason === "refund-too-large"
+          ? new Error(`Only ${money(available)} is left to refund.`)
+          : error;
+      },
     );
-  /** What is left of each part of the payment, as far as the refund is meant for it. */
-  const meant = parts.map((part, i) => {
-    if (asked.lines)
-      return keptUnits[i]?.leftFor(asked.lines.find(({ line }) => line === i)?.quantity ?? 0) ?? 0;
-    return i === (asked.line ?? i) && part.kind === (asked.of ?? part.kind) ? part.paid : 0;
-  });
-  const [meantMinor, availableMinor] = [sum(meant), sum(paidAmounts(parts))];
-  const { refundId = (refundRows(order).at(-1)?.refundId ?? 0) + 1 } = asked;
-  const reversed = steps.find((step) => step.refundId === refundId);
-  const { refundMinor = reversed ? -reversed.refundMinor : Math.min(meantMinor, availableMinor) } = asked;
-  if (refundMinor > availableMinor) throw new Error(`Only ${money(availableMinor)} is left to refund.`);
-  const after = replay(priced, [...steps, { ...asked, kind, refundId, refundMinor }], older);
-  const taken = parts.map(({ paid }, i) => paid - (after.balances.parts[i]?.paid ?? 0));
+  const { data: order } = await request<Order>("GET", `orders/${number}`);
+  const after = await dryRun(asked);
+  const recorded = recordedRefund(order, after);
+  const byDefault =
+    asked.lines && asked.refundMinor ? await dryRun({ ...asked, refundMinor: undefined }) : after;
+  const kept = order.lines.map(({ quantity }, line) => quantity - returnedUnitsOfLine(order, line));
   return {
-    path: `orders/${number}/${routes[kind]}`,
-    // The amount is always named, because by default older rules would pay an earlier refund again.
-    body: { ...asked, ...(kind === "return" && rules >= integritySince && { refundMinor }) },
+    path,
+    // A return names its amount, so that it records the one that was shown.
+    body: {
+      ...asked,
+      ...(kind === "return" && rules >= integritySince && { refundMinor: recorded.refundMinor }),
+    },
     order,
     shown: {
-      ...{ refundMinor, meantMinor, remainingMinor: availableMinor - refundMinor },
-      breakdown: present(after.breakdowns.at(-1), "a breakdown"),
-      /** What is taken from each part in addition to what the refund is meant for. */
-      beyond: taken.map((minor, i) => minor - (meant[i] ?? 0)),
-      isReferenceUsed: steps.some(
-        ({ reference, reversedAt }) => reference && !reversedAt && reference === asked.reference,
-      ),
-      units: whereUnitsGo(order, asked, kind === "cancellation" ? keptUnits.map(({ count }) => count) : []),
+      ...recorded,
+      defaultMinor: recordedRefund(order, byDefault).refundMinor,
+      remainingMinor: order.type === "buy" ? netPayment(after) : 0,
+      owedMinor: after.owedMinor,
+      dropsDebt: after.warnings !== undefined,
+      beyond: otherPartsTaken(order, after, asked),
+      isReferenceUsed:
+        refundRows(after).filter(
+          ({ reference, reversedAt }) => reference && !reversedAt && reference === asked.reference,
+        ).length > 1,
+      units: whereUnitsGo(order, asked, kind === "cancellation" ? kept : []),
     },
   };
 }

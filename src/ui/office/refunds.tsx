@@ -1,44 +1,60 @@
-/**
- * The dialog that records a refund without returned goods, and the list of an order's refunds with buttons to reverse
- * them.
- */
+/** The dialogs that record and correct a refund, the list of an order's refunds, and its unsettled money. */
 import type { JSX } from "preact";
+import { allocationsSince } from "../../market/versions.ts";
 import { Section } from "../shared/parts.tsx";
 import { formatDateTime } from "./days.ts";
-import { type FormValues, noteFromForm, parseAmountField } from "./form-values.ts";
+import { type FormValues, markFromForm, noteFromForm, parseAmountField } from "./form-values.ts";
 import { DialogButton, Field, NoteField } from "./forms.tsx";
-import { type Api, type Order, type OrderProps, useOffice } from "./office.ts";
-import { netPayment } from "./order-list.tsx";
+import { type Api, type Office, type OrderProps, useOffice } from "./office.ts";
 import { DataTable } from "./pieces.tsx";
 import { breakdownRows } from "./receipt.ts";
-import { type RefundRow, refundRows } from "./refund-preview.ts";
-import { refundInstruction, reviewRefund } from "./review.tsx";
+import { netPayment, type RefundRequest, type RefundRow, refundRows } from "./refund-preview.ts";
+import { reviewRefund } from "./review.tsx";
 
-/** Lists what a refund can apply to (whole order, shipping, fee, goods or one line), each with its request fields. */
-function refundTargetOptions(order: Order): readonly (readonly [text: string, fields: object])[] {
-  const { lines, adjustments = [] } = order;
-  const charges = ["shipping", "fee"].filter((of) => adjustments.some(({ kind }) => kind === of));
-  return [
-    ["the whole order", {}],
-    ...[...charges, "goods"].map((of) => [`the ${of}`, { of }] as const),
-    ...lines.map(({ name }, line) => [name, { line }] as const),
-  ];
+const hasCorrections = ({ caller: { rules = 0 } }: Office): boolean => rules >= allocationsSince;
+
+export function PaidElsewhereField({ isSet }: { readonly isSet?: boolean | undefined }): JSX.Element | false {
+  const label = "Paid elsewhere: as cash, a bank transfer or a chargeback";
+  return (
+    hasCorrections(useOffice()) && (
+      <Field label={label} name="paidElsewhere" type="checkbox" value={isSet ? "on" : ""} />
+    )
+  );
 }
+
+/** Asks what a refund applies to. The field's value is the request's `of` or `line`, and empty for the whole order. */
+function PartField({ order, row }: OrderProps & { readonly row?: RefundRow }): JSX.Element {
+  const isOffered = (of: string) => of === row?.of || order.adjustments?.some(({ kind }) => kind === of);
+  const options = [
+    ["", "the whole order"] as const,
+    ...[...["shipping", "fee"].filter(isOffered), "goods"].map((of) => [of, `the ${of}`] as const),
+    ...order.lines.map(({ name }, line) => [`${line}`, name] as const),
+  ];
+  const hint = "This decides which taxes are refunded, and what a later return refunds";
+  return <Field label="Applies to" name="part" value={row?.of ?? row?.line} options={options} hint={hint} />;
+}
+
+const refundFromForm = (
+  { refund = "", part, reference, ...values }: FormValues,
+  decimals: number,
+): RefundRequest => ({
+  refundMinor: parseAmountField("refund", refund, decimals),
+  ...(part && (/^\d/.test(part) ? { line: Number(part) } : { of: part })),
+  ...(reference && { reference }),
+  ...markFromForm(values),
+  ...noteFromForm(values),
+});
 
 export function RefundDialog({ order }: OrderProps): JSX.Element {
   const office = useOffice();
-  const purposes = refundTargetOptions(order);
-  const review = ({ refund = "", purpose, reference, ...values }: FormValues) => {
-    const body = {
-      refundMinor: parseAmountField("refund", refund, office.caller.decimals),
-      ...purposes[Number(purpose)]?.[1],
-      ...(reference && { reference }),
-      ...noteFromForm(values),
-    };
-    const message = (minor: number): string =>
-      `The refund is recorded. ${reference ? "Do not pay it again." : refundInstruction(office, minor)}`;
-    return reviewRefund(office, order, "refund", body, message);
-  };
+  const review = (values: FormValues) =>
+    reviewRefund(
+      office,
+      order,
+      "refund",
+      refundFromForm(values, office.caller.decimals),
+      "The refund is recorded.",
+    );
   return (
     <DialogButton label="Refund" title="Refund without a return" review={review}>
       <Field
@@ -47,53 +63,131 @@ export function RefundDialog({ order }: OrderProps): JSX.Element {
         required
         hint={`Up to ${office.money(netPayment(order))}, with tax`}
       />
+      <PartField order={order} />
+      <PaidElsewhereField />
       <Field
-        label="Applies to"
-        name="purpose"
-        options={purposes.map(([text], i) => [`${i}`, text])}
-        hint="This decides which taxes are refunded, and what a later return refunds"
-      />
-      <Field
-        label="Already paid as"
+        label={hasCorrections(office) ? "Reference" : "Already paid as"}
         name="reference"
-        hint="Your provider's id of the refund or chargeback, if the buyer has the money"
+        hint="The id of the transfer or chargeback"
       />
       <NoteField />
     </DialogButton>
   );
 }
 
-function causeText({ kind, exchangedFor, reference = "Without a return" }: RefundRow): string {
+/** The refund as it was before all its corrections. */
+function originalOf(rows: readonly RefundRow[], row: RefundRow): RefundRow {
+  const earlier = rows.find(({ refundId }) => refundId === row.corrects);
+  return earlier ? originalOf(rows, earlier) : row;
+}
+
+function CorrectDialog({
+  order,
+  row,
+  label,
+}: OrderProps & { row: RefundRow; label: string }): JSX.Element | false {
+  const office = useOffice();
+  const { money, caller, may } = office;
+  const { refundId, refundMinor, reversedAt, reference } = row;
+  const isOpen = !row.correctedBy && row.exchangedFor === undefined && (!reversedAt || order.owedMinor);
+  if (!isOpen || !may("checkout") || !hasCorrections(office)) return false;
+  const rows = refundRows(order);
+  const original = originalOf(rows, row);
+  const review = (values: FormValues) => {
+    const body = {
+      refundId,
+      ...(values.part === "" && { of: "order" }),
+      ...(values.freed && { freedPaidElsewhere: true }),
+      ...refundFromForm(values, caller.decimals),
+    };
+    return reviewRefund(office, order, "correction", body, "The refund is corrected.");
+  };
+  return (
+    <DialogButton
+      label={label}
+      submit="Correct"
+      title={`Correct refund ${refundId} of ${money(refundMinor)}`}
+      review={review}
+    >
+      <Field
+        label="Right amount"
+        name="refund"
+        required
+        value={reversedAt ? "" : (refundMinor / 10 ** caller.decimals).toFixed(caller.decimals)}
+        hint={reversedAt ? "What is still to be paid of this reversed refund" : "0 withdraws the refund"}
+      />
+      {original.kind === "refund" && !original.freedBy && <PartField order={order} row={row} />}
+      <PaidElsewhereField isSet={row.paidElsewhere} />
+      {rows.some((later) => later.kind !== "refund" && later.refundId > original.refundId) && (
+        <Field label="Any money that this frees was paid elsewhere" name="freed" type="checkbox" />
+      )}
+      <Field
+        label="Reference"
+        name="reference"
+        hint={reference ? `If empty, “${reference}” stays, unless you change how it was paid` : ""}
+      />
+      <NoteField />
+    </DialogButton>
+  );
+}
+
+/** Shows an open debt, and what the shop's program has noted in the metadata key `payout`. */
+export function UnsettledMoney({ order }: OrderProps): JSX.Element | false {
+  const { money } = useOffice();
+  const [{ owedMinor }, payout] = [order, order.metadata?.payout];
+  const reversed = refundRows(order).filter(({ reversedAt }) => reversedAt);
+  return (
+    !!(owedMinor || payout) && (
+      <section class="card stack unsettled" aria-label="Unsettled money">
+        {payout && (
+          <p>
+            <strong>Check the payout.</strong> {payout}
+          </p>
+        )}
+        {owedMinor && (
+          <div class="row">
+            <strong>The buyer is still owed {money(owedMinor)}, because a refund was reversed.</strong>
+            {reversed.map((row) => (
+              <CorrectDialog
+                key={row.refundId}
+                order={order}
+                row={row}
+                label={`Settle refund ${row.refundId}`}
+              />
+            ))}
+          </div>
+        )}
+      </section>
+    )
+  );
+}
+
+function causeText({ kind, exchangedFor, corrects, freedBy }: RefundRow): string {
+  if (corrects) return `Correction of ${corrects}`;
+  if (freedBy) return `Freed by ${freedBy}`;
   if (kind === "return") return exchangedFor === undefined ? "Return" : "Exchange";
-  return kind === "refund" ? reference : "Cancellation";
+  return kind === "refund" ? "Without a return" : "Cancellation";
 }
 
 export function RefundList({ order }: OrderProps): JSX.Element | false {
-  const office = useOffice();
-  const { money, may } = office;
+  const { money } = useOffice();
   const partsText = (breakdown: Api["RefundBreakdown"]): string =>
     breakdownRows(breakdown)
       .map(([name, minor]) => `${name} ${money(minor)}`)
       .join("; ");
-  const reversal = ({ refundId, refundMinor, reversedAt, exchangedFor }: RefundRow) => {
-    if (reversedAt !== undefined) return `reversed ${formatDateTime(reversedAt)}`;
-    const message = () => "The refund is reversed. If you still owe the buyer money, record a new refund.";
-    const review = (values: FormValues) =>
-      reviewRefund(office, order, "reversal", { refundId, ...noteFromForm(values) }, message);
-    return (
-      may("checkout") &&
-      exchangedFor === undefined && (
-        <DialogButton label="Reverse" title={`Reverse the refund of ${money(refundMinor)}`} review={review}>
-          <p>
-            Do this if the refund was mistyped or has failed, or if you won its dispute. It takes no money
-            back from the buyer, and the stock does not change.
-          </p>
-          <NoteField />
-        </DialogButton>
-      )
-    );
-  };
-  const rows = refundRows(order).filter(({ refundMinor }) => refundMinor);
+  const cause = (row: RefundRow) => [
+    [`${row.refundId}. ${causeText(row)}`, row.paidElsewhere && "paid elsewhere", row.reference]
+      .filter(Boolean)
+      .join(", "),
+    row.breakdown && <small>{partsText(row.breakdown)}</small>,
+  ];
+  const amount = ({ refundMinor, reversedAt }: RefundRow) =>
+    reversedAt ? <s>{money(refundMinor)}</s> : money(refundMinor);
+  const correction = (row: RefundRow) => [
+    row.reversedAt && <small>{row.correctedBy ? `replaced by ${row.correctedBy}` : "reversed"}</small>,
+    <CorrectDialog order={order} row={row} label="Correct" />,
+  ];
+  const rows = refundRows(order);
   return (
     rows.length > 0 && (
       <Section title="Refunds">
@@ -102,10 +196,10 @@ export function RefundList({ order }: OrderProps): JSX.Element | false {
           rows={rows}
           empty=""
           columns={[
-            ["Refund", (row) => [causeText(row), row.breakdown && <small>{partsText(row.breakdown)}</small>]],
+            ["Refund", cause],
             ["Date", ({ at }) => at && formatDateTime(at), "extra"],
-            ["Amount", ({ refundMinor }) => money(refundMinor), "number"],
-            ["Reversal", reversal],
+            ["Amount", amount, "number"],
+            ["Correction", correction],
           ]}
         />
       </Section>

@@ -2,11 +2,18 @@
 import type { JSX } from "preact";
 import { sum } from "../../market/changes/balances/line-shares.ts";
 import { formatInteger, plural } from "../shared/format.ts";
-import { type FormValues, noteFromForm, parseAmountField, restockFromForm } from "./form-values.ts";
+import {
+  type FormValues,
+  markFromForm,
+  noteFromForm,
+  parseAmountField,
+  restockFromForm,
+} from "./form-values.ts";
 import { DialogButton, Field, NoteField, WriteOffField } from "./forms.tsx";
 import { type Order, type OrderProps, useOffice } from "./office.ts";
 import { type RefundRequest, returnedUnitsOfLine } from "./refund-preview.ts";
-import { refundInstruction, reviewRefund } from "./review.tsx";
+import { PaidElsewhereField } from "./refunds.tsx";
+import { reviewRefund } from "./review.tsx";
 import { useLocationOptions } from "./shipping.tsx";
 
 /**
@@ -77,7 +84,7 @@ export function returnRequestBody(order: Order, values: FormValues, decimals: nu
   const named = isMissing ? { restock: false, missingAt: location } : location && { location };
   const where = place === "none" ? { restock: false } : named;
   const amount = values.refund && { refundMinor: parseAmountField("refund", values.refund, decimals) };
-  return { lines, ...where, ...amount, ...noteFromForm(values) };
+  return { lines, ...where, ...amount, ...markFromForm(values), ...noteFromForm(values) };
 }
 
 export function ReturnUnitsDialog({ order }: OrderProps): JSX.Element {
@@ -85,12 +92,12 @@ export function ReturnUnitsDialog({ order }: OrderProps): JSX.Element {
   const review = (values: FormValues) => {
     const body = returnRequestBody(order, values, office.caller.decimals);
     const units = plural(sum(returnedLines(order, values).map(({ quantity }) => quantity)), "unit");
-    const message = (minor: number): string => `${units} returned. ${refundInstruction(office, minor)}`;
-    return reviewRefund(office, order, "return", body, message);
+    return reviewRefund(office, order, "return", body, `${units} returned.`);
   };
   return (
     <DialogButton label="Return units" submit="Return them" review={review}>
       <ReturnFields order={order} amount="Refund amount" />
+      <PaidElsewhereField />
       <NoteField />
     </DialogButton>
   );
@@ -98,16 +105,14 @@ export function ReturnUnitsDialog({ order }: OrderProps): JSX.Element {
 
 export function CancelDialog({ order }: OrderProps): JSX.Element {
   const office = useOffice();
-  const message = (minor: number): string =>
-    `Order #${order.number} is cancelled. ${order.type === "buy" ? refundInstruction(office, minor) : `Reclaim ${office.money(minor)}.`}`;
   const review = (values: FormValues) => {
-    const body = { ...noteFromForm(values), ...restockFromForm(values) };
-    return reviewRefund(office, order, "cancellation", body, message);
+    const body = { ...noteFromForm(values), ...restockFromForm(values), ...markFromForm(values) };
+    return reviewRefund(office, order, "cancellation", body, `Order #${order.number} is cancelled.`);
   };
   return (
     <DialogButton label="Cancel the order" kind="danger" review={review}>
       <p>Bazaar moves no money. The review shows what to refund, and where the units go.</p>
-      {order.type === "buy" && <WriteOffField />}
+      {order.type === "buy" && [<WriteOffField />, <PaidElsewhereField />]}
       <NoteField />
     </DialogButton>
   );

@@ -4,7 +4,14 @@ import type { PreparedChange } from "./forms.tsx";
 import { type Office, type Order, RequestRefusedError, useOffice } from "./office.ts";
 import { Receipt } from "./pieces.tsx";
 import { breakdownRows } from "./receipt.ts";
-import { isSame, previewRefund, type RefundRequest, type RefundRow, refundRows } from "./refund-preview.ts";
+import {
+  isSame,
+  previewRefund,
+  type RecordedRefund,
+  type RefundAction,
+  type RefundRequest,
+  recordedRefund,
+} from "./refund-preview.ts";
 
 /** Computes a preview. Its `save` computes it again, and sends its request only if the result is the same. */
 export async function prepare<Preview extends { path: string; body: object; shown: object }>(
@@ -28,26 +35,31 @@ export async function prepare<Preview extends { path: string; body: object; show
 }
 
 export function RefundSummary(
-  props: Pick<Awaited<ReturnType<typeof previewRefund>>, "order" | "shown"> & { readonly result: string },
+  props: Pick<Awaited<ReturnType<typeof previewRefund>>, "shown"> & { readonly result: string },
 ): JSX.Element {
   const { money } = useOffice();
-  const { refundMinor, meantMinor, remainingMinor, breakdown, beyond, units } = props.shown;
+  const { shown } = props;
+  const { refundMinor, defaultMinor, overpaidMinor, freedMinor, owedMinor, breakdown, beyond } = shown;
   const { added = [], detail = [] } = Object.groupBy(
-    breakdownRows(breakdown),
+    breakdown ? breakdownRows(breakdown) : [],
     ([, , kind]) => kind ?? "added",
   );
-  const names = [...props.order.lines.map(({ name }) => name), "the shipping", "the fees"];
-  const sources = beyond.flatMap((minor, i) => (minor > 0 ? `${names[i]} (${money(minor)})` : []));
+  const warnings = [
+    refundMinor > defaultMinor && `Only ${money(defaultMinor)} is left of these units.`,
+    overpaidMinor && `An earlier refund has already paid ${money(overpaidMinor)} of this.`,
+    beyond.length > 0 && `The amount exceeds what you chose. The rest is taken from ${beyond.join(", ")}.`,
+    shown.isReferenceUsed && "This order already has a refund with this id.",
+    shown.dropsDebt && "This closes more of the order's debt than it pays.",
+    owedMinor && `The buyer is still owed ${money(owedMinor)} afterwards.`,
+  ].filter(Boolean);
   return (
     <>
       <Receipt rows={[...added, [props.result, refundMinor, "total"], ...detail]} />
-      {refundMinor > meantMinor && (
-        <p class="failure">
-          Only {money(meantMinor)} is left of what you chose. The rest is taken from {sources.join(", ")}.
-        </p>
+      {freedMinor && (
+        <p>This frees {money(freedMinor)} for units that came back since, and refunds that too.</p>
       )}
-      {props.shown.isReferenceUsed && <p class="failure">This order already has a refund with this id.</p>}
-      <p>{[...units, `${money(remainingMinor)} of the order's payment remains.`].join(" ")}</p>
+      {warnings.length > 0 && <p class="failure">{warnings.join(" ")}</p>}
+      <p>{[...shown.units, `${money(shown.remainingMinor)} of the order's payment remains.`].join(" ")}</p>
     </>
   );
 }
@@ -57,22 +69,35 @@ export const refundInstruction = ({ money }: Office, minor: number): string =>
     ? "Nothing is to be refunded."
     : `Refund ${money(minor)} with your payment provider, unless your shop does that by itself.`;
 
-/** Reviews a refund of any kind, or its reversal. `message` reports the success, given the recorded amount. */
+function payoutInstruction(office: Office, { payoutMinor, paidElsewhere }: RecordedRefund): string {
+  if (payoutMinor < 0)
+    return `If your payment provider has paid the old refund, the buyer has ${office.money(-payoutMinor)} too much.`;
+  return paidElsewhere && payoutMinor === 0
+    ? "It is paid elsewhere: do not pay it again."
+    : refundInstruction(office, payoutMinor);
+}
+
+/** Reviews a refund of any kind, or its correction. `message` reports the success. */
 export async function reviewRefund(
   office: Office,
   { number, type }: Order,
-  kind: RefundRow["kind"],
+  kind: RefundAction,
   asked: RefundRequest,
-  message: (minor: number) => string,
+  message: string,
 ): Promise<PreparedChange> {
   const { order, shown, save } = await prepare(office, () => previewRefund(office, number, kind, asked));
+  const instruction = (refund: RecordedRefund): string =>
+    type === "buy" ? payoutInstruction(office, refund) : `Reclaim ${office.money(refund.refundMinor)}.`;
   return {
-    summary: <RefundSummary order={order} shown={shown} result={type === "buy" ? "Refund" : "To reclaim"} />,
+    summary: [
+      <RefundSummary shown={shown} result={type === "buy" ? "Refund" : "To reclaim"} />,
+      (kind === "correction" || shown.paidElsewhere) && <p>{instruction(shown)}</p>,
+    ],
     async run() {
       // The API cannot refuse a change that arrives between the last reading and this request.
-      const { refundMinor, breakdown } = refundRows(await save()).at(-1) ?? shown;
-      const differs = kind !== "reversal" && !isSame(breakdown, shown.breakdown);
-      return `${message(refundMinor)}${differs ? " The recorded amounts differ from the review: see Refunds." : ""}`;
+      const recorded = recordedRefund(order, await save());
+      const differs = !isSame({ ...shown, ...recorded }, shown);
+      return `${message} ${instruction(recorded)}${differs ? " The recorded amounts differ from the review: see Refunds." : ""}`;
     },
   };
 }

@@ -1,9 +1,9 @@
 /** Lets tests call the office's previews without a browser, against a front-end and the market's real rules. */
 import type { TestContext } from "node:test";
-import { balancesSince } from "../../market/versions.ts";
+import { allocationsSince } from "../../market/versions.ts";
 import { shopFor } from "../../processes/frontend/testing/shop.test-support.ts";
 import type { FormValues } from "./form-values.ts";
-import type { Api, SendRequest } from "./office.ts";
+import { type Api, RequestRefusedError, type SendRequest } from "./office.ts";
 import type { TaxChoice } from "./quote.ts";
 
 /** The form's values for the taxes of an item or the shipping. */
@@ -16,12 +16,13 @@ export const taxValues = (of: number | "shipping", taxes: readonly TaxChoice[]):
     ]),
   );
 
-export async function officeFor(t: TestContext, rules: number = balancesSince) {
+export async function officeFor(t: TestContext, rules: number = allocationsSince) {
   const shop = await shopFor(t, { rules });
-  const request: SendRequest = async (method, path, body) => ({
-    data: await shop.ok(`${method} /api/-/${path}`, body),
-    position: 0,
-  });
+  const request: SendRequest = async (method, path, body) => {
+    const { data, error } = await shop.send(`${method} /api/-/${path}`, body);
+    if (error) throw new RequestRefusedError(error);
+    return { data, position: 0 };
+  };
   const caller = { decimals: 2, rules } as Api["Caller"];
   return { ...shop, request, caller, money: (minor: number) => `${minor}` };
 }

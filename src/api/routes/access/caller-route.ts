@@ -38,7 +38,7 @@ export const callerRoute = route("GET /caller", {
       market: market.name,
       currency: market.currency ?? "USD",
       decimals: marketDecimals(market),
-      rules: context.replicas.rules,
+      rules: context.replicas.rules?.version,
     };
     respondData(http, JSON.stringify({ key: name, ...key, ...facts }));
   },
