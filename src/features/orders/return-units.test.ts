@@ -53,7 +53,9 @@ test("a return restocks all its lines or none, and a later cancellation restocks
   });
   assert.deepEqual(lampAndRopeStock(shop), [9, 46]);
   const cancelled = shop.runOne({ kind: "cancel", id: requestIdInSession(3), order: firstOrder });
-  assert.ok(cancelled.kind === "returned" && cancelled.cancelledAt === at && cancelled.returns.length === 1);
+  assert.ok(
+    cancelled.kind === "order-state" && cancelled.cancelledAt === at && cancelled.returns?.length === 1,
+  );
   assert.deepEqual(lampAndRopeStock(shop), [10, 50]);
   assert.equal(reasonOf(shop.runOne(returnCommand(4, { 1: 1 }))), "already-cancelled");
   assert.equal(shop.recomputedHash(), formatHash(counters(shop.market).hash));

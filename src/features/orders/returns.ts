@@ -194,7 +194,7 @@ export function planReturn(
   const lacking =
     !restock && target && actor?.carriedFrom === undefined && checkWriteOff(market, lines, target.name);
   if (lacking) return lacking;
-  const amounts = amountsOfReturn(state, request.lines);
+  const amounts = amountsOfReturn(state, request);
   const { refundsFollowBalances } = orderRules.of(market);
   const due = amounts.map(({ paidMinor, leftMinor }) => (refundsFollowBalances ? leftMinor : paidMinor));
   const available = refundableAmount(state);

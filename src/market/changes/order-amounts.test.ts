@@ -59,7 +59,7 @@ test("the refunds for returning a line one unit at a time add up exactly to the 
   const lines = [{ line: 0, id, quantity: 1 }];
   const returns: ReturnRow[] = [];
   for (const refundMinor of [33, 33, 34]) {
-    assert.deepEqual(amountsOfReturn({ order, returns }, lines), [
+    assert.deepEqual(amountsOfReturn({ order, returns }, { lines }), [
       { paidMinor: refundMinor, leftMinor: refundMinor },
     ]);
     returns.push({ ...positionAndTime, order: order.number, lines, restocked: true, refundMinor });
@@ -72,7 +72,7 @@ test("a refund lowers what is left for the units of a later return", () => {
   const events = [
     { ...positionAndTime, kind: "order-refunded", order: order.number, refundMinor: 20 },
   ] as const;
-  assert.deepEqual(amountsOfReturn({ order, events }, [{ line: 0, quantity: 1 }]), [
+  assert.deepEqual(amountsOfReturn({ order, events }, { lines: [{ line: 0, quantity: 1 }] }), [
     { paidMinor: 25, leftMinor: 5 },
   ]);
 });

@@ -140,9 +140,15 @@ export const paidElsewhereTotal = (history: OrderHistory): number =>
   sumOfRefunds(refundSteps(history).filter(({ isPaidElsewhere }) => isPaidElsewhere));
 
 /** Returns the amounts of the units that a return would take, for each of its lines. No line may be listed twice. */
-export function amountsOfReturn(history: OrderHistory, lines: LineQuantities): readonly UnitAmounts[] {
+export function amountsOfReturn(
+  history: OrderHistory,
+  request: { readonly lines: LineQuantities; readonly paidElsewhere?: boolean },
+): readonly UnitAmounts[] {
   const steps = refundSteps(history);
-  return new RefundAllocator(history.order, steps, steps.length, "ignored").amountsOfUnits(lines);
+  return new RefundAllocator(history.order, steps, steps.length, "ignored").amountsOfUnits(
+    request.lines,
+    markOf(request).isExplicit,
+  );
 }
 
 /** Returns the id that the order's next refund gets. */

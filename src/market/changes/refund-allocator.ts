@@ -42,17 +42,23 @@ export class RefundAllocator {
     return totalOf(this.#balances.freed);
   }
 
-  /** Returns the amounts of the units that a return would take, for each of its lines. No line may be listed twice. */
-  amountsOfUnits(lines: LineQuantities): readonly UnitAmounts[] {
+  /**
+   * Returns the amounts of the units that a return would take, for each of its lines. No line may be listed twice. Unless
+   * the return `isExplicit`, they include the line's debt.
+   */
+  amountsOfUnits(lines: LineQuantities, isExplicit = false): readonly UnitAmounts[] {
     return lines.map(({ line, quantity }) => {
       const units = present(this.#balances.keptUnits[line], "a returned line");
-      return { paidMinor: units.paidFor(quantity), leftMinor: units.leftFor(quantity) };
+      return {
+        paidMinor: units.paidFor(quantity),
+        leftMinor: units.leftFor(quantity) - (isExplicit ? units.owed : 0),
+      };
     });
   }
 
   /** Applies the order's next step. */
   allocate(step: BalanceStep): Allocation {
-    const returned = this.amountsOfUnits(step.lines ?? []);
+    const returned = this.amountsOfUnits(step.lines ?? [], step.isExplicit);
     const ofPrice = Math.min(step.refundMinor, sum(returned.map(({ paidMinor }) => paidMinor)));
     const overpaidMinor = ofPrice - sum(returned.map(({ leftMinor }) => leftMinor));
     const portions = (this.#debts ?? this.#balances).apply(step);

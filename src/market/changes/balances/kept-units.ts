@@ -31,6 +31,8 @@ export class KeptUnits {
   readonly withheld = new Map<number, number>();
   /** How much of that each return has paid all the same, because the shop chose an amount above its default. */
   readonly advances = new Map<number, number>();
+  /** What corrections have added to each refund since the line's last return. No returned unit has borne that. */
+  readonly #increases = new Map<number, { readonly taken: number; readonly deducted: number }>();
 
   constructor(share: number, ordered: number, part: PaymentPart) {
     this.share = share;
@@ -78,6 +80,7 @@ export class KeptUnits {
     this.before += quantity;
     this.balance -= value;
     this.owed = 0;
+    this.#increases.clear();
   }
 
   /** What the line lacks to refund these units, if `reserved` of it is owed for other units. Negative if it has more. */
@@ -85,11 +88,31 @@ export class KeptUnits {
     return this.left - Math.max(0, this.part.paid - reserved);
   }
 
-  /** Call it after a refund has taken from the line. The refund counts towards returned units first, and then these. */
-  charge(root: number, reserved = 0): void {
+  /**
+   * Call it after a refund has taken from the line. The refund counts towards returned units first, and then these.
+   * `increase` is how much more it has taken than the refund that it corrects.
+   */
+  charge(root: number, reserved = 0, increase = 0): void {
     const lacking = Math.max(0, this.lacking(reserved));
-    this.owed -= Math.max(0, lacking - this.balance);
-    this.deduct(root, Math.min(lacking, this.balance));
+    this.deduct(root, lacking);
+    if (increase > 0) this.#addIncrease(root, increase, lacking);
+  }
+
+  #addIncrease(root: number, taken: number, deducted: number): void {
+    const before = this.#increases.get(root) ?? { taken: 0, deducted: 0 };
+    this.#increases.set(root, { taken: before.taken + taken, deducted: before.deducted + deducted });
+  }
+
+  /** Lowers the increase of a refund by up to `amount`, and returns the rest of `amount`. */
+  #undoIncrease(root: number, amount: number): number {
+    const { taken = 0, deducted = 0 } = this.#increases.get(root) ?? {};
+    const [undone, kept] = [
+      Math.min(amount, taken),
+      Math.min(amount, deducted, this.deductions.get(root) ?? 0),
+    ];
+    this.#addIncrease(root, -undone, -kept);
+    this.deduct(root, -kept);
+    return amount - undone;
   }
 
   deduct(root: number, amount: number): void {
@@ -102,11 +125,9 @@ export class KeptUnits {
    * they bore the refund. Returns what is due for the returned ones.
    */
   giveBack(root: number, amount: number): number {
+    const rest = this.#undoIncrease(root, amount);
     const [deducted, withheld] = [this.deductions.get(root) ?? 0, this.withheld.get(root) ?? 0];
-    const [kept = 0, returned = 0] = splitByWeight(Math.min(amount, deducted + withheld), [
-      deducted,
-      withheld,
-    ]);
+    const [kept = 0, returned = 0] = splitByWeight(Math.min(rest, deducted + withheld), [deducted, withheld]);
     this.deduct(root, -kept);
     addTo(this.withheld, root, -returned);
     let due = returned;

@@ -51,6 +51,13 @@ export interface BalanceStep extends RefundTarget {
   readonly freedBy?: number;
 }
 
+interface Funds {
+  /** What the parts had for the refund when it was first recorded. A correction keeps these proportions. */
+  readonly available: AmountsByPart;
+  /** What is taken only when nothing else is left. */
+  readonly reserved: AmountsByPart;
+}
+
 /** The units of a return. */
 export interface ReturnedUnits {
   /** What was paid for them, and what the return refunds by default. */
@@ -59,16 +66,14 @@ export interface ReturnedUnits {
   /** Whether the return was made under rules 11 or later. */
   readonly followsBalances: boolean;
   /** Takes the return's refund. What exceeds its default pays `debts` first. */
-  take(amount: number, debts?: AmountsByPart): RefundedPortion[];
+  take(amount: number, debts?: AmountsByPart, funds?: Funds): RefundedPortion[];
 }
 
-export interface AppliedRefund {
+export interface AppliedRefund extends Pick<Funds, "available"> {
   readonly step: BalanceStep;
   /** The refund's id before any correction. Roots are in the order in which the refunds were first recorded. */
   readonly root: number;
   readonly portions: RefundedPortion[];
-  /** What the parts had for this refund when it was first recorded. */
-  readonly available: AmountsByPart;
   readonly returned: ReturnedUnits | undefined;
 }
 
@@ -101,7 +106,7 @@ export class OrderBalances {
 
   /**
    * Applies the order's next step, and returns what it takes from each part. A reversal must be followed by the refund
-   * that corrects it. `reserved` is owed for reversed returns, and is taken last.
+   * that corrects it. `reserved` is owed after reversals, and is taken last.
    */
   apply(step: BalanceStep, reserved: AmountsByPart = new Map()): readonly RefundedPortion[] {
     const isWithdrawn = this.#lastStep?.kind === "reversal";
@@ -114,20 +119,20 @@ export class OrderBalances {
     const portions =
       isSame && isWithdrawn
         ? repeatPortions(old.portions, 1)
-        : (returned?.take(step.refundMinor) ?? this.#takeRefund(step, available));
+        : (returned?.take(step.refundMinor, undefined, { available, reserved }) ??
+          this.#takeRefund(step, { available, reserved }));
     const refund = { step, root, available, returned, portions };
     this.addRemainders(refund);
     this.remember(refund, old);
     if (old !== undefined) this.freed = this.#free(old, refund, reserved);
-    for (const units of this.keptUnits) units.charge(root, reserved.get(units.part));
+    const more = old && without(paidByPart(portions), paidByPart(old.portions));
+    for (const units of this.keptUnits) units.charge(root, reserved.get(units.part), more?.get(units.part));
     return portions;
   }
 
   #describeNewRefund(step: BalanceStep, reserved: AmountsByPart): Omit<AppliedRefund, "step" | "portions"> {
-    const owed = new Map(reserved);
-    for (const units of this.keptUnits) addTo(owed, units.part, units.owed);
     const available =
-      step.freedBy === undefined ? without(remainingAmountsByPart(this.parts), owed) : this.freed;
+      step.freedBy === undefined ? without(remainingAmountsByPart(this.parts), reserved) : this.freed;
     return {
       root: step.refundId,
       available,
@@ -136,10 +141,13 @@ export class OrderBalances {
   }
 
   /** Takes a refund from the parts that it names, in proportion to `available`. */
-  #takeRefund(step: BalanceStep, available: AmountsByPart): RefundedPortion[] {
+  #takeRefund(step: BalanceStep, funds: Funds): RefundedPortion[] {
     const meant = this.partsNamedBy(step);
-    const shares = cappedAt(step.refundMinor, new Map(meant.map((part) => [part, available.get(part) ?? 0])));
-    return this.takeFromParts(step.refundMinor, [shares, remainingAmountsByPart(meant)]);
+    const shares = cappedAt(
+      step.refundMinor,
+      new Map(meant.map((part) => [part, funds.available.get(part) ?? 0])),
+    );
+    return this.takeFromParts(step.refundMinor, [shares, remainingAmountsByPart(meant)], funds);
   }
 
   /** Gives back to each line what `refund` takes less than `old`, and returns the share that the buyer must get now. */
@@ -192,10 +200,10 @@ export class OrderBalances {
     // An amount that the shop chose may exceed what is left of the units. Up to their price, it stays in their lines.
     const restOfPrices = new Map(returned.map(({ part, paid, value }) => [part, Math.max(0, paid - value)]));
     const followsBalances = lines.some(({ leftMinor }) => leftMinor !== undefined);
-    const take = (amount: number, debts: AmountsByPart = new Map()): RefundedPortion[] => {
+    const take = (amount: number, debts: AmountsByPart = new Map(), funds?: Funds): RefundedPortion[] => {
       const free = returned.filter(({ part }) => part.paid === 0);
       const portions = free.map(({ part, quantity, count }) => deductFraction(part, quantity, count));
-      portions.push(...this.takeFromParts(amount, [values, debts, restOfPrices]));
+      portions.push(...this.takeFromParts(amount, [values, debts, restOfPrices], funds));
       for (const { part, price, isAdjusted, value } of followsBalances ? returned : []) {
         const taken = portions.filter(({ from }) => from === part);
         if (!isAdjusted && part.paid > 0 && sum(paidAmounts(taken)) === value)
@@ -228,19 +236,27 @@ export class OrderBalances {
    * Deducts a refund from the `preferred` parts first, each up to its amount, then from shipping, fees and goods. Within each group it
    * is split proportionally.
    */
-  takeFromParts(amount: number, preferred: readonly AmountsByPart[]): RefundedPortion[] {
+  takeFromParts(amount: number, preferred: readonly AmountsByPart[], funds?: Funds): RefundedPortion[] {
     const portions: RefundedPortion[] = [];
     let left = amount;
     const ofKind = (kind: string) => remainingAmountsByPart(this.parts.filter((part) => part.kind === kind));
-    for (const limits of [...preferred, ...["shipping", "fee", "goods"].map(ofKind)]) {
-      if (left === 0) break;
-      const available = Array.from(limits, ([{ paid }, limit]) => Math.min(paid, limit));
+    const take = (limits: AmountsByPart): void => {
+      if (left === 0) return;
+      const available = Array.from(limits, ([part, limit]) =>
+        Math.min(Math.max(0, part.paid - (funds?.reserved.get(part) ?? 0)), limit),
+      );
       const shares = splitByWeight(Math.min(left, sum(available)), available);
       for (const [i, part] of [...limits.keys()].entries())
         if (shares[i]) portions.push(deductFraction(part, shares[i], part.paid));
       left -= sum(shares);
+    };
+    for (const limits of [...preferred, ofKind("shipping"), ofKind("fee")]) take(limits);
+    if (funds && left > 0) {
+      const goods = new Map([...funds.available].filter(([{ kind }]) => kind === "goods"));
+      take(cappedAt(left, without(goods, paidByPart(portions))));
     }
-    return portions;
+    take(ofKind("goods"));
+    return funds && left > 0 ? [...portions, ...this.takeFromParts(left, preferred)] : portions;
   }
 }
 

@@ -90,7 +90,14 @@ export class InferredDebts {
       this.#payAfterCancellation(old.step.refundMinor);
     }
     this.#repeatable = [];
-    this.#balances.apply(step, this.#reserved);
+    // The lines' debts are reserved during the step, so that it cannot pay them.
+    const reserved = new Map(this.#reserved);
+    const lineDebts = new Map(this.#balances.keptUnits.map((units) => [units, units.owed]));
+    for (const [units, owed] of lineDebts) {
+      addTo(reserved, units.part, owed);
+      units.owed = 0;
+    }
+    this.#balances.apply(step, reserved);
     const applied = this.#balances.refund(step.refundId);
     const values = applied.returned?.values;
     this.#keep({
@@ -99,6 +106,7 @@ export class InferredDebts {
       settled: cappedAt(step.refundMinor, values ?? old?.settled ?? new Map()),
     });
     if (old !== undefined && !wasReversed) this.#makeUp(old, -1);
+    for (const [units, owed] of lineDebts) units.owed += owed;
     return applied.portions;
   }
 
