@@ -63,7 +63,9 @@ export function changeSourcesForOrder(
   const cancellations = (state.cancellation === undefined ? [] : [state.cancellation]).filter(isNew);
   function* journal(): Iterable<JournalRow> {
     const rows = [...orders, ...(state.returns ?? []), ...(state.events ?? []), ...cancellations];
-    for (const { position } of rows.filter(isNew).sort((a, b) => a.position - b.position)) {
+    // A cancellation shares its position with the event that has its refund.
+    const positions = new Set(rows.filter(isNew).map((row) => row.position));
+    for (const position of [...positions].sort((a, b) => a - b)) {
       const row = journalAt(position);
       if (row !== undefined) yield row;
     }
