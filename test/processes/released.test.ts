@@ -132,16 +132,19 @@ for (const { format, rules } of [
   { format: 8, rules: 10 },
   { format: "8-stocks", rules: 10 },
   { format: 9, rules: 11 },
+  { format: "9-stocks", rules: 11 },
 ] as const) {
   // These directories need the full depth. The standard depth restores the same markets from a replica or an archive.
-  if ([3, 4, 5, "7-stocks", "8-stocks"].includes(format) && !isFullDepth) continue;
+  if ([3, 4, 5, "7-stocks", "8-stocks", "9-stocks"].includes(format) && !isFullDepth) continue;
   test(`a data directory written in the released format ${format} can still be opened, and answers requests as that release did`, (t) =>
     testReleasedDataDirectory(t, format, rules));
 }
 
 // Unless the tests run at full depth, restore only the backup of format 2. The tests below restore the later
 // formats from an archive, which begins with a backup, or from a replica.
-for (const format of isFullDepth ? ([2, 3, 4, 5, 6, 7, "7-stocks", 8, "8-stocks", 9] as const) : [2]) {
+for (const format of isFullDepth
+  ? ([2, 3, 4, 5, 6, 7, "7-stocks", 8, "8-stocks", 9, "9-stocks"] as const)
+  : [2]) {
   test(`a market restored from a backup in the released format ${format} answers requests as that release did`, async (t) => {
     const backup = join(temporaryDirectory(t), "market.backup");
     writeFileSync(backup, gunzipSync(readFileSync(releasedFile(format, "market.backup.gz"))));
@@ -152,8 +155,8 @@ for (const format of isFullDepth ? ([2, 3, 4, 5, 6, 7, "7-stocks", 8, "8-stocks"
 }
 
 for (const format of isFullDepth
-  ? ([6, 7, "7-stocks", 8, "8-stocks", 9] as const)
-  : ([6, "7-stocks", 8, "8-stocks", 9] as const)) {
+  ? ([6, 7, "7-stocks", 8, "8-stocks", 9, "9-stocks"] as const)
+  : ([6, "7-stocks", 8, "8-stocks", 9, "9-stocks"] as const)) {
   test(`a market restored from an archive in the released format ${format} answers requests as that release did`, async (t) => {
     const archive = join(temporaryDirectory(t), "archive");
     unpackReleasedData(format, archive, "archive.tar.gz");
@@ -164,7 +167,7 @@ for (const format of isFullDepth
 }
 
 for (const format of isFullDepth
-  ? ([1, 2, 3, 4, 5, 6, 7, "7-stocks", 8, "8-stocks", 9] as const)
+  ? ([1, 2, 3, 4, 5, 6, 7, "7-stocks", 8, "8-stocks", 9, "9-stocks"] as const)
   : [1, 3, 4, 5]) {
   test(`backing up a stopped replica of the released format ${format} leaves its database unchanged, and the backup can be restored`, async (t) => {
     const [data, backup] = ["data", "backup"].map((name) => join(temporaryDirectory(t), name)) as [
