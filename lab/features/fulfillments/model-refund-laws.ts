@@ -164,10 +164,14 @@ function checkNothingIsWithheld(order: Order, shown: ReplyData): void {
 }
 
 /**
- * A return refunds its units' share of what the order's page has promised. After a reversal, it may also pay its lines'
- * debts. Call this before the units are marked as returned.
+ * A return refunds its units' share of what the order's page has promised. After a reversal, that includes the lines' debts,
+ * which only a return without `paidElsewhere` pays. Call this before the units are marked as returned.
  */
-export function checkDefaultRefund(order: Order, lines: readonly LineUnits[], refundMinor: number): void {
+export function checkDefaultRefund(
+  order: Order,
+  lines: readonly LineUnits[],
+  { amountMinor, mark }: Pick<Refund, "amountMinor" | "mark">,
+): void {
   const { shown, hasReversal } = order.till;
   if (shown === undefined) return;
   const share = sum(
@@ -175,6 +179,8 @@ export function checkDefaultRefund(order: Order, lines: readonly LineUnits[], re
       ({ line, quantity }) => (returnable(order, shown, line) * quantity) / order.keptUnits(line).length,
     ),
   );
-  const most = hasReversal ? sum(lines.map(({ line }) => returnable(order, shown, line))) : share;
-  assertBetween(`the refund for a return of order ${shown.number}`, refundMinor, share, most, lines.length);
+  const paysDebts = hasReversal && mark.paidElsewhere === undefined;
+  const least = paysDebts ? share : share - (shown.owedMinor ?? 0);
+  const most = paysDebts ? sum(lines.map(({ line }) => returnable(order, shown, line))) : share;
+  assertBetween(`the refund for a return of order ${shown.number}`, amountMinor, least, most, lines.length);
 }

@@ -66,7 +66,7 @@ function refundReturn(
   refund: Pick<Refund, "amountMinor" | "mark" | "state">,
 ): void {
   const isDefault = back.refundMinor === undefined;
-  if (isDefault) checkDefaultRefund(order, back.lines, refund.amountMinor);
+  if (isDefault) checkDefaultRefund(order, back.lines, refund);
   else assertMatchesModel("the chosen refund for a return", refund.amountMinor, back.refundMinor);
   order.till.hasChosenAmount ||= !isDefault;
   order.till.refundUnits({ ...refund, lines: isDefault ? back.lines.map(({ line }) => line) : undefined });
