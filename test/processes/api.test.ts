@@ -10,6 +10,7 @@ import { eventually } from "../../lab/harness/wait.ts";
 import { builtinMarkets } from "../../src/market/definition/builtin-markets.ts";
 import type { MarketDefinition } from "../../src/market/definition/definition.ts";
 import { requestLimits } from "../../src/market/values/request-limits.ts";
+import { ReplyChecker } from "../../src/processes/frontend/testing/reply-checker.test-support.ts";
 import { type ApiTestRow, buildApiTestTable } from "./api-table.test-support.ts";
 import { isFullDepth, startMarket } from "./market.test-support.ts";
 
@@ -28,25 +29,29 @@ const parseBody = ({ body }: Answer): Body => JSON.parse(body) as Body;
  */
 class ApiTableRunner {
   readonly #market: Market;
+  readonly #replyChecker: ReplyChecker;
   readonly coveredOperations = new Set<string>();
   readonly coveredRefusals = new Set<string>();
   #previousReply: Body = {};
   #idempotencyKeyCount = 0;
 
-  constructor(market: Market) {
+  constructor(market: Market, resource: string) {
+    this.#replyChecker = new ReplyChecker(resource);
     this.#market = market;
   }
 
   async #send(row: ApiTestRow, path: string, key: string | undefined): Promise<Answer> {
     const { body, type } = row;
     const method = row.call.slice(0, row.call.indexOf(" "));
-    return await call(`${this.#market.url}${path}`, {
+    const answer = await call(`${this.#market.url}${path}`, {
       method,
       ...(body !== undefined && (typeof body === "string" ? { text: body } : { body })),
       ...(type !== undefined && { type }),
       ...(key !== undefined && { key }),
       ...(row.token !== "" && { token: row.token ?? operatorToken }),
     });
+    this.#replyChecker.check(method, path, answer);
+    return answer;
   }
 
   async checkRow(row: ApiTestRow): Promise<void> {
@@ -206,7 +211,7 @@ describe("the HTTP API", { concurrency: true }, () => {
         definition: { ...definition, restock: undefined },
         ...(isStandalone && { catalogs: 0, words: ["--standalone"] }),
       });
-      const asker = new ApiTableRunner(market);
+      const asker = new ApiTableRunner(market, definition.resource);
       for (const row of buildApiTestTable(definition, isStandalone))
         await t.test(`the API test case for ${row.call} passes: ${row.what}`, () => asker.checkRow(row));
       await t.test("the metrics are served as plain text", async () => {

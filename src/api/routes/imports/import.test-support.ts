@@ -1,6 +1,6 @@
 /** Test helpers that import files into an in-process market, and read its items back. */
 import assert from "node:assert/strict";
-import { fetchAnswer, type World } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import type { World } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 
 interface ImportOutcome {
   readonly added: number;
@@ -33,7 +33,7 @@ export const askSimilarOptions = { config: { importSimilar: "ask" } };
 export const setStockQuery = "?setStock=true";
 
 export const postImport = (world: World, body: string, query = "") =>
-  fetchAnswer(`${world.url}/stocks/import${query}`, { method: "POST", body });
+  world.get(`/stocks/import${query}`, { method: "POST", body });
 
 export async function importSuccessfully(world: World, file: string, query = ""): Promise<ImportOutcome> {
   const { body } = await postImport(world, file, query);

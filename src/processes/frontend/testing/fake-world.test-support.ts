@@ -16,9 +16,13 @@ import type { Restoration } from "../../../protocol/restoration.ts";
 import { startFrontend } from "../main.ts";
 import { FakeCatalog } from "./fake-catalog.test-support.ts";
 import { FakeMarket, FakeReplica } from "./fake-replica.test-support.ts";
+import { type ReceivedReply, ReplyChecker } from "./reply-checker.test-support.ts";
 
 export const cluster = "test-cluster";
 export const stocks = present(builtinMarkets.get("stocks"), "the stock market");
+
+/** Keyed by the path segment of the items. All tests of a process share them, so that each schema is compiled once. */
+const replyCheckers = new Map<string, ReplyChecker>();
 
 export async function until(what: string, holds: () => boolean): Promise<void> {
   const limitMs = performance.now() + 20_000;
@@ -42,7 +46,10 @@ export interface World {
   readonly events: ProcessEvent[];
   /** The records of the access log. Empty unless `config` sets `hasAccessLog`. */
   readonly requests: RequestRecord[];
-  /** Sends a GET request. `path` is relative to the front-end's base URL. */
+  /**
+   * Sends a request, by default a GET. `path` is relative to the front-end's base URL. Like `post`, it throws if the
+   * reply contradicts the OpenAPI document.
+   */
   get(path: string, init?: RequestInit): Promise<Answer>;
   post(path: string, body: unknown, headers?: Record<string, string>): Promise<Answer>;
   setDraining(isDraining: boolean): void;
@@ -114,9 +121,17 @@ export async function startWorld(options: WorldOptions = {}): Promise<World> {
   const events: ProcessEvent[] = [];
   const requests: RequestRecord[] = [];
   const url = `http://127.0.0.1:${port}`;
+  const get: World["get"] = (path, init) =>
+    fetchAnswer(url + path, init, (reply) => {
+      if (options.dialect !== undefined && !path.startsWith("/api/")) return;
+      const { resource } = { market: stocks, ...options.config }.market;
+      const checker = replyCheckers.get(resource) ?? new ReplyChecker(resource);
+      replyCheckers.set(resource, checker);
+      checker.check(init?.method ?? "GET", path, reply);
+    });
   const client: Pick<World, "get" | "post"> = {
-    get: (path, init) => fetchAnswer(url + path, init),
-    post: (path, body, headers) => post(url + path, body, headers),
+    get,
+    post: (path, body, headers) => get(path, postRequest(body, headers)),
   };
   let setDraining: World["setDraining"] = () => {};
   const started = startFrontend(
@@ -251,24 +266,33 @@ export interface Answer {
   };
 }
 
-export async function fetchAnswer(url: string, init?: RequestInit): Promise<Answer> {
+export async function fetchAnswer(
+  url: string,
+  init?: RequestInit,
+  check?: (reply: ReceivedReply) => void,
+): Promise<Answer> {
   const response = await fetch(url, init);
   const text = await response.text();
   assert.ok(text.endsWith("}\n"), `no whole line of JSON: ${text.slice(-100)}`);
   // No reply may be cacheable, because an HTTP cache cannot know when stock changes.
   assert.equal(response.headers.get("cache-control"), "no-store");
+  check?.({ status: response.status, headers: response.headers, body: text });
   const body = JSON.parse(text) as Omit<Answer["body"], "list">;
   const list = Array.isArray(body.data) ? (body.data as readonly ReplyData[]) : [];
   return { status: response.status, headers: response.headers, body: { ...body, list } };
 }
 
-export function post(url: string, body: unknown, headers: Record<string, string> = {}): Promise<Answer> {
+function postRequest(body: unknown, headers: Record<string, string> = {}): RequestInit {
   const text = typeof body === "string" ? body : JSON.stringify(body);
-  return fetchAnswer(url, {
+  return {
     method: "POST",
     body: text,
     headers: { "content-type": "application/json", ...headers },
-  });
+  };
+}
+
+export function post(url: string, body: unknown, headers?: Record<string, string>): Promise<Answer> {
+  return fetchAnswer(url, postRequest(body, headers));
 }
 
 /** Returns the request headers that carry this idempotency key. */
