@@ -31,6 +31,7 @@ interface Payment {
   readonly breakdown: Omit<RefundBreakdown, "taxes">;
   readonly taxes: readonly TaxWithBase[];
   readonly refundReference?: string | undefined;
+  readonly isPaidElsewhere?: boolean | undefined;
 }
 
 function* paymentsAndRefunds(state: OrderState): Iterable<Payment> {
@@ -54,7 +55,7 @@ function* paymentsAndRefunds(state: OrderState): Iterable<Payment> {
     taxes: collectedTaxes(order),
   };
   const refunds = withRefundedTaxes(order, withBreakdowns(order, refundSteps(state)));
-  for (const { kind, at, refundMinor, breakdown, taxes, exchangedFor, texts } of refunds)
+  for (const { kind, at, refundMinor, breakdown, taxes, exchangedFor, texts, isPaidElsewhere } of refunds)
     yield {
       kind: exchangedFor === undefined ? kind : "exchange-return",
       at,
@@ -64,6 +65,7 @@ function* paymentsAndRefunds(state: OrderState): Iterable<Payment> {
       breakdown,
       taxes,
       refundReference: refundReference(texts),
+      isPaidElsewhere,
     };
 }
 
@@ -80,7 +82,13 @@ interface PaymentsLayout {
   rows(payment: Payment): readonly (readonly (number | string)[])[];
 }
 
-const amountHeadings = "amount,goods,discount,shipping,fee,tax,included_tax,exchange_credit";
+const amountHeadings = {
+  headings: "amount,goods,discount,shipping,fee,tax,included_tax,exchange_credit",
+  lastHeadings: ["paid_elsewhere"],
+};
+
+const paidElsewhereCell = ({ isPaidElsewhere, totalMinor }: Payment): number | "" =>
+  isPaidElsewhere ? -totalMinor : "";
 
 function amountCells({ sign, totalMinor, creditMinor, breakdown, taxes }: Payment): readonly number[] {
   const { goodsMinor, discountMinor, shippingMinor, feeMinor } = breakdown;
@@ -96,13 +104,18 @@ const paymentsLayouts = {
    * columns then add up to the gross amounts in the sales report.
    */
   payments: {
-    headings: amountHeadings,
+    ...amountHeadings,
     rows: (payment) =>
       payment.kind === "exchange-return"
         ? []
-        : [amountCells(payment).map((amount, i) => (i > 0 && payment.sign < 0 ? "" : amount))],
+        : [
+            [
+              ...amountCells(payment).map((amount, i) => (i > 0 && payment.sign < 0 ? "" : amount)),
+              paidElsewhereCell(payment),
+            ],
+          ],
   },
-  parts: { headings: amountHeadings, rows: (payment) => [amountCells(payment)] },
+  parts: { ...amountHeadings, rows: (payment) => [[...amountCells(payment), paidElsewhereCell(payment)]] },
   taxes: {
     headings: "label,included,collected,refunded,net",
     lastHeadings: ["taxable_collected", "taxable_refunded", "taxable_net", "undetermined"],
