@@ -16,15 +16,17 @@ import type { returns } from "../features/orders/returns.ts";
 import { unitsWrittenOff } from "../features/orders/write-off.ts";
 import type { ValueOf } from "../lib/codec.ts";
 import type { OrderNumber, Position } from "../lib/units.ts";
+import type { BalanceStep } from "../market/changes/balances/order-balances.ts";
 import type { AnyChange, PersonalRow } from "../market/changes/change.ts";
 import {
-  type RefundStep,
+  nextRefundId,
   refundableAmount,
   refundOfReturn,
   refundSteps,
 } from "../market/changes/order-amounts.ts";
 import type { orderCancelled, unitsReturned } from "../market/changes/order-changes.ts";
 import { countUnits, hasReturnedUnits, unitsByLine } from "../market/changes/order-units.ts";
+import { RefundAllocator } from "../market/changes/refund-allocator.ts";
 import { erasedReference } from "../market/changes/shown-order.ts";
 import type { Market } from "../market/state/market.ts";
 import { hasOrder } from "../market/state/order-numbers.ts";
@@ -193,28 +195,38 @@ function restoredRefund(refundId: number, { state, source, target }: CarryOverCo
 }
 
 function copyCorrection(change: RecordedEvent<"refund-corrected">, context: CarryOverContext): CopiedCommand {
-  const [{ order, of, line, replacement, freed }, { state, source }] = [change, context];
+  const [{ order, of, line, replacement, freed }, { state }] = [change, context];
   const old = restoredRefund(change.refundId, context);
   if (old === undefined) return { isExact: false };
+  const [{ refundId }, before] = [old, refundSteps(state)];
+  const stands = !before.some((step) => step.kind === "reversal" && step.refundId === refundId);
   const refundMinor = Math.min(
     replacement.refundMinor,
-    refundableAmount(state) + (change.withdrawn ? old.refundMinor : 0),
+    refundableAmount(state) + (stands ? old.refundMinor : 0),
   );
   const reference = textsUnlessErased(change.texts, state)?.reference;
   const part = line === undefined ? { of: of ?? ("order" as const) } : { line };
   // What a correction frees is decided again, from the refunds before it.
-  const amounts = (steps: readonly RefundStep[]): string => steps.map((step) => step.refundMinor).join();
-  const at = refundWithId(source, replacement.allocation.refundId)?.position ?? 0;
+  const steps: BalanceStep[] = [...before];
+  if (stands) steps.push({ kind: "reversal", refundId, refundMinor: -old.refundMinor, isExplicit: true });
+  steps.push({
+    ...change,
+    kind: "refund",
+    refundId: nextRefundId(before),
+    refundMinor,
+    corrects: refundId,
+    isExplicit: true,
+  });
+  const { freedMinor } = new RefundAllocator(state.order, steps, steps.length, "ignored");
   return {
     command: {
-      ...({ kind: "correct-refund", order, refundId: old.refundId, refundMinor } as const),
+      ...({ kind: "correct-refund", order, refundId, refundMinor } as const),
       paidElsewhere: replacement.paidElsewhere,
       freedPaidElsewhere: freed?.paidElsewhere === true,
       ...(reference !== undefined && { reference }),
       ...((of !== old.of || line !== old.line) && part),
     },
-    isExact:
-      amounts(refundSteps(state)) === amounts(refundSteps(source).filter(({ position }) => position < at)),
+    isExact: refundMinor === replacement.refundMinor && freedMinor === (freed?.refundMinor ?? 0),
     rules: allocationsSince,
   };
 }

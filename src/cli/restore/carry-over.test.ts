@@ -1,14 +1,16 @@
 import assert from "node:assert/strict";
 import { rmSync, truncateSync } from "node:fs";
 import { type TestContext, test } from "node:test";
+import fc from "fast-check";
+import { testSeed } from "../../../scripts/test-seed.ts";
 import { renderChangePage } from "../../api/http/pages/render-change-page.ts";
 import { findItem, idempotencyKeyId, named, order, tick } from "../../app/fixture.test-support.ts";
 import { type Command, latestRules } from "../../app/schema.ts";
 import { parseChanges } from "../../client/parse-changes.ts";
 import { present } from "../../lib/assert.ts";
-import { longTest } from "../../lib/depth.test-support.ts";
+import { byDepth, longTest } from "../../lib/depth.test-support.ts";
 import { orderNumber, position } from "../../lib/units.ts";
-import { refundedTotal, refundSteps } from "../../market/changes/order-amounts.ts";
+import { paidElsewhereTotal, refundedTotal, refundSteps } from "../../market/changes/order-amounts.ts";
 import { fulfillmentStateOf } from "../../market/changes/order-units.ts";
 import { withBreakdowns } from "../../market/changes/refund-breakdown.ts";
 import { createRenderer } from "../../market/changes/renderer.ts";
@@ -503,3 +505,91 @@ longTest("a restore to a moment under rules 10 repeats the undo of a parcel afte
   const summary = await summarizeOrders(await shop.restore(moment));
   assert.equal(summary, "partial 500, unfulfilled 0, unfulfilled 0; 5 free");
 });
+
+const correct = (order: number, refundId: number, fields: object) =>
+  command("correct-refund", { order, refundId, freedPaidElsewhere: false, ...fields });
+
+/** What a payout program lets the provider keep of order 0. */
+async function providerBalance(shop: ArchivedShop): Promise<number> {
+  const state = await readOrderState(shop, 0);
+  return 1_000 - refundedTotal(state) + paidElsewhereTotal(state);
+}
+
+longTest("restores carry marks and corrections once, so that the provider pays nothing twice", async (t) => {
+  const [paidElsewhere, refundMinor, refundId] = [fc.boolean(), fc.nat(400), fc.integer({ min: 1, max: 4 })];
+  const some = (fields: Record<string, fc.Arbitrary<unknown>>) => fc.record(fields, { requiredKeys: [] });
+  const part = fc.constantFrom({}, { line: 0 }, { of: "goods" }, { reference: "dp_1" });
+  const request = fc.oneof(
+    fc
+      .tuple(refundMinor, part, some({ paidElsewhere }))
+      .map(([minor, of, mark]) => refund(0, minor, { ...of, ...mark })),
+    some({ paidElsewhere, refundMinor }).map((fields) => returnUnits(0, fields)),
+    some({ paidElsewhere }).map((mark) => command("cancel", { order: 0, ...mark })),
+    refundId.map((id) => command("reverse-refund", { order: 0, refundId: id })),
+    {
+      weight: 3,
+      arbitrary: fc
+        .tuple(refundId, part, some({ paidElsewhere, refundMinor, freedPaidElsewhere: paidElsewhere }))
+        .map(([id, of, fields]) => correct(0, id, { ...of, ...fields })),
+    },
+  );
+  const refundsOf = async (shop: ArchivedShop) => {
+    const state = await readOrderState(shop, 0);
+    const steps = withBreakdowns(state.order, refundSteps(state));
+    return steps.map((step) => [
+      step.at,
+      step.allocation,
+      step.isPaidElsewhere,
+      step.of,
+      step.line,
+      step.texts?.reference,
+    ]);
+  };
+  const check = async (rules: number, requests: readonly Command[]): Promise<void> => {
+    t.mock.timers.reset();
+    const [shop] = await createShopWithOrders(t, rules);
+    await shop.run(refund(0, 300));
+    const [moment, shared] = [Date.now(), shop.state.market.position];
+    await shop.run({ kind: "adopt-rules", version: latestRules }, ...requests);
+    const first = await shop.restore(moment);
+    for (const restored of [first, await first.restore()]) {
+      assert.equal(await providerBalance(restored), await providerBalance(shop));
+      assert.deepEqual(await refundsOf(restored), await refundsOf(shop));
+      assert.throws(() => restored.readRestoredFile(notCarriedWarningFile), /ENOENT/);
+      const feed = await readChangeFeed(restored, shared);
+      assert.deepEqual(
+        feed.filter(({ kind }) => kind !== "change-carried"),
+        [],
+      );
+      assert.equal(new Set(feed.map(({ id }) => id)).size, (await readChangeFeed(shop, shared)).length);
+      assert.deepEqual((await restored.state.store.digest()).problems, []);
+    }
+  };
+  const correctionOfFreedMoney = [
+    returnUnits(0, { paidElsewhere: true }),
+    correct(0, 1, { refundMinor: 30, freedPaidElsewhere: true }),
+    correct(0, 4, { refundMinor: 100 }),
+    command("cancel", { order: 0, paidElsewhere: true }),
+  ];
+  await fc.assert(fc.asyncProperty(fc.constantFrom(latestRules, 11, 10), fc.array(request), check), {
+    seed: testSeed,
+    numRuns: byDepth(1, 3, 15),
+    examples: [[10, correctionOfFreedMoney]],
+  });
+});
+
+longTest(
+  "a restore reports a correction as a conflict only if it has another effect than before",
+  async (t) => {
+    const [shop, moment] = await createShopWithOrders(t);
+    await shop.run(returnUnits(0), refund(0, 400), correct(0, 2, { refundMinor: 40 }));
+    await shop.run(refund(1, 400), returnUnits(1), correct(1, 1, { refundMinor: 40 }));
+    const restored = await shop.restore(moment, "returns");
+    assert.match(await summarizeOrders(restored), /^unfulfilled 40, unfulfilled 40,/);
+    assert.deepEqual(readNotCarried(restored), [
+      "0 units-returned undone",
+      "1 units-returned undone",
+      "1 refund-corrected conflict",
+    ]);
+  },
+);
