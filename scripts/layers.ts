@@ -103,6 +103,10 @@ const restrictions: Readonly<Record<string, readonly [files: RegExp, ...allowed:
     /^src\/(protocol|storage|api\/(http|dialects|openapi)|processes)\//,
     /^(?!src\/features\/)/,
   ],
+  "only the refund allocator uses inferred debts": [
+    /^(?!src\/market\/changes\/(refund-allocator\.ts$|inferred-debts\/))/,
+    /^(?!src\/market\/changes\/inferred-debts\/)/,
+  ],
   "servers do not use the client": [/^src\/(?!(client|test-market|ui|cli)\/)/, /^(?!src\/client\/)/],
   "production code uses no test double": [/^src\/(?!.*\/doubles\/)/, /^(?!.*\/doubles\/)/],
   "production code reaches the lab only through load-lab.ts": [/^src\//, /^(?!(lab|published)\/)/],

@@ -74,6 +74,8 @@ function randomEntries(
     const chance = random();
     if (hasTaxes && chance > 0.85) return { kind: "refund", id, order, refundMinor: between(1, 200) };
     if (hasTaxes && chance > 0.7) return { kind: "reverse-refund", id, order, refundId: between(1, 2) };
+    if (hasTaxes && chance > 0.62)
+      return { kind: "correct-refund", id, order, refundId: 1, refundMinor: 9, freedPaidElsewhere: false };
     if (chance < 0.15) return { kind: "cancel", id, order, by: { note: `note ${keys}` } };
     if (chance < 0.45)
       return {
@@ -259,6 +261,9 @@ test("the revenue report's tax totals are correct even after an older Bazaar, wh
   }
   assert.equal(report(bounds)?.taxes?.length, 3);
   assert.ok(database.prepare("SELECT 1 FROM refunds WHERE refund_minor < 0").get());
+  assert.ok(
+    entries.some(({ journal }) => journal.some((row) => row.entries.some((each) => "freed" in each))),
+  );
   database.close();
 });
 
