@@ -122,9 +122,11 @@ const orderCases = [
   ),
   busiestOrderCase("GET /orders/:number"),
   busiestOrderCase("GET /orders/:number/history"),
+  busiestOrderCase("GET /orders/:number/purchase"),
   busiestOrderCase("GET /to-ship/:number"),
   busiestOrderCase("PATCH /orders/:number", { metadata: fullMetadata("d") }),
   busiestOrderCase("POST /orders/:number/refunds", { refundMinor: 100 }),
+  busiestOrderCase("POST /orders/:number/refunds/correct", { refundId: 5, refundMinor: 100 }),
   requestCase("POST /orders/:number/refunds/reverse", "1,000 parts, 400 events", async (shop) => {
     const at = await shop.busiestOrder();
     const { refunds } = await shop.data<{ refunds: readonly Data[] }>(`GET /orders/${at}`);

@@ -41,7 +41,7 @@ const usedSchemas = [
   ...["Webhook", "Imported", "StockMovement", "Key", "NewKey", "Access", "AccessChange", "Actor", "Caller"],
   ...["Product", "ProductChange", "Location", "NewLocation", "Transfer", "NewTransfer", "HoldRelease"],
   ...["Sale", "NewSale", "Place", "WaitingListEntry", "NewWaitingListEntry", "SalesReport"],
-  ...["PackingOrder", "ImportedParcels"],
+  ...["PackingOrder", "ImportedParcels", "Purchase", "RefundCorrection"],
   ...["WaitingListRemoval", "RemovedEntries", "OfferState", "SaleChange", "SaleWarning", "Admission"],
   ...[
     "NewFulfillment",

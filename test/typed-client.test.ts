@@ -46,6 +46,7 @@ test("the client's `eachChange` yields past changes from the change feed, and th
     number: 0,
     lines: [{ line: 0, quantity: 1 }],
     restocked: false,
+    refundId: 1,
     refundMinor: 1799,
   });
   assert.equal((await client.changes({ after: value.position, wait: 1 })).changes.length, 0);

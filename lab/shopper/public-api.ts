@@ -24,6 +24,8 @@ function toReportedOrder(order: Order): ReportedOrder {
     adjustments,
     refunds,
     refundBreakdown,
+    refundPaidElsewhere,
+    warnings,
     returnableMinor,
     metadata,
     exchange,

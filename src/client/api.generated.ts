@@ -285,6 +285,8 @@ export interface components {
             readonly cancelledAt?: string;
             /** @description The order stays `filled`. Cancelling it later returns only the rest. */
             readonly returns?: readonly components["schemas"]["OrderReturn"][];
+            /** @description Only in the reply to a refund or return that closed more debt than it paid. */
+            readonly warnings?: readonly string[];
             /** @description In the feed's `order-placed`: the hold that became this order. */
             readonly hold?: string;
         };
@@ -1181,6 +1183,45 @@ export interface components {
             readonly ignoredColumns: readonly string[];
             /** @description The sheet of a workbook that was read. */
             readonly sheet?: string;
+        };
+        readonly Purchase: {
+            /** @description The first order and those of its exchanges, oldest first. */
+            readonly orders: readonly number[];
+            /** @description Their distinct references, oldest first. */
+            readonly references: readonly string[];
+            /** @description Those that cost money but have no reference, as after an erasure. */
+            readonly unreferencedOrders: readonly number[];
+            /** @description Orders that a restore dropped, or beyond the limit of 200. */
+            readonly missingOrders: readonly number[];
+            /** @description The totals, less the refunds that were not paid elsewhere. Absent if orders are missing. */
+            readonly providerBalanceMinor?: number;
+        };
+        /**
+         * @example {
+         *       "refundId": 1,
+         *       "refundMinor": 1
+         *     }
+         */
+        readonly RefundCorrection: {
+            /** @description The wrong refund, which may be that of a return or the cancellation. */
+            readonly refundId: number;
+            /** @description The right amount, or 0 to withdraw the refund. */
+            readonly refundMinor?: number;
+            /**
+             * @description What it is for. `order` means all parts, in proportion.
+             * @enum {string}
+             */
+            readonly of?: "goods" | "shipping" | "fee" | "order";
+            /** @description Instead of `of`: the line that it is for, from 0. */
+            readonly line?: number;
+            /** @description The right reference. The old one stays, unless `paidElsewhere` changes. */
+            readonly reference?: string;
+            /** @description Whether the buyer got the money without your payment provider: as cash, a bank transfer or a chargeback. */
+            readonly paidElsewhere?: boolean;
+            /** @description Marks the refund of what the correction frees as paid elsewhere. Default: false. */
+            readonly freedPaidElsewhere?: boolean;
+            /** @description Why the stock changes. The feed shows it. */
+            readonly note?: string;
         };
         /**
          * @example {

@@ -19,6 +19,7 @@ import { ItemPath } from "./item-path.ts";
 import { followStock } from "./live-stock.ts";
 import type { ClientOptions } from "./options.ts";
 import type * as O from "./order-types.ts";
+import { type PaymentProvider, type Payout, payOut } from "./pay-out.ts";
 import { askQueue, salePath, waitInQueue } from "./queue.ts";
 import * as reply from "./replies.ts";
 import { Requester } from "./requester.ts";
@@ -180,12 +181,12 @@ export class BazaarClient {
   ): Promise<T.CancelResult> {
     const [body, key = this.#api.newKey()] =
       typeof second === "string" ? [undefined, second] : [second, third];
-    return await this.#api.change("POST", `/orders/${number}/cancel`, body, key, reply.cancelledOrder);
+    return await this.#api.changeOrDryRun(`/orders/${number}/cancel`, body, key, reply.cancelledOrder);
   }
 
   /** Record that the customer returned some units of an order. Requires the scope `checkout`. */
   async returnUnits(number: number, wish: T.ReturnWish, key = this.#api.newKey()): Promise<T.ReturnResult> {
-    return await this.#api.change("POST", `/orders/${number}/return`, wish, key, reply.returnedOrder);
+    return await this.#api.changeOrDryRun(`/orders/${number}/return`, wish, key, reply.returnedOrder);
   }
 
   /**
@@ -283,10 +284,34 @@ export class BazaarClient {
 
   /** Record a refund for which no goods are returned. Bazaar itself moves no money. Requires the scope `checkout`. */
   async refundOrder(number: number, wish: O.RefundWish, key = this.#api.newKey()): Promise<O.RefundResult> {
-    return await this.#api.change("POST", `/orders/${number}/refunds`, wish, key, reply.refundedOrder);
+    return await this.#api.changeOrDryRun(`/orders/${number}/refunds`, wish, key, reply.refundedOrder);
   }
 
-  /** Reverse a refund that was mistyped or has failed. The stock does not change. Requires the scope `checkout`. */
+  /** Replace a wrong refund by the right one. The stock does not change. Requires the scope `checkout`. */
+  async correctRefund(
+    number: number,
+    right: O.RefundCorrection,
+    key = this.#api.newKey(),
+  ): Promise<O.OrderChangeResult> {
+    return await this.#api.changeOrDryRun(
+      `/orders/${number}/refunds/correct`,
+      right,
+      key,
+      reply.changedOrder,
+    );
+  }
+
+  /** What the payment provider should hold for an order and its exchanges. Requires the scope `read` or `checkout`. */
+  async purchase(number: number): Promise<O.PurchaseResult> {
+    return reply.purchase(await this.#api.readCurrent(`/orders/${number}/purchase`));
+  }
+
+  /** Refund what the provider holds in excess for an order's `purchase` (docs/payouts.md). If it throws, call it again. */
+  async payOut(number: number, provider: PaymentProvider): Promise<Payout> {
+    return await payOut(() => this.purchase(number), provider);
+  }
+
+  /** Withdraw a refund, which can leave a debt. Prefer `correctRefund`. Requires the scope `checkout`. */
   async reverseRefund(
     number: number,
     which: O.RefundReversal,

@@ -3,7 +3,7 @@
  * also types.ts.
  */
 import type { components } from "./api.generated.ts";
-import type { Concluded, Imported, LineWish, Order, Refused, ReplyFacts } from "./types.ts";
+import type { Concluded, DryRun, Imported, LineWish, Order, Refused, ReplyFacts } from "./types.ts";
 
 type Api = components["schemas"];
 
@@ -51,7 +51,17 @@ export type TrackingChange = Api["TrackingChange"];
 /** A refund for which no goods were returned. */
 export type OrderRefund = Api["OrderRefund"];
 
-export type RefundWish = Api["NewRefund"];
+export type RefundWish = Api["NewRefund"] & DryRun;
+
+/** Names a wrong refund, and says what is right. Fields that are left out stay unchanged. */
+export type RefundCorrection = Api["RefundCorrection"] & DryRun;
+
+/** An order with all its exchanges, and what the payment provider should hold for them. */
+export type Purchase = Api["Purchase"];
+
+export type PurchaseResult =
+  | { readonly kind: "found"; readonly purchase: Purchase; readonly facts: ReplyFacts }
+  | { readonly kind: "missing"; readonly facts: ReplyFacts };
 
 export type RefundReversal = Api["RefundReversal"];
 

@@ -282,6 +282,7 @@ export const optionalOfOrder = {
   exchange: f.nested(parseOrder_exchange),
   fulfillment: f.word<"unfulfilled" | "partial" | "fulfilled">,
   fulfillments: f.each(f.nested(parseFulfillment)),
+  warnings: f.each(f.text),
   hold: f.text,
 };
 
@@ -667,6 +668,21 @@ export function parseSalesReport(value: unknown) {
     total: f.nested(parseSalesReport_total)(from, "total"),
     periods: f.each(f.nested(parseSalesReport_periods))(from, "periods"),
     bestSellers: f.each(f.nested(parseSalesReport_bestSellers))(from, "bestSellers"),
+  };
+}
+
+export const optionalOfPurchase = {
+  providerBalanceMinor: f.integer,
+};
+
+export function parsePurchase(value: unknown) {
+  const from = f.fields(value, "Purchase");
+  return {
+    orders: f.each(f.integer)(from, "orders"),
+    references: f.each(f.text)(from, "references"),
+    unreferencedOrders: f.each(f.integer)(from, "unreferencedOrders"),
+    missingOrders: f.each(f.integer)(from, "missingOrders"),
+    ...f.optionalFields(from, optionalOfPurchase),
   };
 }
 

@@ -41,7 +41,7 @@ import {
   parseProduct,
   parseTransfer,
 } from "./parse-stock.ts";
-import { parsePackingOrder, parseSaleWarning } from "./parsers.generated.ts";
+import { parsePackingOrder, parsePurchase, parseSaleWarning } from "./parsers.generated.ts";
 import { dataOf, lookup, pageOf, result } from "./results.ts";
 import type { WaitingListEntryResult } from "./sale-types.ts";
 import type { FinalReply } from "./sender.ts";
@@ -82,6 +82,7 @@ export const product = lookup("product-not-found", "product", parseProduct);
 export const hold = lookup("hold-not-found", "hold", parseHold);
 export const sale = lookup("sale-not-found", "sale", parseSaleState);
 export const order = lookup("order-not-found", "order", parseOrder);
+export const purchase = lookup("order-not-found", "purchase", parsePurchase);
 export const orderHistory = lookup("order-not-found", "changes", parseChanges);
 
 export const items = pageOf("items", parseItems);

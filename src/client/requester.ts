@@ -10,7 +10,7 @@ import { parseBody } from "./parse.ts";
 import { type CallTimes, type FinalReply, Sender } from "./sender.ts";
 import { TokenCache } from "./token-cache.ts";
 import type { Attempt } from "./transport.ts";
-import type { Refused, ReplyFacts } from "./types.ts";
+import type { DryRun, Refused, ReplyFacts } from "./types.ts";
 
 export type Query = Readonly<Record<string, string | number | boolean | undefined>>;
 
@@ -92,6 +92,17 @@ export class Requester {
     const { facts } = reply;
     this.#recordPosition(facts);
     return { ...changeResult(reply, key, parse), key, facts };
+  }
+
+  /** Sends a `POST` like `change`, and moves `dryRun` to the query. A market that has no dry runs refuses it. */
+  changeOrDryRun<T>(
+    path: string,
+    content: DryRun | undefined,
+    key: string,
+    parse: (body: Fields) => T,
+  ): Promise<WriteOutcome<T>> {
+    const { dryRun, ...body } = content ?? {};
+    return this.change("POST", dryRun ? `${path}?dryRun=true` : path, content && body, key, parse);
   }
 
   /** Builds a request with this client's credentials, and with `content` as JSON. */

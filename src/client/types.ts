@@ -4,6 +4,7 @@
  */
 
 import type { components } from "./api.generated.ts";
+import type { optionalOfOrder } from "./parsers.generated.ts";
 
 type Api = components["schemas"];
 
@@ -69,33 +70,14 @@ export interface Item
 
 export interface OrderLine extends Omit<Api["OrderLine"], "price"> {}
 
-export interface OrderReturn
-  extends ParsedReply<
-    Api["OrderReturn"],
-    "location" | "refundMinor" | "exchangedFor" | "refundId" | "breakdown" | "reversedAt" | "overpaidMinor"
-  > {}
+export interface OrderReturn extends Readonly<Api["OrderReturn"]> {}
 
-type OrderDetails =
-  | "adjustments"
-  | "grandTotalMinor"
-  | "refundMinor"
-  | "refundId"
-  | "refundBreakdown"
-  | "refundReversedAt"
-  | "refundedMinor"
-  | "returnableMinor"
-  | "owedMinor"
-  | "olderRefundSteps"
-  | "refunds"
-  | "metadata"
-  | "holdReference"
-  | "exchange"
-  | "fulfillment"
-  | "fulfillments";
+/** The fields of an order that the client omits if the reply does. */
+type OrderDetails = keyof typeof optionalOfOrder;
 
 export interface Order
   extends Omit<
-    ParsedReply<Api["Order"], "hold" | OrderDetails>,
+    ParsedReply<Api["Order"], OrderDetails>,
     RedundantField | "order_number" | "type" | "status" | "lines" | "returns"
   > {
   readonly side: Side;
@@ -355,13 +337,18 @@ export type LocationResult = ({ readonly kind: "added"; readonly location: Stock
 export type TransferResult = ({ readonly kind: "transferred"; readonly transfer: Transfer } | Refused) &
   Concluded;
 
-export type Cancellation = Pick<Api["NewReturn"], "note" | "restock">;
+export interface DryRun {
+  /** Change nothing, and return the order as it would be. */
+  readonly dryRun?: boolean;
+}
+
+export type Cancellation = Pick<ReturnWish, "note" | "restock" | "paidElsewhere" | "dryRun">;
 
 /** The result of cancelling an order: the cancelled `order`, or a refusal. */
 export type CancelResult = ({ readonly kind: "cancelled"; readonly order: Order } | Refused) & Concluded;
 
 /** A request to record that units of an order were returned. */
-export type ReturnWish = Api["NewReturn"];
+export type ReturnWish = Api["NewReturn"] & DryRun;
 
 /** The result of a return: the `order` after the return, or a refusal. */
 export type ReturnResult = ({ readonly kind: "returned"; readonly order: Order } | Refused) & Concluded;
@@ -522,6 +509,8 @@ export interface OrderFilter {
   /** Selects only orders before this time. */
   readonly until?: string;
   readonly status?: "filled" | "cancelled";
+  /** Selects only orders with `owedMinor`. */
+  readonly owed?: boolean;
   /** Selects orders by shipping status: `unfulfilled`, `partial` or `fulfilled`, or several, separated by commas. */
   readonly fulfillment?: string;
   /**
@@ -618,7 +607,7 @@ export type Change = {
   | { readonly kind: "change-carried"; readonly original: ChangeReappliedByRestore }
   | {
       readonly kind: "units-returned";
-      readonly returned: Omit<OrderReturn, "at"> & { readonly number: number };
+      readonly returned: ReturnEvent;
     }
   /** `item` shows the state after the change. `counted` is set if the change was a stocktake. */
   | { readonly kind: "item-added" | "item-changed"; readonly item: Item; readonly counted?: boolean }
@@ -706,7 +695,14 @@ export interface ClientCounters {
 
 type WithOrderNumber<Event> = Omit<Event, "at" | "cancelledAt"> & { readonly number: number };
 
-type RefundReversalEvent = WithOrderNumber<{ readonly refundId: number; readonly refundMinor: number }>;
+/** In the feed, what was paid elsewhere has `refundMinor` 0, and its amount in `paidElsewhereMinor`. */
+type ReturnEvent = WithOrderNumber<OrderReturn> & { readonly paidElsewhereMinor?: number };
+
+/** In the feed, a refund has a `reference` exactly if it was paid elsewhere. Any other has its text in `providerReference`. */
+type RefundEvent = WithOrderNumber<Api["OrderRefund"]> & { readonly providerReference?: string };
+
+type RefundReversalEvent = WithOrderNumber<{ readonly refundId: number; readonly refundMinor: number }> &
+  Pick<ReturnEvent, "paidElsewhereMinor" | "correctedBy">;
 
 /**
  * An order change that was re-applied when the market was restored from a backup. It describes a payment or shipment
@@ -719,8 +715,8 @@ interface ChangeReappliedByRestore {
   /** The order's number. */
   readonly number: number;
   readonly order?: Order;
-  readonly returned?: WithOrderNumber<OrderReturn>;
-  readonly refund?: WithOrderNumber<Api["OrderRefund"]>;
+  readonly returned?: ReturnEvent;
+  readonly refund?: RefundEvent;
   readonly reversal?: RefundReversalEvent;
   readonly fulfillment?: WithOrderNumber<Partial<Api["Fulfillment"]>>;
 }
@@ -736,7 +732,7 @@ export type OrderEvent =
       readonly kind: "tracking-changed";
       readonly fulfillment: WithOrderNumber<Pick<Api["Fulfillment"], "id" | "tracking">>;
     }
-  | { readonly kind: "order-refunded"; readonly refund: WithOrderNumber<Api["OrderRefund"]> }
+  | { readonly kind: "order-refunded"; readonly refund: RefundEvent }
   | { readonly kind: "refund-reversed"; readonly reversal: RefundReversalEvent }
   /** `metadata` is the order's complete metadata after the change. */
   | {

@@ -264,6 +264,7 @@ export const commandGenerators: { readonly [Kind in Command["kind"]]: CommandGen
   "keep-shipped-hold": restoreOnlySkipReason,
   "keep-shipped-key": restoreOnlySkipReason,
   refund: unrelatedSkipReason,
+  "correct-refund": unrelatedSkipReason,
   "reverse-refund": unrelatedSkipReason,
   fulfill: unrelatedSkipReason,
   "cancel-fulfillment": unrelatedSkipReason,

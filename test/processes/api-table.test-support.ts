@@ -341,6 +341,12 @@ export function buildApiTestTable(definition: MarketDefinition, isStandalone = f
   const managing: readonly ApiTestRow[] = [
     ofMissingOrder("PATCH", "", { metadata: { note: "gift" } }),
     ofMissingOrder("POST", "/refunds", { refundMinor: 1 }),
+    ofMissingOrder("POST", "/refunds/correct", { refundId: 1, refundMinor: 0 }),
+    rowBuilderFor("GET /orders/{number}/purchase")(
+      "an order without exchanges",
+      "/orders/0/purchase",
+      expectData({ orders: [0] }),
+    ),
     ofMissingOrder("POST", "/refunds/reverse", { refundId: 1 }),
     ofMissingOrder("POST", "/fulfillments", {}),
     ofMissingOrder("POST", "/fulfillments/cancel", { id: 1 }),

@@ -234,7 +234,7 @@ test("the API's reference lists every operation, and each of its examples succee
       if (name.endsWith("/import"))
         await form.getByLabel("Body").fill(`order,tracking\n${number},DHL 0034\n`);
       else await form.getByLabel("number", { exact: true }).fill(number);
-      if (name.endsWith("/refunds/reverse"))
+      if (name.includes("/refunds/"))
         dataOf(await call(`${market().url}/orders/${number}/refunds`, { body: { refundMinor: 1 } }));
       if (name.includes("/fulfillments/"))
         dataOf(await call(`${market().url}/orders/${number}/fulfillments`, { body: {} }));

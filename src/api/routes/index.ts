@@ -23,6 +23,7 @@ import { api as amendments } from "./orders/amendments-api.ts";
 import { api as orders } from "./orders/api.ts";
 import { api as exchanges } from "./orders/exchanges-api.ts";
 import { api as fulfillments } from "./orders/fulfillments-api.ts";
+import { api as purchases } from "./orders/purchase-api.ts";
 import { api as returns } from "./orders/returns-api.ts";
 import { api as packing } from "./packing/api.ts";
 import { api as reports } from "./reports/api.ts";
@@ -40,6 +41,7 @@ export const featureApis: readonly FeatureApi[] = [
   fulfillments,
   packing,
   exchanges,
+  purchases,
   holds,
   customers,
   imports,

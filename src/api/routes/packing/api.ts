@@ -7,21 +7,15 @@ import type { OrderNumber } from "../../../lib/units.ts";
 import { type PackingOrder, packingOrder } from "../../../market/changes/packing-order.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { correctionsSince, integritySince } from "../../../market/versions.ts";
-import { TableReads, TableRefused, TableUnavailable } from "../../http/exports/table-reads.ts";
+import { TableReads } from "../../http/exports/table-reads.ts";
 import { featureApi } from "../../http/feature-api.ts";
-import { respondHandlerFailure } from "../../http/handler-failure.ts";
+import { failureResponder } from "../../http/handler-failure.ts";
 import { ConcurrencyLimiter } from "../../http/reads/concurrency-limiter.ts";
 import { uncachedHeaders } from "../../http/reads/read-services.ts";
 import { allowOperators } from "../../http/request/caller.ts";
-import {
-  addPositionHeader,
-  isLastReplySent,
-  respond,
-  respondData,
-  respondProblem,
-} from "../../http/request/http-context.ts";
+import { addPositionHeader, respond, respondData, respondProblem } from "../../http/request/http-context.ts";
 import { listLimits } from "../../http/request/limits.ts";
-import { type Problem, problem, readTimedOut } from "../../http/request/problem.ts";
+import { problem, readTimedOut } from "../../http/request/problem.ts";
 import { type Call, route } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { text } from "../../http/schemas/fields.ts";
@@ -99,19 +93,6 @@ const importReply = namedSchema(
     { sheet: sheetSchema },
   ),
 );
-
-/**
- * Returns an error handler that answers the request: with `timedOut` if the market did not respond, and otherwise with
- * 500.
- */
-const failureResponder =
-  (call: Call, timedOut: Problem) =>
-  (error: unknown): void => {
-    if (error instanceof TableRefused) respondProblem(call.http, error.problem);
-    else if (!(error instanceof TableUnavailable))
-      respondHandlerFailure(call, error, "request", "It can be repeated safely.");
-    else if (!isLastReplySent(call.http)) respondProblem(call.http, timedOut);
-  };
 
 /** Returns the order as the packers at `location` see it, or nothing if they have no part of it. */
 function limitToLocation(order: PackingOrder, location: string): readonly PackingOrder[] {
