@@ -21,15 +21,20 @@ const outputTimeoutMs = 120_000;
 /**
  * A module hook that resolves `import "bazaar"` to the sources, because `dist/` may be stale since the last `npm ci`.
  */
-const sourceResolverHook = `
+const sourceResolverHook = (root: URL): string => `
 import { registerHooks } from "node:module";
-const source = ${JSON.stringify(new URL("../../src/client/index.ts", import.meta.url))};
+const source = ${JSON.stringify(new URL("src/client/index.ts", root))};
 registerHooks({ resolve: (name, context, next) => next(name === "bazaar" ? source : name, context) });`;
 
-/** Starts one of the example's programs as a child process. `file` is relative to examples/drop. */
-export function startDropProgram(file: string, words: readonly string[], variables: object = {}): Program {
-  const path = fileURLToPath(new URL(`../../examples/drop/${file}`, import.meta.url));
-  const hook = `--import=data:text/javascript,${encodeURIComponent(sourceResolverHook)}`;
+/** Starts one of the example's programs as a child process. `file` is relative to examples/drop in the checkout `root`. */
+export function startDropProgram(
+  file: string,
+  words: readonly string[],
+  variables: object = {},
+  root = new URL("../../", import.meta.url),
+): Program {
+  const path = fileURLToPath(new URL(`examples/drop/${file}`, root));
+  const hook = `--import=data:text/javascript,${encodeURIComponent(sourceResolverHook(root))}`;
   const child = spawn(process.execPath, [hook, path, ...words], {
     env: { ...process.env, ...variables },
     stdio: ["ignore", "pipe", "pipe"],

@@ -17,6 +17,7 @@ export interface Refund {
   readonly amount: number;
   readonly currency: string;
   status: "pending" | "succeeded" | "failed";
+  metadata?: { readonly acknowledged: string | null };
 }
 
 export interface Session {
@@ -38,6 +39,7 @@ export interface Session {
   readonly refunds: Refund[];
   /** The status that the next refund starts with, or "refused" to make the refund request fail. */
   nextRefund: Refund["status"] | "refused";
+  dispute?: "needs_response" | "lost" | "won";
   discount: number;
   recipient?: object;
   state: "open" | "expired" | "processing" | "failed" | "paid" | "refunded";

@@ -60,7 +60,7 @@ export class StripeStandIn {
   /** Callbacks are delivered only after this promise resolves. Tests replace it to delay them. */
   callbackDelay: Promise<unknown> = Promise.resolve();
   /** The stored replies to refund requests, by idempotency key. The real Stripe may forget them after a day. */
-  readonly refundRepliesByKey = new Map<unknown, Reply>();
+  readonly refundRepliesByKey = new Map<unknown, { readonly request: string; readonly reply: Reply }>();
   /**
    * Decides from a request's method and path whether to answer it with 429. Tests replace it to simulate a rate limit.
    */
@@ -118,6 +118,11 @@ export class StripeStandIn {
         );
       case "GET /v1/refunds/":
         return objectOrNotFound(all.flatMap(({ refunds }) => refunds).find((one) => one.id === id));
+      case "POST /v1/refunds/": {
+        const refund = all.flatMap(({ refunds }) => refunds).find((one) => one.id === id);
+        if (refund) refund.metadata = { acknowledged: form.get("metadata[acknowledged]") };
+        return objectOrNotFound(refund);
+      }
       default:
     }
     const session =
@@ -143,11 +148,16 @@ export class StripeStandIn {
         return objectOrNotFound(toStripePaymentIntent(session));
       case "GET /v1/refunds":
         return listReply(session.refunds.toReversed());
+      case "GET /v1/disputes":
+        return listReply(session.dispute ? [{ object: "dispute", status: session.dispute }] : []);
       case "POST /v1/refunds": {
-        const reply =
-          this.refundRepliesByKey.get(key) ?? this.#createRefund(session, Number(form.get("amount")));
-        this.refundRepliesByKey.set(key, reply);
-        return reply;
+        const first = this.refundRepliesByKey.get(key) ?? {
+          request: `${form}`,
+          reply: this.#createRefund(session, Number(form.get("amount"))),
+        };
+        this.refundRepliesByKey.set(key, first);
+        const error = { type: "idempotency_error", message: "This key was used with other parameters." };
+        return first.request === `${form}` ? first.reply : jsonReply({ error }, 400);
       }
       case "GET /pay/":
         return htmlReply(checkoutPage(session));
@@ -181,6 +191,7 @@ export class StripeStandIn {
     const refund = { id: newId("re"), object: "refund", payment_intent: payment, amount, currency, status };
     session.refunds.push(refund);
     if (amount === left && status === "succeeded") session.state = "refunded";
+    this.#sendEvent(session, "refund.created", refund);
     return jsonReply(refund);
   }
 

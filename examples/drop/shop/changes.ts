@@ -9,7 +9,8 @@ import { type BazaarClient, type Change, ClientFailure } from "bazaar";
 import { startExchangeCheckout } from "./checkout.ts";
 import { formatMoney } from "./currency.ts";
 import { expireSessions } from "./open-sessions.ts";
-import { exchangePaymentNotes, loadPurchase, type Purchase, refundExcess } from "./purchase.ts";
+import { payOut, payoutChangeNote } from "./payouts.ts";
+import { exchangePaymentNotes, loadDifference, loadOrders } from "./purchase.ts";
 import { settings } from "./settings.ts";
 
 const retryDelayMs = 2_000;
@@ -20,28 +21,16 @@ const retryDelayMs = 2_000;
 const mail = (customer: string | undefined, text: string): void =>
   console.log(`mail to ${customer}: ${text}`);
 
-/**
- * Refunds whatever the buyer has overpaid for an order, and returns its purchase. Logs an error if its payment is
- * unknown.
- */
-async function reconcileOrderPayment(
-  market: BazaarClient,
-  number: number,
-  event: string,
-): Promise<Purchase | undefined> {
-  const purchase = await loadPurchase(market, number);
-  if (purchase === undefined)
+/** Refunds whatever the buyer has overpaid for an order. Logs an error if its payment is unknown. */
+async function reconcileOrderPayment(market: BazaarClient, number: number, event: string): Promise<void> {
+  if ((await payOut(market, number, event)).outcome === "unknown")
     console.error(`settle order ${number} by hand: it ${event}, but the shop cannot find its payment`);
-  else await refundExcess(purchase, `order ${number} ${event}`);
-  return purchase;
 }
 
 /** Returns the text that asks the buyer to pay, or `undefined` if nothing is due or the amount is too small to charge. */
-async function buildPaymentRequestText(
-  { first, dueMinor }: Purchase,
-  number: number,
-): Promise<string | undefined> {
-  if (dueMinor === 0) return undefined;
+async function buildPaymentRequestText(market: BazaarClient, number: number): Promise<string | undefined> {
+  const { first, dueMinor } = (await loadDifference(market, number)) ?? {};
+  if (first === undefined || !dueMinor) return undefined;
   // Only Stripe knows its minimum charge, so test the amount by trying to create a payment page. That page is not used:
   // it would expire before the mail is read, so the mail's link creates a new one.
   const isChargeable = await startExchangeCheckout(first, dueMinor).then(
@@ -59,9 +48,9 @@ async function handleExchangePayment(
   number: number,
   hasFailed: boolean,
 ): Promise<void> {
-  const purchase = await reconcileOrderPayment(market, number, "has a further payment");
-  const request = hasFailed && purchase && (await buildPaymentRequestText(purchase, number));
-  if (request) mail(purchase.first.customer, `your payment has failed; ${request}`);
+  await reconcileOrderPayment(market, number, "has a further payment");
+  const request = hasFailed && (await buildPaymentRequestText(market, number));
+  if (request) mail((await loadOrders(market, number))[0]?.customer, `your payment has failed; ${request}`);
 }
 
 async function handleChange(market: BazaarClient, change: Change): Promise<void> {
@@ -75,12 +64,12 @@ async function handleChange(market: BazaarClient, change: Change): Promise<void>
       expireSessions(change.hold.id);
       break;
     case "order-placed": {
-      const { number, customer, hold, exchange } = change.order;
+      const { number, customer, hold, exchange, metadata } = change.order;
       if (hold !== undefined) expireSessions(hold);
-      const purchase = exchange?.differenceMinor
-        ? await reconcileOrderPayment(market, number, "is an exchange")
-        : undefined;
-      const request = purchase && (await buildPaymentRequestText(purchase, number));
+      // An order can inherit a note, also a forged one from its buyer's hold. The comparison replaces it.
+      if (exchange?.differenceMinor || metadata?.payout)
+        await reconcileOrderPayment(market, number, exchange ? "is an exchange" : "has a note");
+      const request = exchange?.differenceMinor ? await buildPaymentRequestText(market, number) : undefined;
       mail(customer, request ?? `thank you for order ${number}`);
       break;
     }
@@ -94,6 +83,9 @@ async function handleChange(market: BazaarClient, change: Change): Promise<void>
     case "order-refunded":
       await reconcileOrderPayment(market, change.refund.number, "has a refund");
       break;
+    case "refund-reversed":
+      await reconcileOrderPayment(market, change.reversal.number, "has a correction");
+      break;
     case "change-carried":
       // A restore has re-created this order, and the shop's server may never have seen it. So check with Stripe whether
       // it was paid.
@@ -102,7 +94,7 @@ async function handleChange(market: BazaarClient, change: Change): Promise<void>
       break;
     case "order-changed": {
       const { number, metadata } = change.changed;
-      if (Object.keys(metadata).some((key) => key.startsWith("pi_")))
+      if (change.note !== payoutChangeNote && Object.keys(metadata).some((key) => key.startsWith("pi_")))
         await handleExchangePayment(
           market,
           number,

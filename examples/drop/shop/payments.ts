@@ -6,6 +6,7 @@
 import type { Adjustment, BazaarClient, Order, Payment } from "bazaar";
 import type Stripe from "stripe";
 import { expireSessions, forgetSession } from "./open-sessions.ts";
+import { payOut } from "./payouts.ts";
 import { exchangePaymentNotes, paymentState } from "./purchase.ts";
 import {
   listRefunds,
@@ -14,6 +15,7 @@ import {
   refundOutcome,
   reportRefund,
   sumRefundAmounts,
+  toProviderRefund,
 } from "./refunds.ts";
 import { settings } from "./settings.ts";
 import { stripe } from "./stripe.ts";
@@ -58,12 +60,27 @@ export async function handleStripeCallback(
       await settleSession(market, event.data.object.id);
       break;
     case "refund.updated":
-    case "refund.failed":
-      reportRefund(await stripe.refunds.retrieve(event.data.object.id), event.data.object.id);
+    case "refund.failed": {
+      const made = await stripe.refunds.retrieve(event.data.object.id);
+      if (!toProviderRefund(made).acknowledged) reportRefund(made, made.id);
+      await comparePayment(market, made.payment_intent);
+      break;
+    }
+    case "refund.created":
+    case "charge.dispute.closed":
+      await comparePayment(market, event.data.object.payment_intent);
       break;
     default:
   }
   return true;
+}
+
+/** Compares the purchase of a payment that has changed at Stripe, if it has one. */
+async function comparePayment(market: BazaarClient, payment: Stripe.Refund["payment_intent"]): Promise<void> {
+  if (typeof payment !== "string") return;
+  const { metadata } = await stripe.paymentIntents.retrieve(payment);
+  const first = await findOrderByPayment(market, metadata.differenceOf ?? payment);
+  if (first !== undefined) await payOut(market, first.number, "has changed at Stripe");
 }
 
 /**
@@ -155,9 +172,10 @@ async function orderOrRefund(
     );
     return "refund-failed";
   }
+  const key = `refund-${reference}-0-${grandTotalMinor}`;
   const settled = await market.settlePayment(hold, paid);
   if (settled.outcome === "ordered") return settled.order.status === "cancelled" ? "cancelled" : "ordered";
-  return grandTotalMinor === 0 ? "gone" : await refund(reference, grandTotalMinor, 0, settled.cause);
+  return grandTotalMinor === 0 ? "gone" : await refund(reference, grandTotalMinor, key, settled.cause);
 }
 
 /**

@@ -2,6 +2,7 @@
  * Makes refunds at Stripe. If a refund is refused or fails, it is logged for a person to handle, and the shop carries
  * on.
  */
+import type { ProviderRefund } from "bazaar";
 import type Stripe from "stripe";
 import { formatMoney } from "./currency.ts";
 import { isPermanentError, stripe } from "./stripe.ts";
@@ -21,6 +22,19 @@ export function refundOutcome({ status }: Stripe.Refund): RefundOutcome {
   return status === "failed" || status === "canceled" ? "refund-failed" : "refund-pending";
 }
 
+export const toProviderRefund = (made: Stripe.Refund): ProviderRefund => ({
+  id: made.id,
+  amountMinor: made.amount,
+  failed: refundOutcome(made) === "refund-failed",
+  acknowledged: made.metadata?.acknowledged !== undefined,
+});
+
+/** Whether a payment has an open or lost dispute. A refund could then pay the buyer a second time. */
+export async function isDisputed(payment: string): Promise<boolean> {
+  const { data } = await stripe.disputes.list({ payment_intent: payment });
+  return data.some(({ status }) => status !== "won" && status !== "warning_closed");
+}
+
 /** Logs a refund, and returns its outcome. Replace the logging with your own bookkeeping and alerting. */
 export function reportRefund(made: Stripe.Refund, cause: string): RefundOutcome {
   const outcome = refundOutcome(made);
@@ -32,17 +46,15 @@ export function reportRefund(made: Stripe.Refund, cause: string): RefundOutcome 
 }
 
 /**
- * Refunds `amount` of a Stripe payment. `earlier` is the number of refunds that the payment had when the caller
- * computed the amount, and is part of the idempotency key. That key only guards against duplicating a request that is
- * still in flight, because Stripe may forget it after a day.
+ * Refunds `amount` of a Stripe payment. The key only guards against duplicating a request that is still in flight,
+ * because Stripe may forget it after a day.
  */
 export async function refund(
   payment: string,
   amount: number,
-  earlier: number,
+  idempotencyKey: string,
   cause: string,
 ): Promise<RefundOutcome> {
-  const idempotencyKey = `refund-${payment}-${earlier}-${amount}`;
   try {
     return reportRefund(
       await stripe.refunds.create({ payment_intent: payment, amount }, { idempotencyKey }),

@@ -13,7 +13,7 @@ import { followChanges } from "./changes.ts";
 import { startCheckout, startExchangeCheckout } from "./checkout.ts";
 import { loadOpenSessions } from "./open-sessions.ts";
 import { handleStripeCallback, settleSession } from "./payments.ts";
-import { loadPurchase } from "./purchase.ts";
+import { loadDifference } from "./purchase.ts";
 import { settings } from "./settings.ts";
 
 type Reply = readonly [status: number, body: string | Uint8Array, headers?: Record<string, string>];
@@ -56,10 +56,11 @@ async function findCustomersOwnOrder(
 }
 
 async function redirectToExchangePayment({ number }: Order): Promise<Reply> {
-  const purchase = await loadPurchase(market, number);
-  if (purchase === undefined || purchase.excessMinor >= 0) return [409, "There is nothing to pay."];
-  if (purchase.dueMinor === 0) return [409, "Your payment is on its way. We will write to you if it fails."];
-  const location = await startExchangeCheckout(purchase.first, purchase.dueMinor);
+  const difference = await loadDifference(market, number);
+  if (!difference?.unpaidMinor) return [409, "There is nothing to pay."];
+  if (difference.dueMinor === 0)
+    return [409, "Your payment is on its way. We will write to you if it fails."];
+  const location = await startExchangeCheckout(difference.first, difference.dueMinor);
   return location === undefined
     ? [409, "The difference is too small to charge, so there is nothing to pay."]
     : [303, "", { location }];

@@ -16,9 +16,15 @@ export const stripe = new Stripe(settings.stripeKey, {
  * idempotency key, Stripe returns its first answer, even a 500.
  */
 export function isPermanentError(error: unknown): error is InstanceType<typeof Stripe.errors.StripeError> {
-  const { StripeError, StripeInvalidRequestError, StripeCardError, StripePermissionError } = Stripe.errors;
+  const {
+    StripeError,
+    StripeInvalidRequestError,
+    StripeCardError,
+    StripePermissionError,
+    StripeIdempotencyError,
+  } = Stripe.errors;
   if (error instanceof StripeError && error.headers?.["idempotent-replayed"] === "true") return true;
-  return [StripeInvalidRequestError, StripeCardError, StripePermissionError].some(
+  return [StripeInvalidRequestError, StripeCardError, StripePermissionError, StripeIdempotencyError].some(
     (kind) => error instanceof kind,
   );
 }

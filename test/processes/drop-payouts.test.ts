@@ -1,0 +1,271 @@
+/** Staff refund and correct, while the example shop, its release 0.6 and the manual's program pay through a mock of Stripe. */
+import assert from "node:assert/strict";
+import { execFileSync, spawn, spawnSync } from "node:child_process";
+import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { pathToFileURL } from "node:url";
+import { netBalanceMinor } from "../../examples/drop/demo/stand-in-session.ts";
+import { collectOutput, hasExited } from "../../lab/harness/processes.ts";
+import { eventually } from "../../lab/harness/wait.ts";
+import { present } from "../../src/lib/assert.ts";
+import { startDropShop, waitTimeoutMs } from "./drop-shop.test-support.ts";
+import { registerCleanup, temporaryDirectory } from "./market.test-support.ts";
+
+const oldRelease = "e55185d0";
+const root = join(import.meta.dirname, "../..");
+const skip =
+  spawnSync("git", ["cat-file", "-e", oldRelease], { cwd: root }).status !== 0 &&
+  `git does not have the commit ${oldRelease}`;
+
+test("refunds are paid out once", async (t) => {
+  const drop = await startDropShop(t);
+  const { operator, standIn, lines, refundInDashboard } = drop;
+  let shop = await drop.startShop();
+
+  /** Buys goods for 149.00, with 4.90 of shipping. */
+  async function buy() {
+    const { session, number, buyer } = await drop.buy();
+    const send = async (request: Promise<{ readonly kind: string }>): Promise<void> =>
+      assert.notEqual((await request).kind, "refused", JSON.stringify(await request));
+    return {
+      session,
+      number,
+      buyer,
+      refund: (refundMinor: number, more = {}) =>
+        send(operator.refundOrder(number, { refundMinor, ...more })),
+      correct: (refundId: number, right: object) =>
+        send(operator.correctRefund(number, { refundId, ...right })),
+      takeBack: (more = {}) => send(operator.returnUnits(number, { lines, ...more })),
+      /** Asserts Stripe's transfers, including failed ones, and the order's note. */
+      async shows(transfers: readonly number[], note = /^$/): Promise<void> {
+        await drop.caughtUp();
+        await drop.delivered(session);
+        assert.deepEqual(
+          session.refunds.map(({ amount }) => amount),
+          transfers,
+        );
+        for (const { metadata } of await buyer.orders()) assert.match(metadata?.payout ?? "", note);
+      },
+    };
+  }
+
+  await t.test("what was paid by bank transfer is not paid again", async () => {
+    const order = await buy();
+    await order.refund(100, { reference: "bank transfer" });
+    await order.takeBack({ paidElsewhere: true });
+    await operator.cancelOrder(order.number, { paidElsewhere: true });
+    await order.shows([]);
+    await order.correct(1, { paidElsewhere: false });
+    await order.shows([100]);
+  });
+
+  for (const isRetried of [true, false])
+    await t.test(
+      `a failed transfer is noted until staff ${isRetried ? "retry it" : "pay otherwise"}, and other refunds are paid`,
+      async () => {
+        const order = await buy();
+        order.session.nextRefund = "pending";
+        await order.takeBack();
+        await order.shows([14_900]);
+        order.session.nextRefund = "succeeded";
+        standIn.endRefunds(order.session, "failed");
+        await order.shows([14_900], /owed \$149, because a transfer failed/);
+        await order.refund(90);
+        await order.shows([14_900, 90], /owed \$149,/);
+        await (isRetried
+          ? refundInDashboard(order.session, 14_900)
+          : order.correct(1, { paidElsewhere: true }));
+        const transfers = isRetried ? [14_900, 90, 14_900] : [14_900, 90];
+        await order.shows(transfers);
+        await operator.cancelOrder(order.number);
+        await order.shows([...transfers, 400]);
+      },
+    );
+
+  await t.test("a failed refund that staff withdraw and later record again is paid", async () => {
+    const order = await buy();
+    order.session.nextRefund = "failed";
+    await order.refund(500);
+    await order.shows([500], /owed \$5,/);
+    order.session.nextRefund = "succeeded";
+    await order.correct(1, { refundMinor: 0 });
+    await order.shows([500]);
+    await order.refund(500);
+    await order.shows([500, 500]);
+  });
+
+  await t.test("a refund in Stripe's dashboard is not repeated when staff record its return", async () => {
+    const order = await buy();
+    await refundInDashboard(order.session, 14_900);
+    await order.shows([14_900], /\$149 too little/);
+    await order.takeBack();
+    await order.shows([14_900]);
+  });
+
+  await t.test(
+    "50.00 paid for 5.00 shows 45.00, which is not collected but lowers the next payout",
+    async () => {
+      const order = await buy();
+      await order.refund(5_000, { line: 0 });
+      await order.shows([5_000]);
+      await order.correct(1, { refundMinor: 500 });
+      await order.shows([5_000], /\$45 too little/);
+      assert.match(await order.buyer.followLink(order.number), /^409 There is nothing to pay/);
+      const history = await operator.orderHistory(order.number);
+      assert.ok(history.kind === "found");
+      assert.equal(history.changes.filter(({ kind }) => kind === "order-changed").length, 1);
+      await operator.cancelOrder(await drop.exchange(order.number, 14_400));
+      await order.shows([5_000, 9_900]);
+    },
+  );
+
+  await t.test("a disputed payment is not refunded until the dispute is won", async () => {
+    const order = await buy();
+    order.session.dispute = "needs_response";
+    await order.refund(1_000, { reference: "du_1", paidElsewhere: true, line: 0 });
+    await order.takeBack();
+    await order.shows([], /owed \$139, .* disputed/);
+    order.session.dispute = "won";
+    await order.correct(1, { refundMinor: 0 });
+    await order.shows([14_900]);
+  });
+
+  await t.test(
+    "a refused refund does not block the feed when its key is used for a larger amount",
+    async () => {
+      const order = await buy();
+      order.session.nextRefund = "refused";
+      await order.refund(100);
+      await order.shows([], /owed \$1, but Stripe refused/);
+      await order.refund(200);
+      await order.shows([], /owed \$3, but Stripe refused/);
+    },
+  );
+
+  await t.test("the example shop of 0.6, with its own client", { skip }, async (old) => {
+    const directory = temporaryDirectory(t);
+    const archive = join(directory, "release.tar");
+    const paths = ["examples/drop", "src/client", "src/lib", "package.json", "tsconfig.json"];
+    execFileSync("git", ["archive", "--output", archive, oldRelease, ...paths], { cwd: root });
+    execFileSync("tar", ["-xf", archive, "-C", directory]);
+    symlinkSync(join(root, "node_modules"), join(directory, "node_modules"));
+    await shop.stop("SIGKILL");
+    shop = await drop.startShop(pathToFileURL(`${directory}/`));
+
+    await old.test("pays corrected amounts, parts, returns and cancellations", async () => {
+      const order = await buy();
+      await order.refund(50, { reference: "ticket 7", paidElsewhere: false });
+      await order.shows([50]);
+      await order.correct(1, { refundMinor: 5_000, line: 0 });
+      await order.shows([50, 4_950]);
+      await order.correct(2, { refundMinor: 500 });
+      await order.takeBack({ refundMinor: 1_440 });
+      await order.shows([50, 4_950]);
+      await order.correct(4, { refundMinor: 14_400 });
+      await order.shows([50, 4_950, 9_900]);
+      await operator.cancelOrder(order.number);
+      await order.correct(3, { refundMinor: 0 });
+      await order.shows([50, 4_950, 9_900, 490]);
+    });
+
+    await old.test("skips a chargeback, and pays what winning it frees", async () => {
+      const order = await buy();
+      await order.refund(100, { reference: "du_2", paidElsewhere: true, line: 0 });
+      await order.correct(1, { refundMinor: 1_000 });
+      await order.takeBack();
+      await order.shows([13_900]);
+      await order.correct(2, { refundMinor: 0 });
+      await order.shows([13_900, 1_000]);
+    });
+
+    await old.test("does not repeat a failed transfer that staff have paid otherwise", async () => {
+      const order = await buy();
+      order.session.nextRefund = "failed";
+      await order.takeBack();
+      await order.shows([14_900]);
+      await order.correct(1, { paidElsewhere: true });
+      await order.refund(490);
+      await order.shows([14_900, 490]);
+    });
+
+    await old.test(
+      "pays any other refund that is marked as paid elsewhere, as the manual warns",
+      async () => {
+        const order = await buy();
+        await order.refund(100, { paidElsewhere: true, of: "shipping" });
+        await order.shows([100]);
+        await order.takeBack({ paidElsewhere: true });
+        await order.shows([100, 14_900]);
+        await operator.cancelOrder(order.number, { paidElsewhere: true });
+        await order.shows([100, 14_900, 390]);
+      },
+    );
+  });
+
+  await t.test(
+    "the program in docs/payouts.md pays once, although two of it read the whole feed",
+    async () => {
+      const earlier = [...standIn.sessions.values()];
+      const [plain, failing, disputed] = [await buy(), await buy(), await buy()];
+      const balance = netBalanceMinor(earlier);
+      await shop.stop("SIGKILL");
+      standIn.refundRepliesByKey.clear();
+      const [, code] = /^```js\n(.*?)^```/ms.exec(readFileSync(join(root, "docs/payouts.md"), "utf8")) ?? [];
+      const mock = JSON.stringify({ protocol: "http", host: "127.0.0.1", port: new URL(standIn.url).port });
+      const source = present(code, "the program")
+        .replace("bazaar-client", import.meta.resolve("../../src/client/index.ts"))
+        .replace('"stripe"', `"${import.meta.resolve("stripe")}"`)
+        .replace("STRIPE_SECRET_KEY)", `STRIPE_SECRET_KEY, ${mock})`);
+      assert.ok(source.includes(mock), "the program must call only the mock");
+      const key = await operator.addKey({ name: "payouts", scopes: ["read"] });
+      assert.ok(key.kind === "added");
+      const env = {
+        BAZAAR_URL: drop.market.url,
+        BAZAAR_KEY: key.secret,
+        STRIPE_SECRET_KEY: standIn.secretKey,
+      };
+      const programs = [temporaryDirectory(t), temporaryDirectory(t)].map((cwd) => {
+        writeFileSync(join(cwd, "pay.mjs"), source);
+        const child = spawn(process.execPath, ["pay.mjs"], { cwd, env });
+        registerCleanup(t, () => void child.kill("SIGKILL"));
+        return { child, output: collectOutput(child) };
+      });
+      const say = async (number: number, outcome: string, amount = 0): Promise<void> => {
+        const line = `\n${number} { outcome: '${outcome}', amountMinor: ${amount} }`;
+        for (const { child, output } of programs)
+          await eventually(
+            line,
+            () => {
+              assert.ok(!hasExited(child), output.stderr);
+              return output.stdout.includes(line);
+            },
+            waitTimeoutMs,
+          );
+      };
+
+      failing.session.nextRefund = "failed";
+      await failing.takeBack();
+      await say(failing.number, "failed", 14_900);
+      failing.session.nextRefund = "succeeded";
+      await failing.correct(1, { paidElsewhere: true });
+      await say(failing.number, "settled");
+      await operator.cancelOrder(failing.number);
+      await refundInDashboard(plain.session, 490);
+      await plain.refund(490, { of: "shipping" });
+      await say(await drop.exchange(plain.number, 12_000), "settled");
+      disputed.session.dispute = "lost";
+      await disputed.takeBack();
+      await say(disputed.number, "refused", 14_900);
+      const manual = await operator.order({ name: "FishCo", quantity: 1, reference: "cash" });
+      assert.ok(manual.kind === "placed");
+      await operator.cancelOrder(manual.order.number);
+      await say(manual.order.number, "unknown");
+      assert.deepEqual(
+        [plain, failing, disputed].map(({ session }) => session.refunds.map(({ amount }) => amount)),
+        [[490, 2_900], [14_900, 490], []],
+      );
+      assert.equal(netBalanceMinor(earlier), balance);
+    },
+  );
+});
