@@ -19,6 +19,7 @@ const isFault = "It injects a fault on purpose. `torture` measures what faults c
 export const exemptSubcommands: Readonly<Record<string, string>> = {
   init: touchesNoMarket,
   playground: touchesNoMarket,
+  tier: touchesNoMarket,
   sim: touchesNoMarket,
   verify: touchesNoMarket,
   restore: touchesNoMarket,
