@@ -77,7 +77,7 @@ export class RefundAllocator {
       shippingMinor: priceOf("shipping"),
       feeMinor: priceOf("fee"),
       taxes: refundedTaxes(this.#scopes, parts, portions),
-      ...(differs && { returnableMinor: keptUnits.map(({ left }) => left) }),
+      ...(differs && { returnableMinor: keptUnits.map(({ left, part }) => Math.min(left, part.paid)) }),
       ...(owedMinor > 0 && { owedMinor }),
       ...(overpaidMinor > 0 && { overpaidMinor }),
     };
