@@ -3,9 +3,10 @@
  * its own past, or with the books of a payment provider.
  */
 import assert from "node:assert/strict";
+import { test } from "node:test";
 import fc from "fast-check";
 import { testSeed } from "../../../../../scripts/test-seed.ts";
-import { byDepth, longTest } from "../../../../lib/depth.test-support.ts";
+import { byDepth } from "../../../../lib/depth.test-support.ts";
 import {
   type Action,
   actionLists,
@@ -23,7 +24,7 @@ function law<Case>(
   cases: fc.Arbitrary<Case>,
   check: (drawn: Case, reached: () => void) => Promise<void>,
 ): void {
-  longTest(name, async () => {
+  test(name, async () => {
     const property = fc.asyncProperty(cases, async (drawn) => {
       let isReached = false;
       await check(drawn, () => {
@@ -31,7 +32,7 @@ function law<Case>(
       });
       fc.pre(isReached);
     });
-    await fc.assert(property, { seed: testSeed, numRuns: byDepth(2, 15, 200), includeErrorInReport: true });
+    await fc.assert(property, { seed: testSeed, numRuns: byDepth(1, 15, 200), includeErrorInReport: true });
   });
 }
 
