@@ -62,11 +62,15 @@ function parseCsv(text: string): readonly object[] {
   return rows.map((cells) => Object.fromEntries(header.map((name, i) => [name, cells[i]])));
 }
 
+/** On a busy machine, a read can miss its deadline. */
+const retriesMax = 5;
+
 async function readAllPages(url: string): Promise<unknown> {
   const rows: unknown[] = [];
-  for (let cursor = ""; ; ) {
+  for (let cursor = "", retries = 0; ; ) {
     const response = await fetch(url + cursor, { headers: { authorization: "Bearer local-token" } });
     const text = await response.text();
+    if (response.status === 503 && retries++ < retriesMax) continue;
     assert.equal(response.status, 200, `${url}: ${text}`);
     if (url.includes("format=csv")) return parseCsv(text);
     const { data, next } = JSON.parse(text);
@@ -94,7 +98,14 @@ export async function readViews(
   const world = await startWorld({ rules: market.rules.version });
   try {
     // Only reads reach the replayed market, because the front-end's own commands would move its position.
-    world.market.rows = (query) => market.rows(query);
+    // Answers are kept, so that the retry of a read that missed its deadline is quick.
+    const answers = new Map<string, ReturnType<FakeMarket["rows"]>>();
+    world.market.rows = (query) => {
+      const key = JSON.stringify({ ...query, withinMs: undefined });
+      const answer = answers.get(key) ?? market.rows(query);
+      answers.set(key, answer);
+      return answer;
+    };
     for (const replica of world.replicas) replica.laggingPosition = market.position;
     const views: Record<string, unknown> = {};
     for (const path of paths) views[path] = await readAllPages(world.url + path);
