@@ -9,10 +9,13 @@ import { quickStages, testGroups } from "./test-plan.ts";
 // tests too.
 test("every test file that `npm test` loads has at least one test that is not reserved for longer runs", () => {
   const quick = quickStages.flatMap((stage) => stage.groups);
-  const empty = globSync("{src,published,lab,scripts,bench,test}/**/*.test.ts", { cwd: root }).filter((file) => {
-    const text = readFileSync(join(root, file), "utf8");
-    if (!/\b(long|full)Test\(/.test(text) || /^\s*(test\(|it\(|if \(isQuickRun\))/m.test(text)) return false;
-    return quick.includes(testGroups.find((group) => group.matches(file))?.name ?? "");
-  });
+  const empty = globSync("{src,published,lab,scripts,bench,test}/**/*.test.ts", { cwd: root }).filter(
+    (file) => {
+      const text = readFileSync(join(root, file), "utf8");
+      if (!/\b(long|full)Test\(/.test(text) || /^\s*(test\(|it\(|if \(isQuickRun\))/m.test(text))
+        return false;
+      return quick.includes(testGroups.find((group) => group.matches(file))?.name ?? "");
+    },
+  );
   assert.deepEqual(empty, []);
 });

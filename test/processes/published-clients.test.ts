@@ -30,12 +30,7 @@ test("`shop` speaks the data directory's protocol, repeats a given request, and 
     await shop("--mode lookup --items Stock1 --verbose"),
     /^(client 0: GET .*"quantity":94.*\n){3}1 client/,
   );
-  for (const words of [
-    "--order 1",
-    "--p 1 --mode order",
-    "--alone",
-    "--restock-every 1",
-  ]) {
+  for (const words of ["--order 1", "--p 1 --mode order", "--alone", "--restock-every 1"]) {
     const { code, stderr } = await market.run("shop", "--iterations", "1", ...words.split(" "));
     assert.equal(code, /^--(p|alone)/.test(words) ? 0 : 2, words);
     assert.match(stderr, /works only/);

@@ -394,13 +394,17 @@ test("restocks go to the given catalog without the market's token, and a refused
   const market = new FakeMarket(system.market);
   const frontEnd = await startFakeHttp((seen, body) => system.answer(market, seen, body));
   const updates: string[] = [];
-  const catalog = createServer(async (request, reply) => {
-    updates.push(`${request.method} ${request.url} ${await text(request)} ${request.headers.authorization}`);
-    if (updates.length === 2) shop.stop();
-    reply.writeHead(updates.length === 2 ? 404 : 200).end("{}");
-  }).listen(0, "127.0.0.1");
+  const catalog = createServer(
+    (request, reply) =>
+      void text(request).then((body) => {
+        updates.push(`${request.method} ${request.url} ${body} ${request.headers.authorization}`);
+        if (updates.length === 2) shop.stop();
+        reply.writeHead(updates.length === 2 ? 404 : 200).end("{}");
+      }),
+  ).listen(0, "127.0.0.1");
   await once(catalog, "listening");
-  t.after(() => Promise.all([frontEnd.close(), catalog.close()]));
+  t.after(() => frontEnd.close());
+  t.after(() => catalog.close());
   const periodicRestock = {
     seconds: 0.01,
     url: `http://127.0.0.1:${(catalog.address() as AddressInfo).port}`,

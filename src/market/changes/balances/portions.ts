@@ -43,11 +43,14 @@ export function fractionOf(amount: number, numerator: number, denominator: numbe
 /** Deducts a fraction of each remaining amount of a payment part, and returns what was deducted. */
 export function deductFraction(part: PaymentPart, numerator: number, denominator: number): RefundedPortion {
   const scale = (amount: number): number => fractionOf(amount, numerator, denominator);
+  // A plain loop is several times faster here than `map`.
+  const taxes = part.taxes.slice();
+  for (let i = 0; i < taxes.length; i++) taxes[i] = fractionOf(taxes[i] ?? 0, numerator, denominator);
   return deduct(part, {
     kind: part.kind,
     paid: scale(part.paid),
     discount: scale(part.discount),
-    taxes: part.taxes.map(scale),
+    taxes,
   });
 }
 
