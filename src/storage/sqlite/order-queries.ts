@@ -14,6 +14,7 @@ import { periodRangeFinder } from "./indexes/clock-steps.ts";
 import { fulfillmentFinder } from "./indexes/fulfillment-index.ts";
 import { type DescendingList, intersectDescending } from "./indexes/intersect-descending.ts";
 import { orderFinder } from "./indexes/order-finder.ts";
+import { reversalFinder } from "./indexes/reversal-finder.ts";
 import { searchFinder } from "./search/search-finder.ts";
 import { joinOrderDetailsSql, type OrderStateColumns, orderStateFromColumns } from "./tables/columns.ts";
 import { orderChangesLoader } from "./tables/tables.ts";
@@ -24,11 +25,6 @@ import { orderChangesLoader } from "./tables/tables.ts";
  * being copied, because the orders may then be newer than the items.
  */
 const orderStatesSql = `SELECT *, (SELECT next_item FROM state WHERE NOT EXISTS (SELECT 1 FROM copying)) AS next_item FROM order_states ${joinOrderDetailsSql}`;
-
-/** Only a reversal opens a debt. The index `negative_refunds` finds the reversals, also those that older releases wrote. */
-const ordersWithReversalSql = `SELECT DISTINCT entry.value ->> 'order' AS number
-  FROM refunds CROSS JOIN journal USING (position), json_each(journal.entries) AS entry
-  WHERE refund_minor < 0 AND entry.value ->> 'kind' = 'refund-reversed' ORDER BY number DESC`;
 
 interface OrderColumnsWithNextItem extends OrderStateColumns {
   readonly next_item: number | null;
@@ -78,7 +74,7 @@ export function prepareOrderQueries(
     "SELECT 1 FROM state WHERE next_order > +$number AND NOT EXISTS (SELECT 1 FROM orders WHERE number = +$number) " +
       "AND NOT EXISTS (SELECT 1 FROM skipped_orders WHERE first <= +$number AND next > +$number)",
   );
-  const withReversal = database.prepare(ordersWithReversalSql).pluck();
+  const withReversal = reversalFinder(database);
   const finder = orderFinder(database);
   const { ofSearch, ofUsedItem } = searchFinder(database);
   const ofFulfillment = fulfillmentFinder(database);
@@ -116,13 +112,10 @@ export function prepareOrderQueries(
     if (found.length === 0) {
       if (search !== undefined) found.push((before) => ofSearch(search, after, before));
       if (uses !== undefined) found.push((before) => ofUsedItem(uses, after, before));
+      if (owed) found.push((before) => withReversal(after, before));
     }
     if (item !== undefined) found.push((before) => finder.ofItem(item, after, before));
     if (fulfillment !== undefined) found.push(ofFulfillment(fulfillment, after, asOf));
-    if (owed) {
-      const numbers = withReversal.all() as number[];
-      found.push((before) => numbers.filter((number) => number > after && number < before));
-    }
     return found;
   };
 
