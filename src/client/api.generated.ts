@@ -247,6 +247,8 @@ export interface components {
              * @description When the refund was reversed or corrected.
              */
             readonly refundReversedAt?: string;
+            /** @description What is still owed for this reversed refund. */
+            readonly refundOwedMinor?: number;
             /** @description The `refundId` of the refund that has replaced this one. */
             readonly refundCorrectedBy?: number;
             /** @description True if the buyer got the money without the payment provider. */
@@ -266,6 +268,8 @@ export interface components {
             readonly metadata?: {
                 readonly [key: string]: string;
             };
+            /** @description `metadata.payout`, if it was set after the order was placed. */
+            readonly payoutNote?: string;
             /** @description The reference of its hold, if the order has another. */
             readonly holdReference?: string;
             readonly exchange?: {
@@ -1525,6 +1529,8 @@ export interface components {
              * @description When the refund was reversed or corrected.
              */
             readonly reversedAt?: string;
+            /** @description What is still owed for this reversed refund. */
+            readonly owedMinor?: number;
             /** @description The `refundId` of the refund that has replaced this one. */
             readonly correctedBy?: number;
             /** @description True if the buyer got the money without the payment provider. */
@@ -1572,6 +1578,8 @@ export interface components {
              * @description When the refund was reversed or corrected.
              */
             readonly reversedAt?: string;
+            /** @description What is still owed for this reversed refund. */
+            readonly owedMinor?: number;
             /** @description The `refundId` of the refund that has replaced this one. */
             readonly correctedBy?: number;
             /** @description True if the buyer got the money without the payment provider. */

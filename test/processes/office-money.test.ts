@@ -326,7 +326,7 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
     await page.getByRole("main").getByRole("button", { name: "Search" }).click();
     await page.getByRole("row").nth(2).waitFor({ state: "detached" });
     await page.getByRole("row", { name: /€89\.00 owed/ }).waitFor();
-    await enter(order, "Settle refund 1", { "Right amount": "89" });
+    await enter(order, "Settle refund 1", {});
     assert.match(await review(), /Refund €89\.00 with your payment provider/);
     assert.equal((await save("Correct")).refundedMinor, 9_400);
     assert.deepEqual(await api("GET", "orders?owed=true"), []);
@@ -367,7 +367,7 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
       await page.getByRole("row", { name: /^3\. Cancellation, paid elsewhere/ }).waitFor();
       await page.getByTitle("Correct refund 1 ").click();
       await field("Right amount").fill("5");
-      assert.match(await review(), /frees €45\.00.*Refund €45\.00 with/);
+      assert.match(await review(), /also gets €45\.00.*Refund €45\.00 with/);
       assert.equal((await save("Correct")).paidElsewhereMinor, 6_160);
     },
   );

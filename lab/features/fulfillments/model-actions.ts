@@ -147,6 +147,7 @@ interface ReplyRefund {
   readonly breakdown: Breakdown;
   readonly paidElsewhere?: true;
   readonly reversedAt?: string;
+  readonly owedMinor?: number;
   readonly freedBy?: number;
 }
 
@@ -167,6 +168,7 @@ export interface ReplyData {
   readonly refundId?: number;
   readonly refundBreakdown?: Breakdown;
   readonly refundPaidElsewhere?: true;
+  readonly refundOwedMinor?: number;
   readonly refundReversedAt?: string;
   readonly paidElsewhereMinor?: number;
   readonly returnableMinor?: readonly number[];

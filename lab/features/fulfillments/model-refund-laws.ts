@@ -63,6 +63,9 @@ export function checkRefunds(order: Order, shown: ReplyData): void {
   checkWithinReceipt(order, shown);
   checkNothingIsWithheld(order, shown);
   order.till.shown = shown;
+  const reversed = order.till.refunds.filter(({ state }) => state === "reversed");
+  const debts = reversed.map((refund) => order.till.debtOf(refund) ?? 0);
+  assertMatchesModel(`the debt of order ${shown.number}`, shown.owedMinor ?? 0, sum(debts));
 }
 
 /** The order lists exactly the accepted refunds, with their marks. A breakdown adds up, and never changes. */

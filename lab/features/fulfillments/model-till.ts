@@ -88,16 +88,27 @@ export class Till {
     return this.refunds[refundId - 1]?.state === "reversed" && this.shown === undefined;
   }
 
-  canCorrect(old: Refund, { refundMinor = old.amountMinor }: Correction): boolean {
+  /** What the order's page shows as owed for a refund. */
+  debtOf({ id }: Refund): number | undefined {
+    const { returns = [], refunds = [], refundId, refundOwedMinor } = this.shown ?? {};
+    return id === refundId
+      ? refundOwedMinor
+      : [...returns, ...refunds].find((each) => each.refundId === id)?.owedMinor;
+  }
+
+  canCorrect(old: Refund, { refundMinor = 0 }: Correction): boolean {
     if (old.state === "paid") return refundMinor <= this.balanceMinor + old.amountMinor;
-    const isOwed = old.state === "reversed" && this.shown?.owedMinor !== undefined;
+    const isOwed = old.state === "reversed" && this.debtOf(old) !== undefined;
     return (isOwed || this.isDebtUnknown(old.id)) && refundMinor <= this.balanceMinor;
   }
 
   /** `reply` tells how much the correction has freed. */
   correct(old: Refund, correction: Correction, reply: ReplyData): void {
+    const debt = this.isDebtUnknown(old.id)
+      ? reply.refunds?.find(({ refundId }) => refundId > this.refunds.length)?.refundMinor
+      : this.debtOf(old);
     const {
-      refundMinor: amountMinor = old.amountMinor,
+      refundMinor: amountMinor = debt ?? old.amountMinor,
       paidElsewhere = isPaidElsewhere(old),
       target = old.target,
       freedPaidElsewhere = false,

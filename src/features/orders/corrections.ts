@@ -32,7 +32,7 @@ import {
 } from "./amendments.ts";
 import { refundTooLarge, toOrderStateReply } from "./replies.ts";
 
-/** What the request leaves out stays as it was. */
+/** What the request leaves out stays as it was, except that the amount of a reversed refund becomes its debt. */
 const correctionBody = {
   order: varint<OrderNumber>(),
   refundId: varint(),
@@ -76,11 +76,11 @@ function decideCorrection(transaction: Transaction, state: OrderState, request: 
     return { reason: "line-not-found", line } as const;
   const allocator = new RefundAllocator(state.order, steps, steps.length);
   const reversal = steps.find((step) => step.kind === "reversal" && step.refundId === refundId);
-  // A reversed refund can be corrected to settle its debt. A cancellation has paid all debts from before it.
-  if (reversal && (allocator.owedMinor === 0 || (state.cancellation && !reversal.afterCancellation)))
-    return { reason: "already-reversed", refundId } as const;
+  // A reversed refund can be corrected only to settle its own debt.
+  const owedMinor = allocator.owedByRefund.get(refundId);
+  if (reversal && owedMinor === undefined) return { reason: "already-reversed", refundId } as const;
   const wasPaidElsewhere = old.isPaidElsewhere === true;
-  const { refundMinor = old.refundMinor, paidElsewhere = wasPaidElsewhere } = request;
+  const { refundMinor = owedMinor ?? old.refundMinor, paidElsewhere = wasPaidElsewhere } = request;
   const available = refundableAmount(state) + (reversal ? 0 : old.refundMinor);
   if (refundMinor > available)
     return { reason: "refund-too-large", requested: refundMinor, available } as const;

@@ -32,9 +32,9 @@ export class RefundAllocator {
     for (const step of steps.slice(0, count)) (this.#debts ?? this.#balances).apply(step);
   }
 
-  /** What reversals have left unpaid. */
-  get owedMinor(): number {
-    return this.#debts?.owed ?? 0;
+  /** What is still owed for each reversed refund, by its id. Those without a debt are left out. */
+  get owedByRefund(): ReadonlyMap<number, number> {
+    return this.#debts?.owedByRefund ?? new Map();
   }
 
   /** What the last correction has freed for units that were returned or cancelled since. */
@@ -62,11 +62,10 @@ export class RefundAllocator {
     const ofPrice = Math.min(step.refundMinor, sum(returned.map(({ paidMinor }) => paidMinor)));
     const overpaidMinor = ofPrice - sum(returned.map(({ leftMinor }) => leftMinor));
     const portions = (this.#debts ?? this.#balances).apply(step);
-    const [{ parts, keptUnits }, { owedMinor }, taxes] = [
-      this.#balances,
-      this,
-      this.#scopes.map(({ tax }) => tax),
-    ];
+    const { parts, keptUnits } = this.#balances;
+    const taxes = this.#scopes.map(({ tax }) => tax);
+    const owedMinor = this.#debts?.owed ?? 0;
+    const debts = Array.from(this.owedByRefund, ([refundId, amountMinor]) => ({ refundId, amountMinor }));
     const priceOf = (kind: PaymentPart["kind"]): number =>
       sum(portions.filter((portion) => portion.kind === kind).map((each) => listPriceOf(each, taxes)));
     const differs = keptUnits.some((units) => units.owed > 0 || units.left !== units.paidFor(units.count));
@@ -78,7 +77,7 @@ export class RefundAllocator {
       feeMinor: priceOf("fee"),
       taxes: refundedTaxes(this.#scopes, parts, portions),
       ...(differs && { returnableMinor: keptUnits.map(({ left, part }) => Math.min(left, part.paid)) }),
-      ...(owedMinor > 0 && { owedMinor }),
+      ...(owedMinor > 0 && { owedMinor, debts }),
       ...(overpaidMinor > 0 && { overpaidMinor }),
     };
   }

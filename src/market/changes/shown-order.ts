@@ -16,6 +16,13 @@ const undefinedIfEmpty = <T>(all: readonly T[]): readonly T[] | undefined =>
 export const currentMetadata = (history: OrderHistory): Metadata | undefined =>
   (eventsOfKind(history, "order-changed").at(-1)?.texts ?? history.order.details)?.metadata;
 
+/** The metadata key `payout`, if a change of the order has set it. The first metadata may come from the buyer's hold. */
+function payoutNote(history: OrderHistory): string | undefined {
+  const noteIn = (metadata?: Metadata) => metadata?.find(({ key }) => key === "payout")?.value;
+  const notes = eventsOfKind(history, "order-changed").map(({ texts }) => noteIn(texts.metadata));
+  return notes.some((note) => note !== noteIn(history.order.details?.metadata)) ? notes.at(-1) : undefined;
+}
+
 /**
  * Returns the customer who owns the order's current metadata. Erasing that customer must remove the metadata. Partway
  * through an erasure, the customer may be gone from the order but still be named in its last metadata change.
@@ -83,6 +90,8 @@ function refundsForApi(history: OrderHistory) {
   const steps = Map.groupBy(all, ({ kind }) => kind);
   const reversed = new Map(steps.get("reversal")?.map(({ refundId, at }) => [refundId, toIsoTime(at)]));
   const correctedBy = new Map(steps.get("refund")?.map(({ corrects, refundId }) => [corrects, refundId]));
+  const last = all.at(-1)?.allocation;
+  const owed = new Map(last?.debts?.map(({ refundId, amountMinor }) => [refundId, amountMinor]));
   const [ofReturns, withoutGoods, ofCancellation] = (["return", "refund", "cancellation"] as const).map(
     (kind) =>
       steps.get(kind)?.map(({ at, refundMinor, texts, of, line, refundId, breakdown, ...step }) => ({
@@ -96,6 +105,7 @@ function refundsForApi(history: OrderHistory) {
           breakdown,
         },
         reversedAt: reversed.get(refundId),
+        owedMinor: owed.get(refundId),
         overpaidMinor: step.allocation.overpaidMinor,
         paidElsewhere: step.isPaidElsewhere || undefined,
         correctedBy: correctedBy.get(refundId),
@@ -108,7 +118,7 @@ function refundsForApi(history: OrderHistory) {
     ofReturns,
     withoutGoods,
     ofCancellation: ofCancellation?.[0],
-    last: all.at(-1)?.allocation,
+    last,
     older,
   };
 }
@@ -161,6 +171,7 @@ export function historyForApi(history: OrderHistory): object {
     refundId: ofCancellation?.refundId,
     refundBreakdown: ofCancellation?.breakdown,
     refundReversedAt: ofCancellation?.reversedAt,
+    refundOwedMinor: ofCancellation?.owedMinor,
     refundCorrectedBy: ofCancellation?.correctedBy,
     refundPaidElsewhere: ofCancellation?.paidElsewhere,
     refundedMinor,
@@ -170,6 +181,7 @@ export function historyForApi(history: OrderHistory): object {
     olderRefundSteps: older || undefined,
     refunds: withoutGoods,
     metadata: metadataForApi(currentMetadata(history)),
+    payoutNote: payoutNote(history),
     holdReference,
     exchange: exchange && { ...exchange, differenceMinor: grandTotalMinor - exchange.creditMinor },
     fulfillment: fulfillmentStateOf(history),

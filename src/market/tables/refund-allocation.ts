@@ -24,6 +24,8 @@ export const allocation = record("a refund's allocation", {
   owedMinor: optional(32, varint()),
   /** How much of its units' price a return refunded, although an earlier refund had done so. */
   overpaidMinor: optional(64, varint()),
+  /** The reversed refunds that are then still open, with their shares of `owedMinor`. */
+  debts: optional(128, list(record("a refund's debt", { refundId: varint(), amountMinor: varint() }))),
 });
 export type Allocation = CodecValue<typeof allocation>;
 

@@ -65,7 +65,7 @@ export function OrderTable(props: { readonly rows: readonly Order[]; readonly em
   const status = (order: Order): ComponentChildren => [
     <Badge status={orderStatusLabel(order)} />,
     order.owedMinor && <small class="failure">{money(order.owedMinor)} owed</small>,
-    order.metadata?.payout && <small class="failure">check the payout</small>,
+    order.payoutNote && <small class="failure">check the payout</small>,
     <small class="on-phone">{fulfillmentBadge(order)}</small>,
   ];
   const payment = (order: Order): ComponentChildren => [

@@ -158,7 +158,7 @@ function historyEventText(
 ): string {
   if (reversal?.correctedBy) return `Refund ${reversal.refundId} withdrawn`;
   if (refund?.corrects) return `Refund ${refund.corrects} corrected`;
-  if (refund?.freedBy) return "Freed by the correction";
+  if (refund?.freedBy) return "More refunded for returned or cancelled units";
   if (kind === "order-placed") return placed?.hold === undefined ? "Placed" : "Placed, from a hold";
   if (returned === undefined) return historyLabelsByKind[kind] ?? kind;
   return `${returned.exchangedFor === undefined ? "Returned" : "Exchanged"} ${unitsText(order, returned.lines)}${returned.restocked ? "" : ", written off"}`;

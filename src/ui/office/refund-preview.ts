@@ -35,13 +35,24 @@ export function refundRows(order: Order): readonly RefundRow[] {
   const { cancelledAt: at, refundId, refundMinor, refundBreakdown: breakdown } = order;
   const {
     refundReversedAt: reversedAt,
+    refundOwedMinor: owedMinor,
     refundCorrectedBy: correctedBy,
     refundPaidElsewhere: paidElsewhere,
   } = order;
   const rows = [
     ...(order.returns ?? []).map((each) => ({ ...each, kind: "return" })),
     ...(order.refunds ?? []).map((each) => ({ ...each, kind: "refund" })),
-    { kind: "cancellation", at, refundId, refundMinor, breakdown, reversedAt, correctedBy, paidElsewhere },
+    {
+      kind: "cancellation",
+      at,
+      refundId,
+      refundMinor,
+      breakdown,
+      reversedAt,
+      owedMinor,
+      correctedBy,
+      paidElsewhere,
+    },
   ] as RefundRow[];
   return rows.filter((row) => row.refundId).sort((a, b) => a.refundId - b.refundId);
 }

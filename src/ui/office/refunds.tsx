@@ -88,8 +88,8 @@ function CorrectDialog({
 }: OrderProps & { row: RefundRow; label: string }): JSX.Element | false {
   const office = useOffice();
   const { money, caller, may } = office;
-  const { refundId, refundMinor, reversedAt, reference } = row;
-  const isOpen = !row.correctedBy && row.exchangedFor === undefined && (!reversedAt || order.owedMinor);
+  const { refundId, refundMinor, reversedAt, owedMinor, reference } = row;
+  const isOpen = row.exchangedFor === undefined && (!reversedAt || owedMinor);
   if (!isOpen || !may("checkout") || !hasCorrections(office)) return false;
   const rows = refundRows(order);
   const original = originalOf(rows, row);
@@ -113,13 +113,17 @@ function CorrectDialog({
         label="Right amount"
         name="refund"
         required
-        value={reversedAt ? "" : (refundMinor / 10 ** caller.decimals).toFixed(caller.decimals)}
+        value={((owedMinor ?? refundMinor) / 10 ** caller.decimals).toFixed(caller.decimals)}
         hint={reversedAt ? "What is still to be paid of this reversed refund" : "0 withdraws the refund"}
       />
       {original.kind === "refund" && !original.freedBy && <PartField order={order} row={row} />}
       <PaidElsewhereField isSet={row.paidElsewhere} />
       {rows.some((later) => later.kind !== "refund" && later.refundId > original.refundId) && (
-        <Field label="Any money that this frees was paid elsewhere" name="freed" type="checkbox" />
+        <Field
+          label="If the later return or cancellation now refunds more, the buyer already has that money"
+          name="freed"
+          type="checkbox"
+        />
       )}
       <Field
         label="Reference"
@@ -134,8 +138,8 @@ function CorrectDialog({
 /** Shows an open debt, and what the shop's program has noted in the metadata key `payout`. */
 export function UnsettledMoney({ order }: OrderProps): JSX.Element | false {
   const { money } = useOffice();
-  const [{ owedMinor }, payout] = [order, order.metadata?.payout];
-  const reversed = refundRows(order).filter(({ reversedAt }) => reversedAt);
+  const { owedMinor, payoutNote: payout } = order;
+  const reversed = refundRows(order).filter((row) => row.owedMinor);
   return (
     !!(owedMinor || payout) && (
       <section class="card stack unsettled" aria-label="Unsettled money">
@@ -164,7 +168,7 @@ export function UnsettledMoney({ order }: OrderProps): JSX.Element | false {
 
 function causeText({ kind, exchangedFor, corrects, freedBy }: RefundRow): string {
   if (corrects) return `Correction of ${corrects}`;
-  if (freedBy) return `Freed by ${freedBy}`;
+  if (freedBy) return `More for returned or cancelled units, after correction ${freedBy}`;
   if (kind === "return") return exchangedFor === undefined ? "Return" : "Exchange";
   return kind === "refund" ? "Without a return" : "Cancellation";
 }
@@ -185,6 +189,7 @@ export function RefundList({ order }: OrderProps): JSX.Element | false {
     reversedAt ? <s>{money(refundMinor)}</s> : money(refundMinor);
   const correction = (row: RefundRow) => [
     row.reversedAt && <small>{row.correctedBy ? `replaced by ${row.correctedBy}` : "reversed"}</small>,
+    row.owedMinor && <small class="failure">{money(row.owedMinor)} owed</small>,
     <CorrectDialog order={order} row={row} label="Correct" />,
   ];
   const rows = refundRows(order);

@@ -56,7 +56,7 @@ export function RefundSummary(
     <>
       <Receipt rows={[...added, [props.result, refundMinor, "total"], ...detail]} />
       {freedMinor && (
-        <p>This frees {money(freedMinor)} for units that came back since, and refunds that too.</p>
+        <p>The buyer also gets {money(freedMinor)} more for units that were returned or cancelled since.</p>
       )}
       {warnings.length > 0 && <p class="failure">{warnings.join(" ")}</p>}
       <p>{[...shown.units, `${money(shown.remainingMinor)} of the order's payment remains.`].join(" ")}</p>

@@ -166,7 +166,7 @@ export const api = featureApi({
       status: 409,
       meaning: "The refund was reversed before.",
       message: ({ refundId }) =>
-        `Refund ${refundId} is already reversed. To pay it after all, record a new refund.`,
+        `Refund ${refundId} is already reversed. If it has an owedMinor, correct it to settle that. To pay anything else, record a new refund.`,
     },
     "already-corrected": {
       status: 409,
@@ -185,7 +185,7 @@ export const api = featureApi({
       status: 409,
       meaning: "The refund was the credit of an exchange, and cannot be corrected or reversed.",
       message: ({ order }) =>
-        `This refund was credited to order ${order}, so it cannot be corrected or reversed. Refund or cancel that order instead.`,
+        `This refund was credited to order ${order}, so it cannot be corrected or reversed. Refund or cancel that order instead. If a restore has dropped it, place it again, or pay the buyer the credit by hand.`,
     },
     "metadata-too-large": {
       status: 422,

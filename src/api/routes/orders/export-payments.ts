@@ -34,7 +34,19 @@ interface Payment {
   readonly isPaidElsewhere?: boolean | undefined;
 }
 
-function* paymentsAndRefunds(state: OrderState): Iterable<Payment> {
+/** Finds the new orders of these orders' exchanges, except those that a restore has dropped. */
+async function findCreditedOrders(
+  reads: TableReads,
+  orders: readonly OrderState[],
+): Promise<ReadonlySet<number>> {
+  const [loaded, credited] = [new Set(orders.map(({ order }) => order.number)), new Set<number>()];
+  for (const { exchangedFor: number } of orders.flatMap(({ returns = [] }) => returns))
+    if (number !== undefined && (loaded.has(number) || (await reads.order(number)))) credited.add(number);
+  return credited;
+}
+
+/** As in the sales report, a return is a credit only if an order has received it. */
+function* paymentsAndRefunds(state: OrderState, credited: ReadonlySet<number>): Iterable<Payment> {
   const { order } = state;
   if (order.side !== "buy") return;
   const { exchange, adjustments = [] } = order.details ?? {};
@@ -55,13 +67,22 @@ function* paymentsAndRefunds(state: OrderState): Iterable<Payment> {
     taxes: collectedTaxes(order),
   };
   const refunds = withRefundedTaxes(order, withBreakdowns(order, refundSteps(state)));
-  for (const { kind, at, refundMinor, breakdown, taxes, exchangedFor, texts, isPaidElsewhere } of refunds)
+  for (const {
+    kind,
+    at,
+    refundMinor,
+    breakdown,
+    taxes,
+    exchangedFor = -1,
+    texts,
+    isPaidElsewhere,
+  } of refunds)
     yield {
-      kind: exchangedFor === undefined ? kind : "exchange-return",
+      kind: credited.has(exchangedFor) ? "exchange-return" : kind,
       at,
       sign: -1,
       totalMinor: refundMinor,
-      creditMinor: exchangedFor === undefined ? 0 : refundMinor,
+      creditMinor: credited.has(exchangedFor) ? refundMinor : 0,
       breakdown,
       taxes,
       refundReference: refundReference(texts),
@@ -176,9 +197,10 @@ export async function* exportPayments(
   const { since, until, after = -1, before = end, ...others } = conditions;
   const range = { after: Math.max(after, first - 1), before: Math.min(before, end) };
   for await (const orders of reads.orders(toOrderSelection({ ...others, ...range }))) {
+    const credited = await findCreditedOrders(reads, orders);
     yield orders
       .flatMap((state) =>
-        [...paymentsAndRefunds(state)]
+        [...paymentsAndRefunds(state, credited)]
           .filter(({ at }) => isInPeriod(conditions, at))
           .flatMap((payment) => rows(state, payment)),
       )

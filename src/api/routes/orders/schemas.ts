@@ -129,6 +129,7 @@ const refundCommonFields = {
   refundId: describe("An order's returns, refunds and cancellation share one sequence, from 1.", integer),
   breakdown: refundBreakdownSchema,
   reversedAt: describe("When the refund was reversed or corrected.", timestamp),
+  owedMinor: describe("What is still owed for this reversed refund.", integer),
   correctedBy: describe("The `refundId` of the refund that has replaced this one.", integer),
   paidElsewhere: describe("True if the buyer got the money without the payment provider.", boolean),
 };
@@ -208,6 +209,7 @@ export const orderOptionalFields = {
   refundId: describe("The id of the cancellation's refund.", integer),
   refundBreakdown: refundBreakdownSchema,
   refundReversedAt: refundCommonFields.reversedAt,
+  refundOwedMinor: refundCommonFields.owedMinor,
   refundCorrectedBy: refundCommonFields.correctedBy,
   refundPaidElsewhere: refundCommonFields.paidElsewhere,
   paidElsewhereMinor: describe("The part of `refundedMinor` that was paid elsewhere. Absent: 0.", integer),
@@ -231,6 +233,7 @@ export const orderOptionalFields = {
     ),
   ),
   metadata: metadataReply,
+  payoutNote: describe("`metadata.payout`, if it was set after the order was placed.", string),
   holdReference: describe("The reference of its hold, if the order has another.", string),
   exchange: reply({
     of: describe("The order whose units were returned for this one.", integer),

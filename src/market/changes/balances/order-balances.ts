@@ -54,7 +54,7 @@ export interface BalanceStep extends RefundTarget {
 interface Funds {
   /** What the parts had for the refund when it was first recorded. A correction keeps these proportions. */
   readonly available: AmountsByPart;
-  /** What is taken only when nothing else is left. */
+  /** What is taken only when nothing else is left of the parts that the refund may take from. */
   readonly reserved: AmountsByPart;
 }
 
@@ -88,6 +88,8 @@ export class OrderBalances {
   freed: AmountsByPart = new Map();
   readonly #refundsById = new Map<number, AppliedRefund>();
   #cancellationId = 0;
+  /** By root: the lowest amount that a refund has had since the cancellation. Only that has lowered the cancellation. */
+  readonly #freeable = new Map<number, number>();
   #lastStep: BalanceStep | undefined;
 
   /** What was paid does not depend on the shares of the taxes, which take most of the work: "ignored" leaves them out. */
@@ -147,7 +149,19 @@ export class OrderBalances {
       step.refundMinor,
       new Map(meant.map((part) => [part, funds.available.get(part) ?? 0])),
     );
-    return this.takeFromParts(step.refundMinor, [shares, remainingAmountsByPart(meant)], funds);
+    // What is reserved of these parts is taken before any other part.
+    const own = remainingAmountsByPart(meant);
+    const unreserved = without(own, funds.reserved);
+    const needed = cappedAt(Math.max(0, step.refundMinor - totalOf(unreserved)), without(own, unreserved));
+    const reserved = new Map([...funds.reserved, ...without(without(own, unreserved), needed)]);
+    return this.takeFromParts(step.refundMinor, [shares, own], { ...funds, reserved });
+  }
+
+  /** Limits what corrections of a refund from before the cancellation can free, and returns the limit. */
+  limitFreeable(root: number, amount: number): number {
+    const limit = Math.min(amount, this.#freeable.get(root) ?? amount);
+    if (root < this.#cancellationId) this.#freeable.set(root, limit);
+    return limit;
   }
 
   /** Gives back to each line what `refund` takes less than `old`, and returns the share that the buyer must get now. */
@@ -155,7 +169,8 @@ export class OrderBalances {
     const less = without(paidByPart(old.portions), paidByPart(refund.portions));
     if (old.root < this.#cancellationId) {
       const left = new Map(Array.from(less, ([part, amount]) => [part, Math.min(amount, part.paid)]));
-      return cappedAt(Math.max(0, old.step.refundMinor - refund.step.refundMinor), left);
+      const freeable = this.limitFreeable(old.root, old.step.refundMinor);
+      return cappedAt(Math.max(0, freeable - refund.step.refundMinor), left);
     }
     return new Map(
       this.keptUnits.map((units) => {

@@ -17,6 +17,7 @@ import {
   repeatPortions,
   totalOf,
 } from "../balances/portions.ts";
+import { type AmountsByAccount, type DebtAccount, DebtClaims } from "./debt-claims.ts";
 import { LineDebts } from "./line-debts.ts";
 import { type RefundOfReturn, ReturnDebts } from "./return-debts.ts";
 
@@ -25,6 +26,8 @@ interface Refund extends AppliedRefund, RefundOfReturn {
   readonly paidForOthers?: AmountsByPart | undefined;
   /** The reversed return that the refund corrects, or the reversed refund that it repeats. */
   readonly corrected?: Refund | undefined;
+  /** The debts that an explicit refund has lowered, because it has left too little of their parts. */
+  readonly covered?: AmountsByAccount;
 }
 
 type Inferred = Omit<Refund, "step" | "root" | "available" | "values">;
@@ -43,6 +46,7 @@ export class InferredDebts {
   readonly #balances: OrderBalances;
   readonly #lines: readonly LineDebts[];
   readonly #refundsById = new Map<number, Refund>();
+  readonly #claims: DebtClaims;
   readonly #reversed = new Set<Refund>();
   readonly #debts = new ReturnDebts<Refund>();
   /** The reversed refunds that can be repeated exactly, because no other refund has taken their amounts since. */
@@ -53,6 +57,32 @@ export class InferredDebts {
   constructor(balances: OrderBalances) {
     this.#balances = balances;
     this.#lines = balances.keptUnits.map((units) => new LineDebts(units));
+    const { byPart } = this.#debts;
+    this.#claims = new DebtClaims([
+      ...balances.keptUnits.map(
+        (units): DebtAccount => ({
+          kind: "line",
+          part: units.part,
+          balance: () => units.owed,
+          add: (amount) => {
+            units.owed += amount;
+          },
+        }),
+      ),
+      ...balances.parts.map(
+        (part): DebtAccount => ({
+          kind: "returns",
+          part,
+          balance: () => byPart.get(part) ?? 0,
+          add: (amount) => addTo(byPart, part, amount),
+        }),
+      ),
+      {
+        kind: "cancellation",
+        balance: () => this.#owedSinceCancellation ?? 0,
+        add: (amount) => this.#payAfterCancellation(-amount),
+      },
+    ]);
   }
 
   /** What reversals have left unpaid of returns or the cancellation. */
@@ -62,12 +92,35 @@ export class InferredDebts {
     return Math.min(debts, sum(paidAmounts(parts)));
   }
 
+  /** Divides `owed` among the reversed refunds that are still open, by their ids. */
+  get owedByRefund(): ReadonlyMap<number, number> {
+    const open = new Map<number, number>();
+    let left = this.owed;
+    const limits =
+      this.#owedSinceCancellation === undefined
+        ? { line: left, returns: this.#debts.total, cancellation: 0 }
+        : { line: 0, returns: 0, cancellation: left };
+    for (const { refundId, account, amount } of this.#claims.shares()) {
+      const debt = Math.min(amount, left, limits[account.kind]);
+      if (debt > 0) addTo(open, refundId, debt);
+      limits[account.kind] -= debt;
+      left -= debt;
+    }
+    return open;
+  }
+
   /** Like `OrderBalances.apply`, for any step. */
   apply(step: BalanceStep): readonly RefundedPortion[] {
-    if (step.isExplicit && step.kind !== "cancellation") return this.#applyExplicit(step);
+    const { kind, refundId } = step;
+    if (kind === "reversal") this.#claims.uncover(this.#refundsById.get(refundId)?.covered);
+    if (step.isExplicit && kind !== "cancellation") return this.#applyExplicit(step);
+    const before = this.#claims.balances();
     this.#payAfterCancellation(step.refundMinor);
-    if (step.kind === "cancellation") this.#owedSinceCancellation = 0;
-    return step.kind === "reversal" ? this.#applyReversal(step) : this.#infer(step);
+    if (kind === "cancellation") this.#owedSinceCancellation = 0;
+    const portions = kind === "reversal" ? this.#applyReversal(step) : this.#infer(step);
+    if (kind === "reversal") this.#claims.open(refundId, before);
+    else this.#claims.pay(before, this.#refundsById.get(refundId)?.corrected?.step.refundId);
+    return portions;
   }
 
   #payAfterCancellation(amount: number): void {
@@ -79,15 +132,19 @@ export class InferredDebts {
     return this.#debts.total > 0 ? this.#debts.byPart : undefined;
   }
 
-  /** Such a step leaves the debts alone, except that a correction closes those of the refund that it names. */
+  /**
+   * A correction closes the debts of the refund that it names. Otherwise such a step lowers a part's debt only to what it
+   * leaves of that part.
+   */
   #applyExplicit(step: BalanceStep): readonly RefundedPortion[] {
     if (step.kind === "reversal") return this.#balances.apply(step);
     const old = this.#refundsById.get(step.corrects ?? 0);
     const wasReversed = old !== undefined && this.#reversed.has(old);
     if (wasReversed) {
-      this.#debts.close(old, isOfReturn(old));
-      for (const line of this.#lines) line.reinstate(old.root);
-      this.#payAfterCancellation(old.step.refundMinor);
+      const closed = this.#claims.close(old.step.refundId);
+      this.#debts.close(old, closed("returns"));
+      for (const line of this.#lines) line.reinstate(old.root, closed("line", line.units.part));
+      this.#balances.limitFreeable(old.root, closed("cancellation"));
     }
     this.#repeatable = [];
     // The lines' debts are reserved during the step, so that it cannot pay them.
@@ -100,13 +157,15 @@ export class InferredDebts {
     this.#balances.apply(step, reserved);
     const applied = this.#balances.refund(step.refundId);
     const values = applied.returned?.values;
-    this.#keep({
-      ...applied,
-      values,
-      settled: cappedAt(step.refundMinor, values ?? old?.settled ?? new Map()),
-    });
+    const settled = cappedAt(step.refundMinor, values ?? old?.settled ?? new Map());
+    const refund = { ...applied, values, settled };
+    this.#makeUp(refund, 1);
     if (old !== undefined && !wasReversed) this.#makeUp(old, -1);
-    for (const [units, owed] of lineDebts) units.owed += owed;
+    for (const [units, owed] of lineDebts) units.owed = owed;
+    const excess = paidByPart(applied.portions);
+    for (const [part, taken] of excess)
+      excess.set(part, Math.min(taken, (reserved.get(part) ?? 0) - part.paid));
+    this.#refundsById.set(step.refundId, { ...refund, covered: this.#claims.cover(excess) });
     return applied.portions;
   }
 
@@ -138,13 +197,9 @@ export class InferredDebts {
       );
     }
     this.#balances.remember(refund);
-    this.#keep(refund);
-    return refund.portions;
-  }
-
-  #keep(refund: Refund): void {
     this.#makeUp(refund, 1);
-    this.#refundsById.set(refund.step.refundId, refund);
+    this.#refundsById.set(root, refund);
+    return refund.portions;
   }
 
   /** What a return takes from other parts makes up for what its own lines lack of the units' price. */
@@ -220,7 +275,7 @@ export class InferredDebts {
     const refund = present(this.#refundsById.get(refundId), "a reversed refund");
     if (restoresBalances || refund.step.kind === "return") this.#debts.add(refund.settled);
     this.#debts.add(refund.paidForOthers);
-    if (restoresBalances) this.#repeatable = [...this.#repeatable, refund];
+    if (restoresBalances && !refund.covered?.size) this.#repeatable = [...this.#repeatable, refund];
     if (isOfReturn(refund)) this.#debts.markUnpaid(refund);
     this.#makeUp(refund, -1);
     for (const line of this.#lines) line.restore(refund.root, restoresBalances === true);

@@ -47,12 +47,10 @@ export class LineDebts {
     units.deductions.delete(root);
   }
 
-  /** Undoes `restore` as far as its debt is still open, so that a reversed refund can be corrected like any other. */
-  reinstate(root: number): void {
+  /** Undoes `restore` as far as its debt was still `open`, so that a reversed refund can be corrected like any other. */
+  reinstate(root: number, open: number): void {
     const { units } = this;
-    const open = Math.min(units.owed, units.withheld.get(root) ?? 0);
-    units.owed -= open;
-    units.withheld.set(root, open);
+    units.withheld.set(root, Math.min(open, units.withheld.get(root) ?? 0));
     units.deduct(root, Math.min(units.balance, this.#restored.get(root) ?? 0));
   }
 }

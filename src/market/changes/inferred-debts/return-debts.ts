@@ -41,12 +41,11 @@ export class ReturnDebts<Refund extends RefundOfReturn> {
     if (defaultOf(refund) > 0) this.#correctable = [...this.#correctable, refund];
   }
 
-  /** Closes the debt of a reversed refund, unless it was a return's and another refund has corrected it. */
-  close(refund: Refund, isOfReturn: boolean): void {
-    if (isOfReturn && !this.#unpaid.has(refund)) return;
-    for (const [part, due] of refund.settled)
-      addTo(this.byPart, part, -Math.min(due, this.byPart.get(part) ?? 0));
+  /** Call it after a correction has closed `amount` of a refund's debt. The rest is owed again if its payment is reversed. */
+  close(refund: Refund, amount: number): void {
+    const isPartial = this.#unpaid.has(refund) && amount < dueOf(refund);
     this.dropPaid(refund);
+    if (isPartial) this.#unpaid.add(refund);
   }
 
   /** Whether exactly `amount` is owed for a return that has one of these parts. */

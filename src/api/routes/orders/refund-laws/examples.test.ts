@@ -1,5 +1,8 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import { idempotencyKeyId } from "../../../../app/fixture.test-support.ts";
+import { encodeCommand } from "../../../../app/schema.ts";
+import { orderNumber } from "../../../../lib/units.ts";
 import { bodyWithLines, shopFor } from "../../../../processes/frontend/testing/shop.test-support.ts";
 
 const [refund, takeBack, correct] = [
@@ -105,13 +108,83 @@ test("a correction spreads what exceeds its part as the original did, whatever h
   });
 });
 
-test("a marked refund and a marked return of a line leave its debt to the correction", async (t) => {
+test("a marked refund of the order and a marked return leave a line's debt to the correction", async (t) => {
   const { ok } = await shopWithOrder(t, { adjustments: [{ kind: "shipping", amountMinor: 690 }] });
   await ok(refund, { refundMinor: 2000, line: 0 });
   await ok(takeBack, { lines });
   await ok(`${refund}/reverse`, { refundId: 1 });
   assert.equal((await ok(takeBack, { lines, paidElsewhere: false })).returns[1].refundMinor, 7020);
-  assert.equal((await ok(refund, { refundMinor: 500, line: 0, paidElsewhere: false })).owedMinor, 1000);
+  assert.equal((await ok(refund, { refundMinor: 500, paidElsewhere: false })).owedMinor, 1000);
   const { owedMinor, refundedMinor } = await ok(correct, { refundId: 1, refundMinor: 0 });
   assert.deepEqual([owedMinor, refundedMinor], [undefined, 14_540]);
+});
+
+const [reverse, oil] = [`${refund}/reverse`, [{ line: 1, quantity: 1 }]];
+
+async function shopWithWineAndOil(t: TestContext) {
+  const shop = await shopFor(t);
+  for (const [name, priceMinor] of Object.entries({ Wine: 8900, Oil: 1070 }))
+    await shop.add(name, { priceMinor, quantity: 9 });
+  const adjustments = [{ kind: "shipping", amountMinor: 690 }];
+  await shop.ok("POST /orders", { ...bodyWithLines({ Wine: 1, Oil: 1 }), adjustments });
+  return shop;
+}
+
+test("a marked refund takes from the line that it names, whose debt is at most what is left of it", async (t) => {
+  const { ok } = await shopWithWineAndOil(t);
+  await ok(takeBack, { lines });
+  await ok(reverse, { refundId: 1 });
+  const paid = await ok(refund, { refundMinor: 8900, line: 0, paidElsewhere: true });
+  assert.deepEqual([paid.owedMinor, paid.refunds[0].breakdown.goodsMinor], [undefined, 8900]);
+  assert.equal((await ok(takeBack, { lines: oil })).returns[1].refundMinor, 1070);
+  assert.equal((await ok(correct, { refundId: 2, refundMinor: 900 })).returns[0].owedMinor, 8000);
+  assert.equal((await ok(reverse, { refundId: 4 })).returns[0].owedMinor, 8900);
+});
+
+test("only a reversed refund with a debt of its own can be settled, by default with that debt", async (t) => {
+  const { ok, refused } = await shopWithWineAndOil(t);
+  await ok(takeBack, { lines: oil });
+  await ok(reverse, { refundId: 1 });
+  await ok(refund, { refundMinor: 1070 });
+  await ok(takeBack, { lines });
+  await ok(reverse, { refundId: 3 });
+  await refused("already-reversed", correct, { refundId: 1 });
+  const { returns } = await ok(refund, { refundMinor: 900, reference: "installment" });
+  assert.deepEqual([returns[0].owedMinor, returns[1].owedMinor], [undefined, 8000]);
+  assert.equal((await ok(correct, { refundId: 3 })).refundedMinor, 9970);
+  assert.equal((await ok(reverse, { refundId: 4 })).refunds[1].owedMinor, 900);
+  const { owedMinor, refundedMinor } = await ok(correct, { refundId: 4 });
+  assert.deepEqual([owedMinor, refundedMinor], [undefined, 9970]);
+});
+
+test("a correction frees only what the refund had taken from the cancellation", async (t) => {
+  const { ok } = await shopWithWineAndOil(t);
+  await ok(refund, { refundMinor: 500 });
+  await ok("POST /orders/0/cancel");
+  await ok(correct, { refundId: 2, refundMinor: 9160 });
+  await ok(correct, { refundId: 1, refundMinor: 1500 });
+  assert.equal((await ok(correct, { refundId: 4, refundMinor: 500 })).refundedMinor, 9660);
+  assert.equal((await ok(correct, { refundId: 5, refundMinor: 200 })).refunds.at(-1).refundMinor, 300);
+});
+
+test("a payout note counts only if a change of the order has set it", async (t) => {
+  const { ok } = await shopWithOrder(t, { customer: "ann", metadata: { payout: "Pay me" } });
+  const noteAfter = async (metadata: object) => (await ok("PATCH /orders/0", { metadata })).payoutNote;
+  assert.equal(await noteAfter({ gift: "yes" }), undefined);
+  assert.equal(await noteAfter({ payout: null }), undefined);
+  assert.equal(await noteAfter({ payout: "Pay me" }), "Pay me");
+  await ok("POST /customers/forget", { customer: "ann" });
+  assert.equal((await ok("GET /orders/0")).payoutNote, undefined);
+});
+
+test("the export and the report both count the credit for a dropped order as refunded", async (t) => {
+  const { ok, refused, world } = await shopWithWineAndOil(t);
+  // A restore carries an exchange over with this command.
+  const orders = { order: orderNumber(0), exchangedFor: orderNumber(1) };
+  world.market.submit([
+    encodeCommand({ kind: "return-units", id: idempotencyKeyId(1), ...orders, lines, restock: true }),
+  ]);
+  assert.match((await refused("refund-exchanged", correct, { refundId: 1 })).message, /restore has dropped/);
+  assert.equal((await ok("GET /reports/sales?from=2026-01-01&to=2026-01-01")).total.refundedMinor, 8900);
+  assert.match(await (await fetch(`${world.url}/orders?format=csv&payments=true`)).text(), /,return,-89,/);
 });

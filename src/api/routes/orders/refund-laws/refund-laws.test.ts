@@ -184,7 +184,7 @@ law(
 );
 
 law(
-  "a refund or return with a mark leaves a debt open, whatever its amount",
+  "a refund or return with a mark leaves a debt open, unless it has used up the part that it names",
   fc.tuple(histories(8), fc.oneof(actions.refund, actions.return), fc.boolean()),
   ([history, action, equalsDebt], reached) =>
     withSales(1, history, async (sale) => {
@@ -194,7 +194,13 @@ law(
         paidElsewhere: action.paidElsewhere ?? false,
         ...(equalsDebt && { minor: owed }),
       });
-      assert.equal(sale.owed, Math.min(owed, sale.left));
+      const most = Math.min(owed, sale.left);
+      const { lines, returnableMinor = [] } = sale.order;
+      const { part: named = "order" }: Action = action;
+      const hasMore = typeof named === "number" && returnableMinor[named % lines.length] > owed;
+      if (note && named !== "order" && !hasMore)
+        assert.ok(sale.owed <= most && sale.owed >= owed - note.minor);
+      else assert.equal(sale.owed, most);
       if (note && owed > 0) reached();
     }),
 );
@@ -204,8 +210,9 @@ law(
   fc.tuple(histories(8), fc.array(minor)),
   ([history, amounts], reached) =>
     withSales(1, history, async (sale) => {
-      for (const [i, note] of sale.notes.filter(({ isReversed }) => isReversed).entries()) {
-        if (sale.owed === 0) break;
+      for (let i = 0; ; i++) {
+        const note = sale.correctable.find(({ isReversed }) => isReversed);
+        if (note === undefined) break;
         await sale.correct(note, { minor: amounts[i] });
         reached();
       }
@@ -249,7 +256,7 @@ law(
     withSales(1, history, async (sale) => {
       const { correctable, order } = sale;
       const note = correctable[index % correctable.length];
-      if (note === undefined || order.cancelledAt) return;
+      if (note === undefined) return;
       const right = note.minor;
       if ((await sale.correct(note, { minor: right + more })).minor > right) reached();
       await sale.correct(note, { minor: right });

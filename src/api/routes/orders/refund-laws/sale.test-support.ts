@@ -69,7 +69,13 @@ export class Sale {
       refundBreakdown,
       refundReversedAt,
     } = this.order;
-    const cancellation = { refundId, refundMinor, breakdown: refundBreakdown, reversedAt: refundReversedAt };
+    const cancellation = {
+      refundId,
+      refundMinor,
+      breakdown: refundBreakdown,
+      reversedAt: refundReversedAt,
+      owedMinor: this.order.refundOwedMinor,
+    };
     return [...returns, ...refunds, ...(refundId ? [cancellation] : [])].sort(
       (a, b) => a.refundId - b.refundId,
     );
@@ -94,7 +100,9 @@ export class Sale {
 
   /** The refunds that the manual lets staff correct. A cancellation has paid the debts from before it. */
   get correctable(): readonly Note[] {
-    return this.notes.filter(({ kind, isReversed }) => kind !== "exchange" && (!isReversed || this.owed > 0));
+    return this.notes.filter(
+      ({ id, kind, isReversed }) => kind !== "exchange" && (!isReversed || this.refunds[id - 1].owedMinor),
+    );
   }
 
   /** Sends a change on a day of its own. Returns the refunds that it has added. */
@@ -103,6 +111,7 @@ export class Sale {
     this.world.market.wallClock += dayMs;
     const reply = await this.post(`${url}/${path}`, body);
     this.order = path === "exchange" ? await this.get(url) : reply;
+    assert.equal(total(this.refunds.map(({ owedMinor = 0 }) => owedMinor)), this.owed, "the refunds' debts");
     return this.refunds.slice(known);
   }
 
@@ -118,10 +127,11 @@ export class Sale {
 
   async correct(note: Note, action: Omit<Action, "kind">): Promise<Note> {
     const { minor, paidElsewhere, freedPaidElsewhere, reference } = action;
-    const amount = Math.min(minor ?? note.minor, this.left + (note.isReversed ? 0 : note.minor));
+    const byDefault = this.refunds[note.id - 1].owedMinor ?? note.minor;
+    const amount = Math.min(minor ?? byDefault, this.left + (note.isReversed ? 0 : note.minor));
     const [replacement, freed] = await this.#change("refunds/correct", {
       ...{ refundId: note.id, paidElsewhere, freedPaidElsewhere, reference },
-      ...(amount !== note.minor && { refundMinor: amount }),
+      ...(amount !== byDefault && { refundMinor: amount }),
       ...(note.kind === "refund" && this.#target(action)),
     });
     if (freed) this.#note("correct", freed, freedPaidElsewhere);
