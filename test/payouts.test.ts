@@ -7,9 +7,12 @@ import { type TestContext, test } from "node:test";
 import fc from "fast-check";
 import { testSeed } from "../scripts/test-seed.ts";
 import { TableReads } from "../src/api/http/exports/table-reads.ts";
+import { idempotencyKeyId } from "../src/app/fixture.test-support.ts";
+import { type Command, decodeCommand, latestRules } from "../src/app/schema.ts";
+import { ArchivedShop } from "../src/cli/restore/archived-shop.test-support.ts";
 import { BazaarClient, type Order, type PaymentProvider } from "../src/client/index.ts";
 import { present } from "../src/lib/assert.ts";
-import { byDepth } from "../src/lib/depth.test-support.ts";
+import { byDepth, longTest } from "../src/lib/depth.test-support.ts";
 import { shopFor } from "../src/processes/frontend/testing/shop.test-support.ts";
 
 const lines = [{ line: 0, quantity: 1 }];
@@ -283,6 +286,71 @@ async function assertSettles(market: BazaarClient, { books, orders, promised }: 
   if (owed <= 0) assert.ok(books.transfers.every((one) => one.acknowledged === (one.status === "failed")));
   return payout.outcome;
 }
+
+/**
+ * Repeats a market's commands in one with an archive, and restores that to the time after `kept` of the commands that
+ * followed the sale. The program then reads the restored orders, and must pay what is due, or nothing if one was dropped.
+ */
+async function assertSurvivesRestore(
+  t: TestContext,
+  { market, world }: Awaited<ReturnType<typeof start>>,
+  staff: Staff,
+  kept: number,
+): Promise<string> {
+  const commands = Array.from(world.market.commandCounts.keys(), (hex) =>
+    decodeCommand(Buffer.from(hex, "hex")),
+  )
+    .filter(({ kind }) => kind !== "open-session" && kind !== "acknowledge")
+    .map((command, i) => ({ ...command, id: idempotencyKeyId(i) }) as Command);
+  const later = commands.splice(commands.findIndex(({ kind }) => kind === "place") + 1 + kept);
+  try {
+    const archived = await ArchivedShop.create(t, latestRules);
+    await archived.run(...commands);
+    const [moment, { nextOrder }] = [Date.now(), archived.state.market];
+    await archived.run(...later, { kind: "tick" });
+    const { store, market: restored } = (await archived.restore(moment)).state;
+    t.mock.method(TableReads, "open", async () => ({
+      position: restored.position,
+      order: store.order.bind(store),
+    }));
+    if (nextOrder === staff.orders.length) return await assertSettles(market, staff).then(() => "restored");
+    const transfers = staff.books.transfers.length;
+    for (const number of staff.orders)
+      assert.equal((await market.payOut(number, staff.books.api())).outcome, "unknown");
+    assert.equal(staff.books.transfers.length, transfers);
+    return "dropped";
+  } finally {
+    t.mock.reset();
+  }
+}
+
+longTest("after a restore, payouts pay nothing twice, and nothing if an exchange was dropped", async (t) => {
+  const seen = new Set<string>();
+  const property = fc.asyncProperty(days, acts, fc.nat(6), async (day, unpaid, kept) => {
+    const shop = await start(t);
+    const staff = new Staff(shop.market);
+    await staff.sell("ann");
+    await playTurns(shop.market, staff, day, new Set());
+    await staff.perform(unpaid);
+    seen.add(await assertSurvivesRestore(t, shop, staff, kept));
+  });
+  const act = (kind: Act["kind"]): Act => ({ kind, pick: 4, amount: 500, paidElsewhere: false });
+  const examples = (["return", "exchange"] as const).map((kind): [Day, Act, number] => [
+    {
+      first: act("refund"),
+      lead: 3,
+      second: act(kind),
+      dashboard: 0,
+      status: "paid",
+      turns: [],
+      retriesFailures: false,
+    },
+    act("correct"),
+    0,
+  ]);
+  await fc.assert(property, { numRuns: byDepth(3, 4, 40), seed: testSeed, examples });
+  assert.deepEqual([...seen], ["restored", "dropped"]);
+});
 
 test("payouts pay nothing twice, and report all that they do not pay", async (t) => {
   const { market, ok } = await start(t);

@@ -60,6 +60,18 @@ test("refunds are paid out once", async (t) => {
     await order.shows([100]);
   });
 
+  await t.test("a refund of an unknown payment is noted, unless it was paid elsewhere", async () => {
+    const sold = await operator.order({ name: "FishCo", quantity: 1, reference: "cash" });
+    assert.ok(sold.kind === "placed");
+    for (const paidElsewhere of [true, false]) {
+      await operator.refundOrder(sold.order.number, { refundMinor: 100, paidElsewhere });
+      await drop.caughtUp();
+      const found = await operator.orderByNumber(sold.order.number);
+      assert.ok(found.kind === "found");
+      assert.match(found.order.payoutNote ?? "", paidElsewhere ? /^$/ : /may be unpaid/);
+    }
+  });
+
   for (const isRetried of [true, false])
     await t.test(
       `a failed transfer is noted until staff ${isRetried ? "retry it" : "pay otherwise"}, and other refunds are paid`,

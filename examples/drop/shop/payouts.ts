@@ -2,7 +2,7 @@
  * Pays out refunds with the client's `payOut` (docs/payouts.md). Whatever needs a person appears as a note on the
  * purchase's orders, until the market and Stripe agree again.
  */
-import type { BazaarClient, Payout } from "bazaar";
+import type { BazaarClient, Order, Payout } from "bazaar";
 import { formatMoney } from "./currency.ts";
 import { loadOrders, loadPayments } from "./purchase.ts";
 import { isDisputed, refund } from "./refunds.ts";
@@ -14,14 +14,18 @@ export const payoutChangeNote = "compared with Stripe";
 const remedies =
   "Refund it in Stripe's dashboard. Or pay it in another way, and correct the refund to paid elsewhere.";
 
-function noteFor({ outcome, amountMinor }: Payout, currency: string): string | null {
+function noteFor({ outcome, amountMinor }: Payout, order: Order): string | null {
+  const { currency, refundedMinor = 0, paidElsewhereMinor = 0 } = order;
   const amount = formatMoney(amountMinor, currency);
   return {
     settled: null,
-    unknown: null,
+    unknown:
+      refundedMinor > paidElsewhereMinor
+        ? "A refund may be unpaid, because the shop cannot find a payment or an order of this purchase. Settle it by hand, and delete this note."
+        : null,
     failed: `The buyer is owed ${amount}, because a transfer failed. ${remedies}`,
     refused: `The buyer is owed ${amount}, but Stripe refused it or the payment is disputed. Check the payment first. ${remedies}`,
-    shortfall: `Stripe holds ${amount} too little: more was refunded than is recorded here, or an exchange is not paid yet. If the buyer may keep it, record a refund.`,
+    shortfall: `Stripe holds ${amount} too little: more was refunded than is recorded here, or an exchange is not paid yet. Is a refund from Stripe's dashboard marked as paid elsewhere? Then correct that. Otherwise, if the buyer may keep it, record a refund.`,
   }[outcome];
 }
 
@@ -33,9 +37,8 @@ async function payAndNote(market: BazaarClient, number: number, event: string): 
     },
     acknowledge: (id) => stripe.refunds.update(id, { metadata: { acknowledged: "yes" } }),
   });
-  if (payout.outcome === "unknown") return payout;
   for (const order of await loadOrders(market, number)) {
-    const note = noteFor(payout, order.currency);
+    const note = noteFor(payout, order);
     if (note === (order.metadata?.payout ?? null)) continue;
     const noted = await market.changeOrder(order.number, {
       metadata: { payout: note },
