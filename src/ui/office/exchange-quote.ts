@@ -6,12 +6,11 @@
 import { present } from "../../lib/assert.ts";
 import {
   amountPaidForUnits,
-  amountsPaidPerLine,
+  lineAmounts,
   splitByWeight,
   sum,
 } from "../../market/changes/balances/line-shares.ts";
-import { taxKey } from "../../market/changes/balances/payment-parts.ts";
-import { withBreakdowns } from "../../market/changes/refund-breakdown.ts";
+import { paymentParts, taxesOf, taxKey } from "../../market/changes/balances/payment-parts.ts";
 import type { FormValues } from "./form-values.ts";
 import { type Api, type Office, type Order, type SendRequest, withQuery } from "./office.ts";
 import {
@@ -54,26 +53,27 @@ export function returnedAmounts(
   units: RefundRequest["lines"] = [],
 ) {
   const priced = toPricedLines(order);
+  const [ofLines, parts, taxes] = [lineAmounts(priced), paymentParts(priced), taxesOf(priced)];
   return units.map(({ line, quantity }) => {
-    const [whole, share] = [present(bought[line], "a returned line"), amountsPaidPerLine(priced)[line] ?? 0];
-    const before = returnedUnitsOfLine(order, line);
-    const step = (from: number, count: number) => {
-      const refundMinor = amountPaidForUnits(share, whole.quantity, from, count);
-      return {
-        kind: "return",
-        refundId: from,
-        refundMinor,
-        lines: [{ line, quantity: count, leftMinor: refundMinor }],
-      } as const;
-    };
-    const steps = withBreakdowns(priced, [step(0, before), step(before, quantity)]);
-    const { refundMinor, breakdown } = present(steps[1], "the return");
-    const added = sum(breakdown.taxes.map(({ included, amountMinor }) => (included ? 0 : amountMinor)));
-    const paid = new Map(breakdown.taxes.map((tax) => [taxKey(tax), tax.amountMinor]));
+    const [whole, before] = [present(bought[line], "a returned line"), returnedUnitsOfLine(order, line)];
+    const shareOf = (minor = 0): number => amountPaidForUnits(minor, whole.quantity, before, quantity);
+    const roundedShareOf = (minor = 0): number =>
+      scaleAmount(minor, before + quantity, whole.quantity) - scaleAmount(minor, before, whole.quantity);
+    const { share, discounted } = present(ofLines[line], "a returned line");
+    const ofLine = parts[line]?.taxes ?? [];
+    // The added taxes take the odd cent, so that price, discount and taxes add up to what was paid for the units.
+    const net = Math.min(shareOf(discounted), shareOf(share));
+    const added = splitByWeight(
+      shareOf(share) - net,
+      ofLine.map((minor, i) => (taxes[i]?.included ? 0 : minor)),
+    );
+    const paid = new Map(
+      taxes.map((tax, i) => [taxKey(tax), tax.included ? roundedShareOf(ofLine[i]) : added[i]]),
+    );
     const amounts = (whole.taxes ?? []).map(
       ({ label = "", included }) => paid.get(taxKey({ label, included })) ?? 0,
     );
-    const discountMinor = Math.max(0, whole.priceMinor * quantity + added - refundMinor);
+    const discountMinor = whole.priceMinor * quantity - net;
     return { ...whole, quantity, amounts, discountMinor };
   });
 }

@@ -115,6 +115,16 @@ test("a bundle's tax that fits a rate by chance keeps its amount", async (t) => 
   assert.equal(await exchange(shop, order, oneOf(0), ["Box"], { discount: "50%" }), undefined);
 });
 
+test("exchanging each unit for an equal one costs nothing, however discount and taxes round", async (t) => {
+  const shop = await openShop(t);
+  const taxes = [vat(7, 2_492, 0), vat(19, 6_764, 0)].map((tax) => ({ ...tax, included: false }));
+  await buy(shop, ["M"], [{ kind: "discount", amountMinor: -100, line: 0 }, ...taxes], 3);
+  for (let i = 0; i < 3; i++) {
+    const swap = await exchange(shop, await shop.ok("GET /orders/0"), oneOf(0), ["L"]);
+    assert.equal((await shop.ok("POST /orders/0/exchange", swap?.body)).exchange.differenceMinor, 0);
+  }
+});
+
 async function twoWarehouses(t: TestContext): Promise<Shop> {
   const shop = await officeFor(t);
   for (const name of ["north", "south"]) await shop.ok("POST /locations", { name });
