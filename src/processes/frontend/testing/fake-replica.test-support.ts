@@ -199,7 +199,10 @@ export class FakeMarket {
     switch (query.kind) {
       case "order":
         return write(
-          this.#orderStates(this.#orders.slice(query.number, query.number + 1), at),
+          this.#orderStates(
+            this.#orders.filter(({ number }) => number === query.number),
+            at,
+          ),
           orderStateRow.write,
         );
       case "orders": {
