@@ -46,7 +46,7 @@ export const engineMutants: MutantTable = {
   "lost-log-not-noticed": {
     rule: "a replica stops when the engine has less than before",
     file: "replication/external/record-writer.ts",
-    from: "if (record !== undefined && record.sequence >= before.sequence) return record;",
+    from: "if (record && (record.sequence > before.sequence || isSameWrite(record, before))) return record;",
     to: "if (record === undefined || record.sequence >= 0) return record;",
   },
   "trimmed-ahead-of-the-archive": {

@@ -3,6 +3,7 @@
  * delay and duplicate requests and answers as a network does.
  */
 import { setTimeout as sleep } from "node:timers/promises";
+import { isDeepStrictEqual } from "node:util";
 import type { Random } from "../../lib/random.ts";
 import type { LogIndex } from "../../lib/units.ts";
 import { type Chunk, type Engine, type LogRecord, lastIndexOf } from "./port/engine.ts";
@@ -28,7 +29,8 @@ export class MemoryEngine {
     return new MemoryConnection(this, faults);
   }
 
-  write(record: LogRecord, chunk: Chunk | undefined): boolean {
+  write(record: LogRecord, chunk: Chunk | undefined, expected?: LogRecord): boolean {
+    if (expected !== undefined && !isDeepStrictEqual(expected, this.record)) return false;
     if (record.sequence !== (this.record?.sequence ?? 0) + 1) return false;
     this.record = record;
     if (chunk !== undefined) this.chunks.push(chunk);
@@ -56,10 +58,11 @@ export class MemoryConnection implements Engine {
     return this.#request(() => this.#engine.record);
   }
 
-  write(record: LogRecord, chunk: Chunk | undefined): Promise<boolean> {
+  write(record: LogRecord, chunk: Chunk | undefined, expected?: LogRecord): Promise<boolean> {
     const { random, loss, delayMs } = this.#faults ?? { random: () => 1, loss: 0, delayMs: 0 };
-    if (random() < loss) void sleep(random() * 20 * delayMs).then(() => this.#engine.write(record, chunk));
-    return this.#request(() => this.#engine.write(record, chunk));
+    if (random() < loss)
+      void sleep(random() * 20 * delayMs).then(() => this.#engine.write(record, chunk, expected));
+    return this.#request(() => this.#engine.write(record, chunk, expected));
   }
 
   chunks(after: LogIndex, maxBytes: number): Promise<readonly Chunk[]> {

@@ -72,7 +72,7 @@ export function observeEngine(engine: Engine, report: (message: string) => void)
 
   return {
     read: () => observed("read", engine.read()),
-    write: (record, chunk) => observed("write", engine.write(record, chunk)),
+    write: (record, chunk, expected) => observed("write", engine.write(record, chunk, expected)),
     chunks: (after, maxBytes) => observed("chunks", engine.chunks(after, maxBytes)),
     removeChunks: (through) => observed("removeChunks", engine.removeChunks(through)),
     putRecord: (key, value) => observed("putRecord", engine.putRecord(key, value)),
@@ -87,6 +87,7 @@ export function observeEngine(engine: Engine, report: (message: string) => void)
         },
         (error) => failed("watch", error),
       ),
+    transport: () => engine.transport?.(),
     close: () => {
       isClosed = true;
       return engine.close();

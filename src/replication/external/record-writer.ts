@@ -96,7 +96,7 @@ export class RecordWriter {
     const record = await this.#engine.read().catch(() => null);
     if (record === null || this.#closed) return undefined;
     this.#noteEngineAnswered();
-    if (record !== undefined && record.sequence >= before.sequence) return record;
+    if (record && (record.sequence > before.sequence || isSameWrite(record, before))) return record;
     this.close();
     this.#events.wentBack();
     return undefined;
@@ -124,8 +124,9 @@ export class RecordWriter {
     chunk: Chunk | undefined,
     isPointless: () => boolean,
   ): Promise<boolean> {
+    const expected = this.#newest;
     while (!this.#closed) {
-      const written = await this.#engine.write(record, chunk).catch(() => undefined);
+      const written = await this.#engine.write(record, chunk, expected).catch(() => undefined);
       const stored = written === true ? record : await this.#read();
       if (stored !== undefined && isSameWrite(stored, record)) {
         this.#setNewestRecord(record);

@@ -1,6 +1,7 @@
 import { after, before, test } from "node:test";
 import { describeLogConformance } from "../../log/conformance.test-support.ts";
 import { openLogGroup } from "../log-group.test-support.ts";
+import { assertComparesRecords, openTestEngine } from "../port/driver.test-support.ts";
 import { EtcdCluster, hasEtcd } from "./etcd-cluster.test-support.ts";
 import { EtcdEngine } from "./etcd-engine.ts";
 
@@ -11,6 +12,9 @@ if (hasEtcd) {
     cluster = await EtcdCluster.start(3);
   });
   after(() => cluster.close());
+
+  test("a write is refused if another record has the expected sequence number", (t) =>
+    assertComparesRecords(openTestEngine(t, cluster.url())));
 
   describeLogConformance("the log on etcd", () => {
     const prefix = `/group-${++groups}/`;

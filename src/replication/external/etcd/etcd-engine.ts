@@ -74,13 +74,15 @@ export class EtcdEngine implements Engine {
     return found === undefined ? undefined : decodeRecord(Buffer.from(found.value, "base64").toString());
   }
 
-  async write(record: LogRecord, chunk: Chunk | undefined): Promise<boolean> {
+  async write(record: LogRecord, chunk: Chunk | undefined, expected?: LogRecord): Promise<boolean> {
     const put = (key: string, value: string): unknown => ({ request_put: { key, value } });
     const success = [put(this.#recordKey, base64(encodeRecord(record)))];
     if (chunk !== undefined)
       success.push(put(this.#chunkKey(lastIndexOf(chunk)), base64(encodeChunk(chunk))));
     const version = `${record.sequence - 1}`;
-    const compare = [{ key: this.#recordKey, target: "VERSION", result: "EQUAL", version }];
+    const equal = { key: this.#recordKey, result: "EQUAL" };
+    const compare: unknown[] = [{ ...equal, target: "VERSION", version }];
+    if (expected) compare.push({ ...equal, target: "VALUE", value: base64(encodeRecord(expected)) });
     const { succeeded } = await this.#client.call("/v3/kv/txn", { compare, success });
     return succeeded === true;
   }

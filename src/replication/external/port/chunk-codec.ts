@@ -38,9 +38,12 @@ export function decodeChunk(encoded: Uint8Array): Chunk {
   return chunk;
 }
 
+/** The text of each decoded record. Engines compare records as text, and writers order the fields differently. */
+const storedTexts = new WeakMap<LogRecord, string>();
+
 /** Encodes the log's control record as JSON, so that operators can read it with etcdctl or psql. */
 export function encodeRecord(record: LogRecord): string {
-  return JSON.stringify({ format: recordFormatVersion, ...record });
+  return storedTexts.get(record) ?? JSON.stringify({ format: recordFormatVersion, ...record });
 }
 
 /** Decodes the log's stored control record. Throws `DecodeError` if it is malformed. */
@@ -60,7 +63,7 @@ export function decodeRecord(text: string): LogRecord {
     return value;
   };
   const base = fields.base as Record<string, unknown>;
-  return {
+  const decoded: LogRecord = {
     ...(typeof fields.cluster === "string" && { cluster: fields.cluster }),
     ...(typeof fields.replacedBy === "string" && { replacedBy: fields.replacedBy }),
     sequence: count("sequence"),
@@ -74,4 +77,6 @@ export function decodeRecord(text: string): LogRecord {
     bytes: count("bytes"),
     baseBytes: count("baseBytes"),
   };
+  storedTexts.set(decoded, text);
+  return decoded;
 }

@@ -63,3 +63,14 @@ export function usePasswordFile(t: TestContext, password: string): string {
   });
   return file;
 }
+
+/** Checks on an empty log that a write which expects another record with the same sequence number changes nothing. */
+export async function assertComparesRecords(engine: Engine): Promise<void> {
+  // The fields are stored in another order than that of a decoded record.
+  assert.ok(await engine.write({ ...firstRecord, cluster: "new" }, undefined));
+  const second = { ...firstRecord, sequence: 2 };
+  assert.equal(await engine.write(second, firstChunk, { ...firstRecord, cluster: "old" }), false);
+  assert.deepEqual(await engine.chunks(logIndex(0), 1_000), []);
+  assert.ok(await engine.write(second, firstChunk, await engine.read()));
+  assert.ok(await engine.write({ ...second, sequence: 3 }, undefined, second));
+}

@@ -56,6 +56,9 @@ export interface Chunk {
   readonly bytesBefore: number;
 }
 
+/** Plain text, TLS with any certificate, or TLS with a certificate that had to pass a check. */
+export type Transport = "plain" | "unverified" | "verified";
+
 /** Under this prefix and its id, each replica publishes the index up to which it no longer needs the log. */
 export const progressKeyPrefix = "progress/";
 
@@ -77,8 +80,11 @@ export interface Engine {
    * Compare-and-swap: replaces the log's control record and adds the chunk, but only if the stored record's `sequence`
    * is `record.sequence - 1`. Resolves to whether it did. If the promise rejects, the write may still take effect
    * later, unless another write has used that sequence number first.
+   *
+   * An engine that was rolled back uses sequence numbers again. So the stored record must also equal `expected`, which
+   * is an object that was read or written before, and not a copy of one.
    */
-  write(record: LogRecord, chunk: Chunk | undefined): Promise<boolean>;
+  write(record: LogRecord, chunk: Chunk | undefined, expected?: LogRecord): Promise<boolean>;
   /**
    * Reads the chunks that contain the entries after the index `after`, in order. Returns about `maxBytes` of data, but
    * at least one chunk if any exists. This read is not linearizable.
@@ -102,5 +108,7 @@ export interface Engine {
   removeRecord(key: string): Promise<void>;
   /** Returns all key-value pairs whose key begins with `prefix`. */
   records(prefix: string): Promise<ReadonlyMap<string, string>>;
+  /** How the newest connection is protected. Only a driver that negotiates TLS with its server has this method. */
+  transport?(): Transport | undefined;
   close(): Promise<void>;
 }

@@ -5,7 +5,7 @@ import { logIndex } from "../../../lib/units.ts";
 import { describeLogConformance } from "../../log/conformance.test-support.ts";
 import { bytes, type LogGroup, readCommittedEntries, text } from "../../log/group.test-support.ts";
 import { openLogGroup } from "../log-group.test-support.ts";
-import { firstRecord as record } from "../port/driver.test-support.ts";
+import { assertComparesRecords, openTestEngine, firstRecord as record } from "../port/driver.test-support.ts";
 import { hasPostgres, PostgresCluster } from "./postgres-cluster.test-support.ts";
 import { PostgresEngine } from "./postgres-engine.ts";
 
@@ -24,6 +24,9 @@ if (hasPostgres) {
       return { engine, cut: () => void engine.close() };
     });
   };
+
+  test("a write is refused if another record has the expected sequence number", (t) =>
+    assertComparesRecords(openTestEngine(t, cluster.url("compared"))));
 
   describeLogConformance("the log on PostgreSQL", openGroup);
 

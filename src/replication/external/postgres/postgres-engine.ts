@@ -12,7 +12,7 @@
  */
 import type { LogIndex } from "../../../lib/units.ts";
 import { decodeChunk, decodeRecord, encodeChunk, encodeRecord } from "../port/chunk-codec.ts";
-import { type Chunk, type Engine, type LogRecord, lastIndexOf } from "../port/engine.ts";
+import { type Chunk, type Engine, type LogRecord, lastIndexOf, type Transport } from "../port/engine.ts";
 import { engineLimits, engineTimes } from "../port/engine-times.ts";
 import { PostgresClient } from "./postgres-client.ts";
 import {
@@ -53,6 +53,10 @@ export class PostgresEngine implements Engine {
     this.#isStandbyOptional = options.isStandbyOptional;
   }
 
+  transport(): Transport | undefined {
+    return this.#client.transport;
+  }
+
   async read(): Promise<LogRecord | undefined> {
     const [found] = await this.#runWithStandbyConfirmation<{ readonly record: string | null }>(
       `SELECT record, ${standbyNamesSql} FROM ${standbyConfirmationSql} LEFT JOIN ${this.#tables.state} ON true`,
@@ -63,13 +67,14 @@ export class PostgresEngine implements Engine {
     return record;
   }
 
-  async write(record: LogRecord, chunk: Chunk | undefined): Promise<boolean> {
+  async write(record: LogRecord, chunk: Chunk | undefined, expected?: LogRecord): Promise<boolean> {
     const { state, chunks } = this.#tables;
     // The UPDATE is a compare-and-swap. A concurrent write with the same sequence number waits for the row lock, and
     // then matches no row.
     const [answer] = await this.#runWithStandbyConfirmation<{ readonly done: boolean }>(
       `WITH replaced AS (
-        UPDATE ${state} SET sequence = $1::bigint, record = $2 WHERE sequence = $1::bigint - 1 RETURNING sequence
+        UPDATE ${state} SET sequence = $1::bigint, record = $2
+        WHERE sequence = $1::bigint - 1 AND ($5::text IS NULL OR record = $5) RETURNING sequence
       ), added AS (
         INSERT INTO ${chunks} (last, data) SELECT $3::bigint, $4::bytea FROM replaced WHERE $3::bigint IS NOT NULL
       )
@@ -79,6 +84,7 @@ export class PostgresEngine implements Engine {
         encodeRecord(record),
         chunk === undefined ? null : lastIndexOf(chunk),
         chunk === undefined ? null : Buffer.from(encodeChunk(chunk)),
+        expected === undefined ? null : encodeRecord(expected),
       ],
     );
     if (!answer?.done) return false;
