@@ -154,12 +154,13 @@ export type ReplicaState = Exclude<StateChange["state"], "pre-candidate">;
 
 /**
  * Whether an order replica should become the leader, in a market on several hosts.
+ * - `claim`: yes, and at once, because its newly started host cannot reach the leader.
  * - `fit`: yes.
  * - `last-resort`: only if no other replica leads. This applies if another replica is reachable from more hosts, or if
- *   this replica's host is draining.
+ *   this replica's host is draining, or has lost the lead to a claim.
  * - `unfit`: never, for example because its host's clock is wrong.
  */
-export type LeaderFitness = "fit" | "last-resort" | "unfit";
+export type LeaderFitness = "claim" | "fit" | "last-resort" | "unfit";
 
 /** The status that a process reports. The supervisor adds what it knows itself, such as `pid` and `up`. */
 export interface ProcessStatus {
@@ -219,6 +220,8 @@ export interface ProcessStatus {
   readonly archive?: ArchiveStatus;
   /** For a front-end, the ids of the order replicas to which it is connected. */
   readonly reaches?: readonly number[];
+  /** Set by a front-end whose leader has stopped committing entries. */
+  readonly isLeaderStalled?: true;
   /** For a front-end that is draining, the number of connections with a request in progress. */
   readonly requests?: number;
   readonly cache?: CacheCounts;
@@ -275,12 +278,16 @@ export interface ClusterStatus {
   readonly links?: LinkRules;
   /** Other hosts of the market that do not answer, if any. */
   readonly silentHosts?: readonly string[];
+  /** The leader according to etcd or PostgreSQL, if it is on another host that runs. That host may be among `silentHosts`. */
+  readonly remoteLeader?: { readonly name: string; readonly host: string };
   /** Other hosts whose clocks differ greatly from this host's, if any. A positive offset means that the other clock is ahead. */
   readonly clockOffsets?: readonly { readonly host: string; readonly seconds: number }[];
   /** The error message from etcd or PostgreSQL, if the supervisor's requests to it keep failing. */
   readonly engineProblem?: string;
   /** Set if the reporting host's address of PostgreSQL has `replication=none`. */
   readonly isEngineUnreplicated?: true;
+  /** How the reporting supervisor's connection to PostgreSQL is protected, while it has one. */
+  readonly engineTransport?: "plain" | "unverified" | "verified";
   /** With etcd or PostgreSQL: why a replica of the reporting host cannot lead, and what to do about it. */
   readonly obstacle?: string;
   /**
@@ -430,7 +437,7 @@ export type ToProcess =
   | { readonly kind: "links"; readonly self: string; readonly rules: LinkRules }
   /** Updates `ProcessHost.highestPosition`. Sent to order replicas before `start`, and at every change. */
   | { readonly kind: "highest-position"; readonly position: number }
-  | { readonly kind: "fitness"; readonly fitness: LeaderFitness }
+  | { readonly kind: "fitness"; readonly fitness: LeaderFitness; readonly admitsOlderHosts?: boolean }
   /** Whether the host is draining. Sent to front-ends before `start` and at every change. */
   | { readonly kind: "drain"; readonly on: boolean }
   | { readonly kind: "ask-status"; readonly ticket: number }
@@ -505,6 +512,8 @@ export interface ProcessHost {
   readonly stopSignal?: AbortSignal;
   /** How suitable this replica is as the leader. The default is `fit`. */
   readonly fitness?: LeaderFitness;
+  /** Whether a host of Bazaar 0.6 or older is up, so that connections which name no run must be accepted. */
+  readonly admitsOlderHosts?: boolean;
   /**
    * Shows the message to the operator, and exits soon. The process is not restarted. If this method is absent, call
    * `fatal` instead.

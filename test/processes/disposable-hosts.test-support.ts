@@ -58,6 +58,8 @@ export interface Host {
 
 export class DisposableHosts {
   running: readonly Host[] = [];
+  /** Further environment variables for the hosts that start from now on. */
+  variables: Readonly<Record<string, string>> = {};
   readonly #root: string;
   readonly #engineUrl: string;
   readonly #archive: string;
@@ -84,7 +86,7 @@ export class DisposableHosts {
         ...["--create-on", "a", "--archive", this.#archive, "--access", "shop", "--allow-private-webhooks"],
         ...["--orders", "1", "--catalogs", "0", "--console", "off", ...flags],
       ];
-      const env = { ...environmentWithoutBazaarSettings(), ...hostEnvironment };
+      const env = { ...environmentWithoutBazaarSettings(), ...hostEnvironment, ...this.variables };
       const child = spawn(process.execPath, [bazaarScriptPath, ...words], { env, stdio: "pipe" });
       const host = { name, data, url: `http://127.0.0.1:${port}`, child, said: collectOutput(child) };
       this.running = [...this.running, host];

@@ -63,3 +63,21 @@ test("a peer with the wrong pre-shared key, or without TLS, can neither receive 
   assert.ok(Math.max(...heard) <= 7);
   assert.deepEqual(names, []);
 });
+
+test("a listener admits peers that name its run, and peers that name none only while it expects older hosts", async (t) => {
+  let admitsOlder = false;
+  const accept = () => ({ frame: () => {}, closed: () => {} });
+  const place = { host: "127.0.0.1", port: 0, key };
+  const listener = await Listener.open({ ...place, run: "1" }, accept, undefined, () => admitsOlder);
+  t.after(() => listener.close());
+  const connects = (given: object): Promise<boolean> =>
+    new Promise((resolve) => {
+      connectTo({ ...place, port: listener.port, ...given }, () => resolve(true))
+        .on("error", () => resolve(false))
+        .resume();
+    });
+  const peers = [{ run: "1" }, { run: "2" }, {}, { run: "1", isUnproven: true }];
+  assert.deepEqual(await Promise.all(peers.map(connects)), [true, false, false, false]);
+  admitsOlder = true;
+  assert.deepEqual(await Promise.all(peers.map(connects)), [true, false, true, false]);
+});

@@ -14,13 +14,21 @@ const loadTls = (): typeof Tls => process.getBuiltinModule("node:tls");
 const ciphers = "ECDHE-PSK-CHACHA20-POLY1305:DHE-PSK-AES256-GCM-SHA384";
 /** The newest TLS version for which Node supports pre-shared keys with these cipher suites. */
 const maxTlsVersion = "TLSv1.2";
-const pskIdentity = "bazaar";
+/** The identity names the listener's run, so a connection never reaches another host that has taken over the address. */
+const pskIdentity = (run?: string): string => (run === undefined ? "bazaar" : `bazaar:${run}`);
 
 /** Connects to an address. Calls `onReady` when data can be exchanged. */
-export function connectTo({ host, port, key }: Address, onReady: () => void): Socket {
+export function connectTo({ host, port, key, run, isUnproven }: Address, onReady: () => void): Socket {
+  if (isUnproven) {
+    const refusal = Object.assign(new Error("its host is not known to use this log"), {
+      code: "ECONNREFUSED",
+    });
+    // The simulator's stand-in for `node:net` has no such constructor to import.
+    return new (process.getBuiltinModule("node:net").Socket)().destroy(refusal);
+  }
   if (key === undefined) return connect({ host, port }).once("connect", onReady);
   const psk = Buffer.from(key, "hex");
-  const pskCallback = () => ({ psk, identity: pskIdentity });
+  const pskCallback = () => ({ psk, identity: pskIdentity(run) });
   // There is no certificate to check: knowing the pre-shared key proves the server's identity.
   const checkServerIdentity = () => undefined;
   return loadTls()
@@ -29,12 +37,13 @@ export function connectTo({ host, port, key }: Address, onReady: () => void): So
 }
 
 /**
- * Creates a TLS server that emits `secureConnection` for peers that know the pre-shared `key`, and closes all other
- * connections.
+ * Creates a TLS server that emits `secureConnection` for peers that know the pre-shared `key` and name `run`, and closes
+ * all other connections. Bazaar 0.6 and older name no run, and are admitted only while `admitsOlder` returns true.
  */
-export function createSecureServer(key: string): Server {
+export function createSecureServer(key: string, run?: string, admitsOlder?: () => boolean): Server {
   const psk = Buffer.from(key, "hex");
-  const pskCallback = (_socket: unknown, given: string) => (given === pskIdentity ? psk : null);
+  const pskCallback = (_socket: unknown, given: string) =>
+    given === pskIdentity(run) || (given === pskIdentity() && admitsOlder?.()) ? psk : null;
   const server = loadTls().createServer({ ciphers, maxVersion: maxTlsVersion, pskCallback });
   // Ignore failed handshakes: each affects only its own connection, which Node closes.
   server.on("tlsClientError", () => {});

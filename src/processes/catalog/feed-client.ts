@@ -6,7 +6,7 @@
 import { latestRules } from "../../app/schema.ts";
 import { present } from "../../lib/assert.ts";
 import { type ByteReader, DecodeError } from "../../lib/bytes.ts";
-import type { ServiceAddress } from "../../lib/net/address.ts";
+import { isSameService, type ServiceAddress } from "../../lib/net/address.ts";
 import { Dialer } from "../../lib/net/dialer.ts";
 import { type Position, position } from "../../lib/units.ts";
 import { type Hello, helloFrame } from "../../protocol/hello.ts";
@@ -98,8 +98,7 @@ export class FeedClient {
    * Sets the current order replicas, at least one. The followed replica changes only if it is no longer among them.
    */
   replicasChanged(orders: readonly ServiceAddress[]): void {
-    const { id, host, port } = this.#replica;
-    const followed = orders.findIndex((each) => each.id === id && each.host === host && each.port === port);
+    const followed = orders.findIndex((each) => isSameService(each, this.#replica));
     this.#orders = orders;
     this.#execute(changeReplicas(this.#follower, orders.length, followed < 0 ? undefined : followed));
   }

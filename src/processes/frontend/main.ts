@@ -241,6 +241,7 @@ function frontendStatus(
     ...(leader && { leader: leader.replica, term: leader.term }),
     ...Object.assign({}, ...features.map(({ part }) => part?.status?.())),
     reaches: replicas.reached,
+    ...(replicas.isLeaderStalled && { isLeaderStalled: true }),
     ...(isDraining && { requests: http.requests() }),
     cache: { entries: cache.entries, evictions: cache.evictions, ...changeContext.metrics.cache },
     rssBytes: residentBytes(),

@@ -50,9 +50,9 @@ export interface EngineLogOptions {
   readonly onEvent: (event: EngineLogEvent) => void;
   /**
    * Says whether this replica is fit to be leader. It is called many times a second. `last-resort` means that it should
-   * lead only if no other replica does.
+   * lead only if no other replica does, and `claim` that it should take over even from a working leader.
    */
-  readonly fitness: () => "fit" | "last-resort" | "unfit";
+  readonly fitness: () => "claim" | "fit" | "last-resort" | "unfit";
   /**
    * Called if etcd or PostgreSQL has lost data or now holds a different log. This `EngineLog` is already closed by
    * then. Reopening it shows whether entries that the store has applied were lost.
@@ -392,7 +392,7 @@ export class EngineLog implements OperatedLog {
     this.#writer.reportSilence();
     const { silentMs, newest } = this.#writer;
     const fitness = this.#options.fitness();
-    const isSuited = this.#reader.keepsUp && fitness === "fit";
+    const isSuited = this.#reader.keepsUp && (fitness === "fit" || fitness === "claim");
     if (this.#leader !== undefined) {
       if (
         fitness === "unfit" ||
@@ -409,7 +409,8 @@ export class EngineLog implements OperatedLog {
     const isReady = isSuited && this.#storeHasDiskSpace;
     const patienceMs = this.#takeOverTimeoutMs + (isReady ? 0 : 2 * engineTimes.silenceMs);
     const isVacant = newest.leader === undefined;
-    if (fitness !== "unfit" && silentMs >= (isVacant ? patienceMs - engineTimes.silenceMs : patienceMs))
+    if (fitness === "claim" && isReady) void this.#runExclusively(() => this.#takeOver(true));
+    else if (fitness !== "unfit" && silentMs >= (isVacant ? patienceMs - engineTimes.silenceMs : patienceMs))
       void this.#runExclusively(() => this.#takeOver());
     else if (performance.now() - this.#polledAt >= engineTimes.pollMs && silentMs >= engineTimes.pollMs)
       void this.#runExclusively(() => this.#poll());
@@ -429,11 +430,13 @@ export class EngineLog implements OperatedLog {
     await this.#writer.refresh();
   }
 
-  async #takeOver(): Promise<void> {
-    const before = this.#writer.newest;
+  async #takeOver(isClaim = false): Promise<void> {
+    const lastSeen = this.#writer.newest;
     // Re-read the control record first: the leader may be alive, and this replica may simply have missed its last
     // write.
-    if (!(await this.#writer.refresh()) || this.#writer.newest !== before || this.#closed) return;
+    if (!(await this.#writer.refresh()) || this.#closed) return;
+    const before = this.#writer.newest;
+    if (before !== lastSeen && !isClaim) return;
     const { cluster, id: leader, incarnation } = this.#options;
     const sentAt = performance.now();
     const record: LogRecord = {

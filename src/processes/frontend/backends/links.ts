@@ -4,7 +4,7 @@
  * connection that replaced it.
  */
 import type { ByteReader } from "../../../lib/bytes.ts";
-import type { ServiceAddress } from "../../../lib/net/address.ts";
+import { isSameService, type ServiceAddress } from "../../../lib/net/address.ts";
 import { Dialer } from "../../../lib/net/dialer.ts";
 import type { OutgoingFrame } from "../../../lib/net/frame.ts";
 import { type Hello, helloFrame } from "../../../protocol/hello.ts";
@@ -50,12 +50,10 @@ export class Links<P extends Peer> {
     addresses: readonly ServiceAddress[],
     peerAt: (address: ServiceAddress) => P & { link: number },
   ): void {
-    const hasAddress = ({ address }: P, { id, host, port }: ServiceAddress): boolean =>
-      address.id === id && address.host === host && address.port === port;
     for (const peer of this.#peers)
-      if (!addresses.some((address) => hasAddress(peer, address))) this.#removePeer(peer);
+      if (!addresses.some((address) => isSameService(peer.address, address))) this.#removePeer(peer);
     for (const address of addresses)
-      if (!this.#peers.some((peer) => hasAddress(peer, address))) this.#dial(peerAt(address));
+      if (!this.#peers.some((peer) => isSameService(peer.address, address))) this.#dial(peerAt(address));
   }
 
   #dial(peer: P & { link: number }): void {

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { present } from "../../../lib/assert.ts";
 import { programFolder } from "../../../lib/module-url.ts";
-import type { Address, ServiceAddress } from "../../../lib/net/address.ts";
+import type { Address, SecureAddress, ServiceAddress } from "../../../lib/net/address.ts";
 import { internalHost, PortAllocator, type PortRange } from "../../../lib/net/port-blocks.ts";
 import { seededRandom } from "../../../lib/random.ts";
 import type { ArchiveConfig } from "../../../protocol/archive.ts";
@@ -128,8 +128,8 @@ export interface Layout {
    * `outside` has the addresses at which other hosts reach this host's order replicas, by replica name. `control` is
    * the address at which they reach this supervisor.
    */
-  readonly outside: Map<string, Required<Address>>;
-  readonly control: Required<Address> | undefined;
+  readonly outside: Map<string, SecureAddress>;
+  readonly control: SecureAddress | undefined;
   readonly plans: readonly ProcessPlan[];
   /** The tiers that the user runs. They have addresses above, but no plans. */
   readonly externalTiers: readonly TierAddress[];
@@ -172,13 +172,13 @@ export async function planLayout(options: LayoutOptions, replicas: readonly numb
     host: internalHost,
     port: await ports.choose(internalHost, publicAddress.port),
   };
-  const outside = new Map<string, Required<Address>>();
+  const run = randomBytes(8).toString("hex");
+  const outside = new Map<string, SecureAddress>();
   for (const { name } of orders) {
-    const address = await allocateInterHostAddress(options, outsidePorts);
+    const address = await allocateInterHostAddress(options, outsidePorts, run);
     if (address !== undefined) outside.set(name, address);
   }
-  const control = await allocateInterHostAddress(options, outsidePorts);
-  const run = randomBytes(8).toString("hex");
+  const control = await allocateInterHostAddress(options, outsidePorts, run);
   mkdirSync(join(directory, "logs"), { recursive: true, mode: 0o700 });
   const externalTiers = options.addresses?.tiers.filter(({ isExternal }) => isExternal) ?? [];
   const plan = (role: ProcessPlan["role"], all: readonly ServiceAddress[]): readonly ProcessPlan[] =>
@@ -194,10 +194,11 @@ export async function planLayout(options: LayoutOptions, replicas: readonly numb
 async function allocateInterHostAddress(
   { outside, port }: LayoutOptions,
   ports: PortAllocator,
-): Promise<Required<Address> | undefined> {
+  run: string,
+): Promise<SecureAddress | undefined> {
   if (outside === undefined) return undefined;
   const { address: host, key } = outside;
-  return { host, port: await ports.choose(host, port), key };
+  return { host, port: await ports.choose(host, port), key, run };
 }
 
 function planProcess(
@@ -242,7 +243,7 @@ export async function planReplica(
 ): Promise<{ readonly address: ServiceAddress; readonly plan: ProcessPlan; readonly config: OrderConfig }> {
   const port = await ports.choose(internalHost, publicAddress.port);
   const address = { id, name: orderReplicaName(id), host: internalHost, port };
-  const outside = await allocateInterHostAddress(options, outsidePorts);
+  const outside = await allocateInterHostAddress(options, outsidePorts, run);
   if (outside !== undefined) outsides.set(address.name, outside);
   const config = orderConfig(options, cluster, [...orders, address], address, outside);
   return { address, plan: planProcess(options, run, "order", address), config };

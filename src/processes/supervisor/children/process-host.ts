@@ -80,6 +80,7 @@ export class SupervisedProcessHost implements ProcessHost {
   certificate: Certificate | undefined;
   repeatedCrash: Crash | undefined;
   tracesRequests = false;
+  admitsOlderHosts = false;
   #name = "";
   #highestPosition = 0;
   #lastFitness: { readonly fitness: LeaderFitness; readonly untilMs: number } = {
@@ -194,6 +195,7 @@ export class SupervisedProcessHost implements ProcessHost {
         this.repeatedCrash = message.crash;
         return;
       case "fitness":
+        this.admitsOlderHosts = message.admitsOlderHosts === true;
         this.#lastFitness = { fitness: message.fitness, untilMs: performance.now() + fitnessValidMs };
         return;
       case "drain":

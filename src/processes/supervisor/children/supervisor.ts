@@ -41,7 +41,7 @@ type WatcherKind = "here" | "elsewhere" | "output";
 
 export type HostProblems = Pick<
   ClusterStatus,
-  "engineProblem" | "clockOffsets" | "isEngineUnreplicated" | "obstacle"
+  "engineProblem" | "clockOffsets" | "isEngineUnreplicated" | "engineTransport" | "obstacle" | "remoteLeader"
 >;
 
 /** What this supervisor knows of the processes on other hosts. */

@@ -7,7 +7,7 @@ import { chmodSync, rmSync } from "node:fs";
 import { createServer, type Server, type Socket } from "node:net";
 import { CommandFailure } from "../../../lib/command-line/command-failure.ts";
 import { LineReader } from "../../../lib/line-reader.ts";
-import type { Address } from "../../../lib/net/address.ts";
+import type { SecureAddress } from "../../../lib/net/address.ts";
 import { createSecureServer } from "../../../lib/net/secure-link.ts";
 import { closeServer, listen } from "../../../lib/net/server-socket.ts";
 import { highestWatchLevel, isRequestEvent, type WatchLevel } from "../../../protocol/request-events.ts";
@@ -63,12 +63,13 @@ export class ControlServer {
     return control;
   }
 
-  /** Opens an encrypted server for the supervisors of other hosts. They must know the shared `key`. */
+  /** Opens an encrypted server for the supervisors of other hosts. `createSecureServer` says whom it admits. */
   static async openToHosts(
-    { host, port, key }: Required<Address>,
+    { host, port, key, run }: SecureAddress,
+    admitsOlder: () => boolean,
     events: ControlEvents,
   ): Promise<ControlServer> {
-    const server = createSecureServer(key);
+    const server = createSecureServer(key, run, admitsOlder);
     const control = new ControlServer("", server, events);
     server.on("secureConnection", (socket: Socket) => control.#accept(socket));
     await listen(server, { host, port });

@@ -1,5 +1,5 @@
 /** The record that each host publishes for the other hosts, in the etcd or PostgreSQL database that keeps the log. */
-import type { ServiceAddress } from "../../../lib/net/address.ts";
+import type { Address, ServiceAddress } from "../../../lib/net/address.ts";
 
 export interface HostRecord {
   readonly name: string;
@@ -34,7 +34,14 @@ export interface HostRecord {
   readonly starts?: number;
   /** Set by the host's last write before a clean stop. */
   readonly isStopped?: boolean;
+  /** The runs in the records that the host has last read. Bazaar 0.6 omits this field and all fields below. */
+  readonly sees?: readonly string[];
+  /** The name of the unreachable host from which this run has claimed the lead. See hosts/leader-claim.ts. */
+  readonly claimedFrom?: string | undefined;
 }
+
+/** Whether the host runs Bazaar 0.6 or older, which neither lists runs in its record nor names them in connections. */
+export const isOlderHost = ({ sees }: HostRecord): boolean => sees === undefined;
 
 export const hostsPrefix = "hosts/";
 export const hostKey = (name: string): string => `${hostsPrefix}${name}`;
@@ -46,10 +53,18 @@ export const hostKey = (name: string): string => `${hostsPrefix}${name}`;
 const idsPerHost = 10;
 export const firstProcessIdOfHost = (hostNumber: number): number => (hostNumber - 1) * idsPerHost + 1;
 
-/** Returns the addresses of another host's order replicas. `key` encrypts the connections between hosts. */
-export function replicaAddressesOfHost(
-  { address, orders }: HostRecord,
-  key: string,
-): readonly ServiceAddress[] {
-  return orders.map(({ id, name, port }) => ({ id, name, host: address, port, key }));
+export interface PeerHost {
+  readonly record: HostRecord;
+  /** Whether the host has shown that it uses the same live log as this one. See hosts/host-registry.ts. */
+  readonly isProven: boolean;
 }
+
+/** Returns the address of another host's supervisor. `key` encrypts the connections between hosts. */
+export function controlAddressOfHost({ record, isProven }: PeerHost, key: string): Address {
+  const { address: host, controlPort: port, run } = record;
+  if (!isProven) return { host, port, isUnproven: true };
+  return { host, port, key, ...(run !== undefined && !isOlderHost(record) && { run }) };
+}
+
+export const replicaAddressesOfHost = (peer: PeerHost, key: string): readonly ServiceAddress[] =>
+  peer.record.orders.map(({ id, name, port }) => ({ ...controlAddressOfHost(peer, key), id, name, port }));

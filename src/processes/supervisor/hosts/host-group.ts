@@ -5,7 +5,8 @@
 import { createHmac } from "node:crypto";
 import { latestRules } from "../../../app/schema.ts";
 import { processGroups } from "../../../lib/command-line/process-groups.ts";
-import type { Address, ServiceAddress } from "../../../lib/net/address.ts";
+import type { Address, SecureAddress, ServiceAddress } from "../../../lib/net/address.ts";
+import { poll } from "../../../lib/waiting.ts";
 import type { ProcessMetrics } from "../../../protocol/metrics.ts";
 import type { Deployment } from "../../../protocol/recovery-advice.ts";
 import type { WatchLevel } from "../../../protocol/request-events.ts";
@@ -25,12 +26,13 @@ import {
 } from "../control/control.ts";
 import { ControlServer } from "../control/control-server.ts";
 import { orderReplicaName } from "../data-directory/data-directory.ts";
-import { type HostRecord, replicaAddressesOfHost } from "../data-directory/host-record.ts";
+import { type HostRecord, isOlderHost, replicaAddressesOfHost } from "../data-directory/host-record.ts";
 import { type ControlledMarket, handleControlRequest } from "../requests/control-requests.ts";
 import { clockToleranceMs } from "./fitness.ts";
 import { twinAdvice, twinProblem } from "./host-identity.ts";
 import { hostMetrics } from "./host-metrics.ts";
-import { HostRegistry, type KnownHost } from "./host-registry.ts";
+import { HostRegistry, type KnownHost, proofWait } from "./host-registry.ts";
+import { hostOfReplica, LeaderClaim, type ReplicaView } from "./leader-claim.ts";
 import { type ArchiveWitness, LeaderEligibility } from "./leader-eligibility.ts";
 import { OtherHosts } from "./other-hosts.ts";
 import { routeRequest } from "./route-request.ts";
@@ -45,7 +47,7 @@ export interface HostGroupOptions {
   readonly name: string;
   readonly cluster: string;
   readonly layout: Layout;
-  readonly control: Required<Address>;
+  readonly control: SecureAddress;
   readonly market: () => ControlledMarket;
   readonly supervisor: Supervisor;
   readonly areHostsDisposable: boolean;
@@ -64,6 +66,7 @@ export class HostGroup implements RemoteHosts {
   readonly #otherHosts: OtherHosts;
   readonly #registry: HostRegistry;
   readonly #eligibility: LeaderEligibility;
+  readonly #claim = new LeaderClaim(async (host) => (await this.#otherHosts.statusOf(host)) !== undefined);
   readonly recovery: StateRecovery;
   readonly #server: ControlServer;
   #upHostNames = new Set<string>();
@@ -77,7 +80,7 @@ export class HostGroup implements RemoteHosts {
     this.#options = options;
     this.#server = server;
     const { deployment, witness } = options;
-    this.#eligibility = new LeaderEligibility(witness);
+    this.#eligibility = new LeaderEligibility(witness, this.#claim);
     this.recovery = new StateRecovery(supervisor, { ...deployment, url, restores: witness !== undefined });
     this.#engine = observeEngine(openEngine(url), (words) =>
       this.#warn(options.name, `the engine that keeps the log: ${words}`),
@@ -88,29 +91,43 @@ export class HostGroup implements RemoteHosts {
       self: () => this.#buildOwnRecord(),
       areHostsDisposable: options.areHostsDisposable,
       onTwin: (twin) => options.fail(`${twinProblem(twin)} This one started later, and stops. ${twinAdvice}`),
-      answers: async (record) => (await this.#otherHosts.statusOf(record)) !== undefined,
+      statusOf: (peer) => this.#otherHosts.statusOf(peer),
       synced: (self, others) => this.#onSynced(self, others),
     });
     supervisor.remoteHosts = this;
   }
 
-  /** Joins the market's group of hosts. Resolves after the first attempt to read the other hosts' records. */
+  /** Joins the market's group of hosts. Resolves when the running hosts have had time to prove themselves. */
   static async join(options: HostGroupOptions): Promise<HostGroup> {
     const { market, supervisor } = options;
-    const server = await ControlServer.openToHosts(options.control, {
+    let admitsOlder = (): boolean => false;
+    const server = await ControlServer.openToHosts(options.control, () => admitsOlder(), {
       request: (request) => handleControlRequest(market(), request),
       watched: (level) => supervisor.setWatched(level, "elsewhere"),
     });
     const group = new HostGroup(options, server);
+    admitsOlder = () => group.#hasOlderHost;
     await group.#registry.start();
+    await poll(proofWait, async () => !group.#registry.awaitsProofs || undefined);
     return group;
+  }
+
+  get #hasOlderHost(): boolean {
+    return this.#registry.others.some(({ record, isUp }) => isUp && isOlderHost(record));
+  }
+
+  /** What this host's running replicas have last read from the log. */
+  get #replicaViews(): readonly ReplicaView[] {
+    return this.#options.supervisor.processes.flatMap(({ role, life, plan, lastStatus }) =>
+      role === "order" && life === "ready" ? { ...lastStatus, id: plan.id } : [],
+    );
   }
 
   /** The order replicas of the other hosts, except for those whose address now belongs to a running host. */
   get orders(): readonly ServiceAddress[] {
     const { control, layout } = this.#options;
     const { others } = this.#registry;
-    const replicasOf = ({ record }: KnownHost) => replicaAddressesOfHost(record, control.key);
+    const replicasOf = (host: KnownHost) => replicaAddressesOfHost(host, control.key);
     const taken = [
       control,
       ...layout.outside.values(),
@@ -133,15 +150,20 @@ export class HostGroup implements RemoteHosts {
 
   problems(): HostProblems {
     const engineProblem = this.#engine.problem();
+    const engineTransport = this.#engine.transport?.();
     const clockOffsets = this.#registry.others.flatMap(({ record: { name }, clockOffsetMs = 0 }) =>
       Math.abs(clockOffsetMs) > clockToleranceMs
         ? [{ host: name, seconds: Math.round(clockOffsetMs / 1_000) }]
         : [],
     );
     const obstacle = this.recovery.obstacle ?? this.#eligibility.obstacle;
+    const leader = this.#replicaViews[0]?.leader ?? 0;
+    const host = hostOfReplica(leader, this.#registry.others)?.record.name;
     return {
+      ...(host !== undefined && { remoteLeader: { name: orderReplicaName(leader), host } }),
       ...(obstacle !== undefined && { obstacle }),
       ...(engineProblem !== undefined && { engineProblem }),
+      ...(engineTransport !== undefined && { engineTransport }),
       ...(clockOffsets.length > 0 && { clockOffsets }),
       ...(isUnreplicatedEngine(this.#options.url) && { isEngineUnreplicated: true }),
     };
@@ -243,6 +265,7 @@ export class HostGroup implements RemoteHosts {
       isDraining: supervisor.isDraining,
       knownRules: latestRules,
       run: layout.run,
+      claimedFrom: this.#claim.from,
     };
   }
 
@@ -252,21 +275,27 @@ export class HostGroup implements RemoteHosts {
     // are stored in the same etcd or PostgreSQL as the log, and so may have lost the same writes.
     for (const { record, isCurrent } of hosts)
       if (isCurrent) supervisor.recordReachedPosition(record.highestPosition ?? 0);
+    const admitsOlderHosts = this.#hasOlderHost;
     const before = this.#eligibility.obstacle;
-    for (const [id, fitness] of this.#eligibility.evaluate(self, hosts)) {
+    for (const [id, fitness] of this.#eligibility.evaluate(self, hosts, this.#replicaViews)) {
       const replica = supervisor.process(orderReplicaName(id));
       // A leader without a state takes no orders, yet its heartbeats would tell starting hosts that the market runs.
-      replica?.set({ kind: "fitness", fitness: awaitsState(replica) ? "unfit" : fitness });
+      replica?.set({ kind: "fitness", fitness: awaitsState(replica) ? "unfit" : fitness, admitsOlderHosts });
     }
     this.recovery.poll();
     const { obstacle } = this.#eligibility;
+    const { from } = this.#claim;
+    if (from !== undefined && from !== self.claimedFrom)
+      this.#warn(name, `this new host cannot reach the leader on the host ${from}, and takes the lead`);
     if (obstacle !== undefined && obstacle !== before) this.#warn(name, obstacle);
     const states = JSON.stringify(
-      hosts.map(({ record, isUp, isAbandoned }) => [
+      hosts.map(({ record, isProven, isUp, isAbandoned }) => [
         record.name,
         record.address,
         record.controlPort,
         record.orders,
+        record.run,
+        isProven,
         isUp,
         isAbandoned,
       ]),

@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { setImmediate as turn } from "node:timers/promises";
+import { integerBetween, seededRandom } from "../../../lib/random.ts";
 import { MemoryEngine } from "../../../replication/external/memory-engine.test-support.ts";
+import { firstRecord } from "../../../replication/external/port/driver.test-support.ts";
 import { newHostPosition } from "../data-directory/highest-position.ts";
 import { type HostRecord, hostKey } from "../data-directory/host-record.ts";
 import { HostRegistry } from "./host-registry.ts";
@@ -32,36 +34,44 @@ function createWorld(t: TestContext) {
     async run(seconds: number): Promise<void> {
       for (let i = 0; i < seconds; i++) await advance(1_000);
     },
-    async start(self: HostRecord, { areHostsDisposable = true, answering = [""] } = {}) {
-      const connection = engine.connect();
+    async start(
+      self: HostRecord,
+      { areHostsDisposable = true, answering = [""], healthy = [""], on = engine } = {},
+    ) {
+      const connection = on.connect();
+      const asked = new Set<string | undefined>();
       const twins: HostRecord[] = [];
       const seenUp = new Set<string>();
       const registry = new HostRegistry({
         engine: connection,
         areHostsDisposable,
         self: async () => self,
-        answers: async ({ name }) => answering.includes(name),
+        statusOf: async ({ record: { name, run } }) => {
+          asked.add(run);
+          if (healthy.includes(name)) return { processes: [] };
+          return answering.includes(name) ? { processes: [], engineProblem: "no answer" } : undefined;
+        },
         onTwin: (twin) => twins.push(twin),
         synced: (_, others) => {
           for (const { record, isUp } of others) if (isUp) seenUp.add(record.name);
         },
       });
       await registry.start();
-      return { registry, connection, twins, seenUp };
+      return { registry, connection, twins, seenUp, asked };
     },
   };
 }
 
-test("a starting host counts as up only the hosts that answer or update their record", async (t) => {
+test("a starting host counts as up only the hosts that update their record", async (t) => {
   const world = createWorld(t);
   await (await world.start(recordOf("stopped"))).registry.close();
   world.store(recordOf("killed"));
   world.store(recordOf("answering"));
   await world.start(recordOf("writing"));
   const { seenUp } = await world.start(recordOf("a"), { answering: ["answering", "stopped"] });
-  assert.deepEqual([...seenUp], ["answering"]);
+  assert.deepEqual([...seenUp], []);
   await world.run(10);
-  assert.deepEqual([...seenUp], ["answering", "writing"]);
+  assert.deepEqual([...seenUp], ["writing"]);
 });
 
 test("a heartbeat that is first read after an outage does not make a dead host count as up", async (t) => {
@@ -116,6 +126,7 @@ test("a host that still answers, or whose clock is days behind, is never forgott
   world.store(recordOf("answering", { beat: 0 }));
   world.store(recordOf("behind", { beat: 0 }));
   await world.start(recordOf("a"), { answering: ["answering"] });
+  world.store(recordOf("answering", { beat: 1 }));
   for (let beat = 1; beat < 310; beat++) {
     world.store(recordOf("behind", { beat }));
     await world.run(1);
@@ -184,4 +195,73 @@ test("a host stops for a twin that runs Bazaar 0.5, but not for a late write or 
   world.store({ ...released, beat: 10 });
   await world.run(1);
   assert.equal(twins.length, 1);
+});
+
+test("however databases are copied and hosts restarted, a host works with exactly the hosts on its own database", async (t) => {
+  const world = createWorld(t);
+  const random = seededRandom(75);
+  const engines = [world.engine];
+  const all: ({ on: MemoryEngine; name: string; run: string } & Awaited<ReturnType<typeof world.start>>)[] =
+    [];
+  const runningOn = (engine: MemoryEngine) =>
+    all.filter(({ on, connection }) => on === engine && !connection.isCut);
+  for (let step = 0; step < 60; step++) {
+    const on = engines[integerBetween(random, 0, engines.length - 1)] ?? world.engine;
+    const [name, run] = [`host-${integerBetween(random, 1, 3)}`, `run-${step}`];
+    if (random() < 0.15) {
+      const copy = new MemoryEngine();
+      for (const [key, value] of on.keyValues) copy.keyValues.set(key, value);
+      engines.push(copy);
+    }
+    for (const host of runningOn(on)) host.connection.isCut = host.name === name;
+    all.push({ on, name, run, ...(await world.start(recordOf(name, { run }), { on })) });
+    await world.run(3);
+    for (const host of engines.flatMap(runningOn)) {
+      const proven = host.registry.others.flatMap(({ record, isProven }) => (isProven ? record.run : []));
+      assert.deepEqual(new Set([host.run, ...proven]), new Set(runningOn(host.on).map((each) => each.run)));
+      assert.ok(all.every((other) => other.on === host.on || !host.asked.has(other.run)));
+    }
+  }
+  assert.ok(engines.length > 3);
+});
+
+test("heartbeats that are replicated from another database prove nothing", async (t) => {
+  const world = createWorld(t);
+  const { seenUp, asked } = await world.start(recordOf("drill"));
+  for (let i = 0; i < 3; i++) {
+    world.store(recordOf("production", { sees: ["another"] }));
+    await world.run(3);
+  }
+  assert.deepEqual([...seenUp, ...asked], []);
+});
+
+test("a proof outlasts an outage of the engine, but not a host's move to another database", async (t) => {
+  const world = createWorld(t);
+  const { registry, connection } = await world.start(recordOf("a"), {
+    answering: ["cut"],
+    healthy: ["moved"],
+  });
+  const proven = (): string =>
+    `${registry.others.flatMap(({ record, isProven }) => (isProven ? record.name : []))}`;
+  for (const name of ["cut", "moved"]) world.store(recordOf(name, { sees: ["a"] }));
+  await world.run(1);
+  connection.isCut = true;
+  await world.run(30);
+  assert.equal(proven(), "cut,moved");
+  connection.isCut = false;
+  await world.run(15);
+  assert.equal(proven(), "cut");
+  world.store(recordOf("moved", { sees: ["a"] }));
+  await world.run(1);
+  assert.equal(proven(), "cut,moved");
+});
+
+test("a host writes no record beside the log of another market", async (t) => {
+  const world = createWorld(t);
+  const { registry } = await world.start(recordOf("a"));
+  world.engine.record = { ...firstRecord, cluster: "recovered" };
+  world.engine.keyValues.clear();
+  await world.run(3);
+  await registry.close();
+  assert.ok(!world.has("a"));
 });

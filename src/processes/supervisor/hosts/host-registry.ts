@@ -3,13 +3,22 @@
  * as running while its record keeps changing; wall clocks are not compared, because they may be wrong. If a record
  * stops changing, its host is asked directly, because the fault may lie with etcd or PostgreSQL. The records of
  * hosts that stay silent are removed; a host that returns simply writes its record again.
+ *
+ * A stored record may have come with a copy of the database, and describe a host of the original. So a host is *proven*
+ * only once its record lists this host's run, a random id that no earlier copy has. Only proven hosts are contacted.
  */
 import { within } from "../../../lib/waiting.ts";
+import type { ClusterStatus } from "../../../protocol/process.ts";
 import { type Engine, progressKeyPrefix } from "../../../replication/external/port/engine.ts";
+import { isOtherMarketsLog } from "../../../replication/external/verify-log-history.ts";
 import { newHostPosition } from "../data-directory/highest-position.ts";
-import { type HostRecord, hostKey, hostsPrefix } from "../data-directory/host-record.ts";
+import { type HostRecord, hostKey, hostsPrefix, type PeerHost } from "../data-directory/host-record.ts";
 
 const heartbeatIntervalMs = 1_000;
+/** A starting host syncs more often for the time in which the running hosts normally prove themselves. */
+export const proofWait = { withinMs: 1_500, everyMs: 150 } as const;
+/** A host that reports no failed writes for this long, while its record here stays unchanged, writes to another log. */
+const partedAfterMs = 10_000;
 /** A record that has not changed for this long is out of date. */
 export const recordStaleAfterMs = 3_000;
 /** A twin's heartbeat counts for this long, so that stray writes do not add up over a host's lifetime. */
@@ -25,11 +34,10 @@ const goneAfterMs = 5 * 60_000;
 /** How long a stopping host waits for its last write. Without that write, its next start only takes longer. */
 const lastWriteTimeoutMs = 500;
 
-export interface KnownHost {
-  readonly record: HostRecord;
-  /** Whether the host has recently updated its record, or answered a direct request. */
+export interface KnownHost extends PeerHost {
+  /** Whether the host is proven, and has recently updated its record, or answered a direct request. */
   readonly isUp: boolean;
-  /** Whether the host's record has changed recently, so that its contents are up to date. */
+  /** Whether the host is proven, and its record has changed recently, so that its contents are up to date. */
   readonly isCurrent: boolean;
   readonly isAbandoned: boolean;
   /** How far that host's wall clock is ahead of this host's, or `undefined` if unknown. */
@@ -42,6 +50,9 @@ interface HostObservation {
   heardAt: number;
   clockOffsetMs: number | undefined;
   isAsked: boolean;
+  isProven: boolean;
+  /** When a direct request last explained why the record does not change: the host, or its engine, was failing. */
+  excusedAt: number;
 }
 
 export interface HostRegistryOptions {
@@ -55,8 +66,10 @@ export interface HostRegistryOptions {
   readonly areHostsDisposable: boolean;
   /** Called if a host that started earlier runs under this host's name. The registry has then stopped writing. */
   readonly onTwin: (twin: HostRecord) => void;
-  /** Resolves to whether the host answers a direct request. */
-  readonly answers: (record: HostRecord) => Promise<boolean>;
+  /** Asks the host directly. Resolves to `undefined` if it does not answer. */
+  readonly statusOf: (
+    peer: PeerHost,
+  ) => Promise<Pick<ClusterStatus, "engineProblem" | "processes"> | undefined>;
   /** Called with the hosts' records after each attempt to sync them, even if etcd or PostgreSQL did not answer. */
   readonly synced: (self: Omit<HostRecord, "beat">, others: readonly KnownHost[]) => void;
 }
@@ -77,6 +90,9 @@ export class HostRegistry {
   readonly #twinBeats = new Map<number, number>();
   /** Whether the last read found the record of another start under this host's name. */
   #isNameContested = false;
+  /** Whether the log now belongs to another market, whose hosts may have the same names. */
+  #isLogForeign = false;
+  readonly #startedAt = performance.now();
   #timer: NodeJS.Timeout | undefined;
   #closed = false;
 
@@ -86,21 +102,32 @@ export class HostRegistry {
 
   get others(): readonly KnownHost[] {
     const now = performance.now();
-    return Array.from(this.#observationsByHost.values(), ({ record, changedAt, heardAt, clockOffsetMs }) => {
-      const isUp = now - heardAt < hostDownAfterMs && record.isStopped !== true;
-      const isCurrent = now - changedAt < recordStaleAfterMs;
+    return Array.from(this.#observationsByHost.values(), (observed) => {
+      const { record, changedAt, heardAt } = observed;
+      const isProven = observed.isProven && record.isStopped !== true;
+      const isUp = isProven && now - heardAt < hostDownAfterMs;
+      // The last record of a host that has just stopped still says how far the log had come.
+      const isCurrent = observed.isProven && now - changedAt < recordStaleAfterMs;
       // If the other host was ever seen running, measure its silence with the local monotonic clock. Otherwise rely on
       // the timestamp in its record.
       const isAbandoned = heardAt === neverMs ? isAbandonedRecord(record) : now - heardAt > abandonedAfterMs;
-      return { record, isUp, isCurrent, isAbandoned, clockOffsetMs: isCurrent ? clockOffsetMs : undefined };
+      const clockOffsetMs = isCurrent ? observed.clockOffsetMs : undefined;
+      return { record, isProven, isUp, isCurrent, isAbandoned, clockOffsetMs };
     });
+  }
+
+  /** Whether this host has just started, and a host that may be running is not proven yet. */
+  get awaitsProofs(): boolean {
+    const isOpen = ({ record, isProven }: KnownHost): boolean => !isProven && record.isStopped !== true;
+    return performance.now() - this.#startedAt < proofWait.withinMs && this.others.some(isOpen);
   }
 
   /** Starts to publish this host's record and read the others' periodically. Resolves after the first round. */
   async start(): Promise<void> {
     await this.#sync();
     // Twins that keep in step could each overwrite the other's record before it is read.
-    const pauseMs = this.#isNameContested ? heartbeatIntervalMs / 2 : heartbeatIntervalMs;
+    const usualMs = this.#isNameContested ? heartbeatIntervalMs / 2 : heartbeatIntervalMs;
+    const pauseMs = this.awaitsProofs ? proofWait.everyMs : usualMs;
     if (!this.#closed) this.#timer = setTimeout(() => void this.start(), pauseMs);
   }
 
@@ -126,12 +153,15 @@ export class HostRegistry {
     const isFirst = this.#published === undefined;
     // Read before writing, because the write would overwrite the record of a twin.
     const readAt = performance.now();
+    const logRead = engine.read().catch(() => undefined);
     const records = await engine
       .records(hostsPrefix)
       .then((texts) => Array.from(texts.values(), (text): HostRecord => JSON.parse(text)))
       // Skip records with another cluster id: hosts of a former market may still write to the same place.
       .then((all) => all.filter(({ cluster = self.cluster }) => cluster === self.cluster))
       .catch(() => undefined);
+    const log = await logRead;
+    if (log && self.cluster !== undefined) this.#isLogForeign = isOtherMarketsLog(log, self.cluster);
     if (this.#closed) return;
     if (isFirst && records === undefined) return synced(self, []);
     const underOwnName = records?.find(({ name }) => name === self.name);
@@ -139,23 +169,24 @@ export class HostRegistry {
     if (underOwnName !== undefined && this.#yieldsToTwin(underOwnName, starts, self.run)) return;
     const isPaused = performance.now() - this.#lastReadStartedAt > hostDownAfterMs;
     if (records !== undefined) {
-      for (const record of records) if (record !== underOwnName) this.#observe(record);
+      for (const record of records) if (record !== underOwnName) this.#observe(record, self.run);
       for (const name of this.#observationsByHost.keys())
         if (!records.some((record) => record.name === name)) this.#observationsByHost.delete(name);
       this.#lastReadStartedAt = readAt;
     }
-    const isWritten = await this.#publish({ ...self, starts, beat: Date.now() });
+    const sees = this.others.flatMap(({ record }) => record.run ?? []);
+    const isWritten = await this.#publish({ ...self, starts, sees, beat: Date.now() });
     // The other hosts' silence proves nothing while etcd or PostgreSQL fails, or is out of space and refuses writes.
     if (records === undefined || !isWritten || isPaused) this.#steadySince = performance.now();
     else await this.#removeGoneHost(self);
-    const probes = Array.from(this.#observationsByHost.values(), (each) => this.#probeIfSilent(each));
-    if (isFirst) await Promise.all(probes);
+    for (const observed of this.#observationsByHost.values()) void this.#probeIfSilent(observed);
     if (!this.#closed) synced(self, this.others);
   }
 
   /** Writes this host's record, and resolves to whether that succeeded. */
   #publish(record: HostRecord): Promise<boolean> {
     this.#published = record;
+    if (this.#isLogForeign) return Promise.resolve(false);
     return this.#options.engine.putRecord(hostKey(record.name), JSON.stringify(record)).then(
       () => true,
       () => false,
@@ -196,13 +227,15 @@ export class HostRegistry {
     if (gone !== undefined) await this.remove(gone.record).catch(() => undefined);
   }
 
-  #observe(record: HostRecord): void {
+  #observe(record: HostRecord, ownRun = ""): void {
     const now = performance.now();
     // A new heartbeat was written after the previous read. If that is long ago, its host may have died since.
     const sinceMs = now - this.#lastReadStartedAt;
     const isFresh = sinceMs < recordStaleAfterMs;
     const observed = this.#observationsByHost.get(record.name);
     const heardAt = isFresh ? now : Math.max(this.#lastReadStartedAt, observed?.heardAt ?? neverMs);
+    // An older host lists no runs. Its proof is a heartbeat that was written after this host's first read.
+    const isProof = record.sees?.includes(ownRun) ?? this.#lastReadStartedAt !== neverMs;
     if (observed === undefined) {
       this.#observationsByHost.set(record.name, {
         record,
@@ -210,21 +243,30 @@ export class HostRegistry {
         heardAt,
         clockOffsetMs: undefined,
         isAsked: false,
+        isProven: isProof,
+        excusedAt: now,
       });
     } else if (observed.record.beat === record.beat) observed.record = record;
     else {
       // Estimate the other host's clock offset, assuming that it wrote its record halfway between the previous read and
       // now.
       const clockOffsetMs = isFresh ? record.beat + sinceMs / 2 - Date.now() : undefined;
-      Object.assign(observed, { record, changedAt: now, heardAt, clockOffsetMs });
+      const isProven = isProof || (observed.isProven && observed.record.run === record.run);
+      Object.assign(observed, { record, changedAt: now, heardAt, clockOffsetMs, isProven });
     }
   }
 
   async #probeIfSilent(observed: HostObservation): Promise<void> {
-    if (observed.isAsked || this.#closed || observed.record.isStopped === true) return;
+    if (!observed.isProven || observed.isAsked || this.#closed || observed.record.isStopped === true) return;
     if (performance.now() - observed.heardAt < 1.5 * heartbeatIntervalMs) return;
     observed.isAsked = true;
-    if (await this.#options.answers(observed.record)) observed.heardAt = performance.now();
+    const status = await this.#options.statusOf(observed);
+    const now = performance.now();
+    if (status !== undefined) observed.heardAt = now;
+    if (status === undefined || [status, ...status.processes].some(({ engineProblem }) => engineProblem))
+      observed.excusedAt = now;
+    if (now - Math.max(observed.changedAt, observed.excusedAt, this.#steadySince) > partedAfterMs)
+      observed.isProven = false;
     observed.isAsked = false;
   }
 }

@@ -1,12 +1,11 @@
 /** Prepares this host, from the flags of `bazaar up`, for a market whose log is in etcd or PostgreSQL. */
-import { hostname } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { CommandFailure, usageFailure } from "../../../lib/command-line/command-failure.ts";
 import type { InterHostAddress } from "../children/layout.ts";
 import type { ClusterFile, HostIdentity } from "../data-directory/cluster-file.ts";
 import type { OpenedCluster } from "../data-directory/data-directory.ts";
 import { deriveInterHostKey } from "./host-group.ts";
-import { allocateHostNumber } from "./host-identity.ts";
+import { allocateHostIdentity, defaultHostName } from "./host-identity.ts";
 import { detectOwnAddress } from "./own-address.ts";
 import {
   beginLog,
@@ -155,10 +154,11 @@ export class HostSetup {
   }
 
   get #hostName(): string {
-    return this.#flags.name ?? (hostname().replace(/[^\w.-]/g, "-") || "host");
+    return this.#flags.name ?? defaultHostName();
   }
 
-  async #allocateIdentity(): Promise<HostIdentity> {
-    return { name: this.#hostName, number: await allocateHostNumber(this.#flags.url, this.#hostName) };
+  #allocateIdentity(): Promise<HostIdentity> {
+    const { url, secret = "" } = this.#flags;
+    return allocateHostIdentity(url, this.#hostName, deriveInterHostKey(secret));
   }
 }

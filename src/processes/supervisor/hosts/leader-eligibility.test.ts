@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import type { HostRecord } from "../data-directory/host-record.ts";
 import type { KnownHost } from "./host-registry.ts";
+import { LeaderClaim } from "./leader-claim.ts";
 import { type ArchiveWitness, LeaderEligibility } from "./leader-eligibility.ts";
 
 const hostRecord = (id: number, changes: Partial<HostRecord>): HostRecord => ({
@@ -11,7 +12,14 @@ const hostRecord = (id: number, changes: Partial<HostRecord>): HostRecord => ({
 });
 
 const otherHost = (changes: Partial<HostRecord> = {}, isCurrent = true): KnownHost => {
-  return { record: hostRecord(11, changes), isUp: true, isCurrent, isAbandoned: false, clockOffsetMs: 0 };
+  return {
+    record: hostRecord(11, changes),
+    isProven: true,
+    isUp: true,
+    isCurrent,
+    isAbandoned: false,
+    clockOffsetMs: 0,
+  };
 };
 
 const draining = { isDraining: true, candidates: [] };
@@ -80,4 +88,49 @@ test("with --auto-restore, a new host among new hosts leads only once the archiv
 test("neither the market's creator nor a new host that hears an established one needs the archive", async () => {
   assert.equal((await rateNewHost(unreadable, [otherHost()])).after, "fit");
   assert.equal((await rateNewHost(unreadable, [], hostRecord(1, { highestPosition: 0 }))).after, "fit");
+});
+
+const isolatedLeader = otherHost({ reaches: [11] });
+
+/** A starting host whose replica follows order-11. `sync` returns the replica's rating after ten further syncs. */
+function startNewcomer(isAnswered = false) {
+  const claim = new LeaderClaim(async () => isAnswered);
+  const eligibility = new LeaderEligibility(undefined, claim);
+  const sync = async (others = [isolatedLeader], self: Partial<HostRecord> = {}, view: object = {}) => {
+    let rating: unknown;
+    for (let i = 0; i < 10; i++) {
+      const replica = { id: 1, leader: 11, position: 100, ...view };
+      rating = eligibility.evaluate(hostRecord(1, { reaches: [], ...self }), others, [replica]).get(1);
+      await setImmediate();
+    }
+    return rating;
+  };
+  return { claim, sync };
+}
+
+test("a new host claims the lead from an unreachable one once, and names it until it has long been absent", async (t) => {
+  const { claim, sync } = startNewcomer();
+  assert.equal(await sync(), "claim");
+  assert.equal(await sync([isolatedLeader], {}, { leader: 1 }), "fit");
+  let nowMs = performance.now() + 600_000;
+  t.mock.method(performance, "now", () => nowMs);
+  assert.equal(await sync(), "fit", "it has lost the lead again");
+  await sync([]);
+  assert.equal(claim.from, "host-11");
+  nowMs += 121_000;
+  await sync([]);
+  assert.equal(claim.from, undefined);
+});
+
+test("no claim comes from a host that reaches the leader, lags, drains, faces two connected hosts, or was deposed", async () => {
+  const third = { ...isolatedLeader, record: hostRecord(21, { reaches: [11, 21] }) };
+  const deposer = { reaches: [11], claimedFrom: "host-1" };
+  assert.equal(await startNewcomer(true).sync(), "fit");
+  assert.equal(await startNewcomer().sync([isolatedLeader], {}, { position: 99 }), "fit");
+  assert.equal(await startNewcomer().sync([isolatedLeader], draining), "last-resort");
+  assert.equal(await startNewcomer().sync([isolatedLeader, third]), "last-resort");
+  assert.equal(await startNewcomer().sync([otherHost(deposer)]), "last-resort");
+  const partitioned = startNewcomer();
+  assert.equal(await partitioned.sync([otherHost({ claimedFrom: "host-1" })], { reaches: [1, 11] }), "fit");
+  assert.equal(await partitioned.sync([isolatedLeader], { reaches: [1] }), "fit");
 });

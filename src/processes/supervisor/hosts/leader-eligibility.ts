@@ -7,6 +7,7 @@ import { newHostPosition } from "../data-directory/highest-position.ts";
 import type { HostRecord } from "../data-directory/host-record.ts";
 import { hasBetterConnectedCandidate, hasSuccessor, isClockOutlier } from "./fitness.ts";
 import { type KnownHost, recordStaleAfterMs } from "./host-registry.ts";
+import { isDeposed, type LeaderClaim, type ReplicaView } from "./leader-claim.ts";
 
 /**
  * A replica counts as poorly connected only if it appears so in this many consecutive syncs, because a new process
@@ -47,6 +48,7 @@ const leadershipObstacles = {
 const isEstablishedHost = ({ record }: KnownHost): boolean => record.highestPosition !== newHostPosition;
 
 export class LeaderEligibility {
+  readonly #claim: LeaderClaim | undefined;
   readonly #startedAt = performance.now();
   /**
    * For each replica, the number of consecutive `evaluate` calls that found another replica to be reachable from more
@@ -69,7 +71,8 @@ export class LeaderEligibility {
   #obstacle: string | undefined;
 
   /** With `archive`, a new host always needs a witness, even if the records of all earlier hosts are gone. */
-  constructor(archive?: ArchiveWitness) {
+  constructor(archive?: ArchiveWitness, claim?: LeaderClaim) {
+    this.#claim = claim;
     this.#archive = archive;
   }
 
@@ -95,7 +98,11 @@ export class LeaderEligibility {
    * Rates how fit each of this host's replicas is to lead, and returns the ratings by replica id. Call it after each
    * exchange of status records with the other hosts.
    */
-  evaluate(self: Omit<HostRecord, "beat">, others: readonly KnownHost[]): ReadonlyMap<number, LeaderFitness> {
+  evaluate(
+    self: Omit<HostRecord, "beat">,
+    others: readonly KnownHost[],
+    replicas: readonly ReplicaView[] = [],
+  ): ReadonlyMap<number, LeaderFitness> {
     const current = others.filter(({ isCurrent }) => isCurrent);
     // A host that has just started waits for the other hosts' status records before its replicas may lead. Those
     // records may show that this host's clock is wrong, or that the log is missing entries.
@@ -116,22 +123,28 @@ export class LeaderEligibility {
       hosts,
     );
     this.#drainRounds = self.isDraining === true && this.#hasSuccessor ? this.#drainRounds + 1 : 0;
-    return new Map(
+    // Front-ends report nothing until they have found a leader. They will reach this host's own replicas.
+    const expected =
+      self.reaches?.length === 0 ? hosts.with(0, { ...self, reaches: self.candidates ?? [] }) : hosts;
+    const givesWay = this.#drainRounds > drainRoundsBeforeHandover || isDeposed(self, others);
+    const ratings = new Map<number, LeaderFitness>(
       self.orders.map(({ id }) => {
-        const rounds = hasBetterConnectedCandidate(id, hosts)
+        const rounds = hasBetterConnectedCandidate(id, expected)
           ? (this.#poorlyConnectedRounds.get(id) ?? 0) + 1
           : 0;
         this.#poorlyConnectedRounds.set(id, rounds);
         if (this.#obstacle !== undefined || isUnchecked || !this.#hasFinishedDiscovery) return [id, "unfit"];
         if (this.#drainRounds === drainRoundsBeforeHandover) return [id, "unfit"];
-        return [
-          id,
-          rounds >= poorlyConnectedRoundsMin || this.#drainRounds > drainRoundsBeforeHandover
-            ? "last-resort"
-            : "fit",
-        ];
+        return [id, rounds >= poorlyConnectedRoundsMin || givesWay ? "last-resort" : "fit"];
       }),
     );
+    const claiming = this.#claim?.evaluate(
+      self,
+      others,
+      replicas,
+      (id) => ratings.get(id) === "fit" && this.#poorlyConnectedRounds.get(id) === 0,
+    );
+    return claiming === undefined ? ratings : ratings.set(claiming, "claim");
   }
 
   async #askArchive(): Promise<void> {

@@ -12,7 +12,7 @@ import type { HostStatus } from "../children/merge-host-statuses.ts";
 import type { ReplicaDigest } from "../control/control.ts";
 import { type ControlReply, type ControlRequest, digestTimeoutMs } from "../control/control.ts";
 import { askOverSocket, watchSupervisor } from "../control/control-client.ts";
-import type { HostRecord } from "../data-directory/host-record.ts";
+import { controlAddressOfHost, type PeerHost } from "../data-directory/host-record.ts";
 import type { KnownHost } from "./host-registry.ts";
 
 /** A host that does not answer within this time is shown as not responding in the status. */
@@ -52,9 +52,9 @@ export class OtherHosts {
   /** Fetches each host's status. The processes of a host that is down are omitted, because their state is unknown. */
   async statuses(): Promise<readonly HostStatus[]> {
     return await Promise.all(
-      this.#hosts.map(async ({ record, isUp }) => ({
-        host: record.name,
-        cluster: isUp ? await this.statusOf(record) : undefined,
+      this.#hosts.map(async (peer) => ({
+        host: peer.record.name,
+        cluster: peer.isUp ? await this.statusOf(peer) : undefined,
       })),
     );
   }
@@ -66,33 +66,34 @@ export class OtherHosts {
 
   /** Returns the metrics of each host that answers, keyed by its name. */
   async metrics(): Promise<ReadonlyMap<string, readonly ProcessMetrics[]>> {
-    const ask = async ({ record, isUp }: KnownHost) => {
-      const reply = isUp ? await this.#ask(record, { verb: "metrics" }) : undefined;
-      return reply?.kind === "metrics" ? [[record.name, reply.processes] as const] : [];
+    const ask = async (peer: KnownHost) => {
+      const reply = peer.isUp ? await this.#ask(peer, { verb: "metrics" }) : undefined;
+      return reply?.kind === "metrics" ? [[peer.record.name, reply.processes] as const] : [];
     };
     return new Map((await Promise.all(this.#hosts.map(ask))).flat());
   }
 
   /** Returns the host's status, or `undefined` if it does not answer, or another host now has its address. */
-  async statusOf(record: HostRecord): Promise<HostStatus["cluster"]> {
-    const reply = await this.#ask(record, { verb: "status" });
+  async statusOf(peer: PeerHost, withinMs?: number): Promise<HostStatus["cluster"]> {
+    const reply = await this.#ask(peer, { verb: "status" }, withinMs);
     if (reply?.kind !== "status") return undefined;
+    // The handshake does not identify a host of Bazaar 0.6 or older.
     const isItsReplica = ({ name }: { name: string }): boolean =>
-      record.orders.some((each) => each.name === name);
+      peer.record.orders.some((each) => each.name === name);
     return reply.cluster.processes.some(isItsReplica) ? reply.cluster : undefined;
   }
 
   /** Sends a request to every host that is up, and returns the replies that arrive in time. */
   async askAll(request: ControlRequest, withinMs = responseTimeoutMs): Promise<readonly ControlReply[]> {
     const up = this.#hosts.filter(({ isUp }) => isUp);
-    const replies = await Promise.all(up.map(({ record }) => this.#ask(record, request, withinMs)));
+    const replies = await Promise.all(up.map((peer) => this.#ask(peer, request, withinMs)));
     return replies.filter((reply) => reply !== undefined);
   }
 
   /** Sends a request to the named host. Returns `undefined` if the host is unknown or does not answer. */
   async askHost(host: string, request: ControlRequest): Promise<ControlReply | undefined> {
     const known = this.#hosts.find(({ record }) => record.name === host);
-    return known && (await this.#ask(known.record, request, 10 * responseTimeoutMs));
+    return known && (await this.#ask(known, request, 10 * responseTimeoutMs));
   }
 
   close(): void {
@@ -101,25 +102,23 @@ export class OtherHosts {
     this.#updateEventStreams();
   }
 
-  #connect({ address: host, controlPort: port }: HostRecord): Socket {
-    return connectTo({ host, port, key: this.#encryptionKey }, () => {});
+  #connect(peer: PeerHost): Socket {
+    return connectTo(controlAddressOfHost(peer, this.#encryptionKey), () => {});
   }
 
   #ask(
-    record: HostRecord,
+    peer: PeerHost,
     request: ControlRequest,
     withinMs = responseTimeoutMs,
   ): Promise<ControlReply | undefined> {
-    return askOverSocket(this.#connect(record), request, AbortSignal.timeout(withinMs)).catch(
-      () => undefined,
-    );
+    return askOverSocket(this.#connect(peer), request, AbortSignal.timeout(withinMs)).catch(() => undefined);
   }
 
   /** Keeps an event stream open to every host that is up, as long as a client on this host is watching events. */
   #updateEventStreams(): void {
     const hostsToWatch = new Map(
       this.#watchLevel !== "off"
-        ? this.#hosts.flatMap(({ record, isUp }) => (isUp ? [[record.name, record]] : []))
+        ? this.#hosts.flatMap((peer) => (peer.isUp ? [[peer.record.name, peer]] : []))
         : [],
     );
     for (const [name, stop] of this.#stopWatchingByHost) {
@@ -127,9 +126,9 @@ export class OtherHosts {
       this.#stopWatchingByHost.delete(name);
       stop();
     }
-    for (const [name, record] of hostsToWatch) {
+    for (const [name, peer] of hostsToWatch) {
       if (this.#stopWatchingByHost.has(name)) continue;
-      const socket = this.#connect(record);
+      const socket = this.#connect(peer);
       const stop = (): unknown => socket.destroy();
       this.#stopWatchingByHost.set(name, stop);
       const receive = (reply: ControlReply) => reply.kind === "event" && this.#publish(reply.event);

@@ -93,7 +93,10 @@ function singleProcessHandler<Kind extends "repair" | "member-remove">(
 }
 
 const handlers: { readonly [Kind in HandledKind]: Handler<Kind> } = {
-  status: async ({ supervisor }) => ({ kind: "status", cluster: await supervisor.status() }),
+  status: async ({ supervisor }) => ({
+    kind: "status",
+    cluster: { ...(await supervisor.status()), ...supervisor.remoteHosts?.problems() },
+  }),
   digests: async ({ supervisor }) => ({ kind: "digests", digests: await supervisor.collectDigests() }),
   kill: multiProcessHandler((process, { stayDown }, { market }) => {
     const { name } = process;
