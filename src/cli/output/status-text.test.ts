@@ -130,3 +130,16 @@ test("`status` lists recovering replicas and full disks below the process table"
   assert.match(said, /\n\norder-1: the disk is full; it accepts no new entries/);
   assert.match(said, /\norder-2 is recovering: waits for order-3 to answer\n$/);
 });
+
+test("`status` names a silent host that leads, or that holds back new rules", () => {
+  const processes = [processRow("order", 1, { rules: 1, knownRules: latestRules })];
+  const cluster = { market: "m", resource: "m", engine: "etcd", term: 7, processes, silentHosts: ["b"] };
+  assert.match(
+    statusText({ ...cluster, leader: "order-1" }),
+    /adopts rules \d+ when the host b .* a day, .*member remove b`\n$/,
+  );
+  assert.match(
+    statusText({ ...cluster, leader: null, remoteLeader: { name: "order-11", host: "b" } }),
+    /^market m, order-11 on b leads, but this host cannot reach it\n/,
+  );
+});

@@ -13,9 +13,11 @@ import {
   drainingHosts,
   externalLogErrors,
   failedCertificateRenewals,
+  fullDiskEffect,
   mergeOppositeLinkCuts,
   pausedFeatureNotes,
   stalledRecoveryAdvice,
+  unreachableLeaderText,
 } from "../../ui/model/problems.ts";
 
 const hashDigitsShown = 8;
@@ -88,8 +90,7 @@ function processNotes(row: ProcessRow, cluster: ClusterStatus): readonly string[
     lines.push(
       `${name} may have lost log entries, because the end of its log was damaged: until it has caught up, its vote for a leader counts only in a unanimous election\n`,
     );
-  if (diskFull === true)
-    lines.push(`${name}: the disk is full; it accepts no new entries until there is free space\n`);
+  if (diskFull === true) lines.push(`${name}: the disk is full; it ${fullDiskEffect(cluster)}\n`);
   if (diskHangsMs !== undefined) {
     const seconds = Math.floor(diskHangsMs / 1_000);
     const now =
@@ -107,14 +108,19 @@ function processNotes(row: ProcessRow, cluster: ClusterStatus): readonly string[
  * Returns a line that lists the processes that must be upgraded before the market adopts the newest rules version.
  * Returns an empty string if the market has adopted it.
  */
-export function pendingUpgradeNote({ processes, leader }: ClusterStatus): string {
+export function pendingUpgradeNote({ processes, leader, silentHosts = [] }: ClusterStatus): string {
   const rules = processes.find(({ name }) => name === leader)?.rules;
   if (rules === undefined || rules >= latestRules) return "";
   const outdated = processes.filter(({ role, life, knownRules = 1 }) => {
     return knownRules < latestRules && (role === "order" || life === "ready" || life === "paused");
   });
   const names = outdated.map(({ name }) => name).join(", ");
-  const when = names === "" ? "in a moment" : `when these processes run this version too: ${names}`;
+  const conditions = silentHosts.map(
+    (host) =>
+      `when the host ${host} answers, has been silent for up to a day, or is removed with \`bazaar member remove ${host}\``,
+  );
+  if (names !== "") conditions.push(`when these processes run this version too: ${names}`);
+  const when = conditions.join(", and ") || "in a moment";
   return `the market still uses rules ${rules}; it adopts rules ${latestRules} ${when}\n`;
 }
 
@@ -201,7 +207,7 @@ export function statusText(cluster: ClusterStatus): string {
     cluster.engine === "course"
       ? ` (protocol ${cluster.protocol ?? "of a course"}: UNSAFE)`
       : ` in term ${cluster.term}`;
-  const headline = `market ${cluster.market}, ${leadership}${term}`;
+  const headline = `market ${cluster.market}, ${unreachableLeaderText(cluster) ?? leadership + term}`;
   const links = linkNotes(cluster.links ?? noLinkRules);
   const stalled = stalledRecoveryAdvice(cluster) ?? (cluster.leader === null ? cluster.obstacle : undefined);
   const below = [

@@ -175,3 +175,24 @@ test("hosts that share a bucket show its newest full copy, and a problem that al
     [..."abc"].map((host) => `The archive of the host ${host} is not written`),
   ]);
 });
+
+test("a leader on a host that does not answer is named, and no election is promised", () => {
+  const others = { engine: "etcd", leader: null, remoteLeader: { name: "order-11", host: "b" } };
+  assert.deepEqual(problemTitles(makeClusterStatus({}, { ...others, silentHosts: ["b"] })), [
+    "order-11 on b leads, but this host cannot reach it",
+    "The host b does not answer",
+  ]);
+  assert.deepEqual(problemTitles(makeClusterStatus({}, others)), ["No replica leads"]);
+});
+
+test("with an external log and full disks, orders are said to wait only if no leader commits them", () => {
+  const full = { diskFull: true };
+  const waits = (others: object, frontend: object = {}): boolean => {
+    const rows = { "order-1": full, "order-2": full, "order-3": full, "frontend-1": frontend };
+    return /Orders wait/.test(`${problemTitles(makeClusterStatus(rows, { engine: "etcd", ...others }))}`);
+  };
+  assert.equal(waits({}), false);
+  assert.equal(waits({}, { isLeaderStalled: true }), true);
+  assert.equal(waits({ leader: null }), true);
+  assert.equal(waits({ engine: "embedded" }), true);
+});

@@ -73,12 +73,43 @@ export function stalledRecoveryAdvice(cluster: ClusterStatus): string | undefine
   return undefined;
 }
 
+/** Names the leader if it runs on a host that does not answer this one. */
+export function unreachableLeaderText({
+  leader,
+  remoteLeader,
+  silentHosts,
+}: ClusterStatus): string | undefined {
+  if (leader !== null || remoteLeader === undefined || !silentHosts?.includes(remoteLeader.host))
+    return undefined;
+  return `${remoteLeader.name} on ${remoteLeader.host} leads, but this host cannot reach it`;
+}
+
+/** Whether orders are taken although the leader's disk is full. With etcd or PostgreSQL, they need no local disk at first. */
+const commitsOnFullDisk = (cluster: ClusterStatus): boolean =>
+  !usesEmbeddedLog(cluster) &&
+  cluster.processes.some(({ name, diskFull }) => name === cluster.leader && diskFull) &&
+  !cluster.processes.some(({ isLeaderStalled }) => isLeaderStalled);
+
+/** Says what a replica does while its disk is full, as a predicate. */
+export const fullDiskEffect = (cluster: ClusterStatus): string =>
+  usesEmbeddedLog(cluster)
+    ? "accepts no new entries until there is free space"
+    : "keeps a limited number of new entries in memory until there is free space";
+
 function majorityProblem(cluster: ClusterStatus): readonly Problem[] {
   const { spare, connected, replicas, needed } = quorumStatusOf(cluster);
   const remedy = {
     advice: stalledRecoveryAdvice(cluster) ?? cluster.obstacle ?? "Fix the problems listed below.",
   };
-  if (cluster.externalTiers?.some(({ role }) => role === "order")) return [];
+  if (cluster.externalTiers?.some(({ role }) => role === "order") || commitsOnFullDisk(cluster)) return [];
+  const title = unreachableLeaderText(cluster);
+  if (title !== undefined) {
+    const meaning =
+      "This host takes no orders. That is normal while a platform replaces an isolated container.";
+    const advice =
+      cluster.obstacle ?? "Otherwise, check --host-address, --host-ports and the network between the hosts.";
+    return [{ severity: "critical", title, meaning, remedy: { advice } }];
+  }
   if (spare < 0 && (!usesEmbeddedLog(cluster) || replicas === 1)) {
     return [
       {
@@ -331,7 +362,7 @@ function lifecycleProblem(row: ProcessRow, cluster: ClusterStatus): readonly Pro
   ];
 }
 
-function replicaProblem(row: ProcessRow, leaderPosition: number): readonly Problem[] {
+function replicaProblem(row: ProcessRow, leaderPosition: number, cluster: ClusterStatus): readonly Problem[] {
   const { name, life, state, recovering, inDoubt, diskFull, diskHangsMs, silent, position } = row;
   if (life !== "ready") return [];
   const problems: Problem[] = [];
@@ -348,7 +379,7 @@ function replicaProblem(row: ProcessRow, leaderPosition: number): readonly Probl
       topic: "disks",
       severity: "warning",
       title: `The disk of ${name} is full`,
-      meaning: "It accepts no new entries until there is free space, and then continues by itself.",
+      meaning: `It ${fullDiskEffect(cluster)}, and then continues by itself.`,
       remedy: { advice: "Free space on the file system of the data directory." },
     });
   }
@@ -437,7 +468,7 @@ export function findProblems(cluster: ClusterStatus): readonly Problem[] {
     ...hostProblems(cluster),
     ...drainProblems(cluster),
     ...processes.flatMap((row) => lifecycleProblem(row, cluster)),
-    ...processes.flatMap((row) => replicaProblem(row, leaderPosition)),
+    ...processes.flatMap((row) => replicaProblem(row, leaderPosition, cluster)),
     ...linkProblems(cluster),
   ];
   return found.toSorted(bySeverity);
