@@ -1,5 +1,11 @@
 # docs/containers.md shows how to install, upgrade and restore.
 
+# Objects have the release's name, or RELEASE-bazaar in a subchart. `nameOverride` gives RELEASE-NAME, and `fullnameOverride` any name.
+# Do not rename an installed release: its pods would get empty volumes.
+nameOverride: ""
+fullnameOverride: ""
+# A parent chart may also set `enabled`, for its `condition: bazaar.enabled`.
+
 # Required: the image that you built from deploy/Containerfile, with its tag.
 image: ""
 # Names of Secrets.
@@ -63,6 +69,13 @@ serviceType: ClusterIP
 # For NodePort and LoadBalancer. Local keeps the clients' addresses, which limits need, but only nodes with a pod answer.
 # With Cluster, all clients that arrive through one node share a limit.
 externalTrafficPolicy: Local
+# Of the Service for clients.
+serviceAnnotations: {}
 podAnnotations: {}
+podLabels: {}
+# Empty: the pods prefer different nodes.
+affinity: {}
+# A constraint without a `labelSelector` counts this market's pods.
+topologySpreadConstraints: []
 nodeSelector: {}
 tolerations: []

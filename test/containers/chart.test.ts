@@ -2,9 +2,10 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { writeFileSync } from "node:fs";
+import { cpSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { before, describe, type TestContext, test } from "node:test";
+import { parseAllDocuments } from "yaml";
 import { eventually } from "../../lab/harness/wait.ts";
 import { describeMissingProgram, provideCondaProgram } from "../../scripts/conda-tools.ts";
 import { present } from "../../src/lib/assert.ts";
@@ -30,13 +31,17 @@ import {
 } from "./container.ts";
 import { buildImage } from "./image.ts";
 import { providePodman } from "./podman.ts";
-import { HelmRelease } from "./release.ts";
+import { chartDirectory, HelmRelease } from "./release.ts";
 import { runDependentStep } from "./step.ts";
 
 const helm = provideCondaProgram("helm") ?? "";
 const skipWithoutHelm = helm === "" && describeMissingProgram("helm");
 const skipWithoutPodman = skipWithoutHelm || providePodman();
 const requiredValues = { image: testImageTag, log: "etcd://etcd", secretName: "keys" };
+const selectorOf = (name: string): object => ({
+  "app.kubernetes.io/name": name,
+  "app.kubernetes.io/instance": "shop",
+});
 
 /** Creates a directory that stands in for a Kubernetes namespace, and contains a Secret named `keys`. */
 function makeNamespace(t: TestContext): string {
@@ -72,6 +77,8 @@ describe("the chart's values", { skip: skipWithoutHelm }, () => {
       [{ archive: { url: "s3://a/b", claim: "c" } }, /one archive/],
       [{ settings: { port: 9_000 } }, /sets `port` itself/],
       [{ extraEnv: [{ name: "BAZAAR_DATA", value: "/tmp" }] }, /sets BAZAAR_DATA itself/],
+      [{ podLabels: { "app.kubernetes.io/name": "a" } }, /Remove it from `podLabels`/],
+      [{ nameOverride: "a".repeat(48) }, /Set `fullnameOverride`/],
       [{ replicas: 5 }, /'replicas' not allowed/],
     ];
     const namespace = temporaryDirectory(t);
@@ -107,6 +114,58 @@ describe("the chart's values", { skip: skipWithoutHelm }, () => {
     for (const [values, expected] of cases) {
       const [{ env }] = (await render(t, values)).pod.containers;
       assert.equal(env.find(({ name }) => name === "BAZAAR_AUTO_RESTORE")?.value, expected);
+    }
+  });
+
+  test("labels, annotations and scheduling rules reach their objects, and leave the selector alone", async (t) => {
+    const affinity = { nodeAffinity: {} };
+    const { manifests, pod } = await render(t, {
+      affinity,
+      podLabels: { team: "sales" },
+      serviceAnnotations: { internal: "true" },
+      topologySpreadConstraints: [{ maxSkew: 1 }],
+    });
+    const matchLabels = selectorOf("bazaar");
+    assert.partialDeepStrictEqual(pod, {
+      affinity,
+      topologySpreadConstraints: [{ maxSkew: 1, labelSelector: { matchLabels } }],
+    });
+    assert.partialDeepStrictEqual(manifests, [
+      { kind: "Service", metadata: { name: "shop", annotations: { internal: "true" } } },
+      { spec: { template: { metadata: { labels: { ...matchLabels, team: "sales" } } } } },
+    ]);
+    assert.deepEqual(manifests.at(-1)?.spec.selector, { matchLabels });
+  });
+
+  test("a subchart leaves the release's name to its parent, unless it is told to keep that name and its selector", (t) => {
+    const parent = temporaryDirectory(t);
+    cpSync(chartDirectory, join(parent, "charts/bazaar"), { recursive: true });
+    const dependencies = [{ name: "bazaar", version: "*", alias: "stock", condition: "stock.enabled" }];
+    writeFileSync(
+      join(parent, "Chart.yaml"),
+      JSON.stringify({ apiVersion: "v2", name: "shop", version: "1.0.0", dependencies }),
+    );
+    const renderParent = (values: object): string =>
+      execFileSync(helm, ["template", "shop", parent, "--values=-"], {
+        input: JSON.stringify({ stock: { ...requiredValues, create: true, market: "{}", ...values } }),
+        encoding: "utf8",
+      });
+    assert.equal(renderParent({ enabled: false }).trim(), "");
+    for (const [values, name, label] of [
+      [{ enabled: true }, "shop-stock", "stock"],
+      [{ fullnameOverride: "shop" }, "shop", "bazaar"],
+    ] as const) {
+      const manifests = parseAllDocuments(renderParent(values)).map((document) => document.toJS());
+      assert.deepEqual(
+        new Set(manifests.map(({ metadata }) => metadata.name)),
+        new Set([name, `${name}-hosts`, `${name}-market`]),
+      );
+      const { selector, serviceName, template } = manifests.at(-1).spec;
+      assert.deepEqual([selector.matchLabels, serviceName], [selectorOf(label), `${name}-hosts`]);
+      assert.partialDeepStrictEqual(template.spec, {
+        containers: [{ env: [{ name: "BAZAAR_CREATE_ON", value: `${name}-0` }] }],
+        volumes: [{ configMap: { name: `${name}-market` } }],
+      });
     }
   });
 

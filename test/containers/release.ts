@@ -12,7 +12,7 @@ import { callOverHttps } from "../processes/https.test-support.ts";
 import { Container, type ContainerSpec, runToCompletion, writeSecret } from "./container.ts";
 import { runForOutput } from "./podman.ts";
 
-const chartDirectory = join(root, "deploy/chart");
+export const chartDirectory = join(root, "deploy/chart");
 
 type Probe = "startupProbe" | "livenessProbe" | "readinessProbe";
 
@@ -44,7 +44,11 @@ interface Manifest {
   readonly kind: string;
   readonly metadata: { readonly name: string };
   readonly data?: Readonly<Record<string, string>>;
-  readonly spec: { readonly template: { readonly spec: PodSpec }; readonly externalTrafficPolicy?: string };
+  readonly spec: {
+    readonly template: { readonly spec: PodSpec };
+    readonly selector?: object;
+    readonly externalTrafficPolicy?: string;
+  };
 }
 
 let usedPodIpCount = 1;

@@ -1,5 +1,14 @@
 {{/* Refuses values that values.schema.json cannot, or not with a helpful message. */}}
 {{- define "bazaar.checks" -}}
+{{- $fullname := include "bazaar.fullname" . -}}
+{{- if and (gt (len $fullname) 52) (ne $fullname .Release.Name) -}}
+  {{- fail (printf "The name %s is too long for a StatefulSet. Set `fullnameOverride` to at most 52 characters." $fullname) -}}
+{{- end -}}
+{{- range $label, $_ := include "bazaar.selectorLabels" . | fromYaml -}}
+  {{- if hasKey ($.Values.podLabels | default dict) $label -}}
+    {{- fail (printf "The chart selects its pods by %s. Remove it from `podLabels`." $label) -}}
+  {{- end -}}
+{{- end -}}
 {{- with .Values -}}
 {{- if not .image }}{{ fail "Set `image` to the image that you built from deploy/Containerfile." }}{{ end -}}
 {{- if not .secretName }}{{ fail "Set `secretName` to a Secret with the keys `secret` and `token`." }}{{ end -}}

@@ -1,8 +1,3 @@
-{{- define "bazaar.labels" -}}
-app.kubernetes.io/name: bazaar
-app.kubernetes.io/instance: {{ .Release.Name | quote }}
-{{- end -}}
-
 {{/* The variables whose values are the same in all pods. */}}
 {{- define "bazaar.variables" -}}
 {{- $secrets := "/etc/bazaar/secrets" -}}
@@ -22,7 +17,7 @@ BAZAAR_TOKEN_FILE: {{ $secrets }}/token
 BAZAAR_LOG_PASSWORD_FILE: {{ $secrets }}/log-password
 {{- end }}
 {{- if or .create .restore.from }}
-BAZAAR_CREATE_ON: {{ $.Release.Name }}-0
+BAZAAR_CREATE_ON: {{ include "bazaar.fullname" $ }}-0
 BAZAAR_ORDERS: "1"
 {{- end }}
 {{- if and .create .market }}

@@ -1,9 +1,9 @@
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: {{ .Release.Name | quote }}
+  name: {{ include "bazaar.fullname" . | quote }}
   labels: {{- include "bazaar.labels" . | nindent 4 }}
 spec:
   maxUnavailable: 1
   selector:
-    matchLabels: {{- include "bazaar.labels" . | nindent 6 }}
+    matchLabels: {{- include "bazaar.selectorLabels" . | nindent 6 }}

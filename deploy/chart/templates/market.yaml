@@ -2,7 +2,7 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ .Release.Name }}-market
+  name: {{ include "bazaar.fullname" . }}-market
   labels: {{- include "bazaar.labels" . | nindent 4 }}
 data:
   market.json: {{ toJson .Values.market }}

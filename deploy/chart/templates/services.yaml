@@ -2,14 +2,17 @@
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ .Release.Name | quote }}
+  name: {{ include "bazaar.fullname" . | quote }}
   labels: {{- include "bazaar.labels" . | nindent 4 }}
+  {{- with .Values.serviceAnnotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
 spec:
   type: {{ .Values.serviceType }}
   {{- if ne .Values.serviceType "ClusterIP" }}
   externalTrafficPolicy: {{ .Values.externalTrafficPolicy | default "Local" }}
   {{- end }}
-  selector: {{- include "bazaar.labels" . | nindent 4 }}
+  selector: {{- include "bazaar.selectorLabels" . | nindent 4 }}
   ports:
     - { name: api, port: 8000, targetPort: api }
 ---
@@ -17,11 +20,11 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ .Release.Name }}-hosts
+  name: {{ include "bazaar.fullname" . }}-hosts
   labels: {{- include "bazaar.labels" . | nindent 4 }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
-  selector: {{- include "bazaar.labels" . | nindent 4 }}
+  selector: {{- include "bazaar.selectorLabels" . | nindent 4 }}
   ports:
     - { name: api, port: 8000, targetPort: api }

@@ -3,20 +3,21 @@
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ .Release.Name | quote }}
+  name: {{ include "bazaar.fullname" . | quote }}
   labels: {{- include "bazaar.labels" . | nindent 4 }}
 spec:
   replicas: {{ .Values.hosts }}
-  serviceName: {{ .Release.Name }}-hosts
+  serviceName: {{ include "bazaar.fullname" . }}-hosts
   # A pod is ready only if there is a leader, and one with an empty volume may need another's state. So no pod may wait for another.
   podManagementPolicy: Parallel
   # Gives a new replica time to write its copy to disk, and load balancers time to add the pod.
   minReadySeconds: 10
   selector:
-    matchLabels: {{- include "bazaar.labels" . | nindent 6 }}
+    matchLabels: {{- include "bazaar.selectorLabels" . | nindent 6 }}
   template:
     metadata:
-      labels: {{- include "bazaar.labels" . | nindent 8 }}
+      labels: {{- include "bazaar.selectorLabels" . | nindent 8 }}
+        {{- with .Values.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
       annotations: {{ toJson .Values.podAnnotations }}
     spec:
       # The variables of a Service named bazaar would look like settings.
@@ -43,6 +44,16 @@ spec:
       {{- end }}
       nodeSelector: {{ toJson .Values.nodeSelector }}
       tolerations: {{ toJson .Values.tolerations }}
+      {{- with .Values.topologySpreadConstraints }}
+      topologySpreadConstraints:
+        {{- $ownPods := dict "matchLabels" (include "bazaar.selectorLabels" $ | fromYaml) }}
+        {{- range . }}
+        - {{ set (deepCopy .) "labelSelector" (.labelSelector | default $ownPods) | toJson }}
+        {{- end }}
+      {{- end }}
+      {{- with .Values.affinity }}
+      affinity: {{ toJson . }}
+      {{- else }}
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -50,7 +61,8 @@ spec:
               podAffinityTerm:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
-                  matchLabels: {{- include "bazaar.labels" . | nindent 20 }}
+                  matchLabels: {{- include "bazaar.selectorLabels" . | nindent 20 }}
+      {{- end }}
       {{- if .Values.restore.from }}
       initContainers:
         - name: restore
@@ -118,7 +130,7 @@ spec:
         {{- end }}
         {{- if and .Values.create .Values.market }}
         - name: market
-          configMap: { name: {{ .Release.Name }}-market }
+          configMap: { name: {{ include "bazaar.fullname" . }}-market }
         {{- end }}
         {{- with .Values.archive.claim }}
         - name: archive
