@@ -6,15 +6,15 @@ import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/
 import { isoTime } from "../../lib/iso-time.ts";
 import { quoteForShell } from "../../lib/quote-for-shell.ts";
 import { compareLogWithArchive, type ReadStoredLog } from "../../storage/archive/comparison/compare-log.ts";
+import { closestToLogs } from "../../storage/archive/comparison/shared-history.ts";
 import { listArchiveInventory } from "../../storage/archive/maintenance/inventory.ts";
-import { isUrl, openArchive, restoreRetries } from "../../storage/archive/objects/location.ts";
-import { listMarketFolders } from "../../storage/archive/restore/market-summary.ts";
+import { listHistoriesAt } from "../../storage/archive/restore/find-market.ts";
 import { noUsableCopyFailure } from "../../storage/archive/restore/newest-state.ts";
 import { findIntactCopy, replayArchive } from "../../storage/archive/restore/replay.ts";
 import type { MarketOrigin } from "../../storage/backup/metadata.ts";
 import { fillStore } from "../../storage/backup/restore.ts";
 import type { Store } from "../../storage/store/port.ts";
-import { isDirectory, openBackupFile, type RestoreOutput } from "./restore-source.ts";
+import { isArchiveLocation, openBackupFile, type RestoreOutput } from "./restore-source.ts";
 
 /**
  * Identifies a restored state: the index and term of the last log entry that it includes, and the market's clock at
@@ -36,6 +36,8 @@ export interface MarketToRebuild {
    * logs.
    */
   readonly neededThrough: number;
+  /** Whether a term identifies a history, as the random terms of an external log do. */
+  readonly hasUniqueTerms?: boolean;
 }
 
 /**
@@ -69,7 +71,7 @@ export function loadEarlierState(
   store: Store,
   output: RestoreOutput,
 ): Promise<EarlierState> {
-  return (isUrl(source) || isDirectory(source) ? loadFromArchiveFolder : loadFromBackupFile)(
+  return (isArchiveLocation(source) ? loadFromArchiveFolder : loadFromBackupFile)(
     source,
     market,
     store,
@@ -115,25 +117,27 @@ async function loadFromArchiveFolder(
   store: Store,
   { say, progress }: RestoreOutput,
 ): Promise<EarlierState> {
-  const { data, origin, readLog, neededThrough } = market;
-  const folders = await listMarketFolders(openArchive(location, process.env, restoreRetries), location);
-  // If no folder is named after the market's id, `location` itself may be a renamed copy of the market's archive
-  // folder.
-  const folder =
-    folders.find(({ id }) => id === origin.cluster) ?? folders.find((each) => each.location === location);
-  if (folder === undefined) throw wrongMarketFailure(location, market);
+  const { data, origin, readLog, neededThrough, hasUniqueTerms } = market;
+  const histories = await listHistoriesAt(location, origin.cluster);
+  if (histories.length === 0) throw wrongMarketFailure(location, market);
+  const { history: folder, sharedThrough } = await closestToLogs(histories, [market]);
+  const listed = await listArchiveInventory(folder.objects);
+  const hasParted = ["ahead", "forked"].includes(await compareLogWithArchive(listed, readLog));
+  // Whether the market may continue without the archive's later entries is decided when it starts.
+  const through = hasParted ? Math.max(sharedThrough, neededThrough) : Number.POSITIVE_INFINITY;
+  const copies = listed.copies.filter(({ index }) => index <= through);
+  const isProven = hasUniqueTerms || sharedThrough >= neededThrough;
+  if ((hasParted || histories.length > 1) && (!isProven || copies.length === 0))
+    throw incompatibleSourceFailure(folder.location, data, "has log entries that the market's own log lacks");
   const { objects, inventory } = progress.trackArchive({
     objects: folder.objects,
-    inventory: await listArchiveInventory(folder.objects),
+    inventory: { ...listed, copies },
   });
   const copy = await findIntactCopy({ objects, inventory }, Number.POSITIVE_INFINITY, (line) =>
     say(`Warning: ${line}`),
   );
   if (copy === undefined) throw noUsableCopyFailure();
   if (copy.backup.origin.cluster !== origin.cluster) throw wrongMarketFailure(location, market);
-  const comparison = await compareLogWithArchive(inventory, readLog);
-  if (comparison === "ahead" || comparison === "forked")
-    throw incompatibleSourceFailure(folder.location, data, "has log entries that the market's own log lacks");
   const segments = inventory.segments.filter(
     ({ first }) => first <= neededThrough && copy.copy.index < neededThrough,
   );
@@ -143,7 +147,7 @@ async function loadFromArchiveFolder(
     market: replayed,
     problem,
     atMs,
-  } = await replayArchive(needed, copy, Number.POSITIVE_INFINITY, store);
+  } = await replayArchive(needed, copy, Number.POSITIVE_INFINITY, store, through);
   if (problem !== undefined)
     throw incompatibleSourceFailure(
       folder.location,

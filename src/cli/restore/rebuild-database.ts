@@ -69,7 +69,13 @@ export async function rebuildDatabases(
       ],
     );
   const neededThrough = Math.max(...logs.map(({ base }) => base.index));
-  const market = { data, origin, readLog: first.read, neededThrough };
+  const market = {
+    data,
+    origin,
+    readLog: first.read,
+    neededThrough,
+    hasUniqueTerms: engineUrl !== undefined,
+  };
   try {
     const state = await retryIfPruned(() => {
       logs.forEach(removeScratch);

@@ -16,7 +16,11 @@ import {
 } from "../../storage/archive/maintenance/inventory.ts";
 import { isUrl } from "../../storage/archive/objects/location.ts";
 import { findArchiveDamage } from "../../storage/archive/restore/check-archive.ts";
-import { findArchivedMarket, readCurrentMetadata } from "../../storage/archive/restore/find-market.ts";
+import {
+  findArchivedMarket,
+  parseTimelineLocation,
+  readCurrentMetadata,
+} from "../../storage/archive/restore/find-market.ts";
 import { withScratchStore } from "../../storage/archive/restore/newest-state.ts";
 import { findRelatedMarkets } from "../../storage/archive/restore/relatives.ts";
 import {
@@ -75,7 +79,7 @@ export const createFullDiskNotifier =
   };
 
 export function openSource(path: string, flags: SourceFlags, output: RestoreOutput): Promise<RestoreSource> {
-  if (isUrl(path) || isDirectory(path)) return openArchiveSource(path, flags, output);
+  if (isArchiveLocation(path)) return openArchiveSource(path, flags, output);
   if (flags.until === undefined && !flags.undo?.length) return openBackupFileSource(path, output);
   throw usageFailure(
     `${flags.until === undefined ? "--undo" : "--until"} needs an archive, but ${path} is not a directory or a URL.`,
@@ -83,7 +87,10 @@ export function openSource(path: string, flags: SourceFlags, output: RestoreOutp
   );
 }
 
-export function isDirectory(path: string): boolean {
+export const isArchiveLocation = (path: string): boolean =>
+  isUrl(path) || isDirectory(parseTimelineLocation(path).folder);
+
+function isDirectory(path: string): boolean {
   try {
     return statSync(path).isDirectory();
   } catch {
@@ -148,7 +155,8 @@ async function openArchiveSource(
 ): Promise<RestoreSource> {
   const warn = (line: string): void => say(`Warning: ${line}`);
   const untilMs = until === undefined ? untilNewest : parseUntilFlag(until);
-  const archive = progress.trackArchive(await findArchivedMarket(location));
+  const found = await findArchivedMarket(location);
+  const archive = { ...found, ...progress.trackArchive(found) };
   const directory = resolve(data);
   const restore: ArchiveRestoreOptions = {
     archive,
@@ -186,7 +194,8 @@ async function openArchiveSource(
     origin,
     async lastIndexOf(cluster) {
       if (cluster === origin.cluster) return lastArchivedIndex(archive.inventory);
-      const beside = `${dirname(isUrl(location) ? location : resolve(location))}/${cluster}`;
+      const { folder } = found.timeline ? parseTimelineLocation(location) : { folder: location };
+      const beside = `${dirname(isUrl(folder) ? folder : resolve(folder))}/${cluster}`;
       return await findArchivedMarket(beside).then(
         ({ inventory }) => lastArchivedIndex(inventory),
         (error: unknown) => {

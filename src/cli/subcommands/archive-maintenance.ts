@@ -17,7 +17,9 @@ import { compareWhileRunning } from "../../storage/archive/comparison/record-fin
 import { maintainArchive } from "../../storage/archive/maintenance/maintain-archive.ts";
 import { openArchive } from "../../storage/archive/objects/location.ts";
 import { ArchiveFailure, objectsInFolder } from "../../storage/archive/objects/objects.ts";
+import { parseSegmentKey } from "../../storage/archive/objects/segment.ts";
 import { openArchiveNotes } from "../../storage/archive/shipping/local-notes.ts";
+import { markOf } from "../../storage/archive/timelines/marks.ts";
 import { chooseBackupSources } from "../../storage/backup/sources.ts";
 import { takeBackup } from "../../storage/backup/take-backup.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
@@ -52,12 +54,14 @@ export async function run({
     setTimeout(() => process.kill(process.pid, "SIGKILL"), cleanupTimeoutMs).unref();
   });
   const origin = readMarketOrigin(data);
+  const lastSegment = parseSegmentKey(process.env.ARCHIVE_LAST_SEGMENT ?? "");
   try {
     await compareWhileRunning(
       openArchive(archive, process.env),
       archive,
       openArchiveNotes(data),
       origin,
+      lastSegment && markOf(lastSegment),
     ).catch((error: unknown) => {
       // Continue even if the archive could not be compared with the local data. The archive or disk may be full, and
       // the maintenance below may free space. The next run repeats the comparison.
@@ -67,6 +71,7 @@ export async function run({
       objects: objectsInFolder(openArchive(archive, process.env), `${origin.cluster}/`),
       keepDays,
       through,
+      lastSegment,
       surveyor,
       folder: `${archive.replace(/\/$/, "")}/${origin.cluster}`,
       notes: openArchiveNotes(data),

@@ -3,27 +3,36 @@
  * `up` runs this before every start, and the archive's maintenance repeats it while the market runs. The caller records
  * the findings.
  */
+import { present } from "../../../lib/assert.ts";
 import { restoredAtMs } from "../../backup/restored-state.ts";
 import { lastArchivedIndex, listArchiveInventory } from "../maintenance/inventory.ts";
-import { type MarketObjects, type ObjectStorage, objectsInFolder } from "../objects/objects.ts";
+import {
+  ArchiveFailure,
+  type MarketObjects,
+  type ObjectStorage,
+  objectsInFolder,
+} from "../objects/objects.ts";
 import { maxPerKey } from "../restore/branches.ts";
 import { readCurrentMetadata } from "../restore/find-market.ts";
-import { listMarketFolders, type MarketFolder } from "../restore/market-summary.ts";
+import { listWholeFolders, type MarketFolder, splitByTimeline } from "../restore/market-summary.ts";
 import { readAcceptedLosses } from "../shipping/accepted.ts";
 import { readForkNote } from "../shipping/fork-note.ts";
+import { indexOfMark, markOf } from "../timelines/marks.ts";
 import {
   compareForNewMarket,
   compareOtherFolder,
   compareOwnFolder,
   compareReplicaLogs,
   type FolderVerdict,
+  isSeparateShop,
   type LocalData,
   nothingMissingVerdict,
   uncheckedVerdict,
 } from "./compare-folder.ts";
 import { listArchiveEnd } from "./compare-log.ts";
 import { type ComparedLocation, legacyMarketRecreationTimeMs, readFolderNote } from "./comparison-notes.ts";
-import { lastIgnoredIndex } from "./ignored.ts";
+import { lastIgnoredIndex, lastIgnoredIndexOfHistory } from "./ignored.ts";
+import { closestToLogs, lastCommonIndex } from "./shared-history.ts";
 
 export interface ComparisonContext {
   readonly storage: ObjectStorage;
@@ -35,14 +44,18 @@ export interface ComparisonContext {
   readonly name: string;
   /** This host's data, or `undefined` if the market is about to be created. */
   readonly data: LocalData | undefined;
+  /** Whether to search every folder's whole log for forks that no shipper has recorded. */
+  readonly isThorough?: boolean;
 }
 
 export interface ComparisonFinding extends ComparedLocation {
   /**
-   * What was compared with the local data: the archive as a whole (its list of folders), the market's own folder, or
-   * another market's folder.
+   * What was compared with the local data: the archive as a whole (its list of folders), the market's own history, or
+   * another history, of this market or another.
    */
   readonly of: "archive" | "own" | "other";
+  /** The compared history. Absent for the archive as a whole. */
+  readonly objects?: MarketObjects;
   readonly verdict: FolderVerdict;
   /**
    * The log index up to which the archive folder was compared. Absent if the comparison found nothing new to record.
@@ -58,6 +71,10 @@ export interface ComparisonFinding extends ComparedLocation {
    * that was not examined.
    */
   readonly isForked?: boolean;
+  /** The history that was compared. Absent for the archive as a whole. */
+  readonly objects?: MarketObjects;
+  /** The value for `ignored` that gives up this history, with whatever it sells later. */
+  readonly acceptWhole?: string | undefined;
 }
 
 type ComparisonOutcome = Omit<ComparisonFinding, keyof ComparedLocation | "of">;
@@ -77,36 +94,110 @@ export const ownArchiveFolder = (
 export async function compareArchive(comparison: ComparisonContext): Promise<readonly ComparisonFinding[]> {
   const { data } = comparison;
   if (data === undefined) return await examineOtherFolders(comparison, undefined);
-  const own = ownArchiveFolder(comparison, data.origin.cluster);
-  const [outcome, others] = await Promise.all([
-    examineOwnFolder(comparison, own, data),
-    examineOtherFolders(comparison, own),
-  ]);
+  const whole = ownArchiveFolder(comparison, data.origin.cluster);
+  const { own, findings } = await examineOwnFolder(comparison, whole, data).catch((error: unknown) => {
+    if (!(error instanceof ArchiveFailure)) throw error;
+    return { own: whole, findings: [toFinding(whole, "own", uncheckedOutcome(error))] };
+  });
+  const others = await examineOtherFolders(comparison, { ...whole, objects: own.objects });
   // If the whole archive is unreachable, report that once, and omit the same finding for the market's own folder.
-  const isUnreachable = outcome.verdict.kind === "unchecked" && others[0]?.verdict.kind === "unchecked";
-  return isUnreachable ? others : [{ ...own, of: "own", ...outcome }, ...others];
+  const isUnreachable = [findings, others].every(([first]) => first?.verdict.kind === "unchecked");
+  return isUnreachable ? others : [...findings, ...others];
 }
 
+function toFinding(folder: MarketFolder, of: "own" | "other", outcome: ComparisonOutcome): ComparisonFinding {
+  return { ...folder, of, ...(of === "other" && { acceptWhole: folder.id }), ...outcome };
+}
+
+/** The losses that the operator has accepted earlier, each as `ID@INDEX`. `own` is the market's own history. */
+async function readAccepted(
+  { notes, data }: ComparisonContext,
+  own: MarketFolder | undefined,
+): Promise<string[]> {
+  const accepted = maxPerKey([
+    await readAcceptedLosses(notes),
+    own ? await readAcceptedLosses(own.objects).catch(() => ({})) : {},
+    ...(data?.origin.restorations ?? []).map((restoration) => restoration.accepted ?? {}),
+  ]);
+  return Object.entries(accepted).map(([id, index]) => `${id}@${index}`);
+}
+
+/** Examines each history in the market's folder. `own` is the one that the local log belongs to, and is reported first. */
 async function examineOwnFolder(
-  { location, notes, ignored }: ComparisonContext,
+  comparison: ComparisonContext,
+  whole: MarketFolder,
+  data: LocalData,
+): Promise<{ readonly own: MarketFolder; readonly findings: readonly ComparisonFinding[] }> {
+  const { notes, location, ignored, isThorough } = comparison;
+  const histories = await splitByTimeline(whole, isThorough);
+  const [own, another] =
+    histories.length > 1 && data.replicas.length > 0
+      ? [(await closestToLogs(histories, data.replicas)).history]
+      : histories.filter(({ timeline }) => histories.length === 1 || timeline?.marks.has(data.mark ?? ""));
+  // A running market that has archived nothing since the fork is compared at its next maintenance.
+  if (own === undefined || another !== undefined) return { own: whole, findings: [] };
+  const forkedAt = await readForkNote(notes, location);
+  const informed = { ...comparison, ignored: forkedAt ? [...ignored, `${whole.id}@${forkedAt}`] : ignored };
+  const outcome = await examineOwnHistory(informed, own, data);
+  if (outcome === "unsorted") return await examineOwnFolder({ ...comparison, isThorough: true }, whole, data);
+  const findings = [toFinding(own, "own", outcome)];
+  for (const sibling of histories.filter((each) => each !== own))
+    findings.push(toFinding(sibling, "other", await examineSibling(informed, sibling, own, data)));
+  return { own, findings };
+}
+
+/** Returns "unsorted" if the log lacks the folder's end, and the folder has not been searched for forks. */
+async function examineOwnHistory(
+  { notes, ignored, isThorough }: ComparisonContext,
   folder: MarketFolder,
   data: LocalData,
-): Promise<ComparisonOutcome> {
+): Promise<ComparisonOutcome | "unsorted"> {
   if (data.replicas.length === 0) return { verdict: nothingMissingVerdict };
   // Read the archive before the log. Other hosts may append to both meanwhile, so in the opposite order the archive
   // could wrongly appear to be ahead.
-  const listed = await listArchiveEnd(folder.objects, data.recentIndex).catch(uncheckedOutcome);
-  if ("verdict" in listed) return listed;
+  const listed = await listArchiveEnd(folder.objects, data.recentIndex);
   const end = lastArchivedIndex(listed);
   const found = end === 0 ? "contained" : await compareReplicaLogs(listed, data);
   if (found === "contained") return { verdict: nothingMissingVerdict, isForked: false };
-  // The value of `--ignore-archived` must include the archive's exact last log index. Otherwise a flag that was
-  // forgotten in a start script could hide a later loss of data.
-  if (ignored.includes(`${folder.id}@${end}`) || (await readForkNote(notes, location)) === end)
+  const isForked = found === "forked";
+  if (isForked && !isThorough && folder.timeline === undefined) return "unsorted";
+  const { sharedThrough: sharedIndex = 0, firstLacked } = isForked
+    ? await closestToLogs([folder], data.replicas)
+    : {};
+  const acceptWhole = firstLacked && markOf(firstLacked);
+  const isShared = (mark: string): boolean => indexOfMark(mark) < (firstLacked?.last ?? end + 1);
+  if (
+    ignored.some((each) => each === acceptWhole) ||
+    lastIgnoredIndexOfHistory(ignored, folder, end, isShared) >= end
+  )
     return { verdict: nothingMissingVerdict, isForked: true, end };
-  if (found === "unknown" && (await readFolderNote(notes, folder)).clearThrough === end)
+  if (!isForked && (await readFolderNote(notes, folder)).clearThrough === end)
     return { verdict: nothingMissingVerdict };
-  return { ...(await compareOwnFolder(folder, listed, data, found === "forked")), end };
+  const outcome = await compareOwnFolder(folder, listed, data, isForked, { sharedIndex, acceptedIndex: 0 });
+  return { ...outcome, end, acceptWhole };
+}
+
+/** Counts what another history of this market has sold since it parted from the local one. */
+async function examineSibling(
+  comparison: ComparisonContext,
+  folder: MarketFolder,
+  own: MarketFolder,
+  data: LocalData,
+): Promise<ComparisonOutcome> {
+  const listed = await listArchiveEnd(folder.objects, 0);
+  const end = lastArchivedIndex(listed);
+  const [mine, theirs] = [present(own.timeline, "a timeline"), present(folder.timeline, "a timeline")];
+  const inLog = data.replicas.length > 0 ? (await closestToLogs([folder], data.replicas)).sharedThrough : 0;
+  const isShared = (mark: string): boolean =>
+    mine.marks.has(mark) && (inLog === 0 || indexOfMark(mark) <= inLog);
+  const ignored = [...comparison.ignored, ...(await readAccepted(comparison, own))];
+  const accepted = Math.min(end, lastIgnoredIndexOfHistory(ignored, folder, end, isShared));
+  const acceptedIndex = Math.max(accepted, (await readFolderNote(comparison.notes, folder)).clearThrough);
+  const outcome = { end, ...(accepted > 0 && { accepted }) };
+  if (end <= acceptedIndex) return { ...outcome, verdict: nothingMissingVerdict };
+  const sharedIndex = inLog || (await lastCommonIndex(mine, theirs));
+  const { verdict } = await compareOwnFolder(folder, listed, data, true, { sharedIndex, acceptedIndex });
+  return { ...outcome, verdict };
 }
 
 /** Examines the archive folders of other markets. The result's first element is about the archive as a whole. */
@@ -114,24 +205,30 @@ async function examineOtherFolders(
   comparison: ComparisonContext,
   own: MarketFolder | undefined,
 ): Promise<readonly ComparisonFinding[]> {
-  const { storage, location, notes, data } = comparison;
+  const { storage, location, ignored, isThorough } = comparison;
   const whole = { id: "archive", location, of: "archive" } as const;
   try {
-    const folders = (await listMarketFolders(storage, location)).filter(
+    const folders = (await listWholeFolders(storage, location)).filter(
       (each) => each.location !== own?.location,
     );
-    const accepted = maxPerKey([
-      await readAcceptedLosses(notes),
-      own && folders.length > 0 ? await readAcceptedLosses(own.objects).catch(() => ({})) : {},
-      ...(data?.origin.restorations ?? []).map((restoration) => restoration.accepted ?? {}),
-    ]);
-    const findings = folders.map(async (folder): Promise<ComparisonFinding> => {
-      const outcome = await examineOtherFolder(comparison, folder, accepted[folder.id] ?? 0).catch(
-        uncheckedOutcome,
+    const accepted = folders.length > 0 ? await readAccepted(comparison, own) : [];
+    const examine = async (folder: MarketFolder): Promise<ComparisonFinding> =>
+      toFinding(
+        folder,
+        "other",
+        await examineOtherFolder(comparison, folder, accepted).catch(uncheckedOutcome),
       );
-      return { ...folder, of: "other", ...outcome };
-    });
-    return [{ ...whole, verdict: nothingMissingVerdict }, ...(await Promise.all(findings))];
+    const findings = folders.map((folder) =>
+      splitByTimeline(folder, isThorough).then(
+        (histories) => Promise.all(histories.map(examine)),
+        async (error: unknown) => [
+          ignored.includes(folder.id)
+            ? await examine(folder)
+            : toFinding(folder, "other", uncheckedOutcome(error)),
+        ],
+      ),
+    );
+    return [{ ...whole, verdict: nothingMissingVerdict }, ...(await Promise.all(findings)).flat()];
   } catch (error) {
     return [{ ...whole, ...uncheckedOutcome(error) }];
   }
@@ -139,16 +236,26 @@ async function examineOtherFolders(
 
 /**
  * Checks another market's archive folder for orders that the local data lacks. The operator has already agreed to lose
- * the orders up to the log index `noted`.
+ * the orders that `agreed` names.
  */
 async function examineOtherFolder(
   comparison: ComparisonContext,
   folder: MarketFolder,
-  noted: number,
+  agreed: readonly string[],
 ): Promise<ComparisonOutcome> {
   const { notes, ignored, name, data } = comparison;
-  const { id, objects } = folder;
-  const exempt = lastIgnoredIndex(ignored, id);
+  const { objects, timeline } = folder;
+  const cluster = timeline?.cluster ?? folder.id;
+  const lastNamed = async (names: readonly string[]): Promise<number> =>
+    timeline === undefined || names.includes(cluster)
+      ? lastIgnoredIndex(names, cluster)
+      : lastIgnoredIndexOfHistory(
+          names,
+          folder,
+          lastArchivedIndex(await listArchiveEnd(objects, 0)),
+          () => false,
+        );
+  const [noted, exempt] = [await lastNamed(agreed), await lastNamed(ignored)];
   const { clearThrough } = await readFolderNote(notes, folder);
   const known = Math.max(noted, clearThrough);
   if (exempt === Number.POSITIVE_INFINITY) {
@@ -170,6 +277,8 @@ async function examineOtherFolder(
   );
   const outcome = { end, ...(accepted > noted && { accepted }) };
   if (end <= accepted) return { ...outcome, verdict: nothingMissingVerdict };
+  if (data && (await isSeparateShop(folder, data, noted + exempt + lastIgnoredIndex(agreed, cluster) > 0)))
+    return { end, ...(noted === 0 && { accepted: end }), verdict: nothingMissingVerdict };
   const verdict = data
     ? await compareOtherFolder(folder, listed, data, Math.max(known, accepted))
     : await compareForNewMarket(folder, name);

@@ -17,6 +17,7 @@ import { mayHaveSold, summarizeIfNameMatches } from "../restore/earlier-markets.
 import { type MarketFolder, type MarketSummary, summarizeMarket } from "../restore/market-summary.ts";
 import { lastCommonPosition, readArchivedOrigin } from "../restore/relatives.ts";
 import { type ArchivedMarket, noFullCopyReason } from "../restore/replay.ts";
+import { readAcceptedLosses } from "../shipping/accepted.ts";
 import { compareLogWithArchive, type LogComparison } from "./compare-log.ts";
 import type { LocalHistory, StoredReplica } from "./local-history.ts";
 import {
@@ -49,6 +50,8 @@ export interface LocalData {
    * replicas compare their logs with the archive themselves.
    */
   readonly replicas: readonly StoredReplica[];
+  /** While the market runs, the mark of its newest segment, which tells its history from others in its folder. */
+  readonly mark?: string | undefined;
   /** A log index near the end of the local log. The search for the archive's last segment starts there. */
   readonly recentIndex: number;
   /** Gives access to the stopped market's files. Resolves to `undefined` if the market is running on any host. */
@@ -99,14 +102,16 @@ export async function compareReplicaLogs(
 }
 
 /**
- * Compares the local data with this market's folder in the archive. Use it when no replica's log contains the last
+ * Compares the local data with a history in this market's folder. Use it when no replica's log contains the last
  * archived entry. `isForked` is true if the local and the archived history are already known to have diverged.
+ * With a `sharedIndex` above 0, the sales can be counted without a database.
  */
 export async function compareOwnFolder(
   folder: MarketFolder,
   end: ArchiveInventory,
   data: LocalData,
   isForked: boolean,
+  { sharedIndex, acceptedIndex }: Required<Pick<KnownChanges, "sharedIndex" | "acceptedIndex">>,
 ): Promise<{ readonly verdict: FolderVerdict; readonly isForked: boolean }> {
   const failed = (problem: unknown, replayed?: MissingSales) => ({
     verdict: isForked ? unknownSalesVerdict(end, errorReason(problem), replayed) : uncheckedVerdict(problem),
@@ -116,13 +121,15 @@ export async function compareOwnFolder(
     const stopped = await data.ifStopped();
     // No divergence is known, and this host has no complete history to compare with the archive. So report nothing.
     if (!isForked && !stopped?.history?.isComplete) return { verdict: nothingMissingVerdict, isForked };
-    if (stopped?.history === undefined)
+    const after = Math.max(sharedIndex, acceptedIndex);
+    if (stopped?.history === undefined && after === 0)
       return failed("this host's log has diverged from the log in the archive");
-    const { has } = stopped.history;
-    const known = { has, hasOriginal: has, carried: {}, acceptedIndex: 0 };
-    const sales = await findMissingSales(await openArchivedMarket(folder), known, () =>
-      stopped.scratchFor(folder),
-    );
+    const archive = await openArchivedMarket(folder);
+    if (isForked && after > 0 && (await classifyCommandsAfter(archive, after)) === "harmless")
+      return { verdict: nothingMissingVerdict, isForked };
+    const has = stopped?.history?.has ?? (() => false);
+    const known = { has, hasOriginal: has, carried: {}, sharedIndex, acceptedIndex };
+    const sales = await findMissingSales(archive, known, stopped && (() => stopped.scratchFor(folder)));
     if (hasSales(sales)) return { verdict: { kind: "missing", sales }, isForked: true };
     if (sales.problem !== undefined) return failed(sales.problem, sales);
     return { verdict: nothingMissingVerdict, isForked: isForked || sales.lacksChanges };
@@ -140,6 +147,29 @@ export async function compareForNewMarket(folder: MarketFolder, name: string): P
   return summary !== undefined && mayHaveSold(summary)
     ? { kind: "unrelated", summary }
     : nothingMissingVerdict;
+}
+
+/**
+ * Whether the folder has an unrelated market, and the operator has told one of the two to ignore the other. They are
+ * then two shops, whatever either sells later. `isAccepted` says whether the local market was told so.
+ */
+export async function isSeparateShop(
+  { objects }: MarketFolder,
+  { origin }: LocalData,
+  isAccepted: boolean,
+): Promise<boolean> {
+  const other = await readArchivedOrigin(objects);
+  if (
+    other === undefined ||
+    other.cluster === origin.cluster ||
+    lastCommonPosition(origin, other) !== undefined
+  )
+    return false;
+  const accepted = [
+    await readAcceptedLosses(objects),
+    ...other.restorations.map((each) => each.accepted ?? {}),
+  ];
+  return isAccepted || origin.cluster in maxPerKey(accepted);
 }
 
 /**

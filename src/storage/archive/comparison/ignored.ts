@@ -2,6 +2,7 @@
  * Interprets the values of `up --ignore-archived`. `ID` excludes an archived market from the check for missing sales,
  * and `ID@INDEX` excludes only its log up to that index.
  */
+import type { MarketFolder } from "../restore/market-summary.ts";
 
 /**
  * Returns the log index up to which the operator has told `up --ignore-archived` to ignore an archived market's sales.
@@ -11,4 +12,23 @@ export function lastIgnoredIndex(ignored: readonly string[], id: string): number
   if (ignored.includes(id)) return Number.POSITIVE_INFINITY;
   const bounded = ignored.filter((each) => each.startsWith(`${id}@`));
   return Math.max(0, ...bounded.map((each) => Number(each.slice(id.length + 1)) || 0));
+}
+
+/**
+ * Like `lastIgnoredIndex`, for one history of a folder that may have forked since the operator named it. Any of its
+ * marks names it. The market's id and the marks that are `isShared` could mean another history, so they count only with
+ * the history's exact `end`. Otherwise a flag that was forgotten in a start script could hide a later loss of data.
+ */
+export function lastIgnoredIndexOfHistory(
+  ignored: readonly string[],
+  { id, timeline }: MarketFolder,
+  end: number,
+  isShared: (mark: string) => boolean,
+): number {
+  const marks = ignored.map((each) => each.replace(/@.*/, "")).filter((mark) => timeline?.marks.has(mark));
+  const isExact = [timeline?.cluster ?? id, ...marks].some((name) => ignored.includes(`${name}@${end}`));
+  return Math.max(
+    isExact ? end : 0,
+    ...marks.map((mark) => (isShared(mark) ? 0 : lastIgnoredIndex(ignored, mark))),
+  );
 }

@@ -48,6 +48,8 @@ export interface KnownChanges {
   readonly carried: HistoryBranches;
   /** Log entries up to this index are ignored, because the operator has accepted their loss. */
   readonly acceptedIndex: number;
+  /** The local log is known to have the entries up to this index, whatever `has` says. */
+  readonly sharedIndex?: number;
 }
 
 export interface ArchiveDifference extends MissingSales {
@@ -120,7 +122,10 @@ async function countMissingChanges(
   known: KnownChanges,
 ): Promise<ArchiveDifference> {
   const { last, market, problem, atMs } = end;
-  const shared = await lastSharedPosition(end, known.has);
+  const shared = Math.max(
+    await lastSharedPosition(end, known.has),
+    await positionAfterEntry(archive, end, known.sharedIndex ?? 0),
+  );
   const after = position(Math.max(shared, await positionAfterEntry(archive, end, known.acceptedIndex)));
   return {
     ...(await countSales(readChangesAfter(end, after), (row) => isKnownAtOtherPosition(row, known))),
@@ -131,7 +136,7 @@ async function countMissingChanges(
     // A replay that stopped has applied the segment in which it found the problem, but a restore must end before it.
     ...(problem !== undefined && {
       restorableUntilMs: atMs,
-      sharedPosition: await lastSharedPosition(end, (each, at) => at <= atMs && known.has(each, at)),
+      sharedPosition: await lastSharedPosition(end, (each, at) => at <= atMs && each <= shared),
     }),
   };
 }

@@ -11,6 +11,7 @@ import { describeOrderCount } from "../restore/market-summary.ts";
 import { readAcceptedLosses, writeAcceptedLoss } from "../shipping/accepted.ts";
 import { updateForkNote } from "../shipping/fork-note.ts";
 import { raiseWarning, withdrawWarning } from "../shipping/local-notes.ts";
+import { listTimelines, timelineWithMark } from "../timelines/timelines.ts";
 import {
   type ComparisonContext,
   type ComparisonFinding,
@@ -73,7 +74,7 @@ export function warningForFinding({
     title: `${hasDefiniteMissingSales(verdict) ? "has" : "may have"} sales that this market lacks, so units may be sold twice`,
     meaning: `${location} has ${sales}.${of === "own" ? "" : " Once all hosts are stopped, `up` refuses this data directory until you acknowledge that the market continues without those sales."}`,
     advice:
-      "If those sales come from a copy or a trial, stop that one. Otherwise stop this market on all hosts, and start it again: `up` then counts the sales of both sides, and prints the commands for either choice.",
+      "If those sales come from a copy or a trial, stop that one. `bazaar recover` counts the sales of both sides, and shows the choices.",
     ...(of === "other" && end !== undefined && { accepts: { id, index: end } }),
   };
 }
@@ -109,33 +110,38 @@ export async function recordFinding(
 }
 
 /**
- * Repeats the check for missing sales while the market runs. Call it only after a log shipper has confirmed that the
- * log has not diverged from the market's own archive folder.
+ * Repeats the check for missing sales while the market runs. `mark` is that of the market's newest segment.
  */
 export async function compareWhileRunning(
   storage: ObjectStorage,
   location: string,
   notes: MarketObjects,
   origin: LocalData["origin"],
+  mark?: string,
 ): Promise<void> {
   const { ignored = [] } = (await readStartNote(notes)) ?? {};
-  const data = { origin, replicas: [], recentIndex: 0, ifStopped: async () => undefined };
+  const data = { origin, mark, replicas: [], recentIndex: 0, ifStopped: async () => undefined };
   const comparison = { storage, location, notes, ignored, name: origin.market, data };
   for (const finding of await compareArchive(comparison)) await recordFinding(comparison, finding, false);
-  await shareAcceptedLosses(comparison, origin.cluster);
+  await shareAcceptedLosses(comparison, origin.cluster, mark);
 }
 
 /**
  * Records in the market's own archive folder which losses the operator has accepted on this host, for use by other hosts
- * and by restores. Call it only if the log has not diverged from that folder.
+ * and by restores. In a forked folder, nothing is recorded unless `mark` selects a timeline.
  */
 export async function shareAcceptedLosses(
   comparison: Pick<ComparisonContext, "storage" | "location" | "notes">,
   cluster: string,
+  mark?: string,
 ): Promise<void> {
   const accepted = Object.entries(await readAcceptedLosses(comparison.notes));
-  const { objects } = ownArchiveFolder(comparison, cluster);
-  const shared = accepted.length === 0 ? {} : await readAcceptedLosses(objects);
+  if (accepted.length === 0) return;
+  const whole = ownArchiveFolder(comparison, cluster);
+  const timelines = await listTimelines(whole.objects);
+  const objects = (timelines.length === 0 ? whole : timelineWithMark(timelines, mark))?.objects;
+  if (objects === undefined) return;
+  const shared = await readAcceptedLosses(objects);
   for (const [id, index] of accepted)
     if (index > (shared[id] ?? 0)) await writeAcceptedLoss(objects, id, index);
 }

@@ -12,10 +12,12 @@ import {
   isBeingWritten,
   listCopies,
 } from "../objects/full-copy.ts";
-import { hasSameContent, type MarketObjects, putVerified } from "../objects/objects.ts";
+import { ArchiveFailure, hasSameContent, type MarketObjects, putVerified } from "../objects/objects.ts";
 import { keyBeforeSegment, segmentsFolder } from "../objects/segment.ts";
 import { clearCopyRequest, isCopyRequested } from "../shipping/copy-request.ts";
 import type { MaintenanceRun } from "../shipping/maintenance-schedule.ts";
+import { markOf, recordFork } from "../timelines/marks.ts";
+import { listTimelines, type Timeline, timelineWithMark } from "../timelines/timelines.ts";
 import { type ArchiveExamination, examineArchive } from "./examination.ts";
 import { type MaintenanceFindings, readFindings, resetFindings, writeFindings } from "./findings.ts";
 import { checkFolderMarker } from "./folder-marker.ts";
@@ -50,14 +52,26 @@ export interface MaintenanceOptions extends MaintenanceRun {
   takeBackup(output: BackupOutput): Promise<Pick<BackupContents, "index">>;
 }
 
+/** Maintains the history that has `lastSegment`. While several have it, this does nothing, and reports nothing. */
 export async function maintainArchive(maintenance: MaintenanceOptions): Promise<void> {
-  const { objects, folder, notes, keepDays, through, surveyor, now, report } = maintenance;
+  const { objects, lastSegment } = maintenance;
+  const timelines = await listTimelines(objects);
+  if (timelines.length === 0) return await maintainHistory(maintenance, undefined);
+  const timeline = timelineWithMark(timelines, lastSegment && markOf(lastSegment));
+  if (timeline !== undefined) await maintainHistory({ ...maintenance, objects: timeline.objects }, timeline);
+}
+
+async function maintainHistory(
+  maintenance: MaintenanceOptions,
+  timeline: Timeline | undefined,
+): Promise<void> {
+  const { objects, folder, notes, keepDays, through, lastSegment, surveyor, now, report } = maintenance;
   const stored = await readFindings(objects);
   const isTrusted = stored.surveyors.includes(surveyor) && !(await isCopyRequested(notes));
   const findings = isTrusted ? { ...stored } : resetFindings(stored);
   const shared = reusableExaminationResult(findings, maintenance);
   if (shared !== undefined) {
-    await checkFolderMarker(objects, notes, folder);
+    await checkFolderMarker(objects, notes, folder, lastSegment?.key);
     return report(shared);
   }
   findings.surveyors = [...stored.surveyors.filter((each) => each !== surveyor), surveyor].slice(
@@ -68,7 +82,7 @@ export async function maintainArchive(maintenance: MaintenanceOptions): Promise<
   if (!examined.survey.isRestorable) report(examined.survey);
   try {
     // Prune first, because the storage may be too full for a new copy.
-    if (await pruneArchive(objects, examined, keepDays, now()))
+    if (await pruneArchive(objects, timeline, examined, keepDays, now()))
       examined = await examineArchive(objects, findings, through, now());
   } finally {
     // If a full copy of the market is due, archive it even when pruning has failed.
@@ -118,29 +132,56 @@ const isFullCopyDue = (
   nowMs: number,
 ): boolean => !isRestorable || Math.abs(nowMs - fullCopyAtMs) >= fullCopyEveryMs(keepDays);
 
-async function writeMetadataAndDueCopy(
-  { objects, folder, notes, keepDays, origin, through, now, takeBackup, report }: MaintenanceOptions,
-  findings: MaintenanceFindings,
-  survey: ArchiveSurvey,
+export async function writeCurrentMetadata(
+  objects: MarketObjects,
+  { market, tokenHash }: CurrentMetadata,
 ): Promise<void> {
-  await checkFolderMarker(objects, notes, folder);
-  const current = Buffer.from(JSON.stringify({ market: origin.market, tokenHash: origin.tokenHash }));
+  const current = Buffer.from(JSON.stringify({ market, tokenHash }));
   // Write the metadata only if it has changed, because some storage providers allow only one write a second to an
   // object.
   if (!(await readWithRetries(objects, () => hasSameContent(objects, currentMetadataKey, current))))
     await putVerified(objects, currentMetadataKey, current);
+}
+
+/** Takes a full copy of the history that has `mark`. Deletes its parts if that fails. */
+export async function writeFullCopy(
+  objects: MarketObjects,
+  takeBackup: MaintenanceOptions["takeBackup"],
+  mark?: string,
+): Promise<void> {
+  const output = new FullCopyWriter(objects);
+  try {
+    await output.finish((await takeBackup(output)).index, mark);
+  } catch (error) {
+    await output.discard();
+    throw error;
+  }
+}
+
+async function writeMetadataAndDueCopy(
+  {
+    objects,
+    folder,
+    notes,
+    keepDays,
+    origin,
+    through,
+    lastSegment,
+    now,
+    takeBackup,
+    report,
+  }: MaintenanceOptions,
+  findings: MaintenanceFindings,
+  survey: ArchiveSurvey,
+): Promise<void> {
+  await checkFolderMarker(objects, notes, folder, lastSegment?.key);
+  await writeCurrentMetadata(objects, origin);
   await writeFindings(objects, findings);
   report(survey);
   const isRequested = await isCopyRequested(notes);
   if (!isRequested && !isFullCopyDue(survey, keepDays, now())) return;
   if ((await listCopies(objects)).unfinished.some((copy) => isBeingWritten(copy, now()))) return;
-  const output = new FullCopyWriter(objects);
-  try {
-    await output.finish((await takeBackup(output)).index);
-  } catch (error) {
-    await output.discard();
-    throw error;
-  }
+  await writeFullCopy(objects, takeBackup, lastSegment && markOf(lastSegment));
   report((await examineArchive(objects, findings, through, now())).survey);
   if (isRequested) await clearCopyRequest(notes);
   // Ignore a failure: the storage provider may refuse a second write to the same object so soon. Losing these results
@@ -154,6 +195,7 @@ async function writeMetadataAndDueCopy(
  */
 async function pruneArchive(
   objects: MarketObjects,
+  timeline: Timeline | undefined,
   { copies, damagedCopies, unfinished, segments }: ArchiveExamination,
   keepDays: number,
   nowMs: number,
@@ -170,21 +212,31 @@ async function pruneArchive(
     .slice(0, -kept)
     .findLast((copy) => copy.atMs <= oldestMs);
   if (base === undefined) return false;
+  const released = await timeline?.release(base);
+  const isReleased = (key: string): boolean => released?.has(key) ?? true;
   const older = [
     ...damagedCopies.filter(({ index }) => index <= base.index),
     ...copies.slice(0, copies.indexOf(base)),
-  ];
+  ].filter(({ folder }) => isReleased(folder));
+  // Never delete the newest log segment. The log shippers use it to find where to continue.
+  const end = keyBeforeSegment(Math.min(base.index + 1, segments.at(-1)?.last ?? 0));
+  const expired: string[] = [];
+  for await (const key of objects.list(segmentsFolder)) {
+    if (key >= end) break;
+    if (isReleased(key)) expired.push(key);
+  }
+  if (older.length + expired.length === 0) return false;
+  // The search follows the listing, so it covers everything that is about to be deleted.
+  if (timeline === undefined && (await listTimelines(objects, true)).length > 0) {
+    await recordFork(objects);
+    throw new ArchiveFailure("a second history of this market was found in it; maintenance starts again");
+  }
   if (older.length > 0 && (await findCopyDamage(objects, base)) !== undefined) {
     // Delete this damaged full copy. An older copy and the archived log can still restore the period that it covers.
     await deleteCopy(objects, base);
     return true;
   }
   for (const copy of older) await deleteCopy(objects, copy);
-  // Never delete the newest log segment. The log shippers use it to find where to continue.
-  const end = keyBeforeSegment(Math.min(base.index + 1, segments.at(-1)?.last ?? 0));
-  for await (const key of objects.list(segmentsFolder)) {
-    if (key >= end) break;
-    await objects.delete(key);
-  }
+  for (const key of expired) await objects.delete(key);
   return older.length > 0;
 }

@@ -3,6 +3,7 @@
  *
  *     copies/ID/part-000000 …           the parts of the backup file
  *     copies/ID/alive-TIME              a heartbeat during writing, so that no other replica begins a copy
+ *     copies/ID/of-MARK                 an earlier entry of the copy's history (timelines/marks.ts)
  *     copies/ID/done-INDEX-TIME-BYTES   written last; INDEX is that of the last log entry that the copy includes
  */
 import { randomBytes } from "node:crypto";
@@ -34,6 +35,9 @@ export const hasAllParts = ({ folder, keys, bytes }: Omit<FullCopy, "index" | "a
   const there = new Set(keys);
   return Array.from({ length: Math.ceil(bytes / partBytes) }).every((_, i) => there.has(partKey(folder, i)));
 };
+
+export const markOfCopy = ({ keys }: Pick<CopyFolder, "keys">): string | undefined =>
+  /\/of-(\w{32})$/m.exec(keys.join("\n"))?.[1];
 
 /** Lists the full copies. In the result, `copies` is in ascending order of log index. */
 export async function listCopies(
@@ -141,11 +145,12 @@ export class FullCopyWriter implements BackupOutput {
   }
 
   /** Marks the full copy as complete. `index` is the index of the last log entry that it includes. */
-  async finish(index: number): Promise<void> {
+  async finish(index: number, mark?: string): Promise<void> {
     const [folder, bytes] = [this.#folder, this.#bytesWritten];
     if (bytes % partBytes > 0) await this.#putPart(bytes % partBytes);
     if (!hasAllParts({ folder, bytes, keys: await this.#listKeys("part-") }))
       throw new ArchiveFailure("parts of the full copy were deleted while it was written");
+    if (mark !== undefined) await putVerified(this.#objects, `${folder}of-${mark}`, new Uint8Array(0));
     await putVerified(this.#objects, `${folder}done-${index}-${Date.now()}-${bytes}`, new Uint8Array(0));
     await this.#stopAndDelete("alive-");
   }

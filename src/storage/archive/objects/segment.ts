@@ -9,7 +9,8 @@
  *
  * The content is compressed with gzip, whose CRC detects damage. It consists of the format (u8), the first index, the
  * number of entries, each entry's term and payload, and the state hash after the last entry. That hash is text, and is
- * empty if the writer no longer knew it.
+ * empty if the writer no longer knew it. Last comes the mark that the segment follows, which versions up to 0.6 neither
+ * write nor read.
  */
 import { hash } from "node:crypto";
 import { promisify } from "node:util";
@@ -39,6 +40,8 @@ export interface SegmentContents {
   /** A segment has at least one entry. */
   readonly entries: readonly LogEntry[];
   readonly stateHash: string | undefined;
+  /** The mark (timelines/marks.ts) of the entry before the first. Empty if the writer knew none. */
+  readonly follows?: string;
 }
 
 /**
@@ -113,7 +116,7 @@ export function contiguousSegmentsAfter(segments: readonly Segment[], index: num
   return chain;
 }
 
-export function encodeSegment({ entries, stateHash = "" }: SegmentContents): Promise<Uint8Array> {
+export function encodeSegment({ entries, stateHash = "", follows }: SegmentContents): Promise<Uint8Array> {
   const writer = new ByteWriter(entries.reduce((sum, { payload }) => sum + payload.length + 16, 64));
   writer.u8(segmentFormat);
   writer.varint(entries[0]?.index ?? 0);
@@ -123,6 +126,7 @@ export function encodeSegment({ entries, stateHash = "" }: SegmentContents): Pro
     writer.bytes(entry.payload);
   }
   writer.string(stateHash);
+  if (follows !== undefined) writer.string(follows);
   return promisify(gzip)(writer.peek(), { level: constants.Z_BEST_SPEED, chunkSize: 256 * 1024 });
 }
 
@@ -153,7 +157,7 @@ export async function decodeSegment(segment: Segment, bytes: Uint8Array): Promis
     const last = entries.at(-1);
     if (last === undefined || buildSegmentDescriptor(first, last, segment.atMs).key !== segment.key)
       throw new Error("the log entries in this archive file do not match the range in its file name");
-    return { entries, stateHash };
+    return { entries, stateHash, ...(reader.remaining > 0 && { follows: reader.string() }) };
   } catch (error) {
     const message = `${segment.key} cannot be read: ${(error as Error).message}`;
     throw new OperatingFailure("wrong-data", message, { cause: error });

@@ -16,6 +16,7 @@ import {
   type ObjectStorage,
   objectsInFolder,
 } from "../objects/objects.ts";
+import { listTimelines, type Timeline } from "../timelines/timelines.ts";
 import type { NewestState } from "./newest-state.ts";
 import { type ArchivedMarket, replayArchive } from "./replay.ts";
 
@@ -26,8 +27,10 @@ import { type ArchivedMarket, replayArchive } from "./replay.ts";
 const replayLimits = { bytesMax: 2 * 1024 * 1024, objectsMax: 2_000 } as const;
 
 export interface MarketFolder {
-  /** The market's cluster id. */
+  /** The market's cluster id or, if its folder has several histories, the timeline's id. */
   readonly id: string;
+  /** Set if the market's folder has forked. */
+  readonly timeline?: Timeline & { readonly cluster: string };
   /** The path or URL of this folder, as the operator would pass it to `bazaar restore`. */
   readonly location: string;
   readonly objects: MarketObjects;
@@ -47,11 +50,39 @@ export interface MarketSummary extends MarketFolder {
   readonly restorableUntilMs?: number | undefined;
 }
 
+/** Presents each history in a market's folder as a folder of its own. For `isThorough`, see `listTimelines`. */
+export async function splitByTimeline(
+  folder: MarketFolder,
+  isThorough = false,
+): Promise<readonly MarketFolder[]> {
+  const timelines = await listTimelines(folder.objects, isThorough);
+  if (timelines.length === 0) return [folder];
+  return timelines.map((timeline) => ({
+    ...folder,
+    ...(timelines.length > 1 && {
+      id: timeline.id,
+      location: `${folder.location.replace(/\/+$/, "")}/${timeline.id}`,
+    }),
+    objects: timeline.objects,
+    timeline: { ...timeline, cluster: folder.id },
+  }));
+}
+
+/** Lists every history of every market in the archive at `location`. */
+export async function listMarketFolders(
+  storage: ObjectStorage,
+  location: string,
+  isThorough = false,
+): Promise<readonly MarketFolder[]> {
+  const folders = await listWholeFolders(storage, location);
+  return (await Promise.all(folders.map((folder) => splitByTimeline(folder, isThorough)))).flat();
+}
+
 /**
  * Lists the markets' folders in the archive at `location`. If `location` is itself a market's folder, that folder is
  * listed first.
  */
-export async function listMarketFolders(
+export async function listWholeFolders(
   storage: ObjectStorage,
   location: string,
 ): Promise<readonly MarketFolder[]> {

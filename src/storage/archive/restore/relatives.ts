@@ -12,7 +12,8 @@ import { lastArchivedIndex, listArchiveInventory } from "../maintenance/inventor
 import { listCopies, openCopyAsFile } from "../objects/full-copy.ts";
 import { isUrl, openArchive, restoreRetries } from "../objects/location.ts";
 import { ArchiveFailure, type MarketObjects } from "../objects/objects.ts";
-import { listMarketFolders, type MarketFolder } from "./market-summary.ts";
+import { parseTimelineLocation } from "./find-market.ts";
+import { listWholeFolders, type MarketFolder, splitByTimeline } from "./market-summary.ts";
 import { type ArchivedMarket, noFullCopyReason } from "./replay.ts";
 
 export interface RelatedMarket extends ArchivedMarket {
@@ -41,7 +42,8 @@ export async function findRelatedMarkets(
   accepted: Readonly<Record<string, number>>,
   warn: (message: string) => void,
 ): Promise<readonly RelatedMarket[]> {
-  const path = isUrl(location) ? location.replace(/\/+$/, "") : resolve(location);
+  const given = isUrl(location) ? location.replace(/\/+$/, "") : resolve(location);
+  const path = given.endsWith(`/${own.cluster}`) ? given : parseTimelineLocation(given).folder;
   if (!path.endsWith(`/${own.cluster}`)) return [];
   const parent = dirname(path);
   const unreadable =
@@ -53,14 +55,22 @@ export async function findRelatedMarkets(
       );
       return [];
     };
-  const folders = await listMarketFolders(openArchive(parent, process.env, restoreRetries), parent).catch(
+  const folders = await listWholeFolders(openArchive(parent, process.env, restoreRetries), parent).catch(
     unreadable(parent),
   );
   const relatives: RelatedMarket[] = [];
-  for (const folder of folders.filter(({ id }) => id !== own.cluster))
-    relatives.push(
-      ...(await openIfRelated(folder, own, accepted[folder.id] ?? 0).catch(unreadable(folder.location))),
-    );
+  // The histories of one folder use the same positions for different changes, so none are carried over from them.
+  for (const whole of folders.filter(({ id }) => id !== own.cluster))
+    for (const folder of await splitByTimeline(whole, true).catch(unreadable(whole.location))) {
+      const related = await openIfRelated(folder, own, accepted[folder.id] ?? 0).catch(
+        unreadable(folder.location),
+      );
+      if (folder.id === whole.id) relatives.push(...related);
+      else if (related.length > 0)
+        warn(
+          `${folder.location} is one of several histories of a related market, so the new market may reuse its order numbers, and lack its shipments and refunds. If it served your customers, compare its orders.`,
+        );
+    }
   return relatives;
 }
 

@@ -28,6 +28,8 @@ import {
 } from "./clock-errors.ts";
 
 export interface ArchivedMarket {
+  /** Set if this is one history of a forked folder. */
+  readonly timeline?: { readonly id: string };
   readonly objects: MarketObjects;
   readonly inventory: ArchiveInventory;
 }
@@ -76,13 +78,14 @@ export async function findIntactCopy(
 /**
  * Loads a full copy into an empty store, and applies the archived log entries up to the time `untilMs`, or to the
  * archive's end. If the replay had to stop earlier, `problem` in the result says why. Entries from a clock that was
- * ahead for a while count at their corrected times.
+ * ahead for a while count at their corrected times. Entries after `throughIndex` are left out.
  */
 export async function replayArchive(
   { objects, inventory }: ArchivedMarket,
   { copy, backup }: IntactCopy,
   untilMs: number,
   store: Store,
+  throughIndex = Number.POSITIVE_INFINITY,
 ): Promise<ReplayedMarket & { readonly problem?: string }> {
   const market = restoreMarket(await fillStore(openCopyAsFile(objects, copy), backup, undefined, store));
   const last = { index: logIndex(backup.contents.index), term: term(backup.contents.term) };
@@ -102,7 +105,9 @@ export async function replayArchive(
   for await (const read of readSegments(objects, contiguousSegmentsAfter(inventory.segments, last.index))) {
     if ("damage" in read) return stopped(read.damage);
     const { atMs } = replayed;
-    const { isSound, cutAtMs, problem } = await applySegment(replayed, read.contents, untilMs, errors);
+    const entries = read.contents.entries.filter(({ index }) => index <= throughIndex);
+    const contents = read.segment.last <= throughIndex ? read.contents : { entries, stateHash: undefined };
+    const { isSound, cutAtMs, problem } = await applySegment(replayed, contents, untilMs, errors);
     if (problem !== undefined) return { ...replayed, problem };
     if (!isSound)
       return { ...replayed, atMs, problem: `the state after ${read.segment.key} does not match its hash` };
@@ -114,7 +119,7 @@ export async function replayArchive(
     return cutAtMs - replayed.atMs < clockStepMsMin ? { ...replayed, atMs: untilMs } : replayed;
   }
   const missing = replayed.last.index + 1;
-  return missing > lastArchivedIndex(inventory)
+  return missing > Math.min(throughIndex, lastArchivedIndex(inventory))
     ? replayed
     : stopped(`the archived log has a gap that begins at entry ${missing}`);
 }

@@ -198,7 +198,10 @@ async function readDroppedHistories(
 ) {
   const { archive, untilMs, relatives = [] } = restore;
   const { cluster, restorations } = copy.backup.origin;
-  const accepted = { ...restore.accepted, [cluster]: lastArchivedIndex(archive.inventory) };
+  const accepted = {
+    ...restore.accepted,
+    [archive.timeline?.id ?? cluster]: lastArchivedIndex(archive.inventory),
+  };
   const read: (KeptHistory | undefined)[] =
     untilMs === untilNewest
       ? []

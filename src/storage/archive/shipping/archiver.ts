@@ -120,9 +120,9 @@ export class Archiver {
     // to a time shortly before the copy is possible.
     if (fullCopyAtMs !== this.#lastSeenCopyAtMs) this.shipper.skipDelay();
     this.#lastSeenCopyAtMs = fullCopyAtMs;
-    // Run maintenance only once the archive is known to match this replica's log. A full copy from a diverged history
-    // would corrupt the archive.
-    if (this.shipper.isVerified) await this.#maintenance.poll(log.leadership.leading, this.shipper.cursor);
+    // Maintenance must know which of the archive's histories is this replica's.
+    const { isVerified, cursor, lastSegment } = this.shipper;
+    if (isVerified) await this.#maintenance.poll(log.leadership.leading, cursor, lastSegment);
   }
 
   /**

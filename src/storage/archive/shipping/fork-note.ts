@@ -1,6 +1,6 @@
 /**
- * Remembers that the market was started from data that has diverged from its folder in the archive. From then on,
- * nothing may be written to that folder, even after the log has compacted the entries that show the divergence.
+ * Remembers that the market was started from data that has diverged from its folder in the archive. The shipper
+ * then begins a timeline of its own, even if the log has compacted the entries that show the divergence.
  */
 import type { MarketObjects } from "../objects/objects.ts";
 import { readNote, writeNote } from "./local-notes.ts";

@@ -17,13 +17,14 @@ import type { MaintenanceRun } from "./maintenance-schedule.ts";
  */
 export async function runMaintenanceProcess(
   { location, keepDays, data }: ArchiveConfig,
-  { through, surveyor, report }: MaintenanceRun,
+  { through, lastSegment, surveyor, report }: MaintenanceRun,
   stopped: AbortSignal,
 ): Promise<void> {
   const entry = fileURLToPath(new URL("bin/bazaar.mjs", programFolder));
   const flags = { archive: location, "archive-keep": keepDays, through, surveyor, data };
   const words = Object.entries(flags).flatMap(([name, value]) => [`--${name}`, `${value}`]);
-  const child = spawn(process.execPath, ["--no-warnings", entry, "archive-upkeep", ...words]);
+  const env = { ...process.env, ARCHIVE_LAST_SEGMENT: lastSegment?.key ?? "" };
+  const child = spawn(process.execPath, ["--no-warnings", entry, "archive-upkeep", ...words], { env });
   const stop = (): unknown => child.stdin?.end();
   const reported = (line: string): void => {
     try {

@@ -4,6 +4,7 @@
  */
 import { randomUUID } from "node:crypto";
 import { type ArchiveSurvey, maintenanceEveryMs } from "../../../protocol/archive.ts";
+import type { Segment } from "../objects/segment.ts";
 
 const maintenanceTimings = {
   /**
@@ -20,6 +21,8 @@ const maintenanceTimings = {
 export interface MaintenanceRun {
   /** The index of a log entry that the archive must include to count as restorable. */
   readonly through: number;
+  /** The newest archived segment of this replica's log. In a forked folder, it selects the timeline. */
+  readonly lastSegment?: Segment | undefined;
   /**
    * A random id that marks the archive checks made for this replica. It changes after a restart, or after a gap in the
    * archive, so that the replica does not trust the results of earlier checks.
@@ -66,7 +69,7 @@ export class MaintenanceSchedule {
   }
 
   /** Runs maintenance if it is due. Never rejects. */
-  async poll(isLeading: boolean, through: number): Promise<void> {
+  async poll(isLeading: boolean, through: number, lastSegment?: Segment): Promise<void> {
     const { now, runMaintenance } = this.#runner;
     if (this.#runningSinceMs !== undefined) return;
     this.#nextRunMs ??= now();
@@ -76,7 +79,7 @@ export class MaintenanceSchedule {
       if (surveyor === this.#surveyorId) this.survey = survey;
     };
     this.#runningSinceMs = now();
-    this.#failure = await runMaintenance({ through, surveyor, report }).then(
+    this.#failure = await runMaintenance({ through, lastSegment, surveyor, report }).then(
       () => undefined,
       ({ message }: Error) => message,
     );

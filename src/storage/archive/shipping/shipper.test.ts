@@ -7,6 +7,7 @@ import type { LogEntry } from "../../../replication/log/port.ts";
 import { MemoryObjects } from "../objects/objects.test-support.ts";
 import { ArchiveFailure } from "../objects/objects.ts";
 import { contiguousSegmentsAfter, decodeSegment, listSegments } from "../objects/segment.ts";
+import { listTimelines } from "../timelines/timelines.ts";
 import { Shipper, type ShipperOwner } from "./shipper.ts";
 
 /** A fake replica group: one committed log, and replicas that apply it, ship it to an archive and compact it. */
@@ -30,9 +31,7 @@ class FakeReplicaGroup {
       get leadership() {
         return { leading: group.leader === id };
       },
-      get lastIndex() {
-        return group.entries.length;
-      },
+      barrier: async () => group.entries.length,
       stats: state,
       read: async (from: number) =>
         from <= state.compacted ? undefined : this.entries.slice(from - 1, Math.min(from + 4, state.applied)),
@@ -147,17 +146,23 @@ test("the log shipper warns once when all objects of the archive have been delet
   assert.equal(group.warnings.length, 1);
 });
 
-test("a replica whose data was rolled back refuses to write into the archive that holds the newer history", async () => {
+test("a replica whose data was rolled back archives beside the newer history, and says so once", async () => {
   const group = new FakeReplicaGroup();
   await group.run(5, group.startReplica(0));
   const keys = [...group.objects.stored.keys()];
   group.entries.length = 5;
   const replica = group.startReplica(0, { applied: 5, compacted: 0, bytes: 0 });
-  for (const seconds of [1, 10]) {
-    await group.run(seconds, replica);
-    assert.match(`${replica.shipper.problem}`, /another history/);
-  }
-  assert.deepEqual([...group.objects.stored.keys()], keys);
+  await group.run(11, replica);
+  await replica.shipper.flush();
+  assert.equal(replica.shipper.problem, undefined);
+  assert.equal(group.warnings.length, 1);
+  assert.match(`${group.warnings}`, /another history/);
+  const timelines = await listTimelines(group.objects);
+  const [old, own = [], ...others] = await Promise.all(timelines.map(({ objects }) => listSegments(objects)));
+  assert.deepEqual(
+    [old?.map(({ key }) => key), contiguousSegmentsAfter(own, 0).at(-1)?.last, others],
+    [keys, 60, []],
+  );
 });
 
 test("a replica that restarts between the first full copy and the first segment leaves no gap after that copy", async () => {

@@ -10,28 +10,30 @@
  * that answer only after a listing has shown that both use the same storage. A segment counts as written once some
  * replica has read it back.
  *
+ * A copy of the market may write to the same folder. So a shipper continues only from a segment whose last entry its own
+ * log has. Once it has seen another history, it takes no segment on trust (timelines/timelines.ts).
+ *
  * Orders never wait for a shipper. It reads entries back from the log, and keeps none in memory between two writes.
  */
 
-import { batchTime } from "../../../app/schema.ts";
 import { OperatingFailure } from "../../../lib/failure.ts";
 import { type LogIndex, logIndex } from "../../../lib/units.ts";
 import { unarchivedEntriesMax } from "../../../protocol/archive.ts";
 import type { OperatedLog } from "../../../replication/log/operated-log.ts";
 import type { LogEntry } from "../../../replication/log/port.ts";
 import { listCopies } from "../objects/full-copy.ts";
-import { type MarketObjects, putVerified } from "../objects/objects.ts";
+import type { MarketObjects } from "../objects/objects.ts";
 import {
-  buildSegmentDescriptor,
   contiguousSegmentsAfter,
-  encodeSegment,
-  entryFingerprint,
   isSegmentIntact,
-  listSegments,
   parseSegmentKey,
   type Segment,
+  segmentsFrom,
 } from "../objects/segment.ts";
+import { possibleEnds } from "../timelines/ancestry.ts";
+import { hasSegment, isForkRecorded, recordFork } from "../timelines/marks.ts";
 import { ArchiveBacklog } from "./backlog.ts";
+import { targetSegmentBytes, writeSegment } from "./write-segment.ts";
 
 /**
  * How long a log entry waits before the leader or a follower archives it. If the only waiting entries are ticks, as in
@@ -49,19 +51,23 @@ const listingIntervals = { leaderMs: 10_000, followerMs: 60_000 } as const;
  */
 const recentSegmentsMax = 16;
 const retryMs = 1_000;
-/** The target size of a segment. The entry that reaches this size is the segment's last. */
-const targetSegmentBytes = 2 * 1024 * 1024;
 /**
  * At startup, a shipper first searches for the archive's last segment within this many entries of the end of the log.
  */
 const startupSearchEntries = 10_000;
 
-const divergedHistoryProblem =
-  "the archive has another history of this market, because the data directory was copied or replaced by an older one. The next start lists any archived sales that this data lacks. To continue with this data, give --archive a new location";
+const forkWarning =
+  "The archive has another history of this market, because its data was copied or replaced by older data. Both histories are kept, and `bazaar recover` lists them. Do not use this archive with Bazaar 0.6 or older, which would mix them.";
+
+/**
+ * How an archived segment relates to this replica's log. The replica cannot compare an entry that it has `compacted`,
+ * or one that is `pending`: not applied yet, but perhaps committed.
+ */
+type Relation = "own" | "foreign" | "compacted" | "pending";
 
 export interface ShipperOwner {
   readonly objects: Pick<MarketObjects, "put" | "get" | "list">;
-  readonly log: Pick<OperatedLog, "read" | "leadership" | "lastIndex" | "stats" | "unarchivedRatio">;
+  readonly log: Pick<OperatedLog, "read" | "barrier" | "leadership" | "stats" | "unarchivedRatio">;
   /** The log retains unarchived entries only while its size is below this many bytes. */
   readonly keptBytes: number;
   /** The newest applied entry, and the state hash after it. */
@@ -75,7 +81,7 @@ export interface ShipperOwner {
   isForked?(): Promise<boolean>;
   /** The monotonic clock, in milliseconds. */
   now(): number;
-  /** Called when the archive has a gap and needs a full copy. `warning` is set only if entries are known to be lost. */
+  /** Called when the archive may need a full copy. `warning` is set if entries are lost, or the folder has forked. */
   onGap(warning: string | undefined): void;
 }
 
@@ -88,7 +94,7 @@ export class Shipper {
    * index of the last entry that was applied at startup.
    */
   #cursor: number;
-  /** The archived segment that ends at `#cursor`, the last archived log index. */
+  /** The newest archived segment of this log. It ends at `#cursor`, unless entries were skipped since. */
   #lastSegment: Segment | undefined;
   /**
    * Used to detect that the archive was emptied: the next listing must still contain this segment. It is the newest
@@ -105,8 +111,11 @@ export class Shipper {
   /** Entries up to this log index are archived at once, without the usual delay. */
   #urgentThrough = 0;
   #hasFoundArchiveEnd = false;
-  #isVerified = false;
-  #hasDiverged = false;
+  /** Whether the replica must apply more entries before it can find its place in the archive. */
+  #isBehind = false;
+  #isForked = false;
+  /** The value of `#cursor` when the fork was noticed. Other histories may have the segments up to there too. */
+  #sharedThrough = -1;
   #lastListedMs = Number.NEGATIVE_INFINITY;
   #failure: { readonly message: string; readonly atMs: number } | undefined;
   #runningRound: Promise<void> | undefined;
@@ -130,22 +139,25 @@ export class Shipper {
     return this.#writtenKeys;
   }
 
-  /** Whether the shipper has reached the archive, and found that its history matches this replica's log. */
+  get lastSegment(): Segment | undefined {
+    return this.#lastSegment;
+  }
+
+  /** Whether the shipper has reached the archive, and knows which of its histories is this replica's. */
   get isVerified(): boolean {
-    return this.#isVerified && !this.#hasDiverged;
+    return this.#hasFoundArchiveEnd && !this.#isBehind && this.#cursor > this.#sharedThrough;
   }
 
   /**
    * The age of the oldest command that may still be unarchived. Ticks, which the leader adds every second, are ignored.
    */
   get lagMs(): number {
+    if (this.#isBehind) return 0;
     return this.#commandBacklog.ageMs(this.#hasFoundArchiveEnd ? this.#cursor : -1, this.#owner.now());
   }
 
   get problem(): string | undefined {
-    const { leadership, lastIndex } = this.#owner.log;
-    const isAhead = !this.#isVerified && leadership.leading && this.#cursor > lastIndex;
-    return this.#hasDiverged || isAhead ? divergedHistoryProblem : this.#failure?.message;
+    return this.#failure?.message;
   }
 
   /** Notes that a log entry now waits to be archived. Call this for each entry that the replica has applied. */
@@ -172,8 +184,7 @@ export class Shipper {
    */
   compactable(flushed: LogIndex): LogIndex {
     const { log, keptBytes } = this.#owner;
-    if (this.#hasDiverged || log.stats.bytes >= keptBytes || flushed - this.#cursor > unarchivedEntriesMax)
-      return flushed;
+    if (log.stats.bytes >= keptBytes || flushed - this.#cursor > unarchivedEntriesMax) return flushed;
     // Keep the last archived entry (at `#cursor`) too, so that it can be compared with the archive to detect a diverged
     // history.
     return logIndex(this.#hasFoundArchiveEnd ? Math.max(0, Math.min(flushed, this.#cursor - 1)) : 0);
@@ -184,9 +195,9 @@ export class Shipper {
    * failed, and never rejects.
    */
   poll(): Promise<void> {
-    const isResting = this.#owner.now() < (this.#failure?.atMs ?? Number.NEGATIVE_INFINITY) + retryMs;
-    if (!isResting && (!this.#hasFoundArchiveEnd || this.#failure !== undefined || this.#isDue()))
-      this.#startRound(false);
+    const triedMs = this.#failure?.atMs ?? (this.#isBehind ? this.#lastListedMs : Number.NEGATIVE_INFINITY);
+    const isUnsettled = !this.#hasFoundArchiveEnd || this.#isBehind || this.#failure !== undefined;
+    if (this.#owner.now() >= triedMs + retryMs && (isUnsettled || this.#isDue())) this.#startRound(false);
     return this.#runningRound ?? Promise.resolve();
   }
 
@@ -199,6 +210,7 @@ export class Shipper {
 
   #isDue(): boolean {
     if (this.#cursor < this.#urgentThrough) return true;
+    if (this.#cursor <= this.#sharedThrough && this.#cursor < this.#owner.applied().index) return true;
     const waitMs = this.#owner.log.leadership.leading ? shippingDelays.leaderMs : shippingDelays.followerMs;
     return (
       this.lagMs >= waitMs ||
@@ -207,7 +219,7 @@ export class Shipper {
   }
 
   #startRound(isFlush: boolean): void {
-    if (this.#runningRound !== undefined || this.#hasDiverged) return;
+    if (this.#runningRound !== undefined) return;
     this.#runningRound = this.#ship(isFlush)
       .then(() => {
         this.#failure = undefined;
@@ -224,17 +236,13 @@ export class Shipper {
 
   async #ship(isFlush: boolean): Promise<void> {
     const { log, now, applied } = this.#owner;
-    if (!this.#hasFoundArchiveEnd && (await this.#owner.isForked?.())) {
-      this.#hasDiverged = true;
-      return;
-    }
-    const knowsEnd = this.#isVerified && this.lagMs < shippingDelays.followerMs;
+    const knowsEnd = this.isVerified && this.lagMs < shippingDelays.followerMs;
     if (!isFlush && !log.leadership.leading) await this.#skipEntriesArchivedByLeader();
     else if (isFlush || !knowsEnd || now() >= this.#lastListedMs + listingIntervals.leaderMs)
       await this.#listAndAdvanceCursor();
     const goal = applied().index;
     const isWanted = isFlush || this.#isDue();
-    while (this.isVerified && this.#cursor < goal && (isWanted || this.#segmentsAfterGap.length > 0)) {
+    while (!this.#isBehind && this.#cursor < goal && (isWanted || this.#segmentsAfterGap.length > 0)) {
       await this.#writeNextSegment();
       await this.#advanceCursor(this.#segmentsAfterGap);
     }
@@ -253,6 +261,7 @@ export class Shipper {
       this.#cursor,
     );
     if (
+      this.isVerified &&
       chain.length > 0 &&
       term === this.#sharedStorageTerm &&
       now() < this.#lastListedMs + listingIntervals.followerMs
@@ -270,20 +279,11 @@ export class Shipper {
    * `readBack` has the object keys of segments that need no further verification.
    */
   async #listAndAdvanceCursor(readBack: readonly string[] = []): Promise<readonly Segment[]> {
-    const { objects, log, now, applied, onGap } = this.#owner;
+    const { now, applied, onGap } = this.#owner;
     const isStart = !this.#hasFoundArchiveEnd;
-    let segments: readonly Segment[];
-    if (this.#hasFoundArchiveEnd)
-      segments = await listSegments(objects, this.#lastListedSegment?.last ?? this.#cursor);
-    else {
-      segments = await listSegments(objects, Math.max(0, log.lastIndex - startupSearchEntries));
-      if (segments.length === 0) segments = (await listSegments(objects)).slice(-1);
-      // Without a segment, continue after the newest full copy: an earlier run may have crashed right after taking it.
-      const copy = segments.length === 0 ? (await listCopies(objects)).copies.at(-1) : undefined;
-      if (copy !== undefined) this.#cursor = Math.min(this.#cursor, copy.index);
-      if (segments[0] !== undefined) this.#cursor = segments[0].first - 1;
-      this.#hasFoundArchiveEnd = true;
-    }
+    const segments = isStart
+      ? await this.#listAtStart()
+      : await this.#listFrom((this.#lastListedSegment ?? this.#lastSegment)?.last ?? this.#cursor);
     this.#lastListedMs = now();
     const lacks = (known: Segment | undefined): boolean =>
       known !== undefined && !segments.some(({ key }) => key === known.key);
@@ -299,8 +299,77 @@ export class Shipper {
         segments.filter(({ key, last }) => last > this.#cursor && !readBack.includes(key)),
       );
     await this.#advanceCursor(segments);
+    this.#hasFoundArchiveEnd ||= !this.#isBehind;
     this.#lastListedSegment = this.#lastSegment;
     return segments;
+  }
+
+  /** Lists segments up to the first that ends after the applied entries. Another history may be far ahead. */
+  async #listFrom(from: number): Promise<readonly Segment[]> {
+    const segments: Segment[] = [];
+    for await (const segment of segmentsFrom(this.#owner.objects, from)) {
+      segments.push(segment);
+      if (segment.last > this.#owner.applied().index) break;
+    }
+    return segments;
+  }
+
+  /** Lists far enough back to include this log's newest segment, and puts `#cursor` before the listed segments. */
+  async #listAtStart(): Promise<readonly Segment[]> {
+    const { objects, applied, isForked } = this.#owner;
+    if (await isForked?.()) await this.#noticeFork();
+    const from = Math.max(0, applied().index - startupSearchEntries);
+    let segments = await this.#listFrom(from);
+    if (from > 0 && (await this.#findNewestUnrefuted(segments)) === undefined) {
+      const all = await this.#listFrom(0);
+      const newest = await this.#findNewestUnrefuted(all);
+      segments = all.filter(({ last }) => last >= (newest?.segment.last ?? 0));
+    }
+    const copy = (await listCopies(objects)).copies.at(-1);
+    if (copy !== undefined && (await this.#isBeyondLog(copy.index))) await this.#noticeFork();
+    // Without a segment, continue after the newest full copy: an earlier run may have crashed right after taking it.
+    this.#cursor = segments[0]
+      ? Math.min(applied().index, segments[0].first - 1)
+      : Math.min(this.#cursor, copy?.index ?? this.#cursor);
+    return segments;
+  }
+
+  /** Whether an index that was listed before this call cannot be from this log. Only a leader can know that. */
+  async #isBeyondLog(index: number): Promise<boolean> {
+    const { log, applied } = this.#owner;
+    return (
+      index > applied().index && log.leadership.leading && index > (await log.barrier().catch(() => index))
+    );
+  }
+
+  /** Compares a segment with the log, and records the fork if it is foreign. */
+  async #compare(segment: Segment): Promise<Relation> {
+    if (this.#writtenKeys.includes(segment.key) || segment.key === this.#lastSegment?.key) return "own";
+    if (segment.last <= this.#owner.applied().index) {
+      const isOwn = await hasSegment(segment, async (index) => (await this.#readLog(index, 1))?.[0]);
+      if (isOwn !== false) return isOwn ? "own" : "compacted";
+    } else if (!(await this.#isBeyondLog(segment.last))) return "pending";
+    await this.#noticeFork();
+    return "foreign";
+  }
+
+  async #findNewestUnrefuted(
+    segments: readonly Segment[],
+  ): Promise<{ segment: Segment; isOwn: boolean } | undefined> {
+    for (const segment of segments.toReversed()) {
+      const relation = await this.#compare(segment);
+      if (relation === "own" || relation === "compacted") return { segment, isOwn: relation === "own" };
+    }
+    return undefined;
+  }
+
+  async #noticeFork(): Promise<void> {
+    if (this.#isForked) return;
+    const { objects, onGap } = this.#owner;
+    const isNew = !(await isForkRecorded(objects));
+    if (isNew) await recordFork(objects);
+    this.#isForked = true;
+    onGap(isNew ? forkWarning : undefined);
   }
 
   /**
@@ -316,21 +385,26 @@ export class Shipper {
   }
 
   /**
-   * Advances `#cursor`, the last archived log index, past the `segments` that follow it without a gap. Then compares
-   * the last archived entry with this replica's own entry at that index, if any, to detect a diverged history.
+   * Advances `#cursor`, the last archived log index, past those of the `segments` that belong to this log. In a folder
+   * with one history it stops at a gap, which this replica may be able to fill.
    */
   async #advanceCursor(segments: readonly Segment[]): Promise<void> {
-    const reached = contiguousSegmentsAfter(segments, this.#cursor).at(-1);
-    if (reached !== undefined) {
-      this.#lastSegment = reached;
-      this.#cursor = reached.last;
-      this.#isVerified = false;
-    }
-    this.#segmentsAfterGap = segments.filter(({ last }) => last > this.#cursor);
-    if (this.#isVerified || this.#cursor > this.#owner.applied().index) return;
-    const [own] = (this.#lastSegment && (await this.#readLog(this.#cursor, 1))) ?? [];
-    this.#hasDiverged = own !== undefined && entryFingerprint(own) !== this.#lastSegment?.fingerprint;
-    this.#isVerified = true;
+    const later = segments.filter(({ last }) => last > this.#cursor);
+    const newest = await this.#findNewestUnrefuted(later);
+    let isPending = false;
+    for (const end of possibleEnds(segments))
+      if (end !== newest?.segment && (await this.#compare(end)) === "pending") isPending = true;
+    this.#isBehind = isPending && !(newest?.isOwn ?? this.#lastSegment?.last === this.#cursor);
+    if (this.#isBehind) return;
+    const unrefuted = later.slice(0, newest ? later.indexOf(newest.segment) + 1 : 0);
+    const contiguous = contiguousSegmentsAfter(unrefuted, this.#cursor).at(-1);
+    const proven = newest?.isOwn ? newest.segment : undefined;
+    const needsTrust = newest !== undefined && (proven === undefined || contiguous !== proven);
+    if (needsTrust && (await isForkRecorded(this.#owner.objects))) await this.#noticeFork();
+    const reached = this.#isForked ? proven : contiguous;
+    if (reached !== undefined) [this.#lastSegment, this.#cursor] = [reached, reached.last];
+    this.#segmentsAfterGap = this.#isForked ? [] : unrefuted.filter(({ last }) => last > this.#cursor);
+    if (this.#isForked && this.#sharedThrough < 0) this.#sharedThrough = this.#cursor;
   }
 
   /**
@@ -345,24 +419,18 @@ export class Shipper {
       index,
     );
     const first = this.#cursor + 1;
-    const entries = await this.#readSegmentEntries(first, through);
+    // A segment that fills a gap overlaps the next by one entry, which shows readers that both have one history.
+    const entries = await this.#readSegmentEntries(first, Math.min(through + 1, index));
     const last = entries.at(-1);
     if (last === undefined) {
-      const isNew = this.#lastSegment !== undefined && this.#segmentsAfterGap.length === 0;
+      const isNew = this.#lastSegment?.last === this.#cursor && this.#segmentsAfterGap.length === 0;
       const warning = `The archive has a gap: the log no longer has the entries from ${first} on. A new full copy will be taken; moments between the gap and that copy cannot be restored.`;
-      this.#lastSegment = undefined;
       this.#cursor = through;
       onGap(isNew ? warning : undefined);
       return;
     }
-    const timed = entries.findLast(({ payload }) => payload.length > 0);
-    const segment = buildSegmentDescriptor(
-      first,
-      last,
-      timed ? batchTime(timed.payload) : (this.#lastSegment?.atMs ?? 0),
-    );
     const contents = { entries, stateHash: last.index === index ? stateHash : undefined };
-    await putVerified(objects, segment.key, await encodeSegment(contents));
+    const segment = await writeSegment(objects, contents, this.#lastSegment, this.#isForked);
     this.#writtenKeys = [...this.#writtenKeys, segment.key].slice(-recentSegmentsMax);
     this.#lastSegment = segment;
     this.#lastListedSegment ??= segment;
