@@ -275,3 +275,13 @@ test("`doctor` lists disks as unchecked while the free space of any host is unkn
       { topic: "disks", reason: "The free space of the host c is unknown." },
     ]);
 });
+
+test("on PostgreSQL, the topic `tls` passes only if the connection is known to be verified", () => {
+  for (const engineTransport of [undefined, "plain", "unverified", "verified"] as const) {
+    const facts = factsWithFrontend({}, { engine: "postgres", ...(engineTransport && { engineTransport }) });
+    const { passed, findings } = diagnose({ ...healthyFacts, ...facts });
+    assert.equal(passed.includes("tls"), engineTransport === "verified");
+    const isPlain = findings.some(({ title }) => title.includes("PostgreSQL without TLS"));
+    assert.equal(isPlain, engineTransport === "plain");
+  }
+});

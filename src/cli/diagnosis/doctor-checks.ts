@@ -213,6 +213,23 @@ const checkEncryption: Check = ({ cluster }) =>
       },
     }));
 
+/** A notice, because the network may be private, and scripts rely on `doctor`'s exit code. */
+const checkEngineEncryption: Check = ({ cluster: { engineTransport } }) => {
+  if (engineTransport === undefined || engineTransport === "verified") return [];
+  const isPlain = engineTransport === "plain";
+  return [
+    {
+      topic: "tls",
+      severity: "notice",
+      title: `This host reaches PostgreSQL ${isPlain ? "without TLS" : "with TLS, but accepts any certificate"}`,
+      meaning: isPlain ? "Orders can be read in transit." : "Another machine could pose as the server.",
+      remedy: {
+        advice: `Unless the network is private, ${isPlain ? "enable TLS on the server, and " : ""}write sslmode=verify-full in the address (docs/configuration.md).`,
+      },
+    },
+  ];
+};
+
 /** The supervisor warns before the expiry, by the certificate's own lifetime, and `findProblems` reports that. */
 const checkCertificateExpiry: Check = (facts) =>
   gaugeSamples(facts, "bazaar_certificate_left_seconds")
@@ -376,6 +393,7 @@ const checks: readonly Check[] = [
     checkOpenAccess,
     checkCheckoutKey,
     checkEncryption,
+    checkEngineEncryption,
     checkCertificateExpiry,
     checkDiskSpace,
     checkFileSystem,
@@ -415,7 +433,7 @@ function uncheckedTopics(facts: DoctorFacts): DoctorReport["unchecked"] {
     ({ role, name }) => role === "frontend" && !measured.has(name),
   );
   const withoutMetrics = unmeasuredFrontend && `${unmeasuredFrontend.name} has sent no metrics.`;
-  const { processes, disks = [], silentHosts = [] } = facts.cluster;
+  const { processes, disks = [], silentHosts = [], engine, engineTransport } = facts.cluster;
   const unmeasured = [...processes, ...silentHosts.map((host) => ({ host }))].filter(
     ({ host }) => !disks.some((disk) => disk.host === host),
   );
@@ -425,7 +443,11 @@ function uncheckedTopics(facts: DoctorFacts): DoctorReport["unchecked"] {
   );
   const reasons = [
     ["access", facts.keys],
-    ["tls", withoutMetrics],
+    [
+      "tls",
+      withoutMetrics ??
+        (engine === "postgres" && !engineTransport && "This host reports no connection to PostgreSQL."),
+    ],
     ["disks", unmeasuredHosts !== "" && `The free space of ${unmeasuredHosts} is unknown.`],
     ["limits", withoutMetrics],
     ["archive", !hasReportingReplica && "No order replica is reporting the archive's status."],

@@ -76,6 +76,7 @@ const omitPrivateFields = (name: string, value: unknown): unknown =>
     "paused",
     "engineProblem",
     "isEngineUnreplicated",
+    "engineTransport",
     "certificateProblem",
     "archive",
     "disks",

@@ -118,6 +118,20 @@ export function tlsModeOf(options: UrlOptions): TlsMode {
   return mode === "disable" && hasFile && !options.has("sslmode") ? "verify-full" : mode;
 }
 
+/**
+ * Completes the valid options of a PostgreSQL URL that says nothing about TLS. As in libpq, the mode is then PGSSLMODE,
+ * or `prefer`. Returns a text like `optionsProblem` if the variables are invalid.
+ */
+export function withDefaultTls(options: UrlOptions, environment: NodeJS.ProcessEnv): UrlOptions | string {
+  if (requestedTlsModes(options).length > 0 || tlsModeOf(options) !== "disable") return options;
+  const { PGSSLMODE: mode, PGSSLROOTCERT: authority } = environment;
+  // `no-verify` is node-postgres's word for `require`, which the shop's own server may need in the same environment.
+  const completed = new Map(options).set("sslmode", mode === "no-verify" ? "require" : mode || "prefer");
+  if (mode && authority) completed.set("sslrootcert", authority);
+  const problem = optionsProblem(completed, postgresOptionRules);
+  return problem === undefined ? completed : `follows the variable PGSSLMODE, and so ${problem}`;
+}
+
 function tlsProblem(options: UrlOptions): string | undefined {
   const insists = (mode: TlsMode): boolean => tlsModes.indexOf(mode) >= tlsModes.indexOf("require");
   const requested = requestedTlsModes(options);

@@ -38,6 +38,7 @@ test("`parseEngineUrl` takes the database from a PostgreSQL URL's path, and the 
     options: new Map([
       ["name", "sale"],
       ["replication", "external"],
+      ["sslmode", "prefer"],
     ]),
   });
   const short = parseEngineUrl("postgres://me@a");
@@ -74,6 +75,23 @@ for (const [url, mode] of Object.entries(tlsModesByUrl)) {
     assert.equal(typeof parsed === "string" ? parsed : tlsModeOf(parsed.options), mode);
   });
 }
+
+test("PGSSLMODE applies only to a PostgreSQL address that says nothing about TLS", () => {
+  for (const [url, environment, expected] of [
+    ["postgres://a", {}, /^prefer$/],
+    ["postgres://a", { PGSSLMODE: "require" }, /^require$/],
+    ["postgres://a", { PGSSLMODE: "no-verify" }, /^require$/],
+    ["postgres://a", { PGSSLMODE: "verify-ca", PGSSLROOTCERT: "x" }, /^verify-ca$/],
+    ["postgres://a", { PGSSLMODE: "verify-ca" }, /PGSSLMODE.*names no authority/],
+    ["postgres://a", { PGSSLMODE: "required" }, /PGSSLMODE.*only "disable" or/],
+    ["postgres://a?tls=no", { PGSSLMODE: "require" }, /^disable$/],
+    ["postgres://a?ca=x", { PGSSLMODE: "disable" }, /^verify-full$/],
+    ["etcd://a", { PGSSLMODE: "require" }, /^disable$/],
+  ] as const) {
+    const parsed = parseEngineUrl(url, environment);
+    assert.match(typeof parsed === "string" ? parsed : tlsModeOf(parsed.options), expected);
+  }
+});
 
 const errorsByInvalidUrl: Readonly<Record<string, RegExp>> = {
   "http://a": /must begin with etcd:\/\//,

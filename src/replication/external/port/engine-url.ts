@@ -7,7 +7,13 @@
  * `name` distinguishes the markets of one engine. `postgresql://` is the same as `postgres://`. The options are in
  * engine-options.ts.
  */
-import { etcdOptionRules, type OptionRules, optionsProblem, postgresOptionRules } from "./engine-options.ts";
+import {
+  etcdOptionRules,
+  type OptionRules,
+  optionsProblem,
+  postgresOptionRules,
+  withDefaultTls,
+} from "./engine-options.ts";
 
 export const engineSchemes = ["etcd", "postgres"] as const;
 export type EngineScheme = (typeof engineSchemes)[number];
@@ -46,7 +52,10 @@ export function looksLikeUrl(text: string): boolean {
 }
 
 /** Parses the URL of etcd or PostgreSQL. Returns the address, or a message that says why the URL is invalid. */
-export function parseEngineUrl(text: string): EngineAddress | string {
+export function parseEngineUrl(
+  text: string,
+  environment: NodeJS.ProcessEnv = process.env,
+): EngineAddress | string {
   const [, given = "", login, hosts = "", path = "", query = ""] =
     /^([^:]*):\/\/(?:([^@/]*)@)?([^/?]*)(?:\/([^?]*))?(?:\?(.*))?$/.exec(text) ?? [];
   const scheme = engineSchemes.find((one) => one === (given === "postgresql" ? "postgres" : given));
@@ -66,10 +75,12 @@ export function parseEngineUrl(text: string): EngineAddress | string {
       return refused(`has no valid host and port in "${part.replace(/:[^\]]*$/, ":…")}"`);
     endpoints.push({ host: host.replace(/^\[|\]$/g, ""), port: Number(port) });
   }
-  const options = new Map(new URLSearchParams(query));
-  const problem = optionsProblem(options, optionRules);
+  const written = new Map(new URLSearchParams(query));
+  const problem = optionsProblem(written, optionRules);
   if (problem !== undefined) return refused(problem);
   const isPostgres = scheme === "postgres";
+  const options = isPostgres ? withDefaultTls(written, environment) : written;
+  if (typeof options === "string") return options;
   const name = (isPostgres ? options.get("name") : percentDecode(path)) || defaultName;
   if (!/^[\w.-]+$/.test(name) || name.length > nameLength)
     return refused(

@@ -2,6 +2,7 @@
  * Finds the primary among several PostgreSQL servers, and runs statements there. Connections are pooled. Only a few
  * requests are in flight at once, so the pool holds about four connections.
  */
+import type { Transport } from "../port/engine.ts";
 import { type PostgresOptions, PostgresSession } from "./postgres-session.ts";
 
 export class PostgresClient {
@@ -27,6 +28,11 @@ export class PostgresClient {
       this.#abandonServer(session);
       throw error;
     }
+  }
+
+  /** How the newest connection is protected, if there is one. */
+  get transport(): Transport | undefined {
+    return [...this.#sessions].at(-1)?.transport;
   }
 
   close(): void {

@@ -9,6 +9,7 @@ import { test } from "node:test";
 import { makeCertificate, skipWithoutOpenssl } from "../../../lib/certificate.test-support.ts";
 import { choosePort } from "../../../lib/net/choose-port.test-support.ts";
 import { openTestEngine, until, usePasswordFile } from "../port/driver.test-support.ts";
+import type { Transport } from "../port/engine.ts";
 import { PostgresCluster, skipWithoutPostgres } from "./postgres-cluster.test-support.ts";
 
 /** The server's pg_hba.conf. Each user is named after the way that it must connect or authenticate. */
@@ -35,14 +36,15 @@ test("connections to PostgreSQL honour the address's login and TLS options", {
   );
 
   let connections = 0;
-  /** Adds a subtest that connects, and expects TLS, no TLS, or a matching error. `login` is `user[:password]@host`. */
-  const check = (login: string, query: string, expected: "tls" | "plain" | RegExp, database = "postgres") =>
+  /** Adds a subtest that connects, and expects a transport or a matching error. `login` is `user[:password]@host`. */
+  const check = (login: string, query: string, expected: Transport | RegExp, database = "postgres") =>
     t.test(
       `connecting as ${login} with the URL options "${query.replace(/=\/[^&]*/g, "=FILE")}" has the result: ${expected}`,
       async (t) => {
         const name = `connection-${++connections}`;
         const options = `replication=external&application_name=${name}&${query}`;
-        const read = openTestEngine(t, `postgres://${login}:${server.port}/${database}?${options}`).read();
+        const engine = openTestEngine(t, `postgres://${login}:${server.port}/${database}?${options}`);
+        const read = engine.read();
         if (expected instanceof RegExp) {
           await assert.rejects(read, expected);
           await assert.rejects(read, ({ message }: Error) => !message.includes("secret"));
@@ -51,7 +53,8 @@ test("connections to PostgreSQL honour the address's login and TLS options", {
         await read;
         const found =
           "SELECT ssl FROM pg_stat_ssl JOIN pg_stat_activity USING (pid) WHERE application_name = $1";
-        assert.deepEqual(await cluster.query(server, found, [name]), [{ ssl: expected === "tls" }]);
+        assert.deepEqual(await cluster.query(server, found, [name]), [{ ssl: expected !== "plain" }]);
+        assert.equal(engine.transport?.(), expected);
       },
     );
   const [byAddress, byName] = ["scram:secret@127.0.0.1", "scram:secret@localhost"];
@@ -59,13 +62,10 @@ test("connections to PostgreSQL honour the address's login and TLS options", {
   // At this point the server has no TLS, so options that require it must fail.
   for (const query of ["tls=true", "tls=require", "sslmode=require"])
     await check(byAddress, query, /does not support SSL connections; set ssl = on/);
+  await check(byAddress, "", "plain");
   await check(byAddress, "sslmode=prefer&channel_binding=prefer", "plain");
   await check("scram:wrong-secret@127.0.0.1", "", /password authentication failed.*BAZAAR_LOG_PASSWORD/);
-  await check(
-    "scram:wrong-secret@127.0.0.1",
-    "sslmode=prefer",
-    /without TLS, .*password authentication failed/,
-  );
+  await check("scram:wrong-secret@127.0.0.1", "sslmode=prefer", /^(?!.*SSL).*password authentication failed/);
   await check(byAddress, "", /"missing" does not exist; create the database/, "missing");
   await check(byAddress, "options=-c%20role%3Dpg_monitor&name=new", /permission denied .*create a schema/);
 
@@ -89,24 +89,31 @@ test("connections to PostgreSQL honour the address's login and TLS options", {
   await until(async () => (await cluster.query(server, "SHOW ssl"))[0]?.ssl === "on");
 
   const untrusted = /self-signed certificate; .*ca=FILE/;
+  await check(byAddress, "", "unverified");
+  await check("plain@127.0.0.1", "", "plain");
+  await check("unknown@127.0.0.1", "", /no pg_hba.conf entry.*without TLS, .*no pg_hba.conf entry/);
   await check(byAddress, "tls=false", "plain");
   await check(byAddress, "sslmode=disable", "plain");
   await check(byAddress, "sslmode=allow", "plain");
-  await check("encrypted@127.0.0.1", "sslmode=allow", "tls");
-  await check("encrypted@127.0.0.1", "", /no pg_hba.conf entry.*add sslmode=/);
-  await check(byAddress, "sslmode=prefer", "tls");
+  await check("encrypted@127.0.0.1", "sslmode=allow", "unverified");
+  await check("encrypted@127.0.0.1", "sslmode=disable", /no pg_hba.conf entry.*add sslmode=/);
+  await check(byAddress, "sslmode=prefer", "unverified");
   await check("plain@127.0.0.1", "sslmode=prefer", "plain");
-  await check(byAddress, "sslmode=require&connect_timeout=10", "tls");
+  await check(byAddress, "sslmode=require&connect_timeout=10", "unverified");
   await check(byAddress, `sslmode=require&sslrootcert=${client.cert}`, untrusted);
-  await check(byAddress, `sslmode=verify-ca&sslrootcert=${own.cert}`, "tls");
+  await check(byAddress, `sslmode=verify-ca&sslrootcert=${own.cert}`, "verified");
   await check(byAddress, `sslmode=verify-full&sslrootcert=${own.cert}`, /does not match.*by a name/);
-  await check(byName, `sslmode=verify-full&sslrootcert=${own.cert}`, "tls");
+  await check(byName, `sslmode=verify-full&sslrootcert=${own.cert}`, "verified");
   for (const query of ["sslmode=verify-full", "sslrootcert=system", "tls=require"])
     await check(byName, query, untrusted);
-  await check(byName, `tls=true&ca=${own.cert}`, "tls");
-  await check("certified@localhost", `sslmode=require&sslcert=${client.cert}&sslkey=${client.key}`, "tls");
+  await check(byName, `tls=true&ca=${own.cert}`, "verified");
+  await check(
+    "certified@localhost",
+    `sslmode=require&sslcert=${client.cert}&sslkey=${client.key}`,
+    "unverified",
+  );
   const bound = "sslmode=require&channel_binding=require";
-  await check(byAddress, bound, "tls");
+  await check(byAddress, bound, "unverified");
   for (const user of ["encrypted", "cleartext"])
     await check(`${user}:secret@127.0.0.1`, bound, /offers no channel binding/);
 

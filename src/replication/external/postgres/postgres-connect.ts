@@ -40,7 +40,10 @@ export async function connectPostgres(endpoint: PostgresEndpoint, options: Conne
     const error = toPostgresError(endpoint, cause);
     if (optionalTls === undefined || (cause as Error).message === "timeout expired") throw error;
     return await attemptConnection(second, endpoint, options).catch((secondCause: unknown) => {
-      const { message } = toPostgresError(endpoint, secondCause);
+      const secondError = toPostgresError(endpoint, secondCause);
+      // A server without TLS is acceptable in this mode, so that is not what the operator must fix.
+      if (error.message.includes("does not support SSL")) throw secondError;
+      const { message } = secondError;
       if (message !== error.message) error.message += `; ${second ? "with" : "without"} TLS, ${message}`;
       throw error;
     });

@@ -35,7 +35,10 @@ const adviceByErrorPattern: readonly (readonly [RegExp, string])[] = [
   ],
   [/^53100/, "free space on the server's disk"],
   [/^53300/, "allow more connections: each order replica uses about four"],
-  [/does not support SSL/, "set ssl = on in postgresql.conf, or remove the options for TLS from the address"],
+  [
+    /does not support SSL/,
+    "set ssl = on in postgresql.conf, or remove the options for TLS from the address and unset PGSSLMODE",
+  ],
 ];
 
 /**

@@ -7,6 +7,7 @@
  */
 import { connect } from "node:net";
 import type { Client } from "pg";
+import type { Transport } from "../port/engine.ts";
 import { type ConnectOptions, connectPostgres } from "./postgres-connect.ts";
 import { type PostgresEndpoint, PostgresError, toPostgresError } from "./postgres-error.ts";
 
@@ -115,6 +116,13 @@ export class PostgresSession {
       session.close();
       throw error;
     }
+  }
+
+  get transport(): Transport {
+    // `pg` keeps the TLS options of the attempt that succeeded, although its types declare a boolean.
+    const tls = this.#client.ssl as false | { readonly rejectUnauthorized?: boolean };
+    if (tls === false) return "plain";
+    return tls.rejectUnauthorized === false ? "unverified" : "verified";
   }
 
   get isOpen(): boolean {
