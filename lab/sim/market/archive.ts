@@ -74,6 +74,8 @@ export class SimArchive {
 
   /** The index of the last entry that a restore would reach, or 0 before the first full copy. */
   get restorableIndex(): number {
+    if (this.#stored.has("links/forked"))
+      throw new Error("a shipper has recorded a fork of the only history");
     const copy = this.#newestCopy;
     return copy === undefined ? 0 : (this.#segmentsAfter(copy).at(-1)?.last ?? copy.index);
   }

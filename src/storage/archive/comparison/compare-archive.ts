@@ -81,6 +81,14 @@ type ComparisonOutcome = Omit<ComparisonFinding, keyof ComparedLocation | "of">;
 
 const uncheckedOutcome = (error: unknown): ComparisonOutcome => ({ verdict: uncheckedVerdict(error) });
 
+/** Returns an error handler that turns a failure of the archive into a result, and rethrows other errors. */
+const onArchiveFailure =
+  <Result>(result: (error: ArchiveFailure) => Result) =>
+  (error: unknown): Result => {
+    if (error instanceof ArchiveFailure) return result(error);
+    throw error;
+  };
+
 export const ownArchiveFolder = (
   { storage, location }: Pick<ComparisonContext, "storage" | "location">,
   id: string,
@@ -95,10 +103,12 @@ export async function compareArchive(comparison: ComparisonContext): Promise<rea
   const { data } = comparison;
   if (data === undefined) return await examineOtherFolders(comparison, undefined);
   const whole = ownArchiveFolder(comparison, data.origin.cluster);
-  const { own, findings } = await examineOwnFolder(comparison, whole, data).catch((error: unknown) => {
-    if (!(error instanceof ArchiveFailure)) throw error;
-    return { own: whole, findings: [toFinding(whole, "own", uncheckedOutcome(error))] };
-  });
+  const { own, findings } = await examineOwnFolder(comparison, whole, data).catch(
+    onArchiveFailure((error) => ({
+      own: whole,
+      findings: [toFinding(whole, "own", uncheckedOutcome(error))],
+    })),
+  );
   const others = await examineOtherFolders(comparison, { ...whole, objects: own.objects });
   // If the whole archive is unreachable, report that once, and omit the same finding for the market's own folder.
   const isUnreachable = [findings, others].every(([first]) => first?.verdict.kind === "unchecked");
@@ -139,19 +149,27 @@ async function examineOwnFolder(
   const forkedAt = await readForkNote(notes, location);
   const informed = { ...comparison, ignored: forkedAt ? [...ignored, `${whole.id}@${forkedAt}`] : ignored };
   const outcome = await examineOwnHistory(informed, own, data);
-  if (outcome === "unsorted") return await examineOwnFolder({ ...comparison, isThorough: true }, whole, data);
+  // The log may lack the folder's end because of a fork that no shipper has recorded.
+  const isSuspect = outcome.isForked && own.timeline === undefined && !isThorough;
+  if (isSuspect && (await splitByTimeline(whole, true).catch(onArchiveFailure(() => []))).length > 1)
+    return await examineOwnFolder({ ...comparison, isThorough: true }, whole, data);
   const findings = [toFinding(own, "own", outcome)];
   for (const sibling of histories.filter((each) => each !== own))
-    findings.push(toFinding(sibling, "other", await examineSibling(informed, sibling, own, data)));
+    findings.push(
+      toFinding(
+        sibling,
+        "other",
+        await examineSibling(informed, sibling, own, data).catch(onArchiveFailure(uncheckedOutcome)),
+      ),
+    );
   return { own, findings };
 }
 
-/** Returns "unsorted" if the log lacks the folder's end, and the folder has not been searched for forks. */
 async function examineOwnHistory(
-  { notes, ignored, isThorough }: ComparisonContext,
+  { notes, ignored }: ComparisonContext,
   folder: MarketFolder,
   data: LocalData,
-): Promise<ComparisonOutcome | "unsorted"> {
+): Promise<ComparisonOutcome> {
   if (data.replicas.length === 0) return { verdict: nothingMissingVerdict };
   // Read the archive before the log. Other hosts may append to both meanwhile, so in the opposite order the archive
   // could wrongly appear to be ahead.
@@ -160,10 +178,11 @@ async function examineOwnHistory(
   const found = end === 0 ? "contained" : await compareReplicaLogs(listed, data);
   if (found === "contained") return { verdict: nothingMissingVerdict, isForked: false };
   const isForked = found === "forked";
-  if (isForked && !isThorough && folder.timeline === undefined) return "unsorted";
-  const { sharedThrough: sharedIndex = 0, firstLacked } = isForked
-    ? await closestToLogs([folder], data.replicas)
-    : {};
+  // A known divergence must be reported even if the archive now fails.
+  const shared = isForked
+    ? await closestToLogs([folder], data.replicas).catch(onArchiveFailure(() => undefined))
+    : undefined;
+  const { sharedThrough: sharedIndex = 0, firstLacked } = shared ?? {};
   const acceptWhole = firstLacked && markOf(firstLacked);
   const isShared = (mark: string): boolean => indexOfMark(mark) < (firstLacked?.last ?? end + 1);
   if (

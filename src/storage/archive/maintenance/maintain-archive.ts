@@ -18,6 +18,7 @@ import { clearCopyRequest, isCopyRequested } from "../shipping/copy-request.ts";
 import type { MaintenanceRun } from "../shipping/maintenance-schedule.ts";
 import { markOf, recordFork } from "../timelines/marks.ts";
 import { listTimelines, type Timeline, timelineWithMark } from "../timelines/timelines.ts";
+import { reportAbandonedTimelines } from "./abandoned-timelines.ts";
 import { type ArchiveExamination, examineArchive } from "./examination.ts";
 import { type MaintenanceFindings, readFindings, resetFindings, writeFindings } from "./findings.ts";
 import { checkFolderMarker } from "./folder-marker.ts";
@@ -58,7 +59,10 @@ export async function maintainArchive(maintenance: MaintenanceOptions): Promise<
   const timelines = await listTimelines(objects);
   if (timelines.length === 0) return await maintainHistory(maintenance, undefined);
   const timeline = timelineWithMark(timelines, lastSegment && markOf(lastSegment));
-  if (timeline !== undefined) await maintainHistory({ ...maintenance, objects: timeline.objects }, timeline);
+  if (timeline === undefined) return;
+  await maintainHistory({ ...maintenance, objects: timeline.objects }, timeline);
+  const others = timelines.filter((each) => each !== timeline);
+  await reportAbandonedTimelines(others, maintenance, maintenance.now());
 }
 
 async function maintainHistory(

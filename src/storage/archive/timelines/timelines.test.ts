@@ -13,7 +13,7 @@ import { listKeys, type MarketObjects } from "../objects/objects.ts";
 import { decodeSegment, encodeSegment, listSegments } from "../objects/segment.ts";
 import { readCurrentMetadata } from "../restore/find-market.ts";
 import { findIntactCopy, replayArchive } from "../restore/replay.ts";
-import { readUnacknowledgedWarnings } from "../shipping/local-notes.ts";
+import { acknowledgeWarnings, readUnacknowledgedWarnings } from "../shipping/local-notes.ts";
 import { ForkingShop } from "./forking-shop.test-support.ts";
 import { listTimelines } from "./timelines.ts";
 
@@ -111,9 +111,11 @@ test("shared objects expire only when every history has an old enough copy of it
   };
   const ids = async () => (await listTimelines(shop.objects)).map(({ id }) => id).sort();
   assert.ok((await leftAfterDays(shop)) > 0);
+  assert.match(`${(await acknowledgeWarnings(shop.notes)).map(({ title }) => title)}`, /abandoned history/);
   const before = await ids();
   assert.equal(await leftAfterDays(shop, preview), 0);
   assert.deepEqual(await ids(), before);
+  assert.deepEqual(await acknowledgeWarnings(shop.notes), []);
 });
 
 test("a snapshot from before the archive's oldest entry begins a history of its own", async (t) => {
