@@ -89,7 +89,7 @@ test("under load, a new container that cannot reach the old one gets ready, and 
   [hosts.running, next.running] = [next.running, hosts.running];
   await shop.untilMoreOrders(20);
   await untilStatus(old, "/readyz", 503);
-  await untilStatus(old, "/healthz", 200);
+  await untilStatus(old, "/livez", 200);
   const namesLeader = async (): Promise<boolean> =>
     (await bazaar("status", "--data", old.data)).stdout.includes(
       "order-11 on a.2 leads, but this host cannot reach it",
