@@ -42,9 +42,11 @@ const supervisorModule = "src/cli/subcommands/up.ts";
  * Modules that are needed only during startup. `generatePreloadCode` skips them, because preloading them would only waste memory.
  */
 const startupOnlyModules = [
-  "src/cli/startup/start-guard.ts",
-  "src/cli/startup/auto-restore.ts",
-  "src/cli/startup/archive-witness.ts",
+  "src/cli/recovery/examine-sources.ts",
+  "src/cli/recovery/record-start.ts",
+  "src/cli/recovery/plan-text.ts",
+  "src/cli/recovery/auto-restore.ts",
+  "src/cli/recovery/carry-out.ts",
   "src/processes/supervisor/warm-up.ts",
   "src/processes/supervisor/hosts/host-setup.ts",
   "src/replication/external/open-engine.ts",

@@ -23,6 +23,7 @@ const bundledSubcommands: Readonly<Record<string, () => Promise<SubcommandProgra
   init: () => import("./subcommands/init.ts"),
   key: () => import("./subcommands/key.ts"),
   log: () => import("./subcommands/log.ts"),
+  recover: () => import("./subcommands/recover.ts"),
   restore: () => import("./subcommands/restore.ts"),
   sale: () => import("./subcommands/sale.ts"),
   status: () => import("./subcommands/status.ts"),

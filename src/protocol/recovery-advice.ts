@@ -23,6 +23,9 @@ export interface RebuildOptions extends Deployment {
   readonly readableReplica?: string | undefined;
 }
 
+export const recoverAdvice =
+  "Run `bazaar recover` with the settings of `up`. It shows the choices, each with the orders that it keeps and loses, and changes nothing until you choose (docs/recovery.md).";
+
 const howToRunCommands =
   "Run these commands as the market's user, and give `up` its other flags and BAZAAR_TOKEN as before.";
 

@@ -3,6 +3,7 @@
  * directory, database, write-ahead log, log shipping and full copies. It has no Raft and no HTTP, so it starts in
  * milliseconds.
  */
+
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
@@ -36,6 +37,8 @@ import type { MarketObjects } from "../../src/storage/archive/objects/objects.ts
 import { appendEntry, type ReplayedMarket } from "../../src/storage/archive/restore/replay.ts";
 import { Archiver, type ArchiverOwner } from "../../src/storage/archive/shipping/archiver.ts";
 import { openArchiveNotes } from "../../src/storage/archive/shipping/local-notes.ts";
+import { markOf } from "../../src/storage/archive/timelines/marks.ts";
+import { listTimelines, timelineWithMark } from "../../src/storage/archive/timelines/timelines.ts";
 import { backUpFiles } from "../../src/storage/backup/back-up-files.ts";
 import type { BackupOutput } from "../../src/storage/backup/backup-writer.ts";
 import { openSqliteStore } from "../../src/storage/sqlite/open-sqlite-store.ts";
@@ -150,7 +153,9 @@ export class BoxOffice {
     const state = this.#state;
     const log = {
       leadership: { leading: true },
-      lastIndex: state.last.index,
+      get lastIndex() {
+        return state.last.index;
+      },
       read: this.#wal.read.bind(this.#wal),
     };
     const host: ArchiverOwner = {
@@ -175,10 +180,13 @@ export class BoxOffice {
    * Ships the log to the archive, and adds a full copy of the market if the archive needs one or `wantsCopy` is set.
    * Returns whether the archive is now up to date.
    */
-  async shipToArchive(objects: MarketObjects, wantsCopy: boolean): Promise<boolean> {
+  async shipToArchive(folder: MarketObjects, wantsCopy: boolean): Promise<boolean> {
     const shipper = this.#archiver?.shipper;
     await shipper?.flush();
     if (!shipper?.isVerified || shipper.problem !== undefined) return false;
+    const timelines = await listTimelines(folder);
+    const objects = timelines.length === 0 ? folder : timelineWithMark(timelines, this.mark)?.objects;
+    if (objects === undefined) return false;
     if (
       !wantsCopy &&
       summarizeRestorability(await listArchiveInventory(objects), shipper.cursor).isRestorable
@@ -187,8 +195,14 @@ export class BoxOffice {
     await objects.put(currentMetadataKey, Buffer.from(JSON.stringify({ market: seatsMarket.name })));
     const output = new FullCopyWriter(objects);
     await this.backUp(output);
-    await output.finish(this.#state.last.index);
+    await output.finish(this.#state.last.index, this.mark);
     return true;
+  }
+
+  /** Names the market's newest archived segment. */
+  get mark(): string | undefined {
+    const segment = this.#archiver?.shipper.lastSegment;
+    return segment && markOf(segment);
   }
 
   async backUp(output: BackupOutput): Promise<void> {

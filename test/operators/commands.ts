@@ -1,12 +1,16 @@
 /**
- * In-process versions of the startup check of `bazaar up`, of `bazaar restore`, and of archive maintenance, for tests
+ * In-process versions of the startup check of `bazaar up`, of `recover` and `restore`, and of archive maintenance, for tests
  * of operators' actions.
  */
+
+import { carryOut } from "../../src/cli/recovery/carry-out.ts";
+import { decideStart } from "../../src/cli/recovery/decide-start.ts";
+import { gatherFacts } from "../../src/cli/recovery/facts.ts";
+import { type Choice, planRecovery } from "../../src/cli/recovery/plan.ts";
 import { readMarketOrigin } from "../../src/cli/restore/backup-origin.ts";
 import { restoreInto } from "../../src/cli/restore/restore-market.ts";
 import { RestoreProgressReporter } from "../../src/cli/restore/restore-progress.ts";
 import { openSource } from "../../src/cli/restore/restore-source.ts";
-import { guardStart } from "../../src/cli/startup/start-guard.ts";
 import { CommandFailure } from "../../src/lib/command-line/command-failure.ts";
 import {
   prepareForRestore,
@@ -29,7 +33,7 @@ export async function findStartupRefusal(
   ignored: readonly string[] = [],
 ): Promise<string | undefined> {
   try {
-    await guardStart(
+    await decideStart(
       { data, location, name: seatsMarket.name, ignored },
       readCluster(data, {}),
       ignoreOutput,
@@ -41,8 +45,27 @@ export async function findStartupRefusal(
   }
 }
 
-export const runArchiveComparison = (data: string, location: string): Promise<void> =>
-  compareWhileRunning(openArchive(location, {}), location, openArchiveNotes(data), readMarketOrigin(data));
+/** Runs `bazaar recover`. `choose` carries out one of the plan's choices, and returns any restored directory. */
+export async function runRecover(data: string, location: string) {
+  const start = { data, location, name: seatsMarket.name, ignored: [] };
+  const evidence = await gatherFacts(start, {
+    by: "recover",
+    cluster: readCluster(data, {}),
+    say: ignoreOutput,
+  });
+  const target = { log: { engine: "embedded" }, host: undefined, orders: "1" } as const;
+  const choose = (choice: Choice) => carryOut(choice, evidence, target, ignoreOutput);
+  return { ...planRecovery(evidence.facts), histories: evidence.facts.histories, choose };
+}
+
+export const runArchiveComparison = (data: string, location: string, mark?: string): Promise<void> =>
+  compareWhileRunning(
+    openArchive(location, {}),
+    location,
+    openArchiveNotes(data),
+    readMarketOrigin(data),
+    mark,
+  );
 
 export async function runRestore(path: string, data: string, untilMs?: number): Promise<void> {
   const output = {

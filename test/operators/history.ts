@@ -1,9 +1,8 @@
 /** Generates a random sequence of operator actions from a seed. */
 import { CommandFailure } from "../../src/lib/command-line/command-failure.ts";
 import { integerBetween, type Random, seededRandom } from "../../src/lib/random.ts";
-import { extractRestores } from "./advice.ts";
 import { orderActions } from "./ledger.ts";
-import type { DataDirectory, OperatorWorld, Step } from "./world.ts";
+import { type DataDirectory, type OperatorWorld, type Step, withoutRestore } from "./world.ts";
 
 const restartsPerHistory = 12;
 const usualSteps: readonly Step[] = [
@@ -35,8 +34,8 @@ function randomSteps(random: Random): readonly Step[] {
 
 /**
  * Runs a random sequence of operator actions, such as copying data directories and restarting from them. Throws if a
- * market starts on data with which it could sell a unit twice, if it refuses to start on up-to-date data, or if printed
- * advice fails or loses an order that it did not count.
+ * market starts on data with which it could sell a unit twice, if it refuses to start on up-to-date data, or if a choice
+ * of `recover` fails or loses an order that it did not count.
  */
 export async function runHistory(world: OperatorWorld, seed: number): Promise<void> {
   const random = seededRandom(seed);
@@ -69,7 +68,7 @@ async function runBeside(world: OperatorWorld, random: Random, original: DataDir
   await world.run(running, selling(), [], async () => {
     const steps = selling();
     const refusal = await world.run(starting, steps);
-    if (refusal !== undefined) await world.overrideRefusal(starting, refusal, steps);
+    if (refusal !== undefined) await world.recover(starting, withoutRestore, steps);
   });
 }
 
@@ -103,7 +102,12 @@ async function pickDirectoryToStart(
   return await world.restore(folder, pick(random, folder.moments)).catch((error: unknown) => {
     // If the chosen time falls into a gap in the archive, the restore fails, and the simulated operator discards the
     // half-restored directory.
-    if (!(error instanceof CommandFailure && /cannot be restored beyond/.test(error.message))) throw error;
+    if (
+      !(
+        error instanceof CommandFailure && /cannot be restored beyond|does not reach back/.test(error.message)
+      )
+    )
+      throw error;
     world.discardLastDirectory();
     return undefined;
   });
@@ -111,7 +115,7 @@ async function pickDirectoryToStart(
 
 /**
  * Simulates `bazaar up` on a data directory, and runs random steps on the market. If `up` refuses to start, the
- * simulated operator gives up, overrides the refusal, or restores as advised. Returns the directory that was started,
+ * simulated operator gives up, or makes a choice with `recover`. Returns the directory that was started,
  * if any.
  */
 async function startOrHandleRefusal(
@@ -122,13 +126,7 @@ async function startOrHandleRefusal(
   const steps = randomSteps(random);
   const refusal = await world.run(directory, steps);
   if (refusal === undefined) return directory;
-  const draw = random();
-  if (draw < 0.35) {
-    await world.overrideRefusal(directory, refusal, steps);
-    return directory;
-  }
-  const printed = pick(random, extractRestores(refusal));
-  if (printed === undefined || draw >= 0.8) return undefined;
-  const restored = await world.followRestore(directory, refusal, printed, steps);
-  return restored.path === directory.path ? await startOrHandleRefusal(world, random, restored) : restored;
+  return random() < 0.8
+    ? await world.recover(directory, (choices) => pick(random, choices), steps)
+    : undefined;
 }

@@ -3,14 +3,15 @@
  * same steps as real commands.
  */
 import assert from "node:assert/strict";
-import { globSync, readFileSync, writeFileSync } from "node:fs";
+import { globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { repairAdvice } from "../../src/cli/diagnosis/repair-advice.ts";
+import { decideStart } from "../../src/cli/recovery/decide-start.ts";
 import { readMarketOrigin } from "../../src/cli/restore/backup-origin.ts";
-import { requireDatabase } from "../../src/cli/startup/database-guard.ts";
 import { present } from "../../src/lib/assert.ts";
 import { listReplicaLogs } from "../../src/processes/inspection/replica-logs.ts";
+import { readCluster } from "../../src/processes/supervisor/data-directory/data-directory.ts";
 import { FullCopyWriter } from "../../src/storage/archive/objects/full-copy.ts";
 import { MemoryObjects } from "../../src/storage/archive/objects/objects.test-support.ts";
 import { backUpWithLog } from "../../src/storage/backup/back-up-with-log.ts";
@@ -18,6 +19,7 @@ import { storeFile } from "../../src/storage/sqlite/file/damage.ts";
 import { makeClusterStatus } from "../../src/ui/model/cluster.test-support.ts";
 import { temporaryDirectory } from "../processes/market.test-support.ts";
 import { BoxOffice } from "./box-office.ts";
+import { runRecover } from "./commands.ts";
 import { OperatorWorld } from "./world.ts";
 
 test("a single-replica market can be recovered when its log is compacted and its database lacks the newest order", async (t) => {
@@ -58,7 +60,8 @@ test("a single-replica market can be recovered when its log is compacted and its
       const file = storeFile(join(data, "order-1"));
       writeFileSync(file, readFileSync(file).fill(0x5a, 4_096, 3 * 4_096));
       const said: string[] = [];
-      await requireDatabase({ data, archive: world.archive }, true, (line) => said.push(line));
+      const start = { data, location: world.archive, name: "seats", ignored: [], autoRestores: true };
+      await decideStart(start, readCluster(data, {}), (line) => said.push(line));
       assert.match(said.join("\n"), /is damaged.*Rebuilding the database/s);
       const office = await BoxOffice.open(data);
       const orders = await office.orderNumbersBySeat();
@@ -66,4 +69,22 @@ test("a single-replica market can be recovered when its log is compacted and its
       assert.deepEqual([...orders.keys()], ["seat 0", "seat 1"]);
     },
   );
+
+  for (const [lost, action] of [
+    ["orders.sqlite*", "continue"],
+    ["log", "restore-disk"],
+  ])
+    await t.test(
+      `after the loss of ${lost}, \`recover\` offers ${action}, which keeps every order`,
+      async () => {
+        for (const path of globSync(`${data}/order-1/${lost}`)) rmSync(path, { recursive: true });
+        const { choices, choose } = await runRecover(data, world.archive);
+        assert.deepEqual(
+          choices.map((each) => [each.action, each.keeps.orders, each.loses.orders]),
+          [[action, 2, 0]],
+        );
+        const office = await BoxOffice.open((await choose(present(choices[0], "the choice"))) ?? data);
+        assert.equal((await office.orderNumbersBySeat().finally(() => office.close())).size, 2);
+      },
+    );
 });

@@ -3,14 +3,18 @@
  * tests cover the messages and cases that the random tests (histories.test.ts) do not. The `OperatorWorld` helper adds
  * its own checks to every start.
  */
+
 import assert from "node:assert/strict";
 import { globSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { idempotencyKeyId, named } from "../../src/app/fixture.test-support.ts";
 import type { Command } from "../../src/app/schema.ts";
-import { autoRestore } from "../../src/cli/startup/auto-restore.ts";
+import { autoRestore } from "../../src/cli/recovery/auto-restore.ts";
+import type { Choice } from "../../src/cli/recovery/plan.ts";
 import { present } from "../../src/lib/assert.ts";
+import { listSegments } from "../../src/storage/archive/objects/segment.ts";
+import { listHistoriesAt } from "../../src/storage/archive/restore/find-market.ts";
 import {
   acknowledgeWarnings,
   deleteArchiveNotes,
@@ -20,10 +24,9 @@ import {
 } from "../../src/storage/archive/shipping/local-notes.ts";
 import { backdateArchive } from "../processes/archive.test-support.ts";
 import { temporaryDirectory } from "../processes/market.test-support.ts";
-import { extractRestores, extractSuggestedOverrides } from "./advice.ts";
 import { BoxOffice, seatPriceMinor, seatsMarket } from "./box-office.ts";
-import { findStartupRefusal, runArchiveComparison } from "./commands.ts";
-import { type DataDirectory, OperatorWorld } from "./world.ts";
+import { findStartupRefusal, runArchiveComparison, runRecover } from "./commands.ts";
+import { type DataDirectory, OperatorWorld, withoutRestore } from "./world.ts";
 
 /**
  * Creates a market with one order, a backup and an archive, and takes a snapshot (a plain copy) of its data directory.
@@ -41,6 +44,15 @@ async function setUpArchivedMarket(t: TestContext) {
   return { world, market, folder, id: basename(folder.path), snapshot: world.copy(market), up };
 }
 
+const withRestore = (choices: readonly Choice[]) =>
+  choices.find(({ action }) => action === "restore-archive");
+
+/** Each choice's action, the orders that it keeps, and the orders and other sales that it loses. */
+const choicesFor = async ({ archive }: OperatorWorld, { path }: DataDirectory) =>
+  (await runRecover(path, archive)).choices
+    .map(({ action, keeps, loses }) => [action, keeps.orders, loses.orders, loses.others])
+    .sort();
+
 const readWarningTitles = async ({ path }: DataDirectory): Promise<string> =>
   Array.from((await readUnacknowledgedWarnings(openArchiveNotes(path))).values(), ({ title }) => title).join(
     "\n",
@@ -51,17 +63,18 @@ function truncateNewestFile(pattern: string): void {
 }
 
 test("`up` refuses a data directory that lacks archived orders, unless the operator has accepted the loss of all those orders", async (t) => {
-  const { world, market, id, snapshot, up } = await setUpArchivedMarket(t);
+  const { world, market, folder, id, snapshot, up } = await setUpArchivedMarket(t);
   await world.run(market, ["sold", "sold", "refunded", "archive"]);
   const refusal = await up(snapshot);
   assert.match(refusal, /2 orders and 1 shipment, refund or cancellation until 2\S+Z\n/);
   for (const again of [await up(snapshot, [id]), await up(snapshot, [], `${world.archive}-new`)])
     assert.deepEqual(again.split("\n", 2), refusal.split("\n", 2));
+  const flag = [`${id}@${(await listSegments(folder.objects)).at(-1)?.last}`];
   const overridden = world.copy(snapshot);
-  assert.equal(await up(overridden, extractSuggestedOverrides(refusal)), "started");
+  assert.equal(await up(overridden, flag), "started");
   assert.equal(await up(overridden), "started");
   await world.run(market, ["sold", "archive"]);
-  assert.match(await up(snapshot, extractSuggestedOverrides(refusal)), /3 orders/);
+  assert.match(await up(snapshot, flag), /3 orders/);
 });
 
 test("`up` refuses an old copy of a data directory that lacks an archived order, even if the copy has since taken more orders of its own", async (t) => {
@@ -72,31 +85,36 @@ test("`up` refuses an old copy of a data directory that lacks an archived order,
   world.setUnreadable(folder, false);
   const refusal = await up(snapshot);
   assert.match(refusal, / 1 order until/);
-  await world.overrideRefusal(snapshot, refusal, ["sold", "full-copy"]);
-  assert.equal(folder.facts.length, 2, "nothing was written into the folder");
+  await world.recover(snapshot, withoutRestore, ["sold", "full-copy"]);
+  assert.equal((await listHistoriesAt(folder.path)).length, 2);
 });
 
-test("after a copy has taken the archive over, the original's refusal counts the sales of both, and each printed choice works", async (t) => {
+test("after a copy has sold beside the original, `recover` counts the sales of both, and each choice works", async (t) => {
   const { world, market, snapshot: copy, up } = await setUpArchivedMarket(t);
   await world.run(market, ["sold", "sold", "sold", "sold", "refunded", "archive"], [], () =>
     world.run(copy, ["sold", "sold", "archive"]),
   );
   const refusal = await up(market);
   assert.match(refusal, / {2}2 orders until/);
-  assert.match(refusal, /lose 4 orders and 1 shipment, refund or cancellation until \S+ that only \S+ has/);
-  await world.followRestore(market, refusal, present(extractRestores(refusal)[0], "a restore"), []);
-  const again = await up(market);
-  await world.followRestore(market, again, present(extractRestores(again)[0], "a second restore"), []);
-  await world.overrideRefusal(market, again, []);
+  assert.deepEqual(await choicesFor(world, market), [
+    ["continue", 5, 2, 0],
+    ["restore-archive", 3, 4, 1],
+  ]);
+  for (const pick of [withRestore, withRestore, withoutRestore]) await world.recover(market, pick);
+  await world.recover(copy, withoutRestore, ["sold", "archive"]);
+  assert.equal(await up(market), "started", "the copy's later sales are given up too");
 });
 
 test("orders that are only in the log after a crash are counted among those that a restore loses", async (t) => {
-  const { world, market, snapshot: copy, up } = await setUpArchivedMarket(t);
+  const { world, market, snapshot: copy } = await setUpArchivedMarket(t);
   await world.run(market, ["sold", "sold", "crash"], [], () => world.run(copy, ["sold", "archive"]));
-  assert.match(await up(market), /lose up to 2 orders /);
+  assert.deepEqual(await choicesFor(world, market), [
+    ["continue", 3, 1, 0],
+    ["restore-archive", 2, 2, 0],
+  ]);
 });
 
-test("if a trial restore has sold less than the real market, every refusal counts both, and each printed choice works", async (t) => {
+test("if a trial restore has sold less than the real market, `recover` counts both, and each choice works", async (t) => {
   const { world, market, folder, up } = await setUpArchivedMarket(t);
   const trial = await world.restore(folder);
   await world.run(market, ["sold", "sold", "sold", "sold", "sold", "archive"], [], () =>
@@ -104,25 +122,28 @@ test("if a trial restore has sold less than the real market, every refusal count
   );
   const empty = world.addEmptyDirectory();
   const [refusal, ofEmpty] = [await up(market), await up(empty)];
-  assert.match(refusal, / {2}1 order until[\s\S]*lose 5 orders until/);
+  assert.match(refusal, / {2}1 order until/);
   assert.match(ofEmpty, /6 orders until \S+ created new\n.* 2 orders until .* with 1 order\n/);
-  assert.deepEqual(
-    extractRestores(ofEmpty)
-      .map(({ source }) => source)
-      .sort(),
-    world.folders.map(({ path }) => path).sort(),
-  );
-  await world.followRestore(market, refusal, present(extractRestores(refusal)[0], "a restore"), []);
-  await world.overrideRefusal(market, refusal, []);
+  assert.deepEqual(await choicesFor(world, market), [
+    ["continue", 6, 1, 0],
+    ["restore-archive", 2, 5, 0],
+  ]);
+  assert.deepEqual(await choicesFor(world, empty), [
+    ["create", 0, 7, 0],
+    ["restore-archive", 2, 5, 0],
+    ["restore-archive", 6, 1, 0],
+  ]);
+  await world.recover(market, withRestore);
+  await world.recover(market, withoutRestore);
 });
 
-test("if the archive's end is damaged, the printed `restore` stops before the damage", async (t) => {
+test("if the archive's end is damaged, the offered restore stops before the damage", async (t) => {
   const { world, market, folder, snapshot, up } = await setUpArchivedMarket(t);
   await world.run(market, ["sold", "archive", "sold", "archive"]);
   truncateNewestFile(join(folder.path, "log/*/*/*"));
   for (const refused of [snapshot, world.addEmptyDirectory()]) {
-    const refusal = await up(refused);
-    await world.followRestore(refused, refusal, present(extractRestores(refusal)[0], "a restore"), []);
+    assert.notEqual(await up(refused), "started");
+    await world.recover(refused, withRestore);
   }
 });
 
@@ -161,7 +182,11 @@ test("if the archive is damaged, `up` still refuses an outdated data directory, 
     truncateNewestFile(join(folder.path, pattern));
     const refusal = await up(snapshot);
     assert.match(refusal, /an unknown number of orders/);
-    assert.match(refusal, pattern.startsWith("log") ? /run `bazaar restore/ : /`restore` cannot recover/);
+    const { choices } = await runRecover(snapshot.path, world.archive);
+    assert.deepEqual(
+      choices.map(({ loses }) => loses.isExact),
+      pattern.startsWith("log") ? [false, false] : [false],
+    );
     assert.deepEqual([await up(market), await up(restored)], ["started", "started"]);
     assert.match(await readWarningTitles(restored), /was not checked/);
   }
@@ -256,7 +281,7 @@ test("`up` still honours an operator's decision, recorded by Bazaar 0.4, to star
     /^(accepted|carriedThrough)$/.test(key) ? undefined : value;
   writeFileSync(file, JSON.stringify(JSON.parse(readFileSync(file, "utf8"), withoutNewFields)));
   const created = world.addEmptyDirectory();
-  await world.overrideRefusal(created, await up(created), []);
+  await world.recover(created, withoutRestore);
   await deleteArchiveNotes(created.path);
   await writeNote(openArchiveNotes(created.path), "creation.json", { atMs: Date.now(), checked: [id] });
   assert.deepEqual([await up(rewound), await up(created)], ["started", "started"]);

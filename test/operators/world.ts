@@ -1,40 +1,38 @@
 /**
- * Simulates an operator's data directories, backup files and archive. Every start, and every piece of advice
- * that the operator follows, is checked against a ledger of what has really been sold, shipped and refunded.
+ * Simulates an operator's data directories, backup files and archive. Every start, and every choice of `recover`
+ * that the operator makes, is checked against a ledger of what has really been sold, shipped and refunded.
  */
 import assert from "node:assert/strict";
 import { cpSync, globSync, mkdirSync, renameSync, rmSync, symlinkSync } from "node:fs";
 import { basename, join, relative } from "node:path";
 import { tick } from "../../src/app/fixture.test-support.ts";
+import type { Choice } from "../../src/cli/recovery/plan.ts";
 import { readMarketOrigin } from "../../src/cli/restore/backup-origin.ts";
 import { containsCluster } from "../../src/processes/supervisor/data-directory/data-directory.ts";
 import { listArchiveInventory } from "../../src/storage/archive/maintenance/inventory.ts";
 import { deleteCopy } from "../../src/storage/archive/objects/full-copy.ts";
 import { openArchive } from "../../src/storage/archive/objects/location.ts";
 import { type MarketObjects, objectsInFolder } from "../../src/storage/archive/objects/objects.ts";
+import { listHistoriesAt } from "../../src/storage/archive/restore/find-market.ts";
 import {
   openArchiveNotes,
   readUnacknowledgedWarnings,
 } from "../../src/storage/archive/shipping/local-notes.ts";
 import { openFileOutput } from "../../src/storage/backup/output.ts";
-import {
-  extractSuggestedArchive,
-  extractSuggestedOverrides,
-  ordersListedFor,
-  type PrintedRestore,
-} from "./advice.ts";
 import { BoxOffice, nextDistinctTimeMs } from "./box-office.ts";
-import { findStartupRefusal, runArchiveComparison, runRestore } from "./commands.ts";
+import { findStartupRefusal, runArchiveComparison, runRecover, runRestore } from "./commands.ts";
 import { type Action, Ledger, type RealWorldEvent } from "./ledger.ts";
 
 /** A data directory, a backup file, or a market's folder in the archive. */
 export interface RestoreSource {
   readonly path: string;
   /**
-   * The real-world events, such as sales, whose loss the operator has accepted. All copies of one market share this
-   * set.
+   * The real-world events, such as sales, and the other markets' folders, whose loss the operator has accepted. All
+   * copies of one market share this set.
    */
-  readonly excused: Set<RealWorldEvent>;
+  readonly excused: Set<RealWorldEvent | ArchiveFolder>;
+  /** A created market shares this with its copies and restores. It has the shops that the operator knows beside it. */
+  readonly shop: Set<unknown>;
 }
 
 export interface DataDirectory extends RestoreSource {
@@ -47,7 +45,10 @@ export interface DataDirectory extends RestoreSource {
 
 export interface ArchiveFolder extends RestoreSource {
   readonly objects: MarketObjects;
+  /** The events of all its histories. */
   facts: readonly RealWorldEvent[];
+  /** The events that the market had, for each time that it was archived. */
+  readonly histories: (readonly RealWorldEvent[])[];
   /** The times that a point-in-time restore from this archive folder can target. */
   moments: number[];
   isHidden: boolean;
@@ -86,6 +87,20 @@ function prepareWriteLoss(data: string, steps: readonly Step[]): (() => void) | 
   };
 }
 
+/** The folder's events that the market must have. A history that it has given up may go on selling. */
+function unexcusedEvents(
+  { excused, shop }: DataDirectory,
+  folder: ArchiveFolder,
+  lacks: (fact: RealWorldEvent) => boolean,
+): readonly RealWorldEvent[] {
+  if (excused.has(folder) || shop.has(folder.shop) || folder.shop.has(shop)) return [];
+  const isGivenUp = (facts: readonly RealWorldEvent[]): boolean =>
+    folder.excused === excused && facts.some((fact) => excused.has(fact) && lacks(fact));
+  return folder.histories
+    .flatMap((facts) => (isGivenUp(facts) ? [] : facts))
+    .filter((fact) => !excused.has(fact));
+}
+
 export class OperatorWorld {
   readonly directories: DataDirectory[] = [];
   readonly backups: RestoreSource[] = [];
@@ -103,11 +118,11 @@ export class OperatorWorld {
 
   #addDirectory(
     what: string,
-    excused: Set<RealWorldEvent>,
+    { excused, shop }: Omit<RestoreSource, "path"> = { excused: new Set(), shop: new Set() },
     chosen: DataDirectory["chosen"] = new Map(),
     path = join(this.#root, `data-${this.directories.length}`),
   ): DataDirectory {
-    const directory = { path, excused, chosen };
+    const directory = { path, excused, shop, chosen };
     mkdirSync(path, { recursive: true });
     const known = this.directories.findIndex((each) => each.path === path);
     this.directories[known < 0 ? this.directories.length : known] = directory;
@@ -120,13 +135,13 @@ export class OperatorWorld {
   }
 
   addEmptyDirectory(): DataDirectory {
-    return this.#addDirectory("empty", new Set());
+    return this.#addDirectory("empty");
   }
 
-  copy({ path, excused, chosen }: DataDirectory): DataDirectory {
+  copy({ path, chosen, ...market }: DataDirectory): DataDirectory {
     const copy = this.#addDirectory(
       `a copy of ${relative(this.#root, path)}`,
-      containsCluster(path) ? excused : new Set(),
+      containsCluster(path) ? market : undefined,
       new Map(chosen),
     );
     cpSync(path, copy.path, { recursive: true });
@@ -137,21 +152,17 @@ export class OperatorWorld {
    * Restores a backup or archive folder into a new data directory. `untilMs` requests a point-in-time restore, which
    * may lose the sales after that time, but must keep all shipments and refunds.
    */
-  async restore(
-    source: RestoreSource | ArchiveFolder,
-    untilMs?: number,
-    path?: string,
-  ): Promise<DataDirectory> {
+  async restore(source: RestoreSource | ArchiveFolder, untilMs?: number): Promise<DataDirectory> {
+    const histories = "facts" in source ? await listHistoriesAt(source.path) : [];
     const dropped = this.#ledger.events.filter(
       ({ action, atMs }) => action === "sold" && atMs > (untilMs ?? atMs),
     );
     const directory = this.#addDirectory(
       `restored from ${basename(source.path)}${untilMs === undefined ? "" : ` with --until ${untilMs}`}`,
-      new Set([...source.excused, ...dropped]),
-      new Map("facts" in source ? [[source, source.facts]] : []),
-      path,
+      { excused: new Set([...source.excused, ...dropped]), shop: source.shop },
+      new Map("facts" in source && histories.length === 1 ? [[source, source.facts]] : []),
     );
-    await runRestore(source.path, directory.path, untilMs);
+    await runRestore(histories.at(-1)?.location ?? source.path, directory.path, untilMs);
     return directory;
   }
 
@@ -175,10 +186,11 @@ export class OperatorWorld {
 
   /**
    * Prunes an archive folder, as when its retention period ends. Only the newest full copy and the log after it are
-   * kept.
+   * kept. A forked folder is left alone.
    */
   async prune(folder: ArchiveFolder): Promise<void> {
     const { objects, path } = folder;
+    if ((await listHistoriesAt(path)).length > 1) return;
     this.trace.push(`${basename(path)} is pruned`);
     const { copies, segments } = await listArchiveInventory(objects);
     const { index = 0, atMs = 0 } = copies.at(-1) ?? {};
@@ -218,7 +230,7 @@ export class OperatorWorld {
       const { lacking, repeatable } = await this.#ledger.audit(office);
       if (refusal !== undefined) this.#assertRefusalJustified(directory, lacking);
       else {
-        await this.#assertStartIsSafe(directory, repeatable);
+        await this.#assertStartIsSafe(directory, lacking, repeatable);
         await this.#runSteps(office, directory, possible, meanwhile);
       }
     } finally {
@@ -228,61 +240,42 @@ export class OperatorWorld {
     return refusal;
   }
 
-  /** Starts a market despite a refusal, using the `--ignore-archived` flags that the refusal suggested. */
-  async overrideRefusal(directory: DataDirectory, refusal: string, steps: readonly Step[]): Promise<void> {
-    const [ignored, newArchive] = [extractSuggestedOverrides(refusal), extractSuggestedArchive(refusal)];
-    this.#assertArchivedLossesCounted(directory, refusal, await this.#soldSeats(directory));
-    if (newArchive !== undefined) {
-      // The world has only one archive, so the new one is tried on a copy.
-      const { path } = this.copy(directory);
-      assert.equal(
-        await findStartupRefusal(path, newArchive, ignored),
-        undefined,
-        "the printed archive works",
-      );
-      this.discardLastDirectory();
-    }
-    await this.#runIgnoring(directory, steps, ignored);
-  }
-
   /**
-   * Runs a `restore` that a refusal printed, and checks that it loses no order that the refusal did not count. Unless it
-   * has filled the refused directory, the restored market must start as printed. Returns its directory.
+   * Carries out the choice of `recover` that `pick` selects. The market must then start, and keep and lose the orders
+   * that the choice counted. Returns its directory.
    */
-  async followRestore(
+  async recover(
     refused: DataDirectory,
-    refusal: string,
-    { source, untilMs, data, ignored, lost }: PrintedRestore,
-    steps: readonly Step[],
+    pick: (choices: readonly Choice[]) => Choice | undefined,
+    steps: readonly Step[] = [],
   ): Promise<DataDirectory> {
-    const folder = this.folders.find(({ path }) => path === source);
-    assert.ok(folder, `the printed source ${source} is a folder of the archive`);
+    const { choices, histories, choose } = await runRecover(refused.path, this.archive);
+    const choice = pick(choices);
+    assert.ok(choice, `a choice among ${JSON.stringify(choices)}`);
+    this.trace.push(`${relative(this.#root, refused.path)}: ${JSON.stringify(choice)}`);
     const before = await this.#soldSeats(refused);
-    const restored = await this.restore(folder, untilMs, data);
-    const after = await this.#soldSeats(restored);
-    const gone = [...before].filter((seat) => !after.has(seat)).length;
-    assert.ok(
-      lost.isExact ? gone === lost.orders : gone <= lost.orders,
-      `the restore loses ${gone} orders, but the message counted ${lost.orders}`,
-    );
-    this.#assertArchivedLossesCounted(refused, refusal, new Set([...before, ...after]));
-    if (data !== refused.path) await this.#runIgnoring(restored, steps, ignored);
-    return restored;
-  }
-
-  async #runIgnoring(
-    directory: DataDirectory,
-    steps: readonly Step[],
-    ignored: readonly string[],
-  ): Promise<void> {
+    const path = await choose(choice);
+    const { excused, shop } = this.folders.find((each) => choice.source?.startsWith(each.path)) ?? refused;
+    const directory =
+      path === undefined
+        ? refused
+        : this.#addDirectory("recovered", { excused: new Set(excused), shop }, new Map(), path);
+    this.#assertCounted(choice, refused, before, await this.#soldSeats(directory));
     const own = containsCluster(directory.path) && readMarketOrigin(directory.path).cluster;
-    for (const folder of this.folders.filter(({ path }) => ignored.join().includes(basename(path)))) {
+    for (const folder of this.folders.filter(({ isHidden }) => !isHidden)) {
+      const isNamed = histories.some(
+        ({ location, verdict }) => verdict === "missing" && location.startsWith(folder.path),
+      );
+      if (path === undefined && !isNamed) continue;
       for (const fact of folder.facts) directory.excused.add(fact);
-      // Remember the override only for another market's archive folder. An override for this market's own folder
-      // expires when another copy of the market writes there.
-      if (basename(folder.path) !== own) directory.chosen.set(folder, folder.facts);
+      if (folder.shop !== shop) shop.add(folder.shop);
+      // The market may yet lose writes that its own folder has.
+      if (basename(folder.path) === own) continue;
+      if (path === undefined) excused.add(folder);
+      else directory.chosen.set(folder, folder.facts);
     }
-    assert.equal(await this.run(directory, steps, ignored), undefined, "the printed flags work");
+    assert.equal(await this.run(directory, steps), undefined, "the choice starts");
+    return directory;
   }
 
   async #soldSeats({ path }: DataDirectory): Promise<ReadonlySet<string>> {
@@ -295,18 +288,27 @@ export class OperatorWorld {
     }
   }
 
-  /** Checks that the refusal has counted every archived order that is not among the `kept` seats, or given up before. */
-  #assertArchivedLossesCounted({ excused }: DataDirectory, refusal: string, kept: ReadonlySet<string>): void {
-    for (const { path, facts } of this.folders.filter(({ isHidden }) => !isHidden)) {
-      const lost = facts.filter(
-        (fact) => fact.action === "sold" && !kept.has(fact.seat) && !excused.has(fact),
-      );
-      const counted = ordersListedFor(refusal, path);
-      assert.ok(
-        lost.length <= counted,
-        `${lost.length} orders of ${path} are lost, but ${counted} were counted`,
-      );
-    }
+  /** Orders that were given up earlier may be counted again. Without such orders, the two bounds are equal. */
+  #assertCounted(
+    { keeps, loses }: Choice,
+    refused: DataDirectory,
+    before: ReadonlySet<string>,
+    after: ReadonlySet<string>,
+  ): void {
+    const countLost = (factsOf: (folder: ArchiveFolder) => readonly RealWorldEvent[]): number => {
+      const archived = this.folders.flatMap((folder) => (folder.isHidden ? [] : factsOf(folder)));
+      const seats = [...before, ...archived.flatMap(({ action, seat }) => (action === "sold" ? seat : []))];
+      return new Set(seats.filter((seat) => !after.has(seat))).size;
+    };
+    const least = countLost((folder) =>
+      unexcusedEvents(refused, folder, ({ seat, action }) => action !== "sold" || !before.has(seat)),
+    );
+    const most = countLost(({ facts }) => facts);
+    assert.equal(keeps.orders, after.size, "the kept orders");
+    assert.ok(
+      loses.orders <= most && (loses.orders >= least || !loses.isExact),
+      `${least} to ${most} orders are lost, but ${loses.orders} were counted`,
+    );
   }
 
   #assertRefusalJustified({ chosen }: DataDirectory, lacking: ReadonlySet<RealWorldEvent>): void {
@@ -319,13 +321,18 @@ export class OperatorWorld {
   }
 
   async #assertStartIsSafe(
-    { path, excused }: DataDirectory,
+    directory: DataDirectory,
+    lacking: ReadonlySet<RealWorldEvent>,
     repeatable: ReadonlySet<RealWorldEvent>,
   ): Promise<void> {
-    const warnings = JSON.stringify([...(await readUnacknowledgedWarnings(openArchiveNotes(path)))]);
+    const warnings = JSON.stringify([
+      ...(await readUnacknowledgedWarnings(openArchiveNotes(directory.path))),
+    ]);
     for (const folder of this.folders) {
       if (folder.isHidden && warnings.includes(folder.path)) continue;
-      const fact = folder.facts.find((each) => repeatable.has(each) && !excused.has(each));
+      const fact = unexcusedEvents(directory, folder, (each) => lacking.has(each)).find((each) =>
+        repeatable.has(each),
+      );
       const where = `the ${folder.isHidden ? "unreadable " : ""}folder ${basename(folder.path)}`;
       assert.ok(fact === undefined, `${fact?.seat} can be ${fact?.action} twice, although ${where} knows it`);
     }
@@ -333,7 +340,7 @@ export class OperatorWorld {
 
   async #runSteps(
     office: BoxOffice,
-    { excused }: DataDirectory,
+    { excused, shop }: DataDirectory,
     steps: readonly Step[],
     meanwhile?: () => Promise<unknown>,
   ): Promise<void> {
@@ -346,7 +353,9 @@ export class OperatorWorld {
       path,
       objects,
       excused,
+      shop,
       facts: [],
+      histories: [],
       moments: [],
       isHidden: false,
     };
@@ -381,7 +390,7 @@ export class OperatorWorld {
         const path = join(this.#root, `backup-${this.backups.length}`);
         const output = await openFileOutput(path, false);
         await office.backUp(output);
-        this.backups.push({ path, excused: folder.excused });
+        this.backups.push({ path, excused: folder.excused, shop: folder.shop });
         return await output.finish();
       }
       default:
@@ -391,10 +400,14 @@ export class OperatorWorld {
 
   async #recordArchivedEvents(office: BoxOffice, folder: ArchiveFolder): Promise<void> {
     const { lacking } = await this.#ledger.audit(office);
-    assert.ok(!folder.facts.some((fact) => lacking.has(fact)), "another history was written over the folder");
-    folder.facts = this.#ledger.events.filter((fact) => !lacking.has(fact));
+    folder.histories.push(this.#ledger.events.filter((fact) => !lacking.has(fact)));
+    folder.facts = [...new Set(folder.histories.flat())];
     folder.moments.push(await nextDistinctTimeMs());
     if (!this.folders.includes(folder)) this.folders.push(folder);
-    await runArchiveComparison(office.data, this.archive);
+    await runArchiveComparison(office.data, this.archive, office.mark);
   }
 }
+
+/** Picks the choice that restores nothing. */
+export const withoutRestore = (choices: readonly Choice[]): Choice | undefined =>
+  choices.find(({ action }) => !action.startsWith("restore"));

@@ -154,16 +154,19 @@ variant(
     const a = await hosts.start(["a"]);
     await untilPrinted(a, "doctor", /No replica leads\n.*cannot be compared/);
     repair();
-    await untilPrinted(a, "doctor", /No replica leads\n.*is older than/);
+    await untilPrinted(a, "doctor", /No replica leads\n.*sales that the market .* lacks/);
     assert.equal((await call(`${a.url}/readyz`)).status, 503);
     assert.equal((await hosts.logRecord()).last, 1);
     await hosts.destroy();
 
     const onEmptyEngine = new DisposableHosts(t, `${url}/wiped`, archive);
     const refusal = await refusalOf(await onEmptyEngine.start(["a"]));
-    assert.match(refusal, /No new market was created[\s\S]*bazaar restore .* --log "\$LOG"/);
+    assert.match(refusal, /No new market was created[\s\S]*bazaar recover/);
     makeUnreadable(archive);
-    assert.match(await refusalOf(await onEmptyEngine.start(["a"])), /cannot read.*\n.*No market was created/);
+    assert.match(
+      await refusalOf(await onEmptyEngine.start(["a"])),
+      /cannot be compared.*\nNo new market was created/,
+    );
   },
 );
 
@@ -195,8 +198,8 @@ variant(
     assert.match(refusal, /the restored one has run since[\s\S]*give --join its address/);
     await hosts.destroy();
     await bazaar("down", "--data", data);
-    const [ignore = ""] = /--ignore-archived \S+\d/.exec(refusal) ?? [];
-    await hosts.start(["b"], ["--auto-restore", ...ignore.split(" ")]);
+    const [id = ""] = /[0-9a-f]{32}/.exec(refusal) ?? [];
+    await hosts.start(["b"], ["--auto-restore", "--ignore-archived", id]);
     assert.equal(dataOf(await hosts.ask("/orders", order)).number, 1);
   },
 );
@@ -309,8 +312,8 @@ variant(
     const refusal = await refusalOf(await market.start(["a"], ["--auto-restore"], data));
     await market.destroy(data);
     const waiting = await market.start(["b"]);
-    const [ignore = ""] = /--ignore-archived \S+\d/.exec(refusal) ?? [];
-    await market.start(["a"], ["--auto-restore", ...ignore.split(" ")], data);
+    const [id = ""] = /[0-9a-f]{32}/.exec(refusal) ?? [];
+    await market.start(["a"], ["--auto-restore", "--ignore-archived", id], data);
     await eventually("the host b", () => waiting.said.stdout.includes("ready in"), recoveryTimeoutMs);
     await untilArchived(waiting);
     assert.doesNotMatch(

@@ -16,8 +16,7 @@ import { test } from "node:test";
 import { call, dataOf } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { autoRestore } from "../../src/cli/startup/auto-restore.ts";
-import { guardStart, type StartContext } from "../../src/cli/startup/start-guard.ts";
+import { decideStart } from "../../src/cli/recovery/decide-start.ts";
 import { EtcdCluster, hasEtcd } from "../../src/replication/external/etcd/etcd-cluster.test-support.ts";
 import { compareWhileRunning } from "../../src/storage/archive/comparison/record-findings.ts";
 import { openArchive } from "../../src/storage/archive/objects/location.ts";
@@ -33,9 +32,11 @@ import {
 
 const placeOrder = async ({ url }: Market) =>
   dataOf(await call(`${url}/orders`, { body: { name: "FishCo", quantity: 1 } })).number;
-const runStartGuard = (start: StartContext) => guardStart(start, undefined, assert.fail);
+type StartContext = Parameters<typeof decideStart>[0] & { readonly location: string };
+
+const runStartGuard = (start: StartContext) => decideStart(start, undefined, assert.fail);
 const runAutoRestore = (start: StartContext) =>
-  autoRestore(start, { log: { engine: "embedded" }, host: undefined, orders: "1" }, () => {});
+  decideStart({ ...start, autoRestores: true }, undefined, () => {});
 
 test("when a market's data directory is lost but its archive exists, `up` does not silently create a new empty market", async (t) => {
   const archive = join(temporaryDirectory(t), "archive");
@@ -88,7 +89,7 @@ test("when a market's data directory is lost but its archive exists, `up` does n
   backdateArchive(archive);
 
   await t.test(
-    "after the data directory is lost, `up` with the same flags is refused, and the error lists the ways to recover",
+    "after the data directory is lost, `up` with the same flags is refused, and the error points to `recover`",
     async () => {
       await assert.rejects(market.up(), /exited with 2/);
       await market.stop();
@@ -96,10 +97,7 @@ test("when a market's data directory is lost but its archive exists, `up` does n
         market.supervisorOutput,
         new RegExp(`${id}  "stocks", ${orders} orders? .*until 2.*Z, created new`),
       );
-      assert.match(
-        market.supervisorOutput,
-        new RegExp(`restore ${archive}/${id} .*\\n.*--ignore-archived ${id}`),
-      );
+      assert.match(market.supervisorOutput, /bazaar recover/);
       assert.equal(existsSync(join(market.data, "cluster.json")), false);
       await runStartGuard({ ...emptyStart(), name: "toys" });
       await runStartGuard({ ...emptyStart(), ignored: [id] });

@@ -23,6 +23,7 @@ import {
 } from "../../src/replication/external/postgres/postgres-cluster.test-support.ts";
 import { joinMarket, readMarketSecret, startFirstHost } from "./hosts.test-support.ts";
 import { isFullDepth, registerCleanup, runSuccessfully, startMarket } from "./market.test-support.ts";
+import { recoverBy } from "./recover.test-support.ts";
 import { emptyDirectory } from "./recovery.test-support.ts";
 import { Terminal } from "./terminal.test-support.ts";
 
@@ -50,19 +51,30 @@ async function runSuggestedRecovery(
   t: TestContext,
   market: Market,
   name: string,
-  newLog = "",
+  engineUrl?: string,
 ): Promise<{ data: string }> {
   const { stdout } = await market.run("status");
   const message = stdout.slice(stdout.indexOf(`\n${name} has failed`));
   assert.match(message, new RegExp(`${name} has 1 order, up to position \\d+`));
   const terminal = new Terminal("empty");
-  const lines = [...message.matchAll(/^ {4}(bazaar .*)$/gm)].slice(0, 4);
-  const [down, backup, restore, up] = lines.map(([, line]) => {
-    return `NEW_LOG='${newLog}'; bazaar() { exec '${process.execPath}' '${bazaarScriptPath}' "$@"; }; ${line}`;
-  });
   registerCleanup(t, () => terminal.close());
-  for (const line of [down, backup, restore]) await terminal.run(line);
-  const { said } = terminal.spawnCommand(`${up} --port 0 --catalogs 0 --console off`);
+  const shell = `bazaar() { exec '${process.execPath}' '${bazaarScriptPath}' "$@"; };`;
+  const lines = message.match(/(?<=^ {4})bazaar .*$/gm)?.slice(0, 4) ?? [];
+  if (engineUrl !== undefined) {
+    assert.match(message, /bazaar recover/);
+    await market.stop();
+    const data = await recoverBy(
+      "restore-disk",
+      { keeps: 1, loses: 0 },
+      "--data",
+      market.data,
+      "--log",
+      engineUrl,
+    );
+    lines.push(`bazaar up --data ${data} --log '${engineUrl}'`);
+  }
+  for (const line of lines.slice(0, -1)) await terminal.run(`${shell} ${line}`);
+  const { said } = terminal.spawnCommand(`${shell} ${lines.at(-1)} --port 0 --catalogs 0 --console off`);
   const url = await eventually(
     "the restored market",
     () => /^ready in .*: (\S+)/m.exec(said.stdout)?.[1],
@@ -106,9 +118,8 @@ test("after etcd loses its data, neither a new host nor a wiped replica creates 
   await assert.rejects(joinMarket(t, "c", etcd.url(), readMarketSecret(a)), /do not create it again/);
 
   await b.stop();
-  const second = `${etcd.url()}/second`;
-  const restored = await runSuggestedRecovery(t, a, "order-1", second);
-  const joined = await joinMarket(t, "b", second, readMarketSecret(restored));
+  const restored = await runSuggestedRecovery(t, a, "order-1", etcd.url());
+  const joined = await joinMarket(t, "b", etcd.url(), readMarketSecret(restored));
   assert.equal(dataOf(await call(`${joined.url}/stocks/FishCo`)).quantity, 0);
 });
 
@@ -143,7 +154,7 @@ test("after PostgreSQL is rolled back to an older dump, no replica becomes leade
   assert.equal(await isLed(), false);
   await b.stop();
   // Run the suggested recovery commands only at full depth, because the previous test already runs them on etcd.
-  if (isFullDepth) await runSuggestedRecovery(t, a, "order-1", urlOf("second"));
+  if (isFullDepth) await runSuggestedRecovery(t, a, "order-1", urlOf("sale"));
 });
 
 test("after PostgreSQL is restored from an old dump, the market stops selling once a rejoining host reveals that log entries were lost", {

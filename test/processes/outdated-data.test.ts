@@ -11,18 +11,18 @@ import { call, dataOf } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { bazaar } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { guardStart } from "../../src/cli/startup/start-guard.ts";
+import { decideStart } from "../../src/cli/recovery/decide-start.ts";
 import { fullTest } from "../../src/lib/depth.test-support.ts";
 import { readCluster } from "../../src/processes/supervisor/data-directory/data-directory.ts";
 import {
   PostgresCluster,
   skipWithoutPostgres,
 } from "../../src/replication/external/postgres/postgres-cluster.test-support.ts";
-import { extractSuggestedArchive, extractSuggestedOverrides } from "../operators/advice.ts";
 import { findStartupRefusal } from "../operators/commands.ts";
 import { waitForArchiveReport, waitUntilArchiveCaughtUp } from "./archive.test-support.ts";
 import { joinMarket, readMarketSecret, startFirstHost } from "./hosts.test-support.ts";
 import { registerCleanup, startMarket, temporaryDirectory } from "./market.test-support.ts";
+import { recoverBy } from "./recover.test-support.ts";
 
 const placeOrder = async ({ url }: Market) =>
   dataOf(await call(`${url}/orders`, { body: { name: "FishCo", quantity: 1 } })).number;
@@ -61,16 +61,23 @@ test("a market refuses to start from a data directory that lacks orders which it
   await createOutdatedSnapshot(market);
 
   await t.test(
-    "an outdated copy of the data directory is refused, and the suggested restore command recovers every order",
+    "an outdated copy of the data directory is refused, and `recover` restores every order",
     async () => {
       renameSync(market.data, market.file("old"));
       renameSync(market.file("snapshot"), market.data);
       const said = await assertStartRefused(market);
       assert.match(said, new RegExp(`${market.clusterName}  1 order until 2`));
-      assert.match(said, /and lose no sale of/);
-      const words = /`bazaar (restore [^`]*)`/.exec(said)?.[1]?.split(" ") ?? [];
-      assert.equal((await bazaar(...words)).code, 0);
-      renameSync(`${words[words.indexOf("--data") + 1]}`, market.file("restored"));
+      const words = ["--data", market.data, "--standalone", ...options.words];
+      assert.match((await market.run("status")).stderr, / 1 order until[\s\S]*bazaar recover/);
+      assert.match(
+        (await bazaar("recover", ...words)).stdout,
+        /Keeps 1 order. Loses 1 order.*Keeps 2 orders. Loses 0/s,
+      );
+      assert.equal((await bazaar("recover", ...words, "--choose", "continue-0")).code, 1);
+      renameSync(
+        await recoverBy("restore-archive", { keeps: 2, loses: 0 }, ...words),
+        market.file("restored"),
+      );
       replaceDirectory(market.data, market.file("restored"));
       await market.up();
       assert.equal(await placeOrder(market), 2);
@@ -88,7 +95,7 @@ test("a market refuses to start from a data directory that lacks orders which it
       assert.match(said, new RegExp(`${successor}  1 order until 2`));
       await market.up({
         ...options,
-        words: [...options.words, "--ignore-archived", ...extractSuggestedOverrides(said)],
+        words: [...options.words, "--ignore-archived", successor],
       });
       assert.deepEqual((await waitUntilArchiveCaughtUp(market)).warnings, []);
       await market.stop();
@@ -97,7 +104,7 @@ test("a market refuses to start from a data directory that lacks orders which it
 });
 
 fullTest(
-  "a market whose copy has taken the archive over continues with the printed flags, and is archived again",
+  "a market whose copy has written to the archive continues by choice, and is archived beside it",
   async (t) => {
     const archive = temporaryDirectory(t);
     const market = await startMarket(t, { standalone: true, words: ["--archive", archive] });
@@ -114,13 +121,11 @@ fullTest(
     await Promise.all([copy.stop(), market.stop()]);
     await assert.rejects(market.up({ standalone: true, words: ["--archive", archive] }), /exited with 2/);
     await market.stop();
-    const said = market.supervisorOutput;
-    assert.match(said, / {2}2 orders until[\s\S]*lose 4 orders until/);
-    const next = `${extractSuggestedArchive(said)}`;
-    const words = ["--archive", next, "--ignore-archived", ...extractSuggestedOverrides(said)];
-    await market.up({ standalone: true, words });
+    await recoverBy("continue", { keeps: 4, loses: 2 }, "--data", market.data, "--archive", archive);
+    await market.up();
     assert.deepEqual((await waitUntilArchiveCaughtUp(market)).warnings, []);
-    assert.match((await bazaar("restore", next, "--check")).stdout, / 4 orders/);
+    const { stderr } = await bazaar("restore", archive, "--check");
+    for (const history of [/ 4 orders/, / 2 orders/]) assert.match(stderr, history);
   },
 );
 
@@ -169,7 +174,7 @@ test("with the log in PostgreSQL, an outdated data directory is refused only if 
   const a = await startFirstHost(t, url, { words });
   await createOutdatedSnapshot(a, () => run("pg_dump", "--format=custom", "--file", a.file("dump")));
   replaceDirectory(a.data, a.file("snapshot"));
-  await guardStart(
+  await decideStart(
     { data: a.data, location, name: "stocks", ignored: [], engineUrl: url },
     readCluster(a.data, { engine: "postgres" }),
     () => {},
@@ -181,10 +186,15 @@ test("with the log in PostgreSQL, an outdated data directory is refused only if 
     joinMarket(t, "b", url, readMarketSecret(a), { words }),
     /exited with 2[\s\S]* 1 order until/,
   );
-  const [, printed = "", data = ""] = /`bazaar (restore \S+ --data (\S+) [^`]*)`/.exec(said) ?? [];
-  const newLog = `${postgres.url("second")}&replication=external`;
-  const restored = await bazaar(...printed.split(" ").map((word) => word.replace('"$NEW_LOG"', newLog)));
-  assert.match(restored.stdout, /2 orders[\s\S]*restored to/, restored.stderr);
-  const start = { data, location, name: "stocks", ignored: [], engineUrl: newLog };
-  await guardStart(start, readCluster(data, { engine: "postgres" }), assert.fail);
+  const data = await recoverBy(
+    "restore-archive",
+    { keeps: 2, loses: 0 },
+    "--data",
+    a.data,
+    "--log",
+    url,
+    ...words,
+  );
+  const start = { data, location, name: "stocks", ignored: [], engineUrl: url };
+  await decideStart(start, readCluster(data, { engine: "postgres" }), assert.fail);
 });

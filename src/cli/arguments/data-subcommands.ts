@@ -67,6 +67,15 @@ export const dataSubcommands = {
       "FILE may be - for standard output.",
     ],
   }),
+  recover: subcommand({
+    summary: "show what disk, log and archive hold, and choose how the market continues",
+    settings: "all",
+    flags: { choose: text("ID", "carry out this choice; without it, nothing is changed"), data, json },
+    notes: [
+      "It also takes the flags of `up`: give it the market's usual settings. With etcd or PostgreSQL, the data directory may be empty.",
+      "It replays each history to count its orders, and needs room for one more database in the data directory.",
+    ],
+  }),
   restore: subcommand({
     settings: ["log", "join", "orders", "host-name"],
     summary: "check a backup or an archive, and create a new market from it in an empty data directory",

@@ -1,19 +1,24 @@
 /** Inspects the files of a stopped market to report on its databases and its last start. */
 
 import { resolve } from "node:path";
+import { CommandFailure } from "../../lib/command-line/command-failure.ts";
 import { allReplicaFiles } from "../../processes/inspection/replica-files.ts";
 import { engineFlagOf } from "../../processes/supervisor/data-directory/cluster-file.ts";
 import {
   containsCluster,
+  readCluster,
   readCourseClusterFile,
 } from "../../processes/supervisor/data-directory/data-directory.ts";
 import { readSupervisorFile } from "../../processes/supervisor/data-directory/supervisor-file.ts";
-import { upCommand } from "../../protocol/recovery-advice.ts";
-import { readStartNote } from "../../storage/archive/comparison/comparison-notes.ts";
+import { recoverAdvice, upCommand } from "../../protocol/recovery-advice.ts";
+import { readStartNote, type StartNote } from "../../storage/archive/comparison/comparison-notes.ts";
 import { openArchiveNotes } from "../../storage/archive/shipping/local-notes.ts";
 import { damageFoundEarlier } from "../../storage/sqlite/file/damage.ts";
 import { isDirectoryLocked } from "../../storage/sqlite/file/directory-lock.ts";
-import { lostDatabaseAdvice } from "../startup/database-guard.ts";
+import { lostDatabaseAdvice } from "../recovery/database-losses.ts";
+import { gatherFacts } from "../recovery/facts.ts";
+import { planRecovery } from "../recovery/plan.ts";
+import { explainReason } from "../recovery/plan-text.ts";
 import { wasStandalone } from "../startup/standalone-marker.ts";
 
 /**
@@ -28,13 +33,30 @@ export async function stoppedMarketAdvice(directory: string): Promise<string | u
     return `Servers started with \`tier\` have no supervisor to ask; give \`shop\` their --url and --dialect. If none runs, start the market again: \`${upCommand({ data })} ${engineFlagOf(course)}\`, with its other flags as before.`;
   const lastStart = await readStartNote(openArchiveNotes(data)).catch(() => undefined);
   const market = { data, archive: lastStart?.location, isStandalone: wasStandalone(data) };
-  const lost = await lostDatabaseAdvice(market);
+  const lost = (await lostDatabaseAdvice(market)) ?? (lastStart && (await refusalAdvice(data, lastStart)));
   if (lost !== undefined) return lost;
   const marks = allReplicaFiles(data).flatMap((files) => damageFoundEarlier(files.directory) ?? []);
   const purpose = marks.length === 0 ? "" : ", so that it rebuilds the database";
   const start = `Start the market again${purpose}: \`${upCommand(market)}\`, with its other flags as before.`;
   const caution = readSupervisorFile(data) ? "\nDo not start a copy while its original runs." : "";
   return [...marks, start].join(".\n") + caution;
+}
+
+/** Says why a start with the last start's archive would be refused, if it would. */
+async function refusalAdvice(data: string, lastStart: StartNote): Promise<string | undefined> {
+  try {
+    const cluster = readCluster(data, {});
+    const start = { data, ...lastStart, name: cluster?.file.market.name ?? "" };
+    const evidence = await gatherFacts(start, { by: "status", cluster, say: () => {} });
+    const { step, reason } = planRecovery(evidence.facts);
+    return step === "refuse" && reason
+      ? [...explainReason(evidence, reason), recoverAdvice].join("\n")
+      : undefined;
+  } catch (error) {
+    // The plan needs settings that only `up` and `recover` read: an engine's address, or a bucket's credentials.
+    if (error instanceof CommandFailure) return undefined;
+    throw error;
+  }
 }
 
 /** Returns a message if a process holds the directory's lock. Call it only if no market answers there. */

@@ -66,7 +66,9 @@ export function actAsMarketUser(
   const isArchive = restores && attempt(() => statSync(source).isDirectory());
   const [gid, groups] = [posix.getgid(), posix.getgroups()];
   // These may need root's ports, keys or credentials, which no check of files can rule out.
-  const needsRoot = subcommand === "up" || (restores && (source.includes("://") || flags.log !== undefined));
+  const needsRoot =
+    ["up", "recover"].includes(subcommand) ||
+    (restores && (source.includes("://") || flags.log !== undefined));
   const switchUser = (): boolean => {
     become(owner);
     for (const path of [new URL("bin", programFolder), process.execPath, existing]) statSync(path);

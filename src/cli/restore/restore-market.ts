@@ -1,4 +1,4 @@
-/** Creates a market from a backup or an archive, for `restore` and `up --auto-restore`. */
+/** Creates a market from a backup or an archive, for `restore`, `recover` and `up --auto-restore`. */
 
 import { restoreMarket } from "../../app/schema.ts";
 import { webhooksTable } from "../../features/webhooks/tables.ts";
@@ -9,7 +9,11 @@ import { storeTokenHash } from "../../processes/supervisor/data-directory/access
 import type { Engine, HostIdentity } from "../../processes/supervisor/data-directory/cluster-file.ts";
 import { createRestoredCluster } from "../../processes/supervisor/data-directory/data-directory.ts";
 import { applyProtectingCommands } from "../../storage/archive/restore/rewind.ts";
-import { createRestoredReplicas, type FilledStoreState } from "../../storage/backup/restored-replicas.ts";
+import {
+  beginLogOnEngine,
+  createRestoredReplicas,
+  type FilledStoreState,
+} from "../../storage/backup/restored-replicas.ts";
 import type { Store } from "../../storage/store/port.ts";
 import { createFullDiskNotifier, type RestoreOutput, type RestoreSource } from "./restore-source.ts";
 import { printLosses, protectionWarning } from "./restore-text.ts";
@@ -23,12 +27,14 @@ export interface RestoreTarget {
   readonly orders: string | undefined;
   /** Whether to make a copy for tests, which has no webhooks and never uses an archive. */
   readonly isStaging?: boolean;
+  /** Replaces the step that begins a new log in etcd or PostgreSQL. */
+  readonly beginLog?: () => Promise<void>;
   /** The last step, which gets the new market's id. If it fails, the restore counts as interrupted, and cannot be started. */
   readonly beforeCompletion?: ((cluster: string) => Promise<void>) | undefined;
 }
 
 export async function restoreInto(
-  { directory, log, host, orders, isStaging, beforeCompletion }: RestoreTarget,
+  { directory, log, host, orders, isStaging, beginLog, beforeCompletion }: RestoreTarget,
   { origin, fill }: RestoreSource,
   { say, progress }: RestoreOutput,
 ): Promise<void> {
@@ -42,7 +48,7 @@ export async function restoreInto(
           .then((filled) => (isStaging ? removeWebhooks(filled, store) : filled))
           .finally(() => progress.begin("writing the replicas")),
       createFullDiskNotifier(directory),
-      log.url,
+      log.url === undefined ? undefined : (beginLog ?? beginLogOnEngine.bind(undefined, log.url)),
     );
     await beforeCompletion?.(present(replicas[0], "a replica").cluster);
     if (!isStaging) printLosses(restoration, say);

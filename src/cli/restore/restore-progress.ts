@@ -60,3 +60,16 @@ function describeObject({ inventory: { copies, segments } }: ArchivedMarket, key
   const parts = copy.keys.filter((each) => each.includes("/part-"));
   return `the full copy of ${isoTime(copy.atMs)}, part ${parts.indexOf(key) + 1} of ${parts.length}`;
 }
+
+/** Runs a restore whose results, warnings and progress all go to `say`. */
+export function withProgress<Result>(
+  say: (line: string) => void,
+  restore: (output: {
+    say: typeof say;
+    print: typeof say;
+    progress: RestoreProgressReporter;
+  }) => Promise<Result>,
+): Promise<Result> {
+  const progress = new RestoreProgressReporter(say);
+  return restore({ say, print: (text) => say(text.trimEnd()), progress }).finally(() => progress.close());
+}

@@ -11,8 +11,7 @@ import { builtinMarkets } from "../../market/definition/builtin-markets.ts";
 import { encodeBootstrapFile } from "../../processes/replica/bootstrap-file.ts";
 import type { RunSettings } from "../../processes/supervisor/children/layout.ts";
 import { requiresToken } from "../../processes/supervisor/data-directory/access-token.ts";
-import type { HostIdentity } from "../../processes/supervisor/data-directory/cluster-file.ts";
-import type { FileWriters, OpenedCluster } from "../../processes/supervisor/data-directory/data-directory.ts";
+import type { FileWriters } from "../../processes/supervisor/data-directory/data-directory.ts";
 import type { HostSetup } from "../../processes/supervisor/hosts/host-setup.ts";
 import type { SystemOptions } from "../../processes/supervisor/system.ts";
 import { type RunningSystem, startSystem } from "../../processes/supervisor/system.ts";
@@ -26,6 +25,9 @@ import {
   onStopSignals,
 } from "../output/stop-signals.ts";
 import { loadStandalone } from "../programs/load-standalone.ts";
+import { lostDatabaseAdvice } from "../recovery/database-losses.ts";
+import { askArchiveAsWitness, decideStart } from "../recovery/decide-start.ts";
+import { startContextOf } from "../recovery/start-context.ts";
 import {
   announceConsole,
   announceLayout,
@@ -36,7 +38,6 @@ import {
 } from "../startup/announce-start.ts";
 import { archiveConfigFromFlags } from "../startup/archive-flags.ts";
 import { applyCourseFlags } from "../startup/course-flags.ts";
-import { lostDatabaseAdvice, requireDatabase } from "../startup/database-guard.ts";
 import { chooseMarket } from "../startup/market-choice.ts";
 import { applyStandaloneFlags } from "../startup/standalone-flags.ts";
 import { updateStandaloneMarker } from "../startup/standalone-marker.ts";
@@ -184,7 +185,15 @@ async function buildSystemOptions(
     },
     defaultMarket: dialect ? marketOfDialect(dialect) : present(builtinMarkets.get("stocks"), "stocks"),
     requireMarketFitsFlags: (served) => dialect && requireMarketFitsDialect(dialect, served),
-    ...createDataLossChecks(up),
+    decide: async (name, identity, cluster) => {
+      up.isNew = cluster === undefined;
+      if (!up.isNew) updateStandaloneMarker(directory, flags.standalone);
+      const warn = (line: string): void => output.say("warn", "warning", line);
+      const target = { log: { engine, url: engineUrl }, host: identity, orders };
+      up.isReadingArchive = true;
+      await decideStart(startContextOf(flags, name), cluster, warn, target);
+      up.isReadingArchive = false;
+    },
     restores: flags["auto-restore"],
     ...fileWriters(engine, runSettings),
     interHostPorts: flags["host-ports"],
@@ -197,15 +206,10 @@ async function buildSystemOptions(
       if (event.kind === "recovery-started") void stopIfDatabaseLost(up);
     },
     hosts: engineUrl === undefined ? undefined : await createHostSetup(flags, engineUrl, output, isStopping),
-    witness: await loadArchiveWitness(flags),
+    witness: flags["auto-restore"]
+      ? (cluster) => askArchiveAsWitness(startContextOf(flags, cluster.file.market.name), cluster)
+      : undefined,
   };
-}
-
-async function loadArchiveWitness(flags: FlagsOf<"up">): Promise<SystemOptions["witness"]> {
-  const [archive, { url }] = [archiveConfigFromFlags(flags), flags.join ?? flags.log];
-  if (!flags["auto-restore"] || archive === undefined || url === undefined) return undefined;
-  const { createArchiveWitness } = await import("../startup/archive-witness.ts");
-  return createArchiveWitness({ ...archive, ignored: flags["ignore-archived"] }, url);
 }
 
 /** Returns the functions that write the initial files of a replica and of a market. */
@@ -254,59 +258,6 @@ const deploymentOf = ({ directory, runSettings, flags }: UpContext) => ({
   archive: runSettings.archive?.location,
   isStandalone: flags.standalone,
 });
-
-/** Returns the checks that keep a market from starting on lost or outdated data. */
-function createDataLossChecks(up: UpContext): Pick<SystemOptions, "beforeCreation" | "beforeStart"> {
-  const { flags, directory, output } = up;
-  return {
-    beforeCreation: async (name, identity) => {
-      up.isReadingArchive = true;
-      await checkAgainstArchive(flags, { name, host: identity }, output);
-      up.isReadingArchive = false;
-    },
-    beforeStart: async (cluster) => {
-      up.isNew = false;
-      const { url } = flags.join ?? flags.log;
-      if (url !== undefined)
-        await (await import("../../processes/supervisor/hosts/shared-market.ts")).refuseIfReplaced(url);
-      updateStandaloneMarker(directory, flags.standalone);
-      up.isReadingArchive = true;
-      await requireDatabase(deploymentOf(up), flags["auto-restore"], (line) =>
-        output.say("warn", "warning", line),
-      );
-      await checkAgainstArchive(flags, { name: cluster.file.market.name, cluster }, output);
-      up.isReadingArchive = false;
-    },
-  };
-}
-
-/**
- * Throws if the archive has sales that the local data lacks. If the data directory has no market yet (no `cluster`) and
- * `--auto-restore` is set, restores the market from the archive instead. With `--join` it never does: an engine without
- * the market is older than the archive, and a restore would silently drop the log's last orders.
- */
-async function checkAgainstArchive(
-  flags: FlagsOf<"up">,
-  { name, host, cluster }: { name: string; host?: HostIdentity | undefined; cluster?: OpenedCluster },
-  output: UpOutput,
-): Promise<void> {
-  const archive = archiveConfigFromFlags(flags);
-  if (archive === undefined) return;
-  const log = flags.join ?? flags.log;
-  const start = {
-    ...archive,
-    name,
-    ignored: flags["ignore-archived"],
-    engineUrl: log.url,
-    autoRestores: flags["auto-restore"],
-    isStandalone: flags.standalone,
-  };
-  const warn = (message: string): void => output.say("warn", "warning", message);
-  if (cluster !== undefined || !flags["auto-restore"] || flags.join !== undefined)
-    return await (await import("../startup/start-guard.ts")).guardStart(start, cluster, warn);
-  const { autoRestore } = await import("../startup/auto-restore.ts");
-  await autoRestore(start, { log, host, orders: flags.orders }, warn);
-}
 
 /**
  * If no replica has a usable database, prints recovery advice and stops the market. The advice is not printed if it

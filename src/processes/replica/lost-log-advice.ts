@@ -5,11 +5,13 @@ import { quoteForShell } from "../../lib/quote-for-shell.ts";
 import type { Market } from "../../market/state/market.ts";
 import { orderCount } from "../../market/state/order-numbers.ts";
 import type { OrderConfig } from "../../protocol/process.ts";
+import { countWithNoun } from "../../protocol/process-events.ts";
 import {
   type Deployment,
   lostDatabaseRecoverySteps,
   lostLogRecoverySteps,
   lostLogRefusal,
+  recoverAdvice,
 } from "../../protocol/recovery-advice.ts";
 
 export const describeDeployment = ({ directory, archive, isStandalone }: OrderConfig): Deployment => ({
@@ -37,9 +39,18 @@ export function damagedDatabaseAdvice({ message }: Error, config: OrderConfig): 
   ].join("\n");
 }
 
+const describeData = ({ name }: OrderConfig, market: Market): string =>
+  market.position === 0
+    ? `${name} has no data.`
+    : `${name} has ${countWithNoun(orderCount(market), "order")}, up to position ${market.position}.`;
+
 /** Tells the operator how to rescue a market whose log is lost. `problem` says what is wrong with the log. */
 export function lostLogAdvice(problem: string, config: OrderConfig, market: Market): string {
-  return `${problem} ${lostLogRefusal}\n${restoreSteps(config, market)}`;
+  const steps =
+    config.engine === undefined
+      ? restoreSteps(config, market)
+      : `${describeData(config, market)} Stop every host, and go to the one with the highest position. ${recoverAdvice}`;
+  return `${problem} ${lostLogRefusal}\n${steps}`;
 }
 
 /**
@@ -72,7 +83,7 @@ export function crashAdvice(
 /** Returns the instructions for restoring the market from this replica, an archive or a backup. */
 function restoreSteps(config: OrderConfig, market: Market): string {
   const { name, engine, cluster, archive, isStandalone } = config;
-  const [position, orders] = [market.position, orderCount(market)];
+  const { position } = market;
   const deployment = {
     ...describeDeployment(config),
     isOnEngine: engine !== undefined,
@@ -98,12 +109,12 @@ function restoreSteps(config: OrderConfig, market: Market): string {
     ? "its database"
     : "the failed replica with the highest position. If that is this replica";
   return [
-    `${name} has ${orders} ${orders === 1 ? "order" : "orders"}, up to position ${position}. Restore the market from ${choice}:`,
+    `${describeData(config, market)} Restore the market from ${choice}:`,
     ...lostLogRecoverySteps(deployment, { replica: name }),
     ...(folder === undefined
       ? []
       : [
-          "If the archive can be read and has later sales, `up` refuses to start, and says how to restore them.",
+          "If the archive can be read and has later sales, `up` refuses to start, and `bazaar recover` offers to restore them.",
         ]),
     ...(engine === undefined ? [] : onEngine),
   ].join("\n");

@@ -74,17 +74,12 @@ export interface SystemOptions extends LayoutOptions, FileWriters {
    */
   readonly requireMarketFitsFlags: (market: MarketDefinition) => void;
   /**
-   * Called with the data directory locked, when this host is about to create the market `name`. It may throw, or
-   * restore a backup instead.
+   * Decides whether the market `name` may start, and throws if not. Without `cluster` it is about to be created, and may
+   * be restored instead. Called with the data directory locked, before any local replica runs.
    */
-  readonly beforeCreation: (name: string, host: HostIdentity | undefined) => Promise<void>;
+  readonly decide: (name: string, host: HostIdentity | undefined, cluster?: OpenedCluster) => Promise<void>;
   /**
-   * Called with the data directory locked, before this host starts or joins an existing market. No local replica is
-   * running yet. It may throw.
-   */
-  readonly beforeStart: (cluster: OpenedCluster) => Promise<void>;
-  /**
-   * Whether the `beforeCreation` callback can redo an interrupted restore. If not, the market refuses to start in a
+   * Whether `decide` can redo an interrupted restore. If not, the market refuses to start in a
    * data directory that has one.
    */
   readonly restores: boolean;
@@ -99,7 +94,7 @@ export interface SystemOptions extends LayoutOptions, FileWriters {
   /** Coordinates this host with the other hosts. It is set only if the log is stored in etcd or PostgreSQL. */
   readonly hosts?: HostSetup | undefined;
   /** Set if `hosts` is, and the market restores itself from its archive. */
-  readonly witness?: ArchiveWitness | undefined;
+  readonly witness?: ((cluster: OpenedCluster) => ReturnType<ArchiveWitness>) | undefined;
 }
 
 export interface RunningSystem {
@@ -225,7 +220,7 @@ async function planCluster(options: SystemOptions): Promise<ClusterPlan> {
   const firstStart = found === undefined ? await hosts?.prepareFirstStart() : undefined;
   if (found === undefined && (firstStart?.shared === undefined || firstStart.resumesCreation)) {
     if (requested.market === undefined) refuseInterruptedCreation(directory, defaultMarket);
-    await options.beforeCreation((requested.market ?? defaultMarket).name, firstStart?.host);
+    await options.decide((requested.market ?? defaultMarket).name, firstStart?.host);
     found = readCluster(directory, { ...requested, engine });
   }
   if (firstStart?.resumesCreation) requireSameItems(firstStart.shared, requested.market);
@@ -243,7 +238,7 @@ async function planCluster(options: SystemOptions): Promise<ClusterPlan> {
   }
   const secret = existing?.secret ?? firstStart?.secret ?? randomBytes(32).toString("hex");
   const file = existing?.file ?? (firstStart?.shared && { ...firstStart.shared, replicas: [] });
-  if (file !== undefined) await options.beforeStart({ file, secret });
+  if (file !== undefined) await options.decide(market.name, host, { file, secret });
   return { existing, firstStart, market, host, ids, secret };
 }
 
@@ -436,7 +431,7 @@ async function joinHostGroup(
     areHostsDisposable: options.restores,
     fail: options.fail,
     deployment: { data: options.directory, archive: options.runSettings.archive?.location },
-    witness: options.witness,
+    witness: options.witness?.bind(undefined, opened),
     publish: (event) => {
       if (!isRequestEvent(event.event)) options.timeline(event, false);
       resources.control?.publish(event);

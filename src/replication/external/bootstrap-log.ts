@@ -1,5 +1,5 @@
 /**
- * Creates a market's log in etcd or PostgreSQL. Only `bazaar restore` and the market's first `bazaar up` do this. A
+ * Creates a market's log in etcd or PostgreSQL. Only a restore and the market's first `bazaar up` do this. A
  * replica never does, because it cannot tell a new server from one that has lost its data.
  */
 import { setTimeout as sleep } from "node:timers/promises";
@@ -16,6 +16,19 @@ const attemptsMax = 20;
 
 const emptyLogBase: EntryId = { index: logIndex(0), term: term(0) };
 
+export const newLogRecord = (cluster: string, base: EntryId): Omit<LogRecord, "sequence"> => ({
+  cluster,
+  term: base.term,
+  leader: undefined,
+  incarnation: 0,
+  last: base.index,
+  released: base.index,
+  leasesEnded: true,
+  base,
+  bytes: 0,
+  baseBytes: 0,
+});
+
 /**
  * Creates an empty log in etcd or PostgreSQL. The log continues after `base`, the last entry that the replicas' stores
  * already include.
@@ -28,18 +41,7 @@ export async function bootstrapLog(
   cluster: string,
   base: EntryId = emptyLogBase,
 ): Promise<void> {
-  const record: Omit<LogRecord, "sequence"> = {
-    cluster,
-    term: base.term,
-    leader: undefined,
-    incarnation: 0,
-    last: base.index,
-    released: base.index,
-    leasesEnded: true,
-    base,
-    bytes: 0,
-    baseBytes: 0,
-  };
+  const record = newLogRecord(cluster, base);
   for (let left = attemptsMax; ; left--) {
     try {
       const stored = await engine.read();

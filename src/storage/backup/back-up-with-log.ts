@@ -40,29 +40,39 @@ export async function backUpWithLog(
   const directory = await mkdtemp(join(parent, "bazaar-backup-"));
   try {
     await copyStore(replica.directory, directory);
-    const failed = Promise.withResolvers<never>();
     const noRoom = new CommandFailure(
       exitCodes.failure,
       `${parent} has no room for a copy of the database.`,
       ["Write the backup to a disk with more free space."],
     );
-    // Avoid an unhandled rejection if the disk fills up before `Promise.race` awaits this promise.
-    failed.promise.catch(() => {});
-    const loaded = await openSqliteStore({
-      dir: directory,
-      identity,
-      create: false,
-      onFatal: failed.reject,
-      onFull: () => failed.reject(noRoom),
-    });
-    try {
-      await Promise.race([applyRemainingLog(replica, loaded, signal), failed.promise]);
-    } finally {
-      await loaded.store.close();
-    }
+    await applyLogToDatabase(replica, directory, noRoom, signal);
     return await backUpFiles({ directory, identity }, origin, output, signal);
   } finally {
     await rm(directory, { recursive: true, force: true });
+  }
+}
+
+/** Applies the rest of the replica's log to the copy of its database in `directory`. Rejects with `noRoom` if the disk fills up. */
+export async function applyLogToDatabase(
+  replica: ReplicaWithLog,
+  directory: string,
+  noRoom: Error,
+  signal = new AbortController().signal,
+): Promise<void> {
+  const failed = Promise.withResolvers<never>();
+  // Avoid an unhandled rejection if the disk fills up before `Promise.race` awaits this promise.
+  failed.promise.catch(() => {});
+  const loaded = await openSqliteStore({
+    dir: directory,
+    identity: replica.identity,
+    create: false,
+    onFatal: failed.reject,
+    onFull: () => failed.reject(noRoom),
+  });
+  try {
+    await Promise.race([applyRemainingLog(replica, loaded, signal), failed.promise]);
+  } finally {
+    await loaded.store.close();
   }
 }
 

@@ -34,26 +34,21 @@ export interface RestoredReplica {
 
 /**
  * Creates the files of a restored market's replicas, and resolves when they are durable. `onFull` is told when the disk
- * is full, and when it has space again. `engineUrl` names the etcd or PostgreSQL server, if one will keep the log.
+ * is full, and when it has space again. `beginLog` is given if etcd or PostgreSQL will keep the log.
  */
 export async function createRestoredReplicas(
   replicas: readonly RestoredReplica[],
   fill: (store: Store) => Promise<FilledStoreState>,
   onFull: (full: boolean) => void,
-  engineUrl?: string,
+  beginLog?: (cluster: string, base: EntryId) => Promise<void>,
 ): Promise<FilledStoreState> {
   const [first, ...others] = replicas;
   const { directory, cluster, replica } = present(first, "a replica");
   const filled = await withNewStore(directory, { cluster, replica }, onFull, fill);
   for (const other of others) await duplicateStoreForReplica(directory, other.directory, other.replica);
   const { base } = filled;
-  if (engineUrl !== undefined) {
-    const engine = openEngine(engineUrl);
-    try {
-      await bootstrapLog(engine, cluster, base);
-    } finally {
-      await engine.close();
-    }
+  if (beginLog !== undefined) {
+    await beginLog(cluster, base);
     return filled;
   }
   for (const each of replicas) {
@@ -62,4 +57,9 @@ export async function createRestoredReplicas(
     await EmbeddedLog.format(join(each.directory, "log"), identity, { bootstrapIds, base });
   }
   return filled;
+}
+
+export async function beginLogOnEngine(url: string, cluster: string, base: EntryId): Promise<void> {
+  const engine = openEngine(url);
+  await bootstrapLog(engine, cluster, base).finally(() => engine.close());
 }

@@ -7,7 +7,15 @@
 import { existsSync } from "node:fs";
 import type Database from "better-sqlite3";
 import { firstIndexWhere } from "../../lib/binary-search.ts";
-import { type ItemId, type LogIndex, logIndex, type OrderNumber, type Position } from "../../lib/units.ts";
+import {
+  type ItemId,
+  type LogIndex,
+  logIndex,
+  type OrderNumber,
+  type Position,
+  type Term,
+  term,
+} from "../../lib/units.ts";
 import type { MarketDefinition } from "../../market/definition/definition.ts";
 import type { ChangesFilter, ChangesPage } from "../../market/state/changes-page.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
@@ -23,6 +31,7 @@ import { allOrderStates, countersFromColumns, readState, readUnfinishedCopyHash 
 export interface ReadOnlyView {
   /** The last log entry that the state includes. It and all entries before it are committed. */
   readonly index: LogIndex;
+  readonly term: Term;
   readonly position: Position;
   readonly nextOrder: OrderNumber;
   readonly skippedOrders: readonly SkippedRange[];
@@ -97,6 +106,7 @@ function readView(database: Database.Database): ReadOnlyView | undefined {
   };
   return {
     index: logIndex(state.log_index),
+    term: term(state.log_term),
     position,
     nextOrder,
     skippedOrders: [...readTable(database, skippedOrdersTable)],

@@ -88,7 +88,7 @@ const secretFile = "secret";
 export const bootstrapFileName = "founding";
 /** Files that a directory without a cluster may contain: the lock, and leftovers of an interrupted creation. */
 const leftoverPattern =
-  /^(lock\.sqlite(-[a-z]+)?|.*\.tmp|logs|archive-notes|supervisor\.json|control\.sock)$/;
+  /^(lock\.sqlite(-[a-z]+)?|.*\.tmp|logs|archive-notes|accepted-losses|supervisor\.json|control\.sock)$/;
 /** Names of files and folders that operating systems and tools put into an otherwise empty volume or folder. */
 const systemEntries = {
   unix: /^(lost\+found|\.snap(shots?)?|\.zfs|\.Trash(-\d+)?|\.nfs[0-9a-f]+|\.directory|a?quota\.(user|group))$/,

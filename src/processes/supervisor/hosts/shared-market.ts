@@ -2,24 +2,28 @@
  * Reads and writes the records that a market's hosts share in the external engine (etcd or PostgreSQL): the market's
  * definition, and its token's hash. Thanks to them, a new host needs only the engine's address and the market's secret.
  */
+
 import { createHash } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { CommandFailure, usageFailure } from "../../../lib/command-line/command-failure.ts";
 import { poll } from "../../../lib/waiting.ts";
 import { itemsPerBootstrapCommand } from "../../../market/definition/definition-head.ts";
-import { replacedLogRefusal } from "../../../protocol/recovery-advice.ts";
-import { bootstrapLog } from "../../../replication/external/bootstrap-log.ts";
+import { recoverAdvice } from "../../../protocol/recovery-advice.ts";
+import { bootstrapLog, newLogRecord } from "../../../replication/external/bootstrap-log.ts";
 import { openEngine } from "../../../replication/external/open-engine.ts";
-import type { Engine, LogRecord } from "../../../replication/external/port/engine.ts";
+import { type Engine, type LogRecord, progressKeyPrefix } from "../../../replication/external/port/engine.ts";
 import { isOtherMarketsLog } from "../../../replication/external/verify-log-history.ts";
+import type { EntryId } from "../../../replication/log/port.ts";
 import { type ClusterFile, parseClusterFile } from "../data-directory/cluster-file.ts";
+import type { OpenedCluster } from "../data-directory/data-directory.ts";
 import { hostsPrefix } from "../data-directory/host-record.ts";
 
 const marketRecordKey = "market";
+/** The description of a market that `replaceMarket` installs. It is in force as soon as the log has this id. */
+const successorKey = (cluster = ""): string => `${marketRecordKey}/${cluster}`;
 const tokenHashRecordKey = "token-hash";
 
-const restoreAdvice =
-  'If the engine had the market and lost it, do not create it again: `bazaar status` on one of its hosts says how to restore it. If no host runs, see "The engine lost its data" in docs/several-machines.md.';
+const restoreAdvice = `If the engine had the market and lost it, do not create it again. ${recoverAdvice}`;
 
 interface MarketRecord {
   /** The content of cluster.json, without the host-specific fields. */
@@ -64,10 +68,17 @@ export async function withEngine<T>(url: string, act: (engine: Engine) => Promis
   }
 }
 
+function encodeMarketRecord(file: ClusterFile, secret: string): string {
+  const { replicas: _, nextReplica: __, host: ___, ...common } = file;
+  const record: MarketRecord = { file: JSON.stringify(common), secretHash: hashSecret(secret) };
+  return JSON.stringify(record);
+}
+
 async function readMarketRecord(
   engine: Engine,
 ): Promise<{ readonly file: ClusterFile; readonly secretHash: string } | undefined> {
-  const text = (await engine.records(marketRecordKey)).get(marketRecordKey);
+  const [log, records] = [await engine.read(), await engine.records(marketRecordKey)];
+  const text = records.get(successorKey(log?.cluster)) ?? records.get(marketRecordKey);
   if (text === undefined) return undefined;
   const { file, secretHash } = JSON.parse(text) as MarketRecord;
   const parsed = parseClusterFile(file);
@@ -183,17 +194,43 @@ export function sealLog(url: string, before: LogRecord, successor: string): Prom
   return withEngine(
     url,
     async (engine) =>
-      (await engine.write(record, undefined)) || (await engine.read())?.replacedBy === successor,
+      (await engine.write(record, undefined, before)) || (await engine.read())?.replacedBy === successor,
   );
 }
 
-/** Throws `CommandFailure` if the log at this address is sealed. */
-export async function refuseIfReplaced(url: string): Promise<void> {
-  if ((await readLogRecord(url))?.replacedBy === undefined) return;
-  throw usageFailure(
-    replacedLogRefusal,
-    'To undo that restore, restore this market\'s newest state in its turn: see "Go back to an earlier time" in docs/several-machines.md.',
-  );
+/**
+ * Gives this address to a restored market whose log continues after `base`, in one compare-and-swap. Returns false if
+ * anybody has written since the record `before`.
+ */
+export function replaceMarket(
+  url: string,
+  before: LogRecord | undefined,
+  {
+    file,
+    secret,
+    base,
+    tokenHash,
+  }: OpenedCluster & { readonly base: EntryId; readonly tokenHash: string | undefined },
+): Promise<boolean> {
+  const [{ cluster }, description] = [file, encodeMarketRecord(file, secret)];
+  // With the incarnation 0, `bootstrapLog` would take this log for that of an interrupted creation.
+  const record = { ...newLogRecord(cluster, base), incarnation: 1, sequence: (before?.sequence ?? 0) + 1 };
+  return withEngine(url, async (engine) => {
+    await engine.putRecord(successorKey(cluster), description);
+    // The market must not be without a token, even after a crash right after the swap.
+    if (tokenHash !== undefined) await engine.addRecord(tokenHashRecordKey, tokenHash);
+    const outdated = [...(await engine.records(hostsPrefix)), ...(await engine.records(progressKeyPrefix))];
+    // The read recognizes an earlier attempt whose reply was lost.
+    const isSwapped =
+      (await engine.write(record, undefined, before)) || (await engine.read())?.cluster === cluster;
+    if (isSwapped) {
+      if (tokenHash !== undefined) await engine.putRecord(tokenHashRecordKey, tokenHash);
+      await engine.putRecord(marketRecordKey, description);
+      for (const [key] of outdated) await engine.removeRecord(key);
+    }
+    await engine.removeRecord(successorKey(cluster));
+    return isSwapped;
+  });
 }
 
 /**
@@ -205,16 +242,14 @@ export function claimLog(url: string, file: ClusterFile, secret: string): Promis
   return withEngine(url, async (engine) => {
     const log = await engine.read();
     if (log === undefined) return;
-    const { replicas: _, nextReplica: __, host: ___, ...common } = file;
-    const record: MarketRecord = { file: JSON.stringify(common), secretHash: hashSecret(secret) };
     // Add the record that describes the market if it is missing, as it is at the first start after a restore.
     if (!isOtherMarketsLog(log, file.cluster))
-      await engine.addRecord(marketRecordKey, JSON.stringify(record));
+      await engine.addRecord(marketRecordKey, encodeMarketRecord(file, secret));
     const found = await readMarketRecord(engine);
     if (found?.file.cluster === file.cluster) return;
     throw usageFailure(
       `The log at this address belongs to another market${found === undefined ? "" : `, "${found.file.market.name}"`}.`,
-      "Check the address and --data. If etcd or PostgreSQL has lost this market, restore it: see docs/several-machines.md.",
+      "Check the address and --data. If etcd or PostgreSQL has lost this market, restore it: see docs/recovery.md.",
       "If the market there has replaced this one, as after a restore, use --join with an empty data directory.",
     );
   });

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { MockS3 } from "../../storage/archive/objects/mock-s3.test-support.ts";
 import { openArchiveNotes, readUnacknowledgedWarnings } from "../../storage/archive/shipping/local-notes.ts";
-import { guardStart } from "./start-guard.ts";
+import { decideStart } from "./decide-start.ts";
 
 /** Creates an empty data directory, and a mock S3 bucket that contains an earlier market's archive. */
 async function setUpArchivedMarket(t: TestContext) {
@@ -20,7 +20,7 @@ async function setUpArchivedMarket(t: TestContext) {
   process.env = s3.environment;
   s3.stored.set(`${"a".repeat(32)}/market.json`, Buffer.from(`{"market":"stocks"}`));
   const start = { data, location: "s3://shop", name: "stocks", ignored: [] };
-  return { s3, data, up: () => guardStart(start, undefined, assert.fail) };
+  return { s3, data, up: () => decideStart(start, undefined, assert.fail) };
 }
 
 test("`up` finds an earlier market in the archive and refuses to create a new one, even if S3 answers 503 for a second", async (t) => {

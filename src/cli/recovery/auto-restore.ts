@@ -4,6 +4,7 @@ import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/
 import { isoTime } from "../../lib/iso-time.ts";
 import { poll } from "../../lib/waiting.ts";
 import { refuseInterruptedRestore } from "../../processes/supervisor/data-directory/data-directory.ts";
+import { recoverAdvice } from "../../protocol/recovery-advice.ts";
 import { listArchiveEnd } from "../../storage/archive/comparison/compare-log.ts";
 import { lastIgnoredIndex } from "../../storage/archive/comparison/ignored.ts";
 import { lastArchivedIndex } from "../../storage/archive/maintenance/inventory.ts";
@@ -30,8 +31,9 @@ import {
 import { type RestoreTarget, restoreInto } from "../restore/restore-market.ts";
 import { RestoreProgressReporter } from "../restore/restore-progress.ts";
 import { openSource } from "../restore/restore-source.ts";
-import type { StartContext } from "./start-guard.ts";
-import { restoreChoices } from "./start-refusals.ts";
+import type { StartContext } from "./start-context.ts";
+
+type ArchivedStart = StartContext & { readonly location: string };
 
 /** A running market writes to its archive at least this often, even when it is idle. */
 const archiveWriteIntervalMsMax = 75_000;
@@ -40,7 +42,7 @@ const warningName = "auto-restore";
 
 /** Restores the market into the data directory, or throws `CommandFailure`. */
 export async function autoRestore(
-  start: StartContext,
+  start: ArchivedStart,
   target: Omit<RestoreTarget, "directory">,
   say: (text: string) => void,
 ): Promise<void> {
@@ -95,7 +97,7 @@ interface ArchivedMarkets {
   readonly ignoredIds: readonly string[];
 }
 
-async function listArchivedMarkets({ location, name, ignored }: StartContext): Promise<ArchivedMarkets> {
+async function listArchivedMarkets({ location, name, ignored }: ArchivedStart): Promise<ArchivedMarkets> {
   const markets: MarketSummary[] = [];
   const ignoredIds: string[] = [];
   for (const folder of await listMarketFolders(
@@ -121,7 +123,7 @@ async function isIgnored({ id, objects }: MarketFolder, ignored: readonly string
 }
 
 async function chooseMarketToRestore(
-  start: StartContext,
+  start: ArchivedStart,
   markets: readonly MarketSummary[],
 ): Promise<MarketSummary> {
   const { data, location, name } = start;
@@ -135,14 +137,13 @@ async function chooseMarketToRestore(
   if (market === undefined) {
     throw usageFailure(
       `--auto-restore cannot tell which of these markets is the current one:\n${formatMarketList(markets)}`,
-      ...restoreChoices(start, markets),
-      "Or add --ignore-archived ID for each of the others, whose sales are then lost.",
+      recoverAdvice,
     );
   }
   if ((await readCurrentMetadata(market.objects)) !== undefined) return market;
   throw usageFailure(
     `${market.location}/market.json is missing or damaged, so the market's BAZAAR_TOKEN is unknown. Nothing was restored.`,
-    ...restoreChoices(start, [market]),
+    recoverAdvice,
     "If the market had a token, set BAZAAR_TOKEN when you start it.",
   );
 }

@@ -1,0 +1,38 @@
+/**
+ * Stores which archived sales the operator has given up, as values of `--ignore-archived`. They are kept where the log
+ * is, so that an empty host finds them, and an earlier copy of the market does not.
+ */
+import { join } from "node:path";
+import { writeDurably } from "../../lib/files/durable-file.ts";
+import { readTextFile } from "../../lib/files/text-file.ts";
+import { loadEngineAccess, type StartContext } from "./start-context.ts";
+
+type Place = Pick<StartContext, "data" | "engineUrl">;
+
+const pathIn = (data: string): string => join(data, "accepted-losses");
+const readKeys = (data: string): readonly string[] => readTextFile(pathIn(data))?.split("\n") ?? [];
+/** A decision holds for one market: the one with this id, or the one that is about to be created. */
+const prefixOf = (cluster = "new"): string => `accepted/${cluster}/`;
+
+export async function readAccepted({ data, engineUrl }: Place, cluster?: string): Promise<readonly string[]> {
+  const prefix = prefixOf(cluster);
+  const keys =
+    engineUrl === undefined
+      ? readKeys(data)
+      : (await (await loadEngineAccess()).withEngine(engineUrl, (engine) => engine.records(prefix))).keys();
+  return [...keys].filter((key) => key.startsWith(prefix)).map((key) => key.slice(prefix.length));
+}
+
+export async function storeAccepted(
+  { data, engineUrl }: Place,
+  cluster: string | undefined,
+  accepts: readonly string[],
+): Promise<void> {
+  const keys = accepts.map((each) => prefixOf(cluster) + each);
+  if (keys.length === 0) return;
+  if (engineUrl === undefined)
+    return writeDurably(pathIn(data), [...new Set([...readKeys(data), ...keys])].join("\n"));
+  await (await loadEngineAccess()).withEngine(engineUrl, async (engine) => {
+    for (const key of keys) await engine.addRecord(key, new Date().toISOString());
+  });
+}

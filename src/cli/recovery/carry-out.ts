@@ -1,0 +1,126 @@
+/**
+ * Carries out an operator's choice. A restore makes a new market, on an engine at the same address. Appending the
+ * missing entries to the old log would be unsafe: it may have forked, and clients may hold later positions.
+ */
+import { existsSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { present } from "../../lib/assert.ts";
+import { CommandFailure, exitCodes } from "../../lib/command-line/command-failure.ts";
+import { isoTime } from "../../lib/iso-time.ts";
+import { replicaFilesOf } from "../../processes/inspection/replica-files.ts";
+import {
+  containsCluster,
+  prepareForRestore,
+} from "../../processes/supervisor/data-directory/data-directory.ts";
+import { listArchiveEnd } from "../../storage/archive/comparison/compare-log.ts";
+import { lastArchivedIndex } from "../../storage/archive/maintenance/inventory.ts";
+import { openArchive, restoreRetries } from "../../storage/archive/objects/location.ts";
+import { ArchiveFailure } from "../../storage/archive/objects/objects.ts";
+import { listWholeFolders, splitByTimeline } from "../../storage/archive/restore/market-summary.ts";
+import { deleteArchiveNotes } from "../../storage/archive/shipping/local-notes.ts";
+import { backUpFiles } from "../../storage/backup/back-up-files.ts";
+import { formatLossCauses } from "../../storage/backup/lost-database.ts";
+import { openFileOutput } from "../../storage/backup/output.ts";
+import { readMarketOrigin } from "../restore/backup-origin.ts";
+import { rebuildDatabases } from "../restore/rebuild-database.ts";
+import { type RestoreTarget, restoreInto } from "../restore/restore-market.ts";
+import { withProgress } from "../restore/restore-progress.ts";
+import { openSource } from "../restore/restore-source.ts";
+import { storeAccepted } from "./accepted-losses.ts";
+import type { Evidence } from "./evidence.ts";
+import type { Choice } from "./plan.ts";
+import { restoreOnEngine } from "./restore-on-engine.ts";
+
+type Say = (line: string) => void;
+
+/**
+ * Returns the data directory of the restored market, if the choice is a restore. The caller holds the lock of the data
+ * directory, unless it continues a running market.
+ */
+export async function carryOut(
+  choice: Choice,
+  evidence: Evidence,
+  target: Omit<RestoreTarget, "directory">,
+  say: Say,
+): Promise<string | undefined> {
+  const { start, cluster, facts, losses } = evidence;
+  if (choice.action === "continue" || choice.action === "create") {
+    if (losses !== undefined && facts.log === "embedded") await rebuildFromArchive(evidence, say);
+    await storeAccepted(start, cluster?.file.cluster, choice.accepts);
+    return undefined;
+  }
+  const directory = containsCluster(start.data) ? unusedDirectory(start.data) : start.data;
+  const [rescue, untilMs] = [
+    join(start.data, "rescue.tmp"),
+    facts.contents[choice.source ?? "disk"]?.untilMs,
+  ];
+  const until = untilMs === undefined ? undefined : isoTime(untilMs);
+  const giveUpOthers = async (id: string): Promise<void> =>
+    await storeAccepted({ ...start, data: directory }, id, await listHistoryEnds(evidence));
+  await withProgress(say, async (output) => {
+    if (choice.source === undefined) await backUpDisk(evidence, rescue);
+    prepareForRestore(directory);
+    await deleteArchiveNotes(directory);
+    const source = await openSource(choice.source ?? rescue, { data: directory, until }, output);
+    const restore = start.engineUrl === undefined ? restoreInto : restoreOnEngine.bind(undefined, evidence);
+    await restore({ ...target, directory, beforeCompletion: giveUpOthers }, source, output).finally(() =>
+      source.close?.(),
+    );
+  }).finally(() => rmSync(rescue, { force: true }));
+  return directory;
+}
+
+/** A new directory inside the data directory. A service may be unable to write elsewhere, and in a container nothing else persists. */
+function unusedDirectory(data: string, attempt = 1): string {
+  const path = `${data}/restored${attempt === 1 ? "" : `-${attempt}`}`;
+  return existsSync(path) ? unusedDirectory(data, attempt + 1) : path;
+}
+
+async function backUpDisk({ start: { data }, newestReplica }: Evidence, path: string): Promise<void> {
+  const files = replicaFilesOf(data, present(newestReplica, "a replica with a database"));
+  const output = await openFileOutput(path, true);
+  try {
+    await backUpFiles(files, readMarketOrigin(data), output, new AbortController().signal);
+  } catch (error) {
+    await output.discard();
+    throw error;
+  }
+  await output.finish();
+}
+
+/**
+ * Returns `ID@INDEX` for the end of each history that was compared, and so counted. They are listed again, because
+ * archiving the old log's end may have made a new one.
+ */
+async function listHistoryEnds({
+  start: { location },
+  facts,
+  findings,
+}: Evidence): Promise<readonly string[]> {
+  const isListed = findings.some(({ of, verdict }) => of === "archive" && verdict.kind === "clear");
+  if (location === undefined || !isListed) return [];
+  const unchecked = facts.histories.filter(({ verdict }) => verdict === "unchecked");
+  const ends: string[] = [];
+  const storage = openArchive(location, process.env, restoreRetries);
+  for (const folder of await listWholeFolders(storage, location)) {
+    // The next start compares a folder that cannot be listed now.
+    for (const { id, objects } of await splitByTimeline(folder, true).catch(() => []))
+      if (!unchecked.some((each) => each.id === id || each.id === folder.id))
+        ends.push(`${id}@${lastArchivedIndex(await listArchiveEnd(objects, 0))}`);
+  }
+  return ends;
+}
+
+/** Rebuilds the lost databases of a market with an embedded log. */
+export async function rebuildFromArchive({ start, losses = [] }: Evidence, say: Say): Promise<void> {
+  const archive = present(start.location, "the archive to rebuild from");
+  say(`${formatLossCauses(losses)}\nRebuilding the database from ${archive} and the log. Check the disk.`);
+  await withProgress(say, (output) => rebuildDatabases(archive, start, output)).catch((error: unknown) => {
+    if (!(error instanceof ArchiveFailure)) throw error;
+    throw new CommandFailure(
+      exitCodes.failure,
+      `Bazaar cannot read the archive ${archive}: ${error.message}`,
+      ["Try again when it can be read."],
+    );
+  });
+}

@@ -1,0 +1,66 @@
+/** Detects that all replicas of a market with an embedded log have lost their databases. Such a market would wait forever. */
+import {
+  allReplicaFiles,
+  type ReplicaFiles,
+  usesEmbeddedLog,
+} from "../../processes/inspection/replica-files.ts";
+import type { Deployment } from "../../protocol/recovery-advice.ts";
+import {
+  type DatabaseLoss,
+  findDatabaseLoss,
+  findLossOnAllReplicas,
+  formatRecoveryAdvice,
+  readLastCompactedIndex,
+} from "../../storage/backup/lost-database.ts";
+import { StoreDamage } from "../../storage/sqlite/file/damage.ts";
+
+type Warn = (message: string) => void;
+
+/**
+ * Returns the files of all replicas. Returns none if the log is in etcd or PostgreSQL, because another host, currently
+ * down, may then still have a usable database.
+ */
+const embeddedLogReplicas = (data: string): readonly ReplicaFiles[] =>
+  usesEmbeddedLog(data) ? allReplicaFiles(data) : [];
+
+/** If the market has no usable database, returns the cause and the commands that recover it. The market may be running. */
+export async function lostDatabaseAdvice(market: Deployment): Promise<string | undefined> {
+  const losses = await findDatabaseLosses(market.data);
+  return losses && formatRecoveryAdvice(losses, market);
+}
+
+/**
+ * Says why each database is unusable, if all are. With `warn`, it also opens them as their replicas would, which needs
+ * the lock of the data directory.
+ */
+export const findDatabaseLosses = (data: string, warn?: Warn): Promise<readonly DatabaseLoss[] | undefined> =>
+  findLossOnAllReplicas(
+    embeddedLogReplicas(data),
+    async (files) =>
+      (await findDatabaseLoss(files.directory)) ?? (warn && (await detectDamageOnOpen(files, warn))),
+  );
+
+/** Detects database damage before the replica starts, so that this run of `up` can repair it. */
+async function detectDamageOnOpen(
+  { directory, identity }: ReplicaFiles,
+  warn: Warn,
+): Promise<DatabaseLoss | undefined> {
+  if ((await readLastCompactedIndex(directory)) === 0) return undefined;
+  const { openSqliteStore } = await import("../../storage/sqlite/open-sqlite-store.ts");
+  try {
+    const { store } = await openSqliteStore({
+      dir: directory,
+      identity,
+      create: false,
+      canRefill: () => Promise.resolve(false),
+      onFatal: ({ message }) => warn(message),
+      onFull: (full) => full && warn(`The disk of ${directory} is full: waiting for space.`),
+    });
+    await store.close();
+    return undefined;
+  } catch (error) {
+    // Report only database damage here. After any other error, the other replicas can still start, and this replica
+    // reports the error itself.
+    return error instanceof StoreDamage ? { directory, cause: error.message, isDamaged: true } : undefined;
+  }
+}

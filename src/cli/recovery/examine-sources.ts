@@ -1,0 +1,56 @@
+/** The costly part of gathering facts: reads the databases, the log and the archive, and compares them. */
+import { basename, join } from "node:path";
+import type { LocalData } from "../../storage/archive/comparison/compare-folder.ts";
+import { readLocalHistory } from "../../storage/archive/comparison/local-history.ts";
+import { readAccepted } from "./accepted-losses.ts";
+import { examineArchive } from "./archive-facts.ts";
+import { type Evidence, type Inquiry, originOf } from "./evidence.ts";
+import { withLocalReplicas } from "./local-replicas.ts";
+import { isDisputed } from "./plan.ts";
+import { loadEngineAccess } from "./start-context.ts";
+
+function once<Value>(compute: () => Promise<Value>): () => Promise<Value> {
+  let value: Promise<Value> | undefined;
+  return () => (value ??= compute());
+}
+
+export function examineSources(
+  basic: Evidence,
+  { by, isRunning, say, scratch }: Inquiry & { readonly scratch: string },
+): Promise<Evidence> {
+  const { start, cluster, record } = basic;
+  // Watching a stopped market takes seconds, so an ordinary start does not ask.
+  const runs = once(async () => {
+    if (isRunning !== undefined || start.engineUrl === undefined || !record) return isRunning === true;
+    return (await (await loadEngineAccess()).pollForLeaderActivity(start.engineUrl, record)) === true;
+  });
+  return withLocalReplicas(basic, by === "recover", async (local) => {
+    const { replicas, newest, disk } = local;
+    const scratchFor = ({ id, location }: { readonly id: string; readonly location: string }): string => {
+      say(`replaying ${location} to see whether it has sales that this market lacks`);
+      return join(scratch, id);
+    };
+    const data: LocalData | undefined = cluster && {
+      origin: originOf(cluster),
+      replicas,
+      recentIndex: Math.max(record?.last ?? 0, newest?.database?.index ?? 0),
+      ifStopped: once(async () =>
+        (await runs()) ? undefined : { history: await readLocalHistory(replicas), scratchFor },
+      ),
+    };
+    const ignored = [...new Set([...start.ignored, ...(await readAccepted(start, cluster?.file.cluster))])];
+    const { findings, earlier, ...archived } = await examineArchive(
+      { ...basic, ignored },
+      data,
+      by === "recover",
+    );
+    const matters = by === "recover" || archived.histories.some(isDisputed);
+    const log = matters && (await runs()) ? "running" : basic.facts.log;
+    const facts = { ...basic.facts, ...archived, disk, log };
+    const newestReplica = newest && basename(newest.directory);
+    const evidence = { ...basic, facts, ignored, findings, earlier, newestReplica };
+    if (by !== "recover") return evidence;
+    const { countContents } = await import("./count-contents.ts");
+    return { ...evidence, facts: { ...facts, contents: await countContents(evidence, local, scratch, say) } };
+  });
+}

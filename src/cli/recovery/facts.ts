@@ -1,0 +1,42 @@
+/** Gathers the facts about disk, log and archive from which plan.ts decides. It writes only scratch files. */
+
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import { isOtherMarketsLog } from "../../replication/external/verify-log-history.ts";
+import { findDatabaseLosses } from "./database-losses.ts";
+import type { Evidence, Inquiry } from "./evidence.ts";
+import type { Facts } from "./plan.ts";
+import { loadEngineAccess, type StartContext } from "./start-context.ts";
+
+/** Throws `CommandFailure` if etcd or PostgreSQL cannot be reached. */
+export async function gatherFacts(start: StartContext, inquiry: Inquiry): Promise<Evidence> {
+  const { by } = inquiry;
+  const basic = await gatherBasicFacts(start, inquiry);
+  const isForeign = basic.facts.log === "sealed" || basic.facts.disk === "other-market";
+  // Without an archive there is nothing to compare before a start: each replica checks its own log.
+  if (isForeign || (start.location === undefined && by !== "recover")) return basic;
+  const { examineSources } = await import("./examine-sources.ts");
+  const scratch = join(start.data, `comparison-${by}.tmp`);
+  const removeScratch = (): void => rmSync(scratch, { recursive: true, force: true });
+  removeScratch();
+  return await examineSources(basic, { ...inquiry, scratch }).finally(removeScratch);
+}
+
+async function gatherBasicFacts(start: StartContext, inquiry: Inquiry): Promise<Evidence> {
+  const { data, engineUrl, ignored, joins = false, hasCreator = false, autoRestores = false } = start;
+  const hasDisk = inquiry.cluster !== undefined && inquiry.cluster.file.replicas?.length !== 0;
+  const record =
+    engineUrl === undefined ? undefined : await (await loadEngineAccess()).readLogRecord(engineUrl);
+  const cluster = hasDisk || record !== undefined ? inquiry.cluster : undefined;
+  const opens = autoRestores && inquiry.by === "up";
+  const losses = hasDisk ? await findDatabaseLosses(data, opens ? inquiry.say : undefined) : undefined;
+  let disk: Facts["disk"] = hasDisk ? (losses ? "no-database" : "intact") : "empty";
+  let log: Facts["log"] = engineUrl === undefined ? "embedded" : "absent";
+  if (record !== undefined && cluster !== undefined) {
+    log = record.replacedBy === undefined ? "stopped" : "sealed";
+    if (isOtherMarketsLog(record, cluster.file.cluster)) disk = "other-market";
+  }
+  const settings = { joins, mayCreate: !joins || hasCreator, autoRestores };
+  const facts: Facts = { disk, log, archive: "none", histories: [], contents: {}, ...settings };
+  return { start, cluster, facts, record, losses, ignored, findings: [], earlier: [] };
+}

@@ -1,0 +1,174 @@
+/** Puts a plan into words: the refusal of a start, and the report of `recover`. */
+import { present, unreachable } from "../../lib/assert.ts";
+import { CommandFailure, exitCodes } from "../../lib/command-line/command-failure.ts";
+import { isoTime } from "../../lib/iso-time.ts";
+import { countWithNoun } from "../../protocol/process-events.ts";
+import { recoverAdvice, replacedLogRefusal } from "../../protocol/recovery-advice.ts";
+import {
+  describeMissingSales,
+  hasDefiniteMissingSales,
+} from "../../storage/archive/comparison/record-findings.ts";
+import { formatMarketList } from "../../storage/archive/restore/market-summary.ts";
+import { formatRecoveryAdvice } from "../../storage/backup/lost-database.ts";
+import type { Evidence } from "./evidence.ts";
+import { type Choice, type Count, type Facts, isDisputed, localSources, type Plan } from "./plan.ts";
+import { deploymentOf } from "./start-context.ts";
+
+const elsewhereAdvice =
+  "If the market runs at another address, or can be started there, do not restore it: give --join its address, and --data an empty directory.";
+
+function listMissingSales({ findings, earlier }: Evidence): string {
+  const all = [...findings, ...earlier];
+  const related = all.flatMap(({ location, verdict }) =>
+    verdict.kind === "missing" ? `  ${location}  ${describeMissingSales(verdict.sales)}` : [],
+  );
+  const unrelated = all.flatMap(({ verdict }) => (verdict.kind === "unrelated" ? verdict.summary : []));
+  return ["", ...related, formatMarketList(unrelated)].join("\n").trimEnd();
+}
+
+/** Says what is wrong, followed by any advice. */
+export function explainReason(evidence: Evidence, reason: NonNullable<Plan["reason"]>): readonly string[] {
+  const { start, cluster, facts, findings, earlier, losses, record } = evidence;
+  const { data, location } = start;
+  switch (reason) {
+    case "replaced":
+      return [replacedLogRefusal, "To undo that restore, restore this market's newest state in its turn."];
+    case "other-market":
+      return [
+        `The log at this address belongs to another market than the one in ${data}.`,
+        "Check the address and --data. If a recovery has replaced this market, use --join with an empty data directory.",
+      ];
+    case "no-market":
+      return ["There is no market at this address.", "Check --join, --archive and --market."];
+    case "log-lost":
+      return [
+        `The log has lost entries that the market in ${data} had, so it could sell the same goods again.${listMissingSales(evidence)}`,
+      ];
+    case "missing-sales": {
+      const isCertain = [...findings, ...earlier].some(({ verdict }) => hasDefiniteMissingSales(verdict));
+      const problem = cluster
+        ? `The archive ${isCertain ? "has" : "may have"} sales that the market in ${record ? "etcd or PostgreSQL" : data} lacks, so it could sell, ship or refund the same goods again.`
+        : `${data} has no market, but the archive has the market ${JSON.stringify(start.name)}. A new market would sell its units again.`;
+      return [
+        problem + listMissingSales(evidence),
+        start.engineUrl
+          ? elsewhereAdvice
+          : "If newer data is elsewhere, mount that volume or correct --data.",
+      ];
+    }
+    case "successor-ran":
+      return [
+        `The market at this address was restored to ${facts.histories.find(isDisputed)?.location}, and the restored one has run since. Both would sell the same units.`,
+        elsewhereAdvice,
+      ];
+    case "no-database":
+      return [losses ? formatRecoveryAdvice(losses, deploymentOf(start)) : "This host has no database."];
+    case "unconfirmed": {
+      const [unchecked] = findings.flatMap(({ location, verdict }) =>
+        verdict.kind === "unchecked"
+          ? `${location} cannot be compared with the market: ${verdict.reason}.`
+          : [],
+      );
+      return [
+        facts.archive === "short-of-log"
+          ? `${location} lacks the market's entries up to ${record?.base.index}.`
+          : (unchecked ?? `${location} cannot be read.`),
+        "Check --archive, and that its volume is mounted.",
+      ];
+    }
+    default:
+      return unreachable(reason);
+  }
+}
+
+export function refusalOf(evidence: Evidence, plan: Plan): CommandFailure {
+  const [problem = "", ...advice] = explainReason(evidence, present(plan.reason, "the reason to refuse"));
+  const isFault = plan.reason === "unconfirmed" || evidence.losses !== undefined;
+  const outcome = evidence.cluster ? "The market was not started." : "No new market was created.";
+  return new CommandFailure(isFault ? exitCodes.failure : exitCodes.usage, `${problem}\n${outcome}`, [
+    ...advice,
+    ...(evidence.facts.histories.some(isDisputed) ? [recoverAdvice] : []),
+  ]);
+}
+
+const states: { readonly [Name in "disk" | "log" | "archive"]: Record<Facts[Name], string> } = {
+  disk: {
+    empty: "no market",
+    intact: "a market",
+    "no-database": "no usable database",
+    "ahead-of-log": "ahead of the log",
+    "other-market": "another market than the log's",
+  },
+  log: {
+    embedded: "kept on the disk",
+    absent: "none at this address",
+    stopped: "no host leads",
+    running: "the market runs",
+    sealed: "sealed by a restore",
+  },
+  archive: {
+    none: "not examined",
+    unreadable: "cannot be compared",
+    "short-of-log": "ends before the log begins",
+    read: "compared",
+  },
+};
+
+const steps: Record<Plan["step"], string> = {
+  create: "A start creates a new market.",
+  start: "A host can start.",
+  rebuild: "A start rebuilds the database from the archive and the log.",
+  restore: "A start restores the market from the archive, if it is clear which history is current.",
+  wait: "A start replays the log. If that is trimmed, it needs another host's database, or --auto-restore.",
+  refuse: "A start is refused.",
+};
+
+function describeCount(count: Count | undefined): string {
+  if (count === undefined || (!count.isExact && count.orders === 0)) return "an unknown number of orders";
+  return `${count.isExact ? "" : "at least "}${countWithNoun(count.orders, "order")}`;
+}
+
+function describeChoice({ id, action, source = "", keeps, loses, accepts }: Choice, facts: Facts): string {
+  const untilMs = facts.contents[source]?.untilMs;
+  const what = {
+    continue: "Continue from the log.",
+    create: "Create a new market.",
+    "restore-disk": "Restore the database on this disk.",
+    "restore-archive": `Restore ${source}${untilMs === undefined ? "" : `, which is damaged after ${isoTime(untilMs)}`}.`,
+  }[action];
+  const others =
+    loses.others > 0 ? `, and up to ${loses.others} of the holds, shipments, refunds and cancellations` : "";
+  const later = accepts.length > 0 ? " Later sales of a copy that still runs are given up too." : "";
+  return `  --choose ${id}\n      ${what}\n      Keeps ${describeCount(keeps)}. Loses ${describeCount(loses)}${others}.${later}`;
+}
+
+export function reportText(evidence: Evidence, { step, reason, choices }: Plan): string {
+  const { facts } = evidence;
+  const holds = (source: "disk" | "log"): string =>
+    localSources(facts).includes(source) ? `; ${describeCount(facts.contents[source])}` : "";
+  const sources = [
+    `disk     ${states.disk[facts.disk]}${holds("disk")}`,
+    `log      ${states.log[facts.log]}${holds("log")}`,
+    `archive  ${states.archive[facts.archive]}`,
+    ...facts.histories
+      .filter(({ verdict, location }) => verdict !== "clear" || facts.contents[location])
+      .map(({ location }) => `         ${location}  ${describeCount(facts.contents[location])}`),
+  ];
+  const decision = [
+    ...(reason ? explainReason(evidence, reason) : []),
+    reason === "log-lost" ? "A host that starts on this disk takes no orders." : steps[step],
+    ...(reason && facts.log === "running" ? ["To be offered a restore, stop every host first."] : []),
+  ];
+  const offer = [
+    "Choose the history that served your customers, and repeat this command with its flag. Stop the others: they may be copies or trials.",
+    ...choices.map((choice) => describeChoice(choice, facts)),
+    "Orders that reached none of these places cannot be counted. The units of lost orders are on sale again, and new orders may get their numbers.",
+    ...(choices.some(({ action }) => action.startsWith("restore"))
+      ? [
+          "Before a restore, end every host of the old market, also paused ones: both would sell the same units.",
+        ]
+      : []),
+  ];
+  const paragraphs = [sources, decision, choices.length > 0 ? offer : ["There is nothing to choose."]];
+  return `${paragraphs.map((lines) => lines.join("\n")).join("\n\n")}\nNothing was changed.\n`;
+}

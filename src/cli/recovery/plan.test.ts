@@ -1,0 +1,179 @@
+/** Checks the plan's laws over all combinations of facts, and its counts against sets of orders. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { integerBetween, seededRandom } from "../../lib/random.ts";
+import { type Facts, type History, type Plan, planRecovery } from "./plan.ts";
+
+/** Each source's orders, one letter each. Capitals are refunded. */
+function contentsOf(sources: Readonly<Record<string, string>>): Facts["contents"] {
+  const count = (orders: readonly string[]) => ({
+    orders: orders.length,
+    others: orders.filter((order) => order < "a").length,
+  });
+  const map = <Value>(of: (orders: string[]) => Value) =>
+    Object.fromEntries(Object.entries(sources).map(([name, orders]) => [name, of([...orders])]));
+  return map((own) => ({
+    ...count(own),
+    isExact: true,
+    shared: map((other) => count(own.filter((order) => other.includes(order)))),
+  }));
+}
+
+const history = (id: string, verdict: History["verdict"]): History => ({
+  id,
+  location: id,
+  verdict,
+  accept: id,
+});
+const possible = (id: string): History[][] => [
+  [],
+  ...(["clear", "missing", "successor-ran", "unchecked"] as const).map((verdict) => [history(id, verdict)]),
+];
+
+const values: { readonly [Name in keyof Facts]: readonly Facts[Name][] } = {
+  disk: ["empty", "intact", "no-database", "ahead-of-log", "other-market"],
+  log: ["embedded", "absent", "stopped", "running", "sealed"],
+  archive: ["none", "unreadable", "short-of-log", "read"],
+  histories: possible("x").flatMap((x) => possible("y").map((y) => [...x, ...y])),
+  contents: [{}, contentsOf({ disk: "ab", log: "a", x: "abc", y: "ad" })],
+  joins: [false, true],
+  mayCreate: [false, true],
+  autoRestores: [false, true],
+};
+
+const has = ({ histories }: Facts, ...verdicts: string[]): boolean =>
+  histories.some(({ verdict }) => verdicts.includes(verdict));
+const isForeign = ({ disk, log }: Facts): boolean => log === "sealed" || disk === "other-market";
+const hasNoMarket = ({ disk, log }: Facts): boolean =>
+  disk === "empty" && ["embedded", "absent"].includes(log);
+const hasLostLog = ({ disk, log }: Facts): boolean =>
+  disk === "ahead-of-log" || (log === "absent" && disk !== "empty");
+const isDoubtful = ({ archive }: Facts): boolean => archive === "unreadable" || archive === "short-of-log";
+const sells = ({ step, reason }: Plan): boolean =>
+  !["refuse", "restore"].includes(step) && reason !== "log-lost";
+const restoresOf = ({ choices }: Plan) => choices.filter(({ action }) => action.startsWith("restore"));
+
+/** For each law, whether it applies, and whether it holds. */
+const laws: Record<string, (facts: Facts, plan: Plan) => readonly [boolean, boolean]> = {
+  "a sealed log, or another market's, is neither used nor replaced": (facts, { step, choices }) => [
+    isForeign(facts),
+    step === "refuse" && choices.length === 0,
+  ],
+  "a stopped market does not sell beside a disputed history": (facts, plan) => [
+    has(facts, "missing", "successor-ran") && facts.log !== "running",
+    !sells(plan),
+  ],
+  "a lost log is never continued": (facts, plan) => [
+    hasLostLog(facts),
+    !sells(plan) && restoresOf(plan).length === plan.choices.length,
+  ],
+  "a running market can be joined, and is never restored": (facts, plan) => [
+    facts.log === "running" && !isForeign(facts),
+    plan.step === "start" && restoresOf(plan).length === 0,
+  ],
+  "a market is created only where there is none, and only if the settings allow it": (facts, plan) => [
+    plan.step === "create" || plan.choices.some(({ action }) => action === "create"),
+    hasNoMarket(facts) && facts.mayCreate,
+  ],
+  "--auto-restore creates a market only with --join, after reading the whole archive": (facts, { step }) => [
+    step === "create" && facts.autoRestores,
+    facts.joins && facts.archive !== "unreadable" && !has(facts, "unchecked"),
+  ],
+  "only --auto-restore changes data unasked, and it replaces no market": (facts, { step }) => [
+    step === "restore" || step === "rebuild",
+    facts.autoRestores && (step === "restore" ? hasNoMarket(facts) && !facts.joins : facts.disk !== "intact"),
+  ],
+  "current data starts, even if the archive cannot be read": (facts, { step, choices }) => [
+    facts.disk === "intact" &&
+      !isForeign(facts) &&
+      !hasLostLog(facts) &&
+      !has(facts, "missing", "successor-ran"),
+    step === "start" && choices.length === 0,
+  ],
+  "the archive vouches for an empty host's log exactly if it reaches it and disputes nothing": (
+    facts,
+    plan,
+  ) => [
+    facts.disk === "empty" && facts.log === "stopped",
+    (plan.reason === "no-database") === !(isDoubtful(facts) || has(facts, "missing", "successor-ran")),
+  ],
+  "a refusal has a reason": (_, { step, reason }) => [step === "refuse", reason !== undefined],
+  "exactly the disputed histories that can be read are offered": (facts, { choices }) => [
+    !isForeign(facts) && facts.log !== "running",
+    facts.histories.every(
+      ({ location, verdict }) =>
+        choices.some(({ source }) => source === location) ===
+        (location in facts.contents && ["missing", "successor-ran"].includes(verdict)),
+    ),
+  ],
+  "the accepted losses of a choice end the refusal": (facts, { choices }) => {
+    const { accepts = [] } = choices.find((choice) => choice.accepts.length > 0) ?? {};
+    const histories = facts.histories.filter(({ accept }) => !accepts.includes(accept));
+    const disk = facts.disk === "no-database" ? "intact" : facts.disk;
+    return [accepts.length > 0, accepts.length > 0 && sells(planRecovery({ ...facts, disk, histories }))];
+  },
+  "choices have different ids": (_, { choices }) => [
+    choices.length > 1,
+    new Set(choices.map(({ id }) => id)).size === choices.length,
+  ],
+};
+
+test("the plan keeps its laws for every combination of facts", () => {
+  const combinations = Object.entries(values).reduce<object[]>(
+    (all, [name, options]) => all.flatMap((facts) => options.map((value) => ({ ...facts, [name]: value }))),
+    [{}],
+  ) as Facts[];
+  const [named, unused] = [Object.entries(laws), new Set(Object.keys(laws))];
+  for (const facts of combinations) {
+    const plan = planRecovery(facts);
+    for (const [name, law] of named) {
+      const [applies, holds] = law(facts, plan);
+      if (applies) unused.delete(name);
+      if (applies && !holds) assert.fail(`${name}: ${JSON.stringify({ facts, plan })}`);
+    }
+  }
+  assert.deepEqual([combinations.length, [...unused]], [40_000, []]);
+});
+
+const choicesFor = (sources: Record<string, string>, disk: Facts["disk"] = "empty"): Plan["choices"] =>
+  planRecovery({
+    ...{ disk, log: "stopped", archive: "read", joins: true, mayCreate: true, autoRestores: true },
+    histories: [history("x", "missing"), history("y", "missing")],
+    contents: contentsOf(sources),
+  }).choices;
+
+test("in any tree of histories, a choice loses exactly the sales that another source has and its own lacks", () => {
+  const random = seededRandom(1);
+  for (let round = 0; round < 300; round++) {
+    const [unsold, sources] = [[..."aBcdEFghIjkL"], {} as Record<string, string>];
+    for (const name of round % 2 ? ["x", "log", "y"] : ["y", "disk", "x", "log"]) {
+      const parent = Object.values(sources)[integerBetween(random, 0, 2)] ?? "";
+      const own = unsold.splice(0, integerBetween(random, 0, 3));
+      sources[name] = parent.slice(0, integerBetween(random, 0, 5)) + own.join("");
+    }
+    const choices = choicesFor(sources, "disk" in sources ? "ahead-of-log" : "empty");
+    assert.equal(choices.length, 3);
+    for (const { action, source = action === "continue" ? "log" : "disk", keeps, loses } of choices) {
+      const kept = new Set(sources[source]);
+      const lost = [...new Set(Object.values(sources).join(""))].filter((order) => !kept.has(order));
+      const others = lost.filter((order) => /[A-Z]/.test(order)).length;
+      assert.deepEqual([keeps.orders, loses], [kept.size, { orders: lost.length, others, isExact: true }]);
+    }
+  }
+});
+
+test("a further sale outdates every restore, but not the choice to continue", () => {
+  const before = choicesFor({ log: "a", x: "ab", y: "ac" }).map(({ id }) => id);
+  const lasting = choicesFor({ log: "a", x: "ab", y: "acd" }).filter(({ id }) => before.includes(id));
+  assert.deepEqual(
+    lasting.map(({ action }) => action),
+    ["continue"],
+  );
+});
+
+test("no loss is called exact while a disputed history cannot be counted", () => {
+  assert.deepEqual(
+    choicesFor({ log: "a", x: "ab" }).map(({ loses }) => loses.isExact),
+    [false, false],
+  );
+});

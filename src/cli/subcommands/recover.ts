@@ -1,0 +1,111 @@
+/** `recover`: shows what disk, log and archive hold, and carries out the operator's choice among them. */
+import { resolve } from "node:path";
+import {
+  CommandFailure,
+  type ExitCode,
+  exitCodes,
+  usageFailure,
+} from "../../lib/command-line/command-failure.ts";
+import { quoteForMessage } from "../../lib/command-line/flags.ts";
+import { quoteForShell } from "../../lib/quote-for-shell.ts";
+import {
+  isBeingRestored,
+  type OpenedCluster,
+  prepareDirectory,
+  readCluster,
+  readSecret,
+} from "../../processes/supervisor/data-directory/data-directory.ts";
+import { lockDataDirectory } from "../../processes/supervisor/data-directory/data-directory-lock.ts";
+import { allocateHostNumber, defaultHostName } from "../../processes/supervisor/hosts/host-identity.ts";
+import { readLogRecord, readMarketToJoin } from "../../processes/supervisor/hosts/shared-market.ts";
+import { isDirectoryLocked } from "../../storage/sqlite/file/directory-lock.ts";
+import { rewriteCommandHints } from "../arguments/invocation.ts";
+import type { FlagsOf } from "../arguments/subcommand-table.ts";
+import { carryOut } from "../recovery/carry-out.ts";
+import type { Evidence } from "../recovery/evidence.ts";
+import { gatherFacts } from "../recovery/facts.ts";
+import { type Plan, planRecovery } from "../recovery/plan.ts";
+import { reportText } from "../recovery/plan-text.ts";
+import { startContextOf } from "../recovery/start-context.ts";
+import { chooseMarket } from "../startup/market-choice.ts";
+import { marketOfDialect } from "../startup/up-options.ts";
+
+type Flags = FlagsOf<"up"> & FlagsOf<"recover">;
+
+interface Outcome {
+  readonly text: string;
+  /** `data` is the directory on which the first host must start. */
+  readonly done?: { readonly choice: string; readonly data?: string };
+}
+
+const say = (line: string): boolean => process.stderr.write(`${line}\n`);
+
+export async function run(flags: Flags): Promise<ExitCode> {
+  const [data, { engine, url }] = [resolve(flags.data), flags.join ?? flags.log];
+  if (!isBeingRestored(data)) prepareDirectory(data, "--data DIR");
+  const isBesideHost = isDirectoryLocked(data) && !flags.choose?.startsWith("restore");
+  const advice = "A restore needs a stopped market: run `bazaar down` on every host.";
+  const lock = isBesideHost ? undefined : await lockDataDirectory(data, { advice });
+  try {
+    const cluster = readCluster(data, { engine }) ?? (await readMarketOnEngine(url));
+    const start = startContextOf(flags, cluster?.file.market.name ?? (await requestedName(flags)));
+    const isRunning = url === undefined ? isBesideHost : undefined;
+    const evidence = await gatherFacts(start, { by: "recover", cluster, isRunning, say });
+    const [{ facts }, plan] = [evidence, planRecovery(evidence.facts)];
+    const { text, done }: Outcome =
+      flags.choose === undefined
+        ? { text: reportText(evidence, plan) }
+        : await choose(flags.choose, plan, evidence, flags);
+    const json = `${JSON.stringify({ facts, plan, done }, undefined, 2)}\n`;
+    process.stdout.write(flags.json ? json : rewriteCommandHints(text, process.env));
+    return exitCodes.ok;
+  } finally {
+    lock?.release();
+  }
+}
+
+const requestedName = async ({ market, dialect }: Flags): Promise<string> =>
+  (market === undefined && dialect ? marketOfDialect(dialect) : await chooseMarket(market ?? "stocks")).name;
+
+async function readMarketOnEngine(url: string | undefined): Promise<OpenedCluster | undefined> {
+  if (url === undefined || (await readLogRecord(url)) === undefined) return undefined;
+  const secret = process.env.BAZAAR_SECRET;
+  if (secret) return { file: { ...(await readMarketToJoin(url, secret)), replicas: [] }, secret };
+  throw usageFailure(
+    "The data directory has no market, so `recover` needs the market's secret.",
+    "Set BAZAAR_SECRET as for --join, or give --data a host's directory.",
+  );
+}
+
+async function choose(id: string, plan: Plan, evidence: Evidence, flags: Flags): Promise<Outcome> {
+  const choice = plan.choices.find((each) => each.id === id);
+  if (choice === undefined)
+    throw new CommandFailure(
+      exitCodes.failure,
+      `${quoteForMessage(id)} is not among the choices now. Nothing was changed.`,
+      [
+        "A market may have run since it was offered. Run this command without --choose to see the current choices.",
+      ],
+    );
+  const log = flags.join ?? flags.log;
+  const name = evidence.cluster?.file.host?.name ?? flags["host-name"] ?? defaultHostName();
+  const host =
+    log.url !== undefined && choice.action.startsWith("restore")
+      ? { name, number: await allocateHostNumber(log.url, name) }
+      : undefined;
+  const orders = flags.standalone ? "1" : flags.orders;
+  const data = await carryOut(choice, evidence, { log, host, orders }, say);
+  if (data === undefined)
+    return { text: "The choice is stored. Hosts start with their usual settings.\n", done: { choice: id } };
+  const resume = "Then run `bazaar doctor`, which lists the keys, sales and webhooks to resume.\n";
+  if (flags.join && flags["auto-restore"] && readSecret(data) === process.env.BAZAAR_SECRET)
+    return {
+      text: `Restored. Start the hosts with their usual settings, on empty data directories. ${resume}`,
+      done: { choice: id },
+    };
+  const others = log.url ? "Other hosts join with empty data directories, and that directory's secret. " : "";
+  return {
+    text: `Restored. Start the market with \`bazaar up --data ${quoteForShell(data)}\` and its other settings. ${others}${resume}`,
+    done: { choice: id, data },
+  };
+}
