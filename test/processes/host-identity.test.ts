@@ -86,6 +86,10 @@ test("hosts keep their identity", { skip }, async (t) => {
     assert.equal((await readRecord(url, "a")).run, run);
   });
 
+  await t.test("an empty host is refused if it reaches a running host with its name", async (part) => {
+    await assert.rejects(joinMarket(part, "a", url, readMarketSecret(a)), /exited with 2[\s\S]*another name/);
+  });
+
   await t.test("a start does not call a stopped host up", async () => {
     await Promise.all([a.stop(), b.stop()]);
     await a.up();
