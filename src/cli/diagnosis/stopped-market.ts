@@ -2,6 +2,7 @@
 
 import { resolve } from "node:path";
 import { CommandFailure } from "../../lib/command-line/command-failure.ts";
+import { OperatingFailure } from "../../lib/failure.ts";
 import { allReplicaFiles } from "../../processes/inspection/replica-files.ts";
 import { engineFlagOf } from "../../processes/supervisor/data-directory/cluster-file.ts";
 import {
@@ -53,8 +54,8 @@ async function refusalAdvice(data: string, lastStart: StartNote): Promise<string
       ? [...explainReason(evidence, reason), recoverAdvice].join("\n")
       : undefined;
   } catch (error) {
-    // The plan needs settings that only `up` and `recover` read: an engine's address, or a bucket's credentials.
-    if (error instanceof CommandFailure) return undefined;
+    // The plan needs readable files, and settings that only `up` and `recover` read: an engine's address, or a bucket's credentials.
+    if (error instanceof CommandFailure || error instanceof OperatingFailure) return undefined;
     throw error;
   }
 }

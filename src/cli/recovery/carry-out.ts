@@ -2,6 +2,7 @@
  * Carries out an operator's choice. A restore makes a new market, on an engine at the same address. Appending the
  * missing entries to the old log would be unsafe: it may have forked, and clients may hold later positions.
  */
+
 import { existsSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { present } from "../../lib/assert.ts";
@@ -12,6 +13,7 @@ import {
   containsCluster,
   prepareForRestore,
 } from "../../processes/supervisor/data-directory/data-directory.ts";
+import { forgetHosts } from "../../processes/supervisor/hosts/shared-market.ts";
 import { listArchiveEnd } from "../../storage/archive/comparison/compare-log.ts";
 import { lastArchivedIndex } from "../../storage/archive/maintenance/inventory.ts";
 import { openArchive, restoreRetries } from "../../storage/archive/objects/location.ts";
@@ -46,6 +48,7 @@ export async function carryOut(
   const { start, cluster, facts, losses } = evidence;
   if (choice.action === "continue" || choice.action === "create") {
     if (losses !== undefined && facts.log === "embedded") await rebuildFromArchive(evidence, say);
+    if (choice.action === "create" && start.engineUrl !== undefined) await forgetHosts(start.engineUrl);
     await storeAccepted(start, cluster?.file.cluster, choice.accepts);
     return undefined;
   }

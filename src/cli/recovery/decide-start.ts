@@ -22,7 +22,7 @@ export async function decideStart(
   const plan = planRecovery(evidence.facts);
   if (plan.step === "refuse") throw (await import("./plan-text.ts")).refusalOf(evidence, plan);
   const { location } = start;
-  if (location === undefined || plan.reason === "log-lost") return;
+  if (location === undefined || (plan.reason === "log-lost" && start.engineUrl !== undefined)) return;
   if (plan.step === "restore")
     return await (await import("./auto-restore.ts")).autoRestore(
       { ...start, location, ignored: evidence.ignored },

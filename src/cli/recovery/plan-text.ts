@@ -156,7 +156,9 @@ export function reportText(evidence: Evidence, { step, reason, choices }: Plan):
   ];
   const decision = [
     ...(reason ? explainReason(evidence, reason) : []),
-    reason === "log-lost" ? "A host that starts on this disk takes no orders." : steps[step],
+    reason === "log-lost"
+      ? "Unless a crash only tore the log's end, a host on this disk takes no orders."
+      : steps[step],
     ...(reason && facts.log === "running" ? ["To be offered a restore, stop every host first."] : []),
   ];
   const offer = [

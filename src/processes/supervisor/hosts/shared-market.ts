@@ -146,6 +146,12 @@ export function requireUnusedLog(url: string): Promise<void> {
   });
 }
 
+/** Removes the records of a lost market's hosts, which keep a new one from being created. Running hosts register again. */
+export const forgetHosts = (url: string): Promise<void> =>
+  withEngine(url, async (engine) => {
+    for (const key of (await engine.records(hostsPrefix)).keys()) await engine.removeRecord(key);
+  });
+
 /** Initialises the log of a new market in etcd or PostgreSQL. */
 export async function beginLog(url: string, cluster: string): Promise<void> {
   // Startup has already checked that the log is unused, but another host may have created a market since then.

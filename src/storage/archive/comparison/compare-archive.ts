@@ -54,8 +54,6 @@ export interface ComparisonFinding extends ComparedLocation {
    * another history, of this market or another.
    */
   readonly of: "archive" | "own" | "other";
-  /** The compared history. Absent for the archive as a whole. */
-  readonly objects?: MarketObjects;
   readonly verdict: FolderVerdict;
   /**
    * The log index up to which the archive folder was compared. Absent if the comparison found nothing new to record.

@@ -130,7 +130,7 @@ export async function compareWhileRunning(
  * Records in the market's own archive folder which losses the operator has accepted on this host, for use by other hosts
  * and by restores. In a forked folder, nothing is recorded unless `mark` selects a timeline.
  */
-export async function shareAcceptedLosses(
+async function shareAcceptedLosses(
   comparison: Pick<ComparisonContext, "storage" | "location" | "notes">,
   cluster: string,
   mark?: string,
