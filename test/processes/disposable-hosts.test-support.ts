@@ -13,11 +13,13 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { type Answer, call, dataOf, type HttpRequestOptions } from "../../lab/harness/http.ts";
 import {
   bazaarScriptPath,
+  type CommandResult,
   collectOutput,
   commandLineIncludes,
   environmentWithoutBazaarSettings,
   hasExited,
   type Output,
+  waitForExit,
 } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { present } from "../../src/lib/assert.ts";
@@ -80,18 +82,31 @@ export class DisposableHosts {
     for (const name of names) {
       this.#ports[this.running.length] ??= await choosePort();
       const port = this.#ports[this.running.length];
-      const data = disk ?? join(this.#root, `disk-${this.#starts++}`, "data");
-      const words = [
-        ...["up", "--data", data, "--port", `${port}`, "--host-name", name, "--join", this.#engineUrl],
-        ...["--create-on", "a", "--archive", this.#archive, "--access", "shop", "--allow-private-webhooks"],
-        ...["--orders", "1", "--catalogs", "0", "--console", "off", ...flags],
-      ];
-      const env = { ...environmentWithoutBazaarSettings(), ...hostEnvironment, ...this.variables };
-      const child = spawn(process.execPath, [bazaarScriptPath, ...words], { env, stdio: "pipe" });
+      const data = disk ?? this.#emptyDisk();
+      const child = this.#spawn("up", data, ["--port", `${port}`, "--host-name", name, ...flags]);
       const host = { name, data, url: `http://127.0.0.1:${port}`, child, said: collectOutput(child) };
       this.running = [...this.running, host];
     }
     return present(this.running.at(-1), "a host");
+  }
+
+  /** Runs `bazaar recover` as in a one-off container: with the hosts' settings, and an empty disk. */
+  recover(...flags: readonly string[]): Promise<CommandResult> {
+    return waitForExit(this.#spawn("recover", this.#emptyDisk(), ["--auto-restore", ...flags]));
+  }
+
+  #emptyDisk(): string {
+    return join(this.#root, `disk-${this.#starts++}`, "data");
+  }
+
+  #spawn(subcommand: string, data: string, flags: readonly string[]): ChildProcess {
+    const words = [
+      ...[subcommand, "--data", data, "--join", this.#engineUrl],
+      ...["--create-on", "a", "--archive", this.#archive, "--access", "shop", "--allow-private-webhooks"],
+      ...["--orders", "1", "--catalogs", "0", "--console", "off", ...flags],
+    ];
+    const env = { ...environmentWithoutBazaarSettings(), ...hostEnvironment, ...this.variables };
+    return spawn(process.execPath, [bazaarScriptPath, ...words], { env, stdio: "pipe" });
   }
 
   /** Sends a signal to every process of every host, and returns their number. */

@@ -1,0 +1,83 @@
+/**
+ * Operators' histories on real PostgreSQL and etcd, in which no disk survives. A start is refused exactly if it lacks
+ * archived orders that nobody has given up. Each choice of `recover` starts, and keeps and loses what it said.
+ */
+import { after, before, describe, test } from "node:test";
+import { testSeed } from "../../../scripts/test-seed.ts";
+import type { Choice } from "../../../src/cli/recovery/plan.ts";
+import { present } from "../../../src/lib/assert.ts";
+import { byDepth, fullTest } from "../../../src/lib/depth.test-support.ts";
+import { skipWithoutEtcd } from "../../../src/replication/external/etcd/etcd-cluster.test-support.ts";
+import { skipWithoutPostgres } from "../../../src/replication/external/postgres/postgres-cluster.test-support.ts";
+import { type Databases, startEtcdDatabases, startPostgresDatabases } from "./databases.ts";
+import { Deployment, summarizeChoice } from "./deployment.ts";
+import { runDrawnHistory } from "./drawn-history.ts";
+
+const [seedsPerEngine, rounds] = [byDepth(1, 1, 2), byDepth(1, 1, 3)];
+
+async function offered(shop: Deployment, summary: string): Promise<Choice> {
+  const choices = await shop.listChoices();
+  return present(
+    choices.find((choice) => summarizeChoice(choice) === summary),
+    summary,
+  );
+}
+
+for (const [engine, startDatabases, skip, example, firstSeed] of [
+  ["PostgreSQL", startPostgresDatabases, skipWithoutPostgres, test, testSeed],
+  ["etcd", startEtcdDatabases, skipWithoutEtcd, fullTest, testSeed + seedsPerEngine],
+] as const) {
+  // The histories mostly wait: for the archive, and for a dead leader's silence.
+  describe(`on ${engine}`, { skip, concurrency: 2 }, () => {
+    let databases: Databases;
+    before(async () => {
+      databases = await startDatabases();
+    });
+    after(() => databases.close());
+
+    example(
+      "a preview's 2 test orders displace none of the shop's 7, and both sides can be restored",
+      async (t) => {
+        const shop = new Deployment(t, databases);
+        await shop.start();
+        await shop.sell(2);
+        await shop.untilArchived();
+        const preview = await shop.copy("shared");
+        await preview.start();
+        await preview.sell(2);
+        await preview.untilArchived();
+        await shop.sell(5);
+        await shop.loseDisk();
+        await shop.expectRefusal();
+        await shop.choose(await offered(shop, "continue keeps 7, loses 2"), "--ignore-archived");
+
+        await preview.loseDisk();
+        await shop.loseDatabase();
+        await shop.choose(await offered(shop, "restore-archive keeps 4, loses 5"));
+        await shop.loseDatabase();
+        await shop.choose(await offered(shop, "restore-archive keeps 7, loses 2"));
+      },
+    );
+
+    example("after a failover to a lagging standby, the archive brings back the newest orders", async (t) => {
+      const shop = new Deployment(t, databases);
+      await shop.start();
+      await shop.sell(5);
+      const standby = await shop.copy("shared");
+      await shop.sell(2);
+      await shop.loseDatabase(standby);
+      await shop.expectRefusal();
+      await shop.choose(await offered(shop, "restore-archive keeps 7, loses 0"));
+      await shop.sell(1);
+    });
+
+    for (let seed = firstSeed; seed < firstSeed + seedsPerEngine; seed++)
+      test(`each choice in a drawn history keeps and loses what it said (seed ${seed})`, async (t) => {
+        const variables = `BAZAAR_TEST_SEED=${testSeed} BAZAAR_TEST_DEPTH=${byDepth("quick", "standard", "full")}`;
+        const replay = `${variables} node --test --test-name-pattern 'seed ${seed}' ${import.meta.filename}`;
+        await runDrawnHistory(new Deployment(t, databases), seed, rounds).catch((cause: unknown) => {
+          throw new Error(`${cause}\nTo replay it: ${replay}`, { cause });
+        });
+      });
+  });
+}
