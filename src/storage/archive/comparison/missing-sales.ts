@@ -26,10 +26,6 @@ export interface SalesCount {
 export interface MissingSales extends SalesCount {
   /** Why the archive could not be replayed to its end, in which case more sales may be missing. */
   readonly problem: string | undefined;
-  /** The time at which `problem` stopped the replay. A restore needs it as `--until`. */
-  readonly restorableUntilMs?: number | undefined;
-  /** The last position at which the restorable archive and the local data agree. Absent if nothing was replayed. */
-  readonly sharedPosition?: number;
 }
 
 export const hasSales = ({ orders, holds, others }: SalesCount): boolean => orders + holds + others > 0;
@@ -121,7 +117,7 @@ async function countMissingChanges(
   end: NewestState,
   known: KnownChanges,
 ): Promise<ArchiveDifference> {
-  const { last, market, problem, atMs } = end;
+  const { last, market, problem } = end;
   const shared = Math.max(
     await lastSharedPosition(end, known.has),
     await positionAfterEntry(archive, end, known.sharedIndex ?? 0),
@@ -132,17 +128,11 @@ async function countMissingChanges(
     lacksChanges: !(await readChangesAfter(end, after).next()).done,
     end: { index: last.index, position: market.position },
     problem,
-    sharedPosition: shared,
-    // A replay that stopped has applied the segment in which it found the problem, but a restore must end before it.
-    ...(problem !== undefined && {
-      restorableUntilMs: atMs,
-      sharedPosition: await lastSharedPosition(end, (each, at) => at <= atMs && each <= shared),
-    }),
   };
 }
 
 /** Counts the sales in rows of a change feed. `isRepeated` names the shipments and refunds that must not count. */
-export async function countSales(
+async function countSales(
   rows: AsyncIterable<ChangeRow<JournalChange>> | readonly never[],
   isRepeated: (row: ChangeRow<JournalChange>) => boolean,
 ): Promise<SalesCount> {

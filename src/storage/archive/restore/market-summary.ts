@@ -46,8 +46,6 @@ export interface MarketSummary extends MarketFolder {
   /** Whether the count of orders is exact. If not, it is a lower bound. */
   readonly isExact: boolean;
   readonly hasHolds?: boolean;
-  /** The time at which damage or a gap stopped the replay. A restore needs it as `--until`. */
-  readonly restorableUntilMs?: number | undefined;
 }
 
 /** Presents each history in a market's folder as a folder of its own. For `isThorough`, see `listTimelines`. */
@@ -72,10 +70,9 @@ export async function splitByTimeline(
 export async function listMarketFolders(
   storage: ObjectStorage,
   location: string,
-  isThorough = false,
 ): Promise<readonly MarketFolder[]> {
   const folders = await listWholeFolders(storage, location);
-  return (await Promise.all(folders.map((folder) => splitByTimeline(folder, isThorough)))).flat();
+  return (await Promise.all(folders.map((folder) => splitByTimeline(folder)))).flat();
 }
 
 /**
@@ -151,7 +148,7 @@ async function countOrders(
   archive: ArchivedMarket,
   copy: FullCopy,
   inCopy: number,
-): Promise<Pick<MarketSummary, "orders" | "isExact" | "hasHolds" | "restorableUntilMs">> {
+): Promise<Pick<MarketSummary, "orders" | "isExact" | "hasHolds">> {
   const store = new MemoryStore();
   // If the replay ends early for any reason, even a command that throws, the orders replayed so far give a lower bound.
   const end = await replayInMemory(archive, copy, store);
@@ -159,7 +156,6 @@ async function countOrders(
     orders: Math.max(inCopy, store.mutableRows.orders.length),
     isExact: end !== undefined && end.problem === undefined,
     hasHolds: end !== undefined && marketState(end.market).items.some(({ held }) => held !== undefined),
-    restorableUntilMs: end?.problem === undefined ? undefined : end.atMs,
   };
 }
 
