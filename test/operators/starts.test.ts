@@ -286,5 +286,6 @@ test("`up` still honours an operator's decision, recorded by Bazaar 0.4, to star
   await writeNote(openArchiveNotes(created.path), "creation.json", { atMs: Date.now(), checked: [id] });
   assert.deepEqual([await up(rewound), await up(created)], ["started", "started"]);
   await world.run(market, ["sold", "archive"]);
-  for (const directory of [rewound, created]) assert.match(await up(directory), /was not started/);
+  assert.match(await up(rewound), /was not started/);
+  assert.equal(await up(created), "started", "a shop that was knowingly created beside another stays clear");
 });
