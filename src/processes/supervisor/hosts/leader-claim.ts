@@ -2,7 +2,7 @@
  * Lets a new host take the lead from one that it cannot reach. Some platforms isolate their containers from each other,
  * and stop the old one only once the new one is ready, for which it needs a leader.
  *
- * Hosts do not fight: a run claims only until it has reached a leader, and the deposed host gives way even after a restart.
+ * Hosts do not fight: a run claims only until it has reached a leader, and the deposed host gives way even after a crash.
  */
 import type { ProcessRow } from "../../../protocol/process.ts";
 import type { HostRecord } from "../data-directory/host-record.ts";
@@ -56,8 +56,10 @@ export class LeaderClaim {
   ): number | undefined {
     const now = performance.now();
     if (this.#deposed !== undefined) {
-      if (others.some(({ record, isUp }) => isUp && record.name === this.from)) this.#deposed.seenAt = now;
-      else if (now - this.#deposed.seenAt > claimKeptMs) this.#deposed = undefined;
+      const host = others.find(({ record }) => record.name === this.from);
+      // A clean stop ends the deploy, so the next host of that name is a new one.
+      if (host?.isUp) this.#deposed.seenAt = now;
+      else if (host?.record.isStopped || now - this.#deposed.seenAt > claimKeptMs) this.#deposed = undefined;
     }
     if (this.#hasReachedLeader) return undefined;
     const leads = replicas.some(({ id, leader }) => leader === id);

@@ -122,6 +122,15 @@ test("a new host claims the lead from an unreachable one once, and names it unti
   assert.equal(claim.from, undefined);
 });
 
+test("once the deposed host has stopped cleanly, the next deploy may use its name at once", async () => {
+  const { claim, sync } = startNewcomer();
+  await sync();
+  await sync([isolatedLeader], {}, { leader: 1 });
+  assert.equal(claim.from, "host-11");
+  await sync([{ ...isolatedLeader, isUp: false, record: { ...isolatedLeader.record, isStopped: true } }]);
+  assert.equal(claim.from, undefined);
+});
+
 test("no claim comes from a host that reaches the leader, lags, drains, faces two connected hosts, or was deposed", async () => {
   const third = { ...isolatedLeader, record: hostRecord(21, { reaches: [11, 21] }) };
   const deposer = { reaches: [11], claimedFrom: "host-1" };

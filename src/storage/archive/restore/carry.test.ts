@@ -53,6 +53,18 @@ async function orderHistories({ store }: ReplayedMarket): Promise<unknown> {
   return JSON.parse(JSON.stringify(shown, (key, value) => (key === "position" ? undefined : value)));
 }
 
+const lines = [{ line: 0, quantity: 1 }];
+const oneOfEachKind = [
+  { kind: "fulfill", lines },
+  { kind: "change-tracking", fulfillment: 1, tracking: "DHL 1" },
+  { kind: "cancel-fulfillment", fulfillment: 1 },
+  { kind: "refund", refundMinor: 2 },
+  { kind: "correct-refund", refundId: 1, refundMinor: 1, freedPaidElsewhere: false },
+  { kind: "reverse-refund", refundId: 2 },
+  { kind: "return-units", lines, restock: true },
+  { kind: "cancel" },
+].map((fields) => ({ ...fields, id: idempotencyKeyId(0), order: 0 }) as unknown as Command);
+
 test("restoring to an earlier time keeps the shipments, refunds and returns that were later recorded for the restored orders", async () => {
   const seen = new Set<string>();
   const property = fc.asyncProperty(commandsArbitrary(10), commandsArbitrary(40), async (before, after) => {
@@ -70,6 +82,6 @@ test("restoring to an earlier time keeps the shipments, refunds and returns that
     assert.deepEqual((await moment.store.digest()).problems, []);
     for (const { change } of changes) seen.add(change.kind);
   });
-  await fc.assert(property, { numRuns: byDepth(40, 100, 3_000) });
+  await fc.assert(property, { numRuns: byDepth(40, 100, 3_000), examples: [[[], oneOfEachKind]] });
   assert.deepEqual(seen, new Set(carriedKinds));
 });
