@@ -105,6 +105,15 @@ test("after a copy has sold beside the original, `recover` counts the sales of b
   assert.equal(await up(market), "started", "the copy's later sales are given up too");
 });
 
+test("giving up one history does not give up a later one that ends at the same index", async (t) => {
+  const { world, market, snapshot, up } = await setUpArchivedMarket(t);
+  await world.run(market, ["sold", "sold", "archive"]);
+  await world.recover(snapshot, withoutRestore, ["sold"]);
+  const copy = world.copy(snapshot);
+  await world.run(snapshot, ["sold", "archive"], [], () => world.run(copy, ["sold", "archive"]));
+  assert.match(await up(snapshot), / {2}1 order until/);
+});
+
 test("orders that are only in the log after a crash are counted among those that a restore loses", async (t) => {
   const { world, market, snapshot: copy } = await setUpArchivedMarket(t);
   await world.run(market, ["sold", "sold", "crash"], [], () => world.run(copy, ["sold", "archive"]));
@@ -288,4 +297,16 @@ test("`up` still honours an operator's decision, recorded by Bazaar 0.4, to star
   await world.run(market, ["sold", "archive"]);
   assert.match(await up(rewound), /was not started/);
   assert.equal(await up(created), "started", "a shop that was knowingly created beside another stays clear");
+});
+
+test("`up` and `recover` agree about a fork that both sides crashed too early to record", async (t) => {
+  const { world, market, folder, snapshot, up } = await setUpArchivedMarket(t);
+  await world.run(market, ["sold", "sold", "archive"], [], async () => {
+    await world.run(snapshot, ["sold", "archive"]);
+  });
+  rmSync(join(folder.path, "links", "forked"));
+  const { choices, choose } = await runRecover(market.path, world.archive);
+  const path = present(await choose(present(withRestore(choices), "a restore")), "a directory");
+  assert.equal(await up({ ...market, path }), "started");
+  assert.match(await up(market), /1 order until/);
 });

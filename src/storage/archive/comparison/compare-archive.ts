@@ -5,7 +5,7 @@
  */
 import { present } from "../../../lib/assert.ts";
 import { restoredAtMs } from "../../backup/restored-state.ts";
-import { lastArchivedIndex, listArchiveInventory } from "../maintenance/inventory.ts";
+import { type ArchiveInventory, lastArchivedIndex, listArchiveInventory } from "../maintenance/inventory.ts";
 import {
   ArchiveFailure,
   type MarketObjects,
@@ -17,6 +17,7 @@ import { readCurrentMetadata } from "../restore/find-market.ts";
 import { listWholeFolders, type MarketFolder, splitByTimeline } from "../restore/market-summary.ts";
 import { readAcceptedLosses } from "../shipping/accepted.ts";
 import { readForkNote } from "../shipping/fork-note.ts";
+import { hasRecentFork } from "../timelines/ancestry.ts";
 import { indexOfMark, markOf } from "../timelines/marks.ts";
 import {
   compareForNewMarket,
@@ -31,7 +32,7 @@ import {
 } from "./compare-folder.ts";
 import { listArchiveEnd } from "./compare-log.ts";
 import { type ComparedLocation, legacyMarketRecreationTimeMs, readFolderNote } from "./comparison-notes.ts";
-import { lastIgnoredIndex, lastIgnoredIndexOfHistory } from "./ignored.ts";
+import { lastIgnoredIndex, lastIgnoredIndexOfHistory, withoutAmbiguous } from "./ignored.ts";
 import { closestToLogs, lastCommonIndex } from "./shared-history.ts";
 
 export interface ComparisonContext {
@@ -76,6 +77,9 @@ export interface ComparisonFinding extends ComparedLocation {
 }
 
 type ComparisonOutcome = Omit<ComparisonFinding, keyof ComparedLocation | "of">;
+
+const isLacked = ({ verdict }: ComparisonOutcome): boolean =>
+  verdict.kind === "missing" || verdict.kind === "unrelated";
 
 const uncheckedOutcome = (error: unknown): ComparisonOutcome => ({ verdict: uncheckedVerdict(error) });
 
@@ -146,18 +150,34 @@ async function examineOwnFolder(
   if (own === undefined || another !== undefined) return { own: whole, findings: [] };
   const forkedAt = await readForkNote(notes, location);
   const informed = { ...comparison, ignored: forkedAt ? [...ignored, `${whole.id}@${forkedAt}`] : ignored };
-  const outcome = await examineOwnHistory(informed, own, data);
-  // The log may lack the folder's end because of a fork that no shipper has recorded.
-  const isSuspect = outcome.isForked && own.timeline === undefined && !isThorough;
+  // Read the archive before the log. Other hosts may append to both meanwhile, so in the opposite order the archive
+  // could wrongly appear to be ahead.
+  const listed = data.replicas.length > 0 && (await listArchiveEnd(own.objects, data.recentIndex));
+  const outcome: ComparisonOutcome = listed
+    ? await examineOwnHistory(informed, own, listed, data)
+    : { verdict: nothingMissingVerdict };
+  // Shippers that crash soon after a fork have not recorded it. The log then lacks the folder's end, or there are two ends.
+  const isSuspect =
+    listed &&
+    own.timeline === undefined &&
+    !isThorough &&
+    (outcome.isForked || (await hasRecentFork(own.objects, lastArchivedIndex(listed))));
   if (isSuspect && (await splitByTimeline(whole, true).catch(onArchiveFailure(() => []))).length > 1)
     return await examineOwnFolder({ ...comparison, isThorough: true }, whole, data);
   const findings = [toFinding(own, "own", outcome)];
-  for (const sibling of histories.filter((each) => each !== own))
+  const siblings = histories.filter((each) => each !== own);
+  // The closest history may be a preview's. What that gave up after it parted from this log is not given up here.
+  const accepted =
+    siblings.length > 0 ? await readAccepted(comparison, outcome.isForked ? undefined : own) : [];
+  const agreed = { ...informed, ignored: [...informed.ignored, ...accepted] };
+  for (const sibling of siblings)
     findings.push(
       toFinding(
         sibling,
         "other",
-        await examineSibling(informed, sibling, own, data).catch(onArchiveFailure(uncheckedOutcome)),
+        await examineSibling(withoutAmbiguous(agreed, sibling, siblings), sibling, own, data).catch(
+          onArchiveFailure(uncheckedOutcome),
+        ),
       ),
     );
   return { own, findings };
@@ -166,12 +186,9 @@ async function examineOwnFolder(
 async function examineOwnHistory(
   { notes, ignored }: ComparisonContext,
   folder: MarketFolder,
+  listed: ArchiveInventory,
   data: LocalData,
 ): Promise<ComparisonOutcome> {
-  if (data.replicas.length === 0) return { verdict: nothingMissingVerdict };
-  // Read the archive before the log. Other hosts may append to both meanwhile, so in the opposite order the archive
-  // could wrongly appear to be ahead.
-  const listed = await listArchiveEnd(folder.objects, data.recentIndex);
   const end = lastArchivedIndex(listed);
   const found = end === 0 ? "contained" : await compareReplicaLogs(listed, data);
   if (found === "contained") return { verdict: nothingMissingVerdict, isForked: false };
@@ -207,8 +224,7 @@ async function examineSibling(
   const inLog = data.replicas.length > 0 ? (await closestToLogs([folder], data.replicas)).sharedThrough : 0;
   const isShared = (mark: string): boolean =>
     mine.marks.has(mark) && (inLog === 0 || indexOfMark(mark) <= inLog);
-  const ignored = [...comparison.ignored, ...(await readAccepted(comparison, own))];
-  const accepted = Math.min(end, lastIgnoredIndexOfHistory(ignored, folder, end, isShared));
+  const accepted = Math.min(end, lastIgnoredIndexOfHistory(comparison.ignored, folder, end, isShared));
   const acceptedIndex = Math.max(accepted, (await readFolderNote(comparison.notes, folder)).clearThrough);
   const outcome = { end, ...(accepted > 0 && { accepted }) };
   if (end <= acceptedIndex) return { ...outcome, verdict: nothingMissingVerdict };
@@ -235,15 +251,19 @@ async function examineOtherFolders(
         "other",
         await examineOtherFolder(comparison, folder, accepted).catch(uncheckedOutcome),
       );
+    const examineHistories = async (folder: MarketFolder): Promise<readonly ComparisonFinding[]> => {
+      const found = await Promise.all((await splitByTimeline(folder, isThorough)).map(examine));
+      if (isThorough || found.length > 1 || !found.some(isLacked)) return found;
+      // `recover` names the histories of a fork that no shipper has recorded, and the operator may have given them up.
+      const histories = await splitByTimeline(folder, true).catch(onArchiveFailure(() => []));
+      return histories.length > 1 ? await Promise.all(histories.map(examine)) : found;
+    };
     const findings = folders.map((folder) =>
-      splitByTimeline(folder, isThorough).then(
-        (histories) => Promise.all(histories.map(examine)),
-        async (error: unknown) => [
-          ignored.includes(folder.id)
-            ? await examine(folder)
-            : toFinding(folder, "other", uncheckedOutcome(error)),
-        ],
-      ),
+      examineHistories(folder).catch(async (error: unknown) => [
+        ignored.includes(folder.id)
+          ? await examine(folder)
+          : toFinding(folder, "other", uncheckedOutcome(error)),
+      ]),
     );
     return [{ ...whole, verdict: nothingMissingVerdict }, ...(await Promise.all(findings)).flat()];
   } catch (error) {
