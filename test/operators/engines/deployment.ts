@@ -110,7 +110,7 @@ export class Deployment {
     this.#note(standby ? `fails over to ${standby.#name}` : "loses its database");
     await this.#databases.drop(this.#name);
     if (standby) await this.#databases.copy(standby.#name, this.#name);
-    this.#ledger = standby ? standby.#ledger : this.#ledger.withoutDatabase();
+    this.#ledger = standby ? standby.#ledger.copy("shared") : this.#ledger.withoutDatabase();
   }
 
   /** Returns the choices of `recover`. Each must count as the ledger does, and each order must be kept by some choice. */

@@ -13,7 +13,7 @@ import { type Databases, startEtcdDatabases, startPostgresDatabases } from "./da
 import { Deployment, summarizeChoice } from "./deployment.ts";
 import { runDrawnHistory } from "./drawn-history.ts";
 
-const [seedsPerEngine, rounds] = [byDepth(1, 1, 2), byDepth(1, 1, 3)];
+const rounds = byDepth(1, 1, 3);
 
 async function offered(shop: Deployment, summary: string): Promise<Choice> {
   const choices = await shop.listChoices();
@@ -23,9 +23,23 @@ async function offered(shop: Deployment, summary: string): Promise<Choice> {
   );
 }
 
-for (const [engine, startDatabases, skip, example, firstSeed] of [
-  ["PostgreSQL", startPostgresDatabases, skipWithoutPostgres, test, testSeed],
-  ["etcd", startEtcdDatabases, skipWithoutEtcd, fullTest, testSeed + seedsPerEngine],
+/** Leaves the shop without a host, and the preview running. */
+async function sellBesidePreview(shop: Deployment): Promise<void> {
+  await shop.start();
+  await shop.sell(2);
+  await shop.untilArchived();
+  const preview = await shop.copy("shared");
+  await preview.start();
+  await preview.sell(2);
+  await preview.untilArchived();
+  await shop.sell(5);
+  await shop.loseDisk();
+}
+
+// Starts are costly, so below the full depth PostgreSQL runs only the examples, and etcd one drawn history.
+for (const [engine, startDatabases, skip, example, seedOffsets] of [
+  ["PostgreSQL", startPostgresDatabases, skipWithoutPostgres, test, byDepth([], [], [0, 2])],
+  ["etcd", startEtcdDatabases, skipWithoutEtcd, fullTest, byDepth([1], [1], [1, 3])],
 ] as const) {
   // The histories mostly wait: for the archive, and for a dead leader's silence.
   describe(`on ${engine}`, { skip, concurrency: 2 }, () => {
@@ -35,29 +49,20 @@ for (const [engine, startDatabases, skip, example, firstSeed] of [
     });
     after(() => databases.close());
 
-    example(
-      "a preview's 2 test orders displace none of the shop's 7, and both sides can be restored",
-      async (t) => {
-        const shop = new Deployment(t, databases);
-        await shop.start();
-        await shop.sell(2);
-        await shop.untilArchived();
-        const preview = await shop.copy("shared");
-        await preview.start();
-        await preview.sell(2);
-        await preview.untilArchived();
-        await shop.sell(5);
-        await shop.loseDisk();
-        await shop.expectRefusal();
-        await shop.choose(await offered(shop, "continue keeps 7, loses 2"), "--ignore-archived");
+    example("after a preview's 2 test orders, --ignore-archived starts the shop with its 7", async (t) => {
+      const shop = new Deployment(t, databases);
+      await sellBesidePreview(shop);
+      await shop.expectRefusal();
+      await shop.choose(await offered(shop, "continue keeps 7, loses 2"), "--ignore-archived");
+    });
 
-        await preview.loseDisk();
-        await shop.loseDatabase();
-        await shop.choose(await offered(shop, "restore-archive keeps 4, loses 5"));
-        await shop.loseDatabase();
-        await shop.choose(await offered(shop, "restore-archive keeps 7, loses 2"));
-      },
-    );
+    fullTest("a shop that has restored its preview by mistake can still restore its 7 orders", async (t) => {
+      const shop = new Deployment(t, databases);
+      await sellBesidePreview(shop);
+      await shop.choose(await offered(shop, "restore-archive keeps 4, loses 5"));
+      await shop.loseDatabase();
+      await shop.choose(await offered(shop, "restore-archive keeps 7, loses 2"));
+    });
 
     example("after a failover to a lagging standby, the archive brings back the newest orders", async (t) => {
       const shop = new Deployment(t, databases);
@@ -71,7 +76,23 @@ for (const [engine, startDatabases, skip, example, firstSeed] of [
       await shop.sell(1);
     });
 
-    for (let seed = firstSeed; seed < firstSeed + seedsPerEngine; seed++)
+    fullTest(
+      "a database that is set back to before a decision is offered both histories again",
+      async (t) => {
+        const shop = new Deployment(t, databases);
+        await shop.start();
+        await shop.sell(1);
+        const backup = await shop.copy("shared");
+        await shop.sell(2);
+        await shop.loseDatabase(backup);
+        await shop.choose(await offered(shop, "continue keeps 1, loses 2"));
+        await shop.sell(3);
+        await shop.loseDatabase(backup);
+        await shop.choose(await offered(shop, "restore-archive keeps 3, loses 3"));
+      },
+    );
+
+    for (const seed of seedOffsets.map((offset) => testSeed + offset))
       test(`each choice in a drawn history keeps and loses what it said (seed ${seed})`, async (t) => {
         const variables = `BAZAAR_TEST_SEED=${testSeed} BAZAAR_TEST_DEPTH=${byDepth("quick", "standard", "full")}`;
         const replay = `${variables} node --test --test-name-pattern 'seed ${seed}' ${import.meta.filename}`;

@@ -4,7 +4,13 @@
  */
 import { batchTime } from "../../../app/schema.ts";
 import { getIfPresent, type MarketObjects } from "../objects/objects.ts";
-import { decodeSegment, entryFingerprint, type Segment, type SegmentContents } from "../objects/segment.ts";
+import {
+  decodeSegment,
+  entryFingerprint,
+  listSegments,
+  type Segment,
+  type SegmentContents,
+} from "../objects/segment.ts";
 import { indexOfMark, listLinks, markOf, timeOfMark } from "./marks.ts";
 
 const concurrentReads = 16;
@@ -56,6 +62,12 @@ export async function hasContradiction(
     for await (const { isSame } of compareOverlaps(objects, segments, end)) if (!isSame) return true;
   return false;
 }
+
+const recentEntries = 256;
+
+/** Like `hasContradiction`, but lists only the segments near the folder's last index, `end`. */
+export const hasRecentFork = async (objects: MarketObjects, end: number): Promise<boolean> =>
+  hasContradiction(objects, await listSegments(objects, Math.max(0, end - recentEntries)));
 
 /** Finds the mark that a segment follows. `candidates` are the segments that end just before it. */
 async function readParent(
