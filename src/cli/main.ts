@@ -82,7 +82,7 @@ async function run(words: readonly string[]): Promise<ExitCode> {
 async function explainNotRunning(
   error: unknown,
   { subcommand }: ParsedSubcommand,
-  { flags }: ResolvedFlags,
+  { flags, settings }: ResolvedFlags,
 ): Promise<CommandFailure | undefined> {
   const diagnoses = ["status", "doctor", "check", "down"].includes(subcommand);
   if (!(error instanceof Error) || error.name !== "NotRunning") return undefined;
@@ -90,7 +90,7 @@ async function explainNotRunning(
   const { pendingMarketText, stoppedMarketAdvice } = await import("./diagnosis/stopped-market.ts");
   const pending = pendingMarketText(String(flags.data));
   if (pending !== undefined) return new CommandFailure(exitCodes.unreachable, pending);
-  const advice = subcommand === "down" ? undefined : await stoppedMarketAdvice(String(flags.data));
+  const advice = subcommand === "down" ? undefined : await stoppedMarketAdvice(String(flags.data), settings);
   return advice === undefined
     ? undefined
     : new CommandFailure(exitCodes.unreachable, `${error.message}\n${advice}`);

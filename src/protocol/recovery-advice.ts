@@ -23,6 +23,9 @@ export interface RebuildOptions extends Deployment {
   readonly readableReplica?: string | undefined;
 }
 
+/** A running market writes to its archive at least this often, even when it is idle. */
+export const archiveWriteIntervalSecondsMax = 75;
+
 export const recoverAdvice =
   "Run `bazaar recover` with the settings of `up`. It shows the choices, each with the orders that it keeps and loses, and changes nothing until you choose (docs/recovery.md).";
 

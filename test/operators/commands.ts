@@ -54,7 +54,8 @@ export async function runRecover(data: string, location: string) {
     say: ignoreOutput,
   });
   const target = { log: { engine: "embedded" }, host: undefined, orders: "1" } as const;
-  const choose = (choice: Choice) => carryOut(choice, evidence, target, ignoreOutput);
+  const choose = (choice: Choice, quietSeconds = 0) =>
+    carryOut(choice, evidence, target, ignoreOutput, quietSeconds);
   return { ...planRecovery(evidence.facts), histories: evidence.facts.histories, choose };
 }
 

@@ -92,7 +92,9 @@ export class DisposableHosts {
 
   /** Runs `bazaar recover` as in a one-off container: with the hosts' settings, and an empty disk. */
   recover(...flags: readonly string[]): Promise<CommandResult> {
-    return waitForExit(this.#spawn("recover", this.#emptyDisk(), ["--auto-restore", ...flags]));
+    return waitForExit(
+      this.#spawn("recover", this.#emptyDisk(), ["--auto-restore", "--quiet-for", "0", ...flags]),
+    );
   }
 
   #emptyDisk(): string {

@@ -6,6 +6,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { cpSync, rmSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
 import { type TestContext, test } from "node:test";
 import { call, dataOf } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
@@ -62,7 +63,12 @@ async function runSuggestedRecovery(
   const lines = message.match(/(?<=^ {4})bazaar .*$/gm)?.slice(0, 4) ?? [];
   if (engineUrl !== undefined) {
     assert.match(message, /bazaar recover/);
+    const [config, plan] = [market.file("settings.json"), /The log has lost entries that the market in/];
+    await writeFile(config, JSON.stringify({ log: engineUrl }));
+    for (const subcommand of ["status", "doctor"])
+      assert.match((await market.run(subcommand, "--config", config)).stdout, plan);
     await market.stop();
+    assert.match((await market.run("status", "--config", config)).stderr, plan);
     const data = await recoverBy(
       "restore-disk",
       { keeps: 1, loses: 0 },

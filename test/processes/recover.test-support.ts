@@ -4,7 +4,7 @@ import { bazaar } from "../../lab/harness/processes.ts";
 import type { Choice, Plan } from "../../src/cli/recovery/plan.ts";
 
 async function runRecover(words: readonly string[]): Promise<{ plan: Plan; done?: { data?: string } }> {
-  const { code, stdout, stderr } = await bazaar("recover", "--json", ...words);
+  const { code, stdout, stderr } = await bazaar("recover", "--json", "--quiet-for", "0", ...words);
   assert.equal(code, 0, stderr);
   return JSON.parse(stdout);
 }

@@ -1,6 +1,7 @@
 import { choice, integer, text, texts, toggle } from "../../lib/command-line/flags.ts";
 import { data, json } from "../../lib/command-line/subcommand.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
+import { archiveWriteIntervalSecondsMax } from "../../protocol/recovery-advice.ts";
 import { engineFlag, engineOrEmbeddedFlag } from "./log-flag.ts";
 import { archiveFlags, integerMax, replicaCounts, subcommand } from "./subcommand-spec.ts";
 
@@ -70,7 +71,17 @@ export const dataSubcommands = {
   recover: subcommand({
     summary: "show what disk, log and archive hold, and choose how the market continues",
     settings: "all",
-    flags: { choose: text("ID", "carry out this choice; without it, nothing is changed"), data, json },
+    flags: {
+      choose: text("ID", "carry out this choice; without it, nothing is changed"),
+      "quiet-for": integer(
+        "SECONDS",
+        [0, 3_600],
+        "restore a history only once it has been unchanged for this long; less may miss a running market",
+        archiveWriteIntervalSecondsMax,
+      ),
+      data,
+      json,
+    },
     notes: [
       "It also takes the flags of `up`: give it the market's usual settings. With etcd or PostgreSQL, the data directory may be empty.",
       "It replays each history to count its orders, and needs room for one more database in the data directory.",

@@ -1,9 +1,10 @@
-/** Inspects the files of a stopped market to report on its databases and its last start. */
+/** Inspects the files of a stopped or failed market to report on its databases and its last start. */
 
 import { resolve } from "node:path";
 import { CommandFailure } from "../../lib/command-line/command-failure.ts";
+import type { EffectiveSetting } from "../../lib/command-line/setting.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
-import { allReplicaFiles } from "../../processes/inspection/replica-files.ts";
+import { allReplicaFiles, usesEmbeddedLog } from "../../processes/inspection/replica-files.ts";
 import { engineFlagOf } from "../../processes/supervisor/data-directory/cluster-file.ts";
 import {
   containsCluster,
@@ -11,22 +12,31 @@ import {
   readCourseClusterFile,
 } from "../../processes/supervisor/data-directory/data-directory.ts";
 import { readSupervisorFile } from "../../processes/supervisor/data-directory/supervisor-file.ts";
+import type { ClusterStatus } from "../../protocol/process.ts";
 import { recoverAdvice, upCommand } from "../../protocol/recovery-advice.ts";
-import { readStartNote, type StartNote } from "../../storage/archive/comparison/comparison-notes.ts";
+import { readStartNote } from "../../storage/archive/comparison/comparison-notes.ts";
 import { openArchiveNotes } from "../../storage/archive/shipping/local-notes.ts";
 import { damageFoundEarlier } from "../../storage/sqlite/file/damage.ts";
 import { isDirectoryLocked } from "../../storage/sqlite/file/directory-lock.ts";
+import { resolveFlags } from "../arguments/settings.ts";
+import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { lostDatabaseAdvice } from "../recovery/database-losses.ts";
 import { gatherFacts } from "../recovery/facts.ts";
 import { planRecovery } from "../recovery/plan.ts";
 import { explainReason } from "../recovery/plan-text.ts";
+import { startContextOf } from "../recovery/start-context.ts";
 import { wasStandalone } from "../startup/standalone-marker.ts";
+
+type Settings = readonly EffectiveSetting[];
 
 /**
  * Returns a message that describes any known damage to a stopped market, and how to start it again. Returns `undefined`
  * if the directory has no market.
  */
-export async function stoppedMarketAdvice(directory: string): Promise<string | undefined> {
+export async function stoppedMarketAdvice(
+  directory: string,
+  settings: Settings,
+): Promise<string | undefined> {
   const data = resolve(directory);
   if (!containsCluster(data)) return undefined;
   const course = readCourseClusterFile(data);
@@ -34,7 +44,7 @@ export async function stoppedMarketAdvice(directory: string): Promise<string | u
     return `Servers started with \`tier\` have no supervisor to ask; give \`shop\` their --url and --dialect. If none runs, start the market again: \`${upCommand({ data })} ${engineFlagOf(course)}\`, with its other flags as before.`;
   const lastStart = await readStartNote(openArchiveNotes(data)).catch(() => undefined);
   const market = { data, archive: lastStart?.location, isStandalone: wasStandalone(data) };
-  const lost = (await lostDatabaseAdvice(market)) ?? (lastStart && (await refusalAdvice(data, lastStart)));
+  const lost = (await lostDatabaseAdvice(market)) ?? (await planAdvice(data, settings));
   if (lost !== undefined) return lost;
   const marks = allReplicaFiles(data).flatMap((files) => damageFoundEarlier(files.directory) ?? []);
   const purpose = marks.length === 0 ? "" : ", so that it rebuilds the database";
@@ -43,18 +53,42 @@ export async function stoppedMarketAdvice(directory: string): Promise<string | u
   return [...marks, start].join(".\n") + caution;
 }
 
-/** Says why a start with the last start's archive would be refused, if it would. */
-async function refusalAdvice(data: string, lastStart: StartNote): Promise<string | undefined> {
+/** Returns a paragraph with the plan for a host on etcd or PostgreSQL that has a failed replica, or else "". */
+export async function failedMarketAdvice(
+  data: string,
+  { processes }: ClusterStatus,
+  settings: Settings,
+): Promise<string> {
+  const hasFailed = processes.some(({ role, host, failure }) => role === "order" && !host && failure);
+  const advice = hasFailed && !usesEmbeddedLog(data) && (await planAdvice(resolve(data), settings));
+  return advice ? `\n${advice}\n` : "";
+}
+
+/** Reads the variables and the settings file as `up` would. No data directory stores an engine's address. */
+async function readFlagsOfUp(settings: Settings): Promise<FlagsOf<"up">> {
+  const given = new Map(
+    settings.flatMap(({ name, value }) => (name === "config" && value ? [[name, [`${value}`]]] : [])),
+  );
+  const { flags } = await resolveFlags({ kind: "run", subcommand: "up", given, operands: [] }, process.env);
+  return flags as FlagsOf<"up">;
+}
+
+/** Says why a start with the last start's archive would take no orders, if that is so. */
+async function planAdvice(data: string, settings: Settings): Promise<string | undefined> {
   try {
-    const cluster = readCluster(data, {});
-    const start = { data, ...lastStart, name: cluster?.file.market.name ?? "" };
+    const flags = usesEmbeddedLog(data) ? undefined : await readFlagsOfUp(settings);
+    const cluster = readCluster(data, flags?.join ?? flags?.log ?? {});
+    const lastStart = await readStartNote(openArchiveNotes(data)).catch(() => undefined);
+    if (cluster === undefined || !(flags || lastStart)) return undefined;
+    const { name } = cluster.file.market;
+    const start = { ignored: [], ...(flags && startContextOf(flags)), ...lastStart, data, name };
     const evidence = await gatherFacts(start, { by: "status", cluster, say: () => {} });
     const { step, reason } = planRecovery(evidence.facts);
-    return step === "refuse" && reason
+    return reason && (step === "refuse" || (flags && reason === "log-lost"))
       ? [...explainReason(evidence, reason), recoverAdvice].join("\n")
       : undefined;
   } catch (error) {
-    // The plan needs readable files, and settings that only `up` and `recover` read: an engine's address, or a bucket's credentials.
+    // The plan needs readable files, and settings that this user may lack: an engine's address, or a bucket's credentials.
     if (error instanceof CommandFailure || error instanceof OperatingFailure) return undefined;
     throw error;
   }

@@ -1,4 +1,5 @@
 /** Finds the histories in the archive, and how each relates to the local data. */
+
 import { stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import { CommandFailure } from "../../lib/command-line/command-failure.ts";
@@ -13,8 +14,10 @@ import { DirectoryObjects } from "../../storage/archive/objects/directory-object
 import { openArchiveWithTimeout } from "../../storage/archive/objects/impatient-archive.ts";
 import { isUrl } from "../../storage/archive/objects/location.ts";
 import { ArchiveFailure, objectsInFolder } from "../../storage/archive/objects/objects.ts";
+import { listWholeFolders, splitByTimeline } from "../../storage/archive/restore/market-summary.ts";
 import { openArchiveNotes } from "../../storage/archive/shipping/local-notes.ts";
 import { lastArchiveDirectory } from "../../storage/archive/shipping/start-archiver.ts";
+import { markOf } from "../../storage/archive/timelines/marks.ts";
 import type { Evidence } from "./evidence.ts";
 import type { Facts, History } from "./plan.ts";
 
@@ -50,10 +53,29 @@ export async function examineArchive(
   return { archive, histories, findings, earlier };
 }
 
-function toHistory({ id, location, verdict, end, acceptWhole }: ComparisonFinding, hasRun: boolean): History {
+/** Returns the end of each history by its location, as values of `--ignore-archived`. What cannot be listed is left out. */
+export async function listHistoryEnds(archive: string): Promise<ReadonlyMap<string, readonly string[]>> {
+  const ends = new Map<string, readonly string[]>();
+  for (const folder of await listWholeFolders(openArchiveWithTimeout(archive), archive).catch(() => []))
+    for (const { id, location, objects } of await splitByTimeline(folder, true).catch(() => [])) {
+      const end = await listArchiveEnd(objects, 0).catch(() => undefined);
+      // The mark still names the history after a fork has changed its id.
+      if (end)
+        ends.set(
+          location,
+          [id, ...end.segments.map(markOf)].map((name) => `${name}@${lastArchivedIndex(end)}`),
+        );
+    }
+  return ends;
+}
+
+function toHistory(
+  { id, location, of, verdict, end, acceptWhole }: ComparisonFinding,
+  hasRun: boolean,
+): History {
   const kind = verdict.kind === "unrelated" ? "missing" : verdict.kind;
   const accept = acceptWhole ?? `${id}@${end}`;
-  return { id, location, verdict: hasRun ? "successor-ran" : kind, accept };
+  return { id, location, isOwn: of === "own", verdict: hasRun ? "successor-ran" : kind, accept };
 }
 
 /**

@@ -2,7 +2,6 @@
 
 import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
 import { isoTime } from "../../lib/iso-time.ts";
-import { poll } from "../../lib/waiting.ts";
 import { refuseInterruptedRestore } from "../../processes/supervisor/data-directory/data-directory.ts";
 import { recoverAdvice } from "../../protocol/recovery-advice.ts";
 import { listArchiveEnd } from "../../storage/archive/comparison/compare-log.ts";
@@ -10,7 +9,6 @@ import { lastIgnoredIndex } from "../../storage/archive/comparison/ignored.ts";
 import { lastArchivedIndex } from "../../storage/archive/maintenance/inventory.ts";
 import { openArchive, restoreRetries } from "../../storage/archive/objects/location.ts";
 import { ArchiveFailure } from "../../storage/archive/objects/objects.ts";
-import { listSegments } from "../../storage/archive/objects/segment.ts";
 import {
   findSuccessorMarket,
   summarizeIfNameMatches,
@@ -31,13 +29,11 @@ import {
 import { type RestoreTarget, restoreInto } from "../restore/restore-market.ts";
 import { RestoreProgressReporter } from "../restore/restore-progress.ts";
 import { openSource } from "../restore/restore-source.ts";
+import { requireArchivedMarketStopped } from "./require-stopped.ts";
 import type { StartContext } from "./start-context.ts";
 
 type ArchivedStart = StartContext & { readonly location: string };
 
-/** A running market writes to its archive at least this often, even when it is idle. */
-const archiveWriteIntervalMsMax = 75_000;
-const pollIntervalMs = 1_000;
 const warningName = "auto-restore";
 
 /** Restores the market into the data directory, or throws `CommandFailure`. */
@@ -57,14 +53,10 @@ export async function autoRestore(
   const progress = new RestoreProgressReporter(say);
   try {
     const { markets, ignoredIds } = await listArchivedMarkets(start);
-    const market = await chooseMarketToRestore(start, markets);
-    const { location, lastMs = 0 } = market;
+    const { location, lastMs = 0 } = await chooseMarketToRestore(start, markets);
     say(`${data} has no market: restoring ${location}`);
-    progress.begin(
-      `waiting until the archive has been unchanged for ${archiveWriteIntervalMsMax / 1_000} s, in case its market still runs`,
-    );
-    await requireArchivedMarketStopped(market);
     const output = { say, print: (text: string) => say(text.trimEnd()), progress };
+    await requireArchivedMarketStopped(location, output);
     const source = await openSource(location, { data, until: undefined, undo: ignoredIds }, output);
     if (!wasAutomatic) await deleteArchiveNotes(data);
     await raiseWarning(notes, warningName, {
@@ -145,20 +137,5 @@ async function chooseMarketToRestore(
     `${market.location}/market.json is missing or damaged, so the market's BAZAAR_TOKEN is unknown. Nothing was restored.`,
     recoverAdvice,
     "If the market had a token, set BAZAAR_TOKEN when you start it.",
-  );
-}
-
-async function requireArchivedMarketStopped({ objects, location, lastMs = 0 }: MarketSummary): Promise<void> {
-  const withinMs = Math.min(archiveWriteIntervalMsMax, lastMs + archiveWriteIntervalMsMax - Date.now());
-  if (withinMs <= 0) return;
-  const end = (await listSegments(objects, 0, true)).at(-1)?.last ?? 0;
-  const later = await poll(
-    { withinMs, everyMs: pollIntervalMs },
-    async () => (await listSegments(objects, end + 1))[0],
-  );
-  if (later === undefined) return;
-  throw usageFailure(
-    `Nothing was restored, because a running market still writes to ${location}. A restored copy would sell the same units a second time.`,
-    "Stop it first, or correct --data. To add a host to it, use --join.",
   );
 }

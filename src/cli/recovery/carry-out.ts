@@ -14,11 +14,7 @@ import {
   prepareForRestore,
 } from "../../processes/supervisor/data-directory/data-directory.ts";
 import { forgetHosts } from "../../processes/supervisor/hosts/shared-market.ts";
-import { listArchiveEnd } from "../../storage/archive/comparison/compare-log.ts";
-import { lastArchivedIndex } from "../../storage/archive/maintenance/inventory.ts";
-import { openArchive, restoreRetries } from "../../storage/archive/objects/location.ts";
 import { ArchiveFailure } from "../../storage/archive/objects/objects.ts";
-import { listWholeFolders, splitByTimeline } from "../../storage/archive/restore/market-summary.ts";
 import { deleteArchiveNotes } from "../../storage/archive/shipping/local-notes.ts";
 import { backUpFiles } from "../../storage/backup/back-up-files.ts";
 import { formatLossCauses } from "../../storage/backup/lost-database.ts";
@@ -31,21 +27,23 @@ import { openSource } from "../restore/restore-source.ts";
 import { storeAccepted } from "./accepted-losses.ts";
 import type { Evidence } from "./evidence.ts";
 import type { Choice } from "./plan.ts";
+import { requireArchivedMarketStopped } from "./require-stopped.ts";
 import { restoreOnEngine } from "./restore-on-engine.ts";
 
 type Say = (line: string) => void;
 
 /**
  * Returns the data directory of the restored market, if the choice is a restore. The caller holds the lock of the data
- * directory, unless it continues a running market.
+ * directory, unless it continues a running market. A restore waits until its history has been unchanged for `quietSeconds`.
  */
 export async function carryOut(
   choice: Choice,
   evidence: Evidence,
   target: Omit<RestoreTarget, "directory">,
   say: Say,
+  quietSeconds: number,
 ): Promise<string | undefined> {
-  const { start, cluster, facts, losses } = evidence;
+  const { start, cluster, facts, losses, ends = [] } = evidence;
   if (choice.action === "continue" || choice.action === "create") {
     if (losses !== undefined && facts.log === "embedded") await rebuildFromArchive(evidence, say);
     if (choice.action === "create" && start.engineUrl !== undefined) await forgetHosts(start.engineUrl);
@@ -58,9 +56,11 @@ export async function carryOut(
     facts.contents[choice.source ?? "disk"]?.untilMs,
   ];
   const until = untilMs === undefined ? undefined : isoTime(untilMs);
-  const giveUpOthers = async (id: string): Promise<void> =>
-    await storeAccepted({ ...start, data: directory }, id, await listHistoryEnds(evidence));
+  const giveUpOthers: RestoreTarget["beforeCompletion"] = ({ file }) =>
+    storeAccepted({ ...start, data: directory }, file.cluster, ends);
+  const history = choice.source ?? facts.histories.find(({ isOwn }) => isOwn)?.location;
   await withProgress(say, async (output) => {
+    if (history && facts.contents[history]) await requireArchivedMarketStopped(history, output, quietSeconds);
     if (choice.source === undefined) await backUpDisk(evidence, rescue);
     prepareForRestore(directory);
     await deleteArchiveNotes(directory);
@@ -89,29 +89,6 @@ async function backUpDisk({ start: { data }, newestReplica }: Evidence, path: st
     throw error;
   }
   await output.finish();
-}
-
-/**
- * Returns `ID@INDEX` for the end of each history that was compared, and so counted. They are listed again, because
- * archiving the old log's end may have made a new one.
- */
-async function listHistoryEnds({
-  start: { location },
-  facts,
-  findings,
-}: Evidence): Promise<readonly string[]> {
-  const isListed = findings.some(({ of, verdict }) => of === "archive" && verdict.kind === "clear");
-  if (location === undefined || !isListed) return [];
-  const unchecked = facts.histories.filter(({ verdict }) => verdict === "unchecked");
-  const ends: string[] = [];
-  const storage = openArchive(location, process.env, restoreRetries);
-  for (const folder of await listWholeFolders(storage, location)) {
-    // The next start compares a folder that cannot be listed now.
-    for (const { id, objects } of await splitByTimeline(folder, true).catch(() => []))
-      if (!unchecked.some((each) => each.id === id || each.id === folder.id))
-        ends.push(`${id}@${lastArchivedIndex(await listArchiveEnd(objects, 0))}`);
-  }
-  return ends;
 }
 
 /** Rebuilds the lost databases of a market with an embedded log. */

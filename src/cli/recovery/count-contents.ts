@@ -41,16 +41,17 @@ export async function countContents(
   scratch: string,
   say: Say,
 ): Promise<Facts["contents"]> {
-  const { facts, findings } = evidence;
-  const own = findings.filter(({ of, verdict }) => of === "own" && verdict.kind === "clear");
-  const archived = [...own, ...facts.histories.filter(isDisputed)].map(({ location }) => location);
+  const { facts } = evidence;
+  const archived = facts.histories.filter(
+    (each) => isDisputed(each) || (each.isOwn && each.verdict === "clear"),
+  );
   const read = async (source: string): Promise<SaleMarks> => {
     if (source === "disk") return await markDatabase(local.newest?.database);
     if (source === "log") return await markLog(evidence, local, join(scratch, "log"), say);
     return await markHistory(source, scratch);
   };
   const marked: [string, SaleMarks][] = [];
-  for (const source of [...localSources(facts), ...archived]) {
+  for (const source of [...localSources(facts), ...archived.map(({ location }) => location)]) {
     say(`counting the orders: ${source}`);
     await read(source).then(
       (marks) => marked.push([source, marks]),

@@ -29,6 +29,8 @@ export interface Evidence {
   readonly findings: readonly ComparisonFinding[];
   /** The findings about the archive of the last start, if that was another one. */
   readonly earlier: readonly ComparisonFinding[];
+  /** For `recover`, where the compared histories ended, as `ID@INDEX`. A restore gives up nothing beyond. */
+  readonly ends?: readonly string[];
   /** The name of the replica that has the newest database. */
   readonly newestReplica?: string | undefined;
 }

@@ -3,7 +3,7 @@ import { basename, join } from "node:path";
 import type { LocalData } from "../../storage/archive/comparison/compare-folder.ts";
 import { readLocalHistory } from "../../storage/archive/comparison/local-history.ts";
 import { readAccepted } from "./accepted-losses.ts";
-import { examineArchive } from "./archive-facts.ts";
+import { examineArchive, listHistoryEnds } from "./archive-facts.ts";
 import { type Evidence, type Inquiry, originOf } from "./evidence.ts";
 import { withLocalReplicas } from "./local-replicas.ts";
 import { isDisputed } from "./plan.ts";
@@ -39,6 +39,8 @@ export function examineSources(
       ),
     };
     const ignored = [...new Set([...start.ignored, ...(await readAccepted(start, cluster?.file.cluster))])];
+    // The ends are listed first, so that every sale before them is compared and counted.
+    const listed = by === "recover" && start.location ? await listHistoryEnds(start.location) : undefined;
     const { findings, earlier, ...archived } = await examineArchive(
       { ...basic, ignored },
       data,
@@ -51,6 +53,12 @@ export function examineSources(
     const evidence = { ...basic, facts, ignored, findings, earlier, newestReplica };
     if (by !== "recover") return evidence;
     const { countContents } = await import("./count-contents.ts");
-    return { ...evidence, facts: { ...facts, contents: await countContents(evidence, local, scratch, say) } };
+    const compared = facts.histories.filter(({ verdict }) => verdict !== "unchecked");
+    const ends = compared.flatMap(({ location }) => listed?.get(location) ?? []);
+    return {
+      ...evidence,
+      ends,
+      facts: { ...facts, contents: await countContents(evidence, local, scratch, say) },
+    };
   });
 }

@@ -14,7 +14,7 @@ export async function gatherFacts(start: StartContext, inquiry: Inquiry): Promis
   const basic = await gatherBasicFacts(start, inquiry);
   const isForeign = basic.facts.log === "sealed" || basic.facts.disk === "other-market";
   // Without an archive there is nothing to compare before a start: each replica checks its own log.
-  if (isForeign || (start.location === undefined && by !== "recover")) return basic;
+  if (isForeign || (start.location === undefined && by === "up")) return basic;
   const { examineSources } = await import("./examine-sources.ts");
   const scratch = join(start.data, `comparison-${by}.tmp`);
   const removeScratch = (): void => rmSync(scratch, { recursive: true, force: true });

@@ -11,7 +11,15 @@ import {
 import { formatMarketList } from "../../storage/archive/restore/market-summary.ts";
 import { formatRecoveryAdvice } from "../../storage/backup/lost-database.ts";
 import type { Evidence } from "./evidence.ts";
-import { type Choice, type Count, type Facts, isDisputed, localSources, type Plan } from "./plan.ts";
+import {
+  type Choice,
+  type Count,
+  canContinue,
+  type Facts,
+  isDisputed,
+  localSources,
+  type Plan,
+} from "./plan.ts";
 import { deploymentOf } from "./start-context.ts";
 
 const elsewhereAdvice =
@@ -154,11 +162,15 @@ export function reportText(evidence: Evidence, { step, reason, choices }: Plan):
       .filter(({ verdict, location }) => verdict !== "clear" || facts.contents[location])
       .map(({ location }) => `         ${location}  ${describeCount(facts.contents[location])}`),
   ];
+  const isStuck = step !== "start" && localSources(facts).includes("log") && !canContinue(facts);
+  const outlook = isStuck
+    ? "The market cannot be rebuilt from this log here. If another host still has its database, go on there."
+    : steps[step];
   const decision = [
     ...(reason ? explainReason(evidence, reason) : []),
     reason === "log-lost"
       ? "Unless a crash only tore the log's end, a host on this disk takes no orders."
-      : steps[step],
+      : outlook,
     ...(reason && facts.log === "running" ? ["To be offered a restore, stop every host first."] : []),
   ];
   const offer = [

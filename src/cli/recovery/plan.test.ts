@@ -22,6 +22,7 @@ function contentsOf(sources: Readonly<Record<string, string>>): Facts["contents"
 const history = (id: string, verdict: History["verdict"]): History => ({
   id,
   location: id,
+  isOwn: id === "x",
   verdict,
   accept: id,
 });
@@ -35,7 +36,7 @@ const values: { readonly [Name in keyof Facts]: readonly Facts[Name][] } = {
   log: ["embedded", "absent", "stopped", "running", "sealed"],
   archive: ["none", "unreadable", "short-of-log", "read"],
   histories: possible("x").flatMap((x) => possible("y").map((y) => [...x, ...y])),
-  contents: [{}, contentsOf({ disk: "ab", log: "a", x: "abc", y: "ad" })],
+  contents: [{}, contentsOf({ x: "abc", y: "ad" }), contentsOf({ disk: "ab", log: "a", x: "abc", y: "ad" })],
   joins: [false, true],
   mayCreate: [false, true],
   autoRestores: [false, true],
@@ -98,13 +99,32 @@ const laws: Record<string, (facts: Facts, plan: Plan) => readonly [boolean, bool
     (plan.reason === "no-database") === !(isDoubtful(facts) || has(facts, "missing", "successor-ran")),
   ],
   "a refusal has a reason": (_, { step, reason }) => [step === "refuse", reason !== undefined],
-  "exactly the disputed histories that can be read are offered": (facts, { choices }) => [
+  "a stopped log that cannot be replayed is not continued": (facts, { choices }) => [
+    facts.log !== "running" && !facts.contents.log,
+    choices.every(({ action }) => action !== "continue"),
+  ],
+  "if only the archive can be read, the market's own history is offered": (facts, { choices }) => [
+    !isForeign(facts) &&
+      !hasNoMarket(facts) &&
+      facts.log !== "running" &&
+      facts.disk !== "intact" &&
+      !facts.contents.log &&
+      facts.histories.some(({ isOwn, location }) => isOwn && location in facts.contents),
+    choices.some(({ source }) => source === "x"),
+  ],
+  "no loss is called exact while a part of the archive is unread": (facts, { choices }) => [
+    choices.length > 0 && (facts.archive === "unreadable" || has(facts, "unchecked")),
+    choices.every(({ loses }) => !loses.isExact),
+  ],
+  "of the other histories, exactly the disputed ones that can be read are offered": (facts, { choices }) => [
     !isForeign(facts) && facts.log !== "running",
-    facts.histories.every(
-      ({ location, verdict }) =>
-        choices.some(({ source }) => source === location) ===
-        (location in facts.contents && ["missing", "successor-ran"].includes(verdict)),
-    ),
+    facts.histories
+      .filter(({ isOwn, verdict }) => !isOwn || facts.contents.log || verdict === "missing")
+      .every(
+        ({ location, verdict }) =>
+          choices.some(({ source }) => source === location) ===
+          (location in facts.contents && ["missing", "successor-ran"].includes(verdict)),
+      ),
   ],
   "the accepted losses of a choice end the refusal": (facts, { choices }) => {
     const { accepts = [] } = choices.find((choice) => choice.accepts.length > 0) ?? {};
@@ -132,7 +152,7 @@ test("the plan keeps its laws for every combination of facts", () => {
       if (applies && !holds) assert.fail(`${name}: ${JSON.stringify({ facts, plan })}`);
     }
   }
-  assert.deepEqual([combinations.length, [...unused]], [40_000, []]);
+  assert.deepEqual([combinations.length, [...unused]], [60_000, []]);
 });
 
 const choicesFor = (sources: Record<string, string>, disk: Facts["disk"] = "empty"): Plan["choices"] =>

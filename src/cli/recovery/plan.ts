@@ -26,6 +26,8 @@ export interface Contents extends Count {
 export interface History {
   readonly id: string;
   readonly location: string;
+  /** Whether the log belongs to this history, or is closest to it. */
+  readonly isOwn: boolean;
   /** `missing`: it has sales that the market lacks, and nobody has accepted their loss. */
   readonly verdict: "clear" | "missing" | "successor-ran" | "unchecked";
   /** The value of `--ignore-archived` that gives this history up. */
@@ -54,7 +56,7 @@ export interface Choice {
   readonly source?: string;
   readonly keeps: Count;
   readonly loses: Count;
-  /** Values of `--ignore-archived`. A restore has none: it gives up the other histories as far as they then reach. */
+  /** Values of `--ignore-archived`. A restore has none: it gives up the other histories as far as they were counted. */
   readonly accepts: readonly string[];
 }
 
@@ -76,6 +78,12 @@ export interface Plan {
 export const isDisputed = ({ verdict }: History): boolean =>
   verdict === "missing" || verdict === "successor-ran";
 
+const isPartlyUnread = ({ archive, histories }: Facts): boolean =>
+  archive === "unreadable" || histories.some(({ verdict }) => verdict === "unchecked");
+
+/** Counting a log builds its state as a start would. So a stopped log that was not counted cannot be continued. */
+export const canContinue = ({ log, contents }: Facts): boolean => log === "running" || "log" in contents;
+
 /** The first rule that applies decides. */
 export function planRecovery(facts: Facts): Plan {
   const { disk, log, archive, histories, autoRestores } = facts;
@@ -86,13 +94,15 @@ export function planRecovery(facts: Facts): Plan {
   if (disk === "ahead-of-log" || log === "absent") {
     // The replicas sell nothing from such a log. They are started so that they tell the other hosts.
     const step = isMissing && (log === "stopped" || log === "embedded") ? "refuse" : "start";
-    return { step, reason: "log-lost", choices: offerRestores(facts, "disk") };
+    return { step, reason: "log-lost", choices: offerRestores(facts) };
   }
+  const restores = offerRestores(facts);
+  const choices = canContinue(facts) ? [offerWithoutRestore(facts, "continue"), ...restores] : restores;
   if (histories.some(isDisputed))
     return {
       step: log === "running" ? "start" : "refuse",
       reason: isMissing ? "missing-sales" : "successor-ran",
-      choices: [offerWithoutRestore(facts, "continue"), ...offerRestores(facts)],
+      choices,
     };
   if (log === "running") return { step: "start", choices: [] };
   const isUnconfirmed = archive === "unreadable" || archive === "short-of-log";
@@ -100,19 +110,17 @@ export function planRecovery(facts: Facts): Plan {
     return { step: "start", ...(isUnconfirmed && { reason: "unconfirmed" }), choices: [] };
   if (log === "stopped") {
     const reason = isUnconfirmed ? "unconfirmed" : "no-database";
-    return { step: autoRestores ? "rebuild" : "wait", reason, choices: [] };
+    return { step: autoRestores ? "rebuild" : "wait", reason, choices: restores };
   }
-  const choices = facts.contents.log === undefined ? [] : [offerWithoutRestore(facts, "continue")];
   return { step: autoRestores ? "rebuild" : "refuse", reason: "no-database", choices };
 }
 
 function planWithoutMarket(facts: Facts): Plan {
-  const { archive, histories, joins, mayCreate, autoRestores } = facts;
+  const { histories, joins, mayCreate, autoRestores } = facts;
   const restores = offerRestores(facts);
   // A host that joins never restores by itself: that would silently drop the lost log's last orders.
   if (autoRestores && !joins) return { step: "restore", choices: restores };
-  const isUnknown =
-    autoRestores && (archive === "unreadable" || histories.some(({ verdict }) => verdict === "unchecked"));
+  const isUnknown = autoRestores && isPartlyUnread(facts);
   if (histories.some(isDisputed)) {
     const creation = mayCreate && !isUnknown ? [offerWithoutRestore(facts, "create")] : [];
     return { step: "refuse", reason: "missing-sales", choices: [...restores, ...creation] };
@@ -131,9 +139,9 @@ function offerWithoutRestore(facts: Facts, action: "continue" | "create"): Choic
   return { id: choiceId(action, accepts), action, ...counts, accepts };
 }
 
-function offerRestores(facts: Facts, ...local: readonly "disk"[]): readonly Choice[] {
+function offerRestores(facts: Facts): readonly Choice[] {
   if (facts.log === "running") return [];
-  return [...local, ...disputedSources(facts)]
+  return restorableSources(facts)
     .filter((source) => facts.contents[source] !== undefined)
     .map((source) => {
       const [action, counts] = [
@@ -145,8 +153,14 @@ function offerRestores(facts: Facts, ...local: readonly "disk"[]): readonly Choi
     });
 }
 
-const disputedSources = ({ histories }: Facts): readonly string[] =>
-  histories.filter(isDisputed).map(({ location }) => location);
+/** The disputed histories and, if the log cannot be continued, what else remains of the market. */
+function restorableSources(facts: Facts): readonly string[] {
+  const isAhead = facts.disk === "ahead-of-log" || facts.log === "absent";
+  const needsOwn = !canContinue(facts) && !(isAhead && "disk" in facts.contents);
+  const archived = facts.histories.filter((each) => isDisputed(each) || (needsOwn && each.isOwn));
+  const needsDisk = (isAhead || needsOwn) && localSources(facts).includes("disk");
+  return [...(needsDisk ? ["disk"] : []), ...archived.map(({ location }) => location)];
+}
 
 /** The sources other than the archive that hold a market. */
 export function localSources({ disk, log }: Pick<Facts, "disk" | "log">): readonly ("disk" | "log")[] {
@@ -163,9 +177,9 @@ function countOutcome(facts: Facts, chosen: string | undefined): Pick<Choice, "k
   const none = { orders: 0, others: 0, isExact: chosen === undefined };
   const kept = chosen === undefined ? none : facts.contents[chosen];
   if (kept === undefined) return { keeps: none, loses: none };
-  const loses = { ...none, isExact: true };
+  const loses = { ...none, isExact: !isPartlyUnread(facts) };
   const seen = chosen === undefined ? [] : [chosen];
-  for (const source of [...localSources(facts), ...disputedSources(facts)]) {
+  for (const source of new Set([...localSources(facts), ...restorableSources(facts)])) {
     const contents = facts.contents[source];
     loses.isExact &&= contents?.isExact === true;
     if (contents === undefined) continue;

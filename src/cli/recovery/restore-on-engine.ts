@@ -2,21 +2,23 @@
  * Replaces the market at an engine's address by a restored one. Everything is prepared first, and one compare-and-swap
  * of the log's record completes it. After a crash before that, the old market is unchanged, and `recover` can run again.
  */
+import { join } from "node:path";
 import { present } from "../../lib/assert.ts";
 import { CommandFailure, exitCodes } from "../../lib/command-line/command-failure.ts";
-import { logIndex, term } from "../../lib/units.ts";
-import { allReplicaFiles } from "../../processes/inspection/replica-files.ts";
+import { logIndex, replicaId, term } from "../../lib/units.ts";
 import { externalLogReader } from "../../processes/inspection/stored-log.ts";
-import { readCluster } from "../../processes/supervisor/data-directory/data-directory.ts";
+import {
+  type OpenedCluster,
+  orderReplicaName,
+} from "../../processes/supervisor/data-directory/data-directory.ts";
 import { replaceMarket } from "../../processes/supervisor/hosts/shared-market.ts";
 import type { EntryId } from "../../replication/log/port.ts";
 import { archiveLogTail, seedArchive } from "../../storage/archive/shipping/archive-stopped.ts";
 import { backUpFiles } from "../../storage/backup/back-up-files.ts";
-import { readMarketOrigin } from "../restore/backup-origin.ts";
 import { type RestoreTarget, restoreInto } from "../restore/restore-market.ts";
 import type { RestoreOutput, RestoreSource } from "../restore/restore-source.ts";
 import { storeAccepted } from "./accepted-losses.ts";
-import type { Evidence } from "./evidence.ts";
+import { type Evidence, originOf } from "./evidence.ts";
 
 export async function restoreOnEngine(
   { start, cluster: old, record }: Evidence,
@@ -32,25 +34,31 @@ export async function restoreOnEngine(
     base = { ...filled.base, index: logIndex(Math.max(filled.base.index, record?.last ?? 0) + 1) };
     await store.flush();
     await (await store.beginCopy()).install(base.index, base.term, filled.state);
-    // The losing side stays restorable. This may fork the source's folder, so it comes after the source was read.
-    if (location && old && record) await archiveLogTail(location, old.file.cluster, externalLogReader(url));
     return { ...filled, base };
   };
-  await restoreInto({ ...target, beginLog: () => Promise.resolve() }, { ...source, fill }, output);
-  const origin = readMarketOrigin(directory);
-  if (location !== undefined) {
-    // Unless the swap follows, the full copy only repeats its source, and must not count as another history.
-    await storeAccepted(start, old?.file.cluster, [`${origin.cluster}@${base.index}`]);
-    const files = present(allReplicaFiles(directory)[0], "a replica");
-    await seedArchive(location, origin, (copy) =>
-      backUpFiles(files, origin, copy, new AbortController().signal),
+  const beforeCompletion = async (restored: OpenedCluster): Promise<void> => {
+    const [{ cluster, replicas }, { tokenHash }] = [restored.file, source.origin];
+    await target.beforeCompletion?.(restored);
+    if (location !== undefined) {
+      // The losing side stays restorable. This may fork the source's folder, so it comes after the source was read.
+      const tail =
+        old && record && (await archiveLogTail(location, old.file.cluster, externalLogReader(url)));
+      if (tail) await storeAccepted(start, cluster, [tail]);
+      // Unless the swap follows, the full copy only repeats its source, and must not count as another history.
+      await storeAccepted(start, old?.file.cluster, [`${cluster}@${base.index}`]);
+      const replica = replicaId(present(replicas?.[0], "a replica").id);
+      const files = { directory: join(directory, orderReplicaName(replica)), identity: { cluster, replica } };
+      const origin = { ...originOf(restored), ...(tokenHash !== undefined && { tokenHash }) };
+      await seedArchive(location, origin, (copy) =>
+        backUpFiles(files, origin, copy, new AbortController().signal),
+      );
+    }
+    if (await replaceMarket(url, record, { ...restored, base, tokenHash })) return;
+    throw new CommandFailure(
+      exitCodes.failure,
+      "The market was not replaced, because a host or another recovery has written to its log meanwhile.",
+      ["Stop every host, and run `bazaar recover` again."],
     );
-  }
-  const restored = present(readCluster(directory, target.log), "the restored market");
-  if (await replaceMarket(url, record, { ...restored, base, tokenHash: origin.tokenHash })) return;
-  throw new CommandFailure(
-    exitCodes.failure,
-    "The market was not replaced, because a host or another recovery has written to its log meanwhile.",
-    [`Delete ${directory}, stop every host, and run \`bazaar recover\` again.`],
-  );
+  };
+  await restoreInto({ ...target, beginLog: async () => {}, beforeCompletion }, { ...source, fill }, output);
 }

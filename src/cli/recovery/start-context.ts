@@ -21,7 +21,7 @@ export interface StartContext {
   readonly hasCreator?: boolean;
 }
 
-export const startContextOf = (flags: FlagsOf<"up">, name: string): StartContext => ({
+export const startContextOf = (flags: FlagsOf<"up">, name = ""): StartContext => ({
   data: resolve(flags.data),
   location: archiveConfigFromFlags(flags)?.location,
   name,

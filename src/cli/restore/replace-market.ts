@@ -1,4 +1,5 @@
 /** `restore --replaces`: seals the log of a market on etcd or PostgreSQL, in favor of a restored market. */
+
 import { type Command, schema } from "../../app/schema.ts";
 import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
 import { externalLogReader } from "../../processes/inspection/stored-log.ts";
@@ -9,6 +10,7 @@ import {
 } from "../../processes/supervisor/hosts/shared-market.ts";
 import { countWithNoun } from "../../protocol/process-events.ts";
 import { decodeLogEntry } from "../../storage/store/entry-input.ts";
+import type { RestoreTarget } from "./restore-market.ts";
 import type { RestoreSource } from "./restore-source.ts";
 
 /** The commands that front-ends submit without a request. */
@@ -19,12 +21,12 @@ const isRequest = (command: Command): boolean =>
 
 /**
  * Throws `CommandFailure` unless the market at `url` is stopped, and `source` has all its clients' requests. Returns the function that seals
- * its log, to be called with the id of the restored market.
+ * its log, to be called with the restored market.
  */
 export async function prepareReplacement(
   url: string,
   { origin, lastIndexOf }: RestoreSource,
-): Promise<(successor: string) => Promise<void>> {
+): Promise<RestoreTarget["beforeCompletion"]> {
   const { cluster, record } = await readReplaceableLog(url, origin);
   if (record.replacedBy !== undefined)
     throw usageFailure(
@@ -50,8 +52,8 @@ export async function prepareReplacement(
       "Start one of its hosts with --archive, on a --port that clients do not use, until `status` shows that the archive is not behind. Then stop it, and restore from that archive.",
       "To lose them instead, leave --replaces out.",
     );
-  return async (successor) => {
-    if (await sealLog(url, record, successor).catch(() => false)) return;
+  return async ({ file }) => {
+    if (await sealLog(url, record, file.cluster).catch(() => false)) return;
     throw new CommandFailure(
       exitCodes.failure,
       "The restore was not completed, because the log of --replaces could not be sealed. Its market has run meanwhile, another restore has replaced it, or its engine did not answer.",

@@ -2,12 +2,14 @@
 
 import { restoreMarket } from "../../app/schema.ts";
 import { webhooksTable } from "../../features/webhooks/tables.ts";
-import { present } from "../../lib/assert.ts";
 import { marketState } from "../../market/state/market.ts";
 import { rowsIn } from "../../market/tables/table.ts";
 import { storeTokenHash } from "../../processes/supervisor/data-directory/access-token.ts";
 import type { Engine, HostIdentity } from "../../processes/supervisor/data-directory/cluster-file.ts";
-import { createRestoredCluster } from "../../processes/supervisor/data-directory/data-directory.ts";
+import {
+  createRestoredCluster,
+  type OpenedCluster,
+} from "../../processes/supervisor/data-directory/data-directory.ts";
 import { applyProtectingCommands } from "../../storage/archive/restore/rewind.ts";
 import {
   beginLogOnEngine,
@@ -29,8 +31,8 @@ export interface RestoreTarget {
   readonly isStaging?: boolean;
   /** Replaces the step that begins a new log in etcd or PostgreSQL. */
   readonly beginLog?: () => Promise<void>;
-  /** The last step, which gets the new market's id. If it fails, the restore counts as interrupted, and cannot be started. */
-  readonly beforeCompletion?: ((cluster: string) => Promise<void>) | undefined;
+  /** The last step. If it fails, the restore counts as interrupted, and cannot be started. */
+  readonly beforeCompletion?: ((cluster: OpenedCluster) => Promise<void>) | undefined;
 }
 
 export async function restoreInto(
@@ -38,7 +40,12 @@ export async function restoreInto(
   { origin, fill }: RestoreSource,
   { say, progress }: RestoreOutput,
 ): Promise<void> {
-  const cluster = { orders: Number(orders ?? origin.replicas), secret: origin.secret, host };
+  const cluster = {
+    orders: Number(orders ?? origin.replicas),
+    secret: origin.secret,
+    host,
+    beforeCompletion,
+  };
   await createRestoredCluster(directory, cluster, log.engine, async (replicas) => {
     storeTokenHash(directory, origin.tokenHash);
     const { state, restoration } = await createRestoredReplicas(
@@ -50,7 +57,6 @@ export async function restoreInto(
       createFullDiskNotifier(directory),
       log.url === undefined ? undefined : (beginLog ?? beginLogOnEngine.bind(undefined, log.url)),
     );
-    await beforeCompletion?.(present(replicas[0], "a replica").cluster);
     if (!isStaging) printLosses(restoration, say);
     const warning = protectionWarning(origin, state);
     if (warning !== undefined) say(`Warning: ${warning}`);

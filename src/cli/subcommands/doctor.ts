@@ -6,6 +6,7 @@
 import { stat } from "node:fs/promises";
 import { resolve } from "node:path";
 import { type ExitCode, exitCodes } from "../../lib/command-line/command-failure.ts";
+import type { EffectiveSetting } from "../../lib/command-line/setting.ts";
 import { askStatus, askSupervisorOrThrow } from "../../processes/supervisor/control/control-client.ts";
 import { errorMessageOf, requestAsOperator } from "../../processes/supervisor/control/running-market.ts";
 import {
@@ -16,6 +17,7 @@ import { fileSystemProblem } from "../../processes/supervisor/data-directory/fil
 import { rewriteCommandHints } from "../arguments/invocation.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { type DoctorFacts, type DoctorReport, diagnose } from "../diagnosis/doctor-checks.ts";
+import { failedMarketAdvice } from "../diagnosis/stopped-market.ts";
 import { shopPaths } from "../new-shop/shop-files.ts";
 
 /** The timeout for API requests. It is needed because a paused front-end accepts the connection, but never answers. */
@@ -86,9 +88,15 @@ function reportText({ findings, unchecked, passed }: DoctorReport): string {
   return rewriteCommandHints(paragraphs.join("\n"), process.env);
 }
 
-export async function run({ data, json }: FlagsOf<"doctor">): Promise<ExitCode> {
-  const report = diagnose(await gatherFacts(data));
+export async function run(
+  { data, json }: FlagsOf<"doctor">,
+  _: readonly string[],
+  settings: readonly EffectiveSetting[],
+): Promise<ExitCode> {
+  const facts = await gatherFacts(data);
+  const report = diagnose(facts);
   process.stdout.write(json ? `${JSON.stringify(report, undefined, 2)}\n` : reportText(report));
+  if (!json) process.stdout.write(await failedMarketAdvice(data, facts.cluster, settings));
   if (report.findings.some(({ severity }) => severity !== "notice")) return exitCodes.verification;
   return report.unchecked.length > 0 ? exitCodes.failure : exitCodes.ok;
 }

@@ -94,7 +94,7 @@ async function choose(id: string, plan: Plan, evidence: Evidence, flags: Flags):
       ? { name, number: await allocateHostNumber(log.url, name) }
       : undefined;
   const orders = flags.standalone ? "1" : flags.orders;
-  const data = await carryOut(choice, evidence, { log, host, orders }, say);
+  const data = await carryOut(choice, evidence, { log, host, orders }, say, flags["quiet-for"]);
   if (data === undefined)
     return { text: "The choice is stored. Hosts start with their usual settings.\n", done: { choice: id } };
   const resume = "Then run `bazaar doctor`, which lists the keys, sales and webhooks to resume.\n";

@@ -27,7 +27,7 @@ import {
 import { loadStandalone } from "../programs/load-standalone.ts";
 import { lostDatabaseAdvice } from "../recovery/database-losses.ts";
 import { askArchiveAsWitness, decideStart } from "../recovery/decide-start.ts";
-import { startContextOf } from "../recovery/start-context.ts";
+import { deploymentOf, startContextOf } from "../recovery/start-context.ts";
 import {
   announceConsole,
   announceLayout,
@@ -253,20 +253,14 @@ async function createHostSetup(
   });
 }
 
-const deploymentOf = ({ directory, runSettings, flags }: UpContext) => ({
-  data: directory,
-  archive: runSettings.archive?.location,
-  isStandalone: flags.standalone,
-});
-
 /**
  * If no replica has a usable database, prints recovery advice and stops the market. The advice is not printed if it
  * equals `printedFailure`, a replica's error message that was already shown.
  */
 async function stopIfDatabaseLost(up: UpContext, printedFailure?: string): Promise<void> {
-  const { output, isStopping, stop } = up;
+  const { flags, output, isStopping, stop } = up;
   // Errors are ignored here, because the replicas report unreadable files themselves.
-  const advice = await lostDatabaseAdvice(deploymentOf(up)).catch(() => undefined);
+  const advice = await lostDatabaseAdvice(deploymentOf(startContextOf(flags))).catch(() => undefined);
   if (advice === undefined || isStopping()) return;
   if (advice !== printedFailure) output.say("error", "failed", advice);
   process.exitCode = exitCodes.failure;

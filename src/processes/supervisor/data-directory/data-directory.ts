@@ -171,6 +171,7 @@ export function refuseInterruptedRestore(directory: string): void {
     throw usageFailure(
       `A restore into ${directory} was interrupted.`,
       `Restore it again with \`bazaar restore FILE --data ${directory}\`.`,
+      "If `recover` began it, run that again. If it then offers no restore, start on an empty directory.",
     );
   }
 }
@@ -324,6 +325,8 @@ interface NewCluster {
   readonly host?: HostIdentity | undefined;
   /** The id of the cluster that this host joins. If absent, a new id is generated. */
   readonly cluster?: string;
+  /** The last step before cluster.json is written. If it fails, the marker stays. */
+  readonly beforeCompletion?: ((cluster: OpenedCluster) => Promise<void>) | undefined;
 }
 
 /**
@@ -334,7 +337,7 @@ interface NewCluster {
 async function buildCluster(
   directory: string,
   marker: { readonly name: string; readonly text: string },
-  { orders, secret, host, cluster = randomBytes(16).toString("hex") }: NewCluster,
+  { orders, secret, host, beforeCompletion, cluster = randomBytes(16).toString("hex") }: NewCluster,
   build: (replicas: readonly PlannedReplica[]) => Promise<Omit<ClusterFile, "cluster" | "orders">>,
 ): Promise<OpenedCluster> {
   writeDurably(join(directory, marker.name), marker.text);
@@ -355,6 +358,7 @@ async function buildCluster(
     ...others,
     ...(host && hostFields(host, bootstrapIds)),
   };
+  await beforeCompletion?.({ file, secret });
   writeClusterFile(directory, file);
   rmSync(join(directory, marker.name), { force: true });
   return { file, secret };

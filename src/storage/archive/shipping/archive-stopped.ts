@@ -10,19 +10,22 @@ import {
 } from "../maintenance/maintain-archive.ts";
 import { openArchive, restoreRetries } from "../objects/location.ts";
 import { type MarketObjects, objectsInFolder } from "../objects/objects.ts";
-import { recordFork } from "../timelines/marks.ts";
+import { markOf, recordFork } from "../timelines/marks.ts";
 import { listTimelines } from "../timelines/timelines.ts";
 import { targetSegmentBytes, writeSegment } from "./write-segment.ts";
 
 const openFolder = (location: string, cluster: string): MarketObjects =>
   objectsInFolder(openArchive(location, process.env, restoreRetries), `${cluster}/`);
 
-/** Archives what a stopped log has and the archive lacks, which may fork the folder. All entries must be committed. */
+/**
+ * Archives what a stopped log has and the archive lacks, which may fork the folder. All entries must be committed.
+ * Returns the end of the log's history as `ID@INDEX`, if it has a segment.
+ */
 export async function archiveLogTail(
   location: string,
   cluster: string,
   readLog: ReadStoredLog,
-): Promise<void> {
+): Promise<string | undefined> {
   const objects = openFolder(location, cluster);
   const timelines = await listTimelines(objects, true);
   const shared = await closestToLogs<{ objects: MarketObjects }>(
@@ -38,7 +41,8 @@ export async function archiveLogTail(
       room -= entry.payload.length;
       return room > 0;
     });
-    if (room > 0 && (entries.at(-1)?.index ?? 0) <= shared.sharedThrough) return;
+    if (room > 0 && (entries.at(-1)?.index ?? 0) <= shared.sharedThrough)
+      return previous && `${isForked ? markOf(previous) : cluster}@${previous.last}`;
     if (isForked && previous === shared.lastShared) await recordFork(objects);
     previous = await writeSegment(objects, { entries, stateHash: undefined }, previous, isForked);
   }
