@@ -40,6 +40,6 @@ export class OrderLedger {
 
   /** The orders at stake that a market with the orders `kept` lacks. */
   lostBy(kept: Orders): Orders {
-    return [...new Set([this.orders, ...this.disputed].flat()).difference(new Set(kept))];
+    return [...new Set([this.orders, ...this.disputed].flat())].filter((order) => !kept.includes(order));
   }
 }
