@@ -32,7 +32,7 @@ import {
 } from "./compare-folder.ts";
 import { listArchiveEnd } from "./compare-log.ts";
 import { type ComparedLocation, legacyMarketRecreationTimeMs, readFolderNote } from "./comparison-notes.ts";
-import { lastIgnoredIndex, lastIgnoredIndexOfHistory, withoutAmbiguous } from "./ignored.ts";
+import { lastIgnoredIndex, lastIgnoredIndexOfHistory } from "./ignored.ts";
 import { closestToLogs, lastCommonIndex } from "./shared-history.ts";
 
 export interface ComparisonContext {
@@ -169,15 +169,15 @@ async function examineOwnFolder(
   // The closest history may be a preview's. What that gave up after it parted from this log is not given up here.
   const accepted =
     siblings.length > 0 ? await readAccepted(comparison, outcome.isForked ? undefined : own) : [];
-  const agreed = { ...informed, ignored: [...informed.ignored, ...accepted] };
+  // Of several siblings, `MARKET@INDEX` names none: a later one may happen to end where the accepted one did.
+  const isUnambiguous = (each: string): boolean => siblings.length === 1 || !each.startsWith(`${whole.id}@`);
+  const agreed = { ...informed, ignored: [...informed.ignored, ...accepted].filter(isUnambiguous) };
   for (const sibling of siblings)
     findings.push(
       toFinding(
         sibling,
         "other",
-        await examineSibling(withoutAmbiguous(agreed, sibling, siblings), sibling, own, data).catch(
-          onArchiveFailure(uncheckedOutcome),
-        ),
+        await examineSibling(agreed, sibling, own, data).catch(onArchiveFailure(uncheckedOutcome)),
       ),
     );
   return { own, findings };

@@ -3,7 +3,6 @@
  * and `ID@INDEX` excludes only its log up to that index.
  */
 import type { MarketFolder } from "../restore/market-summary.ts";
-import { indexOfMark } from "../timelines/marks.ts";
 
 /**
  * Returns the log index up to which the operator has told `up --ignore-archived` to ignore an archived market's sales.
@@ -32,16 +31,4 @@ export function lastIgnoredIndexOfHistory(
     isExact ? end : 0,
     ...marks.map((mark) => (isShared(mark) ? 0 : lastIgnoredIndex(ignored, mark))),
   );
-}
-
-/** `MARKET@INDEX` does not name `history` if a sibling has another entry there: the operator may have meant that one. */
-export function withoutAmbiguous<Context extends { readonly ignored: readonly string[] }>(
-  context: Context,
-  { timeline }: MarketFolder,
-  siblings: readonly MarketFolder[],
-): Context {
-  const marks = siblings.flatMap((each) => [...(each.timeline?.marks ?? [])]);
-  const rivals = marks.filter((mark) => !timeline?.marks.has(mark));
-  const ambiguous = new Set(rivals.map((mark) => `${timeline?.cluster}@${indexOfMark(mark)}`));
-  return { ...context, ignored: context.ignored.filter((each) => !ambiguous.has(each)) };
 }
