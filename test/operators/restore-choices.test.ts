@@ -73,37 +73,34 @@ test("without a database, a log that was trimmed past the archive leaves the arc
   assert.equal(await findStartupRefusal(restored, world.archive), undefined);
 });
 
-longTest(
-  "a restore that loses the swap can be repeated in its directory",
-  { skip: skipWithoutEtcd },
-  async (t) => {
-    const [world, urlOf] = [new OperatorWorld(temporaryDirectory(t)), await startEtcd(t)];
-    await world.run(world.addEmptyDirectory(), ["sold", "archive"]);
-    const { path: data } = world.addEmptyDirectory();
-    const restore = async (url: string, meanwhile?: () => Promise<void>): Promise<unknown> => {
-      const start = { data, location: world.archive, name: seatsMarket.name, ignored: [], engineUrl: url };
-      const target = { log: { engine: "etcd", url }, host: { name: "a", number: 1 }, orders: "1" } as const;
-      const evidence = await gatherFacts(start, {
-        by: "recover",
-        cluster: readCluster(data, target.log),
-        say: () => {},
-      });
-      await meanwhile?.();
-      return await carryOut(
-        present(planRecovery(evidence.facts).choices[0], "a restore"),
-        evidence,
-        target,
-        () => {},
-        0,
-      );
-    };
-    await assert.rejects(
-      restore(urlOf("taken"), () => beginLog(urlOf("taken"), "a".repeat(32))),
-      /was not replaced/,
+longTest("a restore that loses the swap can be repeated in its directory", async (t) => {
+  if (skipWithoutEtcd) return t.skip(skipWithoutEtcd);
+  const [world, urlOf] = [new OperatorWorld(temporaryDirectory(t)), await startEtcd(t)];
+  await world.run(world.addEmptyDirectory(), ["sold", "archive"]);
+  const { path: data } = world.addEmptyDirectory();
+  const restore = async (url: string, meanwhile?: () => Promise<void>): Promise<unknown> => {
+    const start = { data, location: world.archive, name: seatsMarket.name, ignored: [], engineUrl: url };
+    const target = { log: { engine: "etcd", url }, host: { name: "a", number: 1 }, orders: "1" } as const;
+    const evidence = await gatherFacts(start, {
+      by: "recover",
+      cluster: readCluster(data, target.log),
+      say: () => {},
+    });
+    await meanwhile?.();
+    return await carryOut(
+      present(planRecovery(evidence.facts).choices[0], "a restore"),
+      evidence,
+      target,
+      () => {},
+      0,
     );
-    assert.ok(isBeingRestored(data));
-    assert.equal(await restore(urlOf("free")), data);
-    const { file } = present(readCluster(data, { engine: "etcd" }), "the restored market");
-    assert.equal((await readLogRecord(urlOf("free")))?.cluster, file.cluster);
-  },
-);
+  };
+  await assert.rejects(
+    restore(urlOf("taken"), () => beginLog(urlOf("taken"), "a".repeat(32))),
+    /was not replaced/,
+  );
+  assert.ok(isBeingRestored(data));
+  assert.equal(await restore(urlOf("free")), data);
+  const { file } = present(readCluster(data, { engine: "etcd" }), "the restored market");
+  assert.equal((await readLogRecord(urlOf("free")))?.cluster, file.cluster);
+});
