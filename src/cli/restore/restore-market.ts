@@ -1,15 +1,21 @@
-/** Creates a market from a backup or an archive, for `restore` and `up --auto-restore`. */
+/** Creates a market from a backup or an archive, for `restore`, `recover` and `up --auto-restore`. */
 
 import { restoreMarket } from "../../app/schema.ts";
 import { webhooksTable } from "../../features/webhooks/tables.ts";
-import { present } from "../../lib/assert.ts";
 import { marketState } from "../../market/state/market.ts";
 import { rowsIn } from "../../market/tables/table.ts";
 import { storeTokenHash } from "../../processes/supervisor/data-directory/access-token.ts";
 import type { Engine, HostIdentity } from "../../processes/supervisor/data-directory/cluster-file.ts";
-import { createRestoredCluster } from "../../processes/supervisor/data-directory/data-directory.ts";
+import {
+  createRestoredCluster,
+  type OpenedCluster,
+} from "../../processes/supervisor/data-directory/data-directory.ts";
 import { applyProtectingCommands } from "../../storage/archive/restore/rewind.ts";
-import { createRestoredReplicas, type FilledStoreState } from "../../storage/backup/restored-replicas.ts";
+import {
+  beginLogOnEngine,
+  createRestoredReplicas,
+  type FilledStoreState,
+} from "../../storage/backup/restored-replicas.ts";
 import type { Store } from "../../storage/store/port.ts";
 import { createFullDiskNotifier, type RestoreOutput, type RestoreSource } from "./restore-source.ts";
 import { printLosses, protectionWarning } from "./restore-text.ts";
@@ -23,16 +29,23 @@ export interface RestoreTarget {
   readonly orders: string | undefined;
   /** Whether to make a copy for tests, which has no webhooks and never uses an archive. */
   readonly isStaging?: boolean;
-  /** The last step, which gets the new market's id. If it fails, the restore counts as interrupted, and cannot be started. */
-  readonly beforeCompletion?: ((cluster: string) => Promise<void>) | undefined;
+  /** Replaces the step that begins a new log in etcd or PostgreSQL. */
+  readonly beginLog?: () => Promise<void>;
+  /** The last step. If it fails, the restore counts as interrupted, and cannot be started. */
+  readonly beforeCompletion?: ((cluster: OpenedCluster) => Promise<void>) | undefined;
 }
 
 export async function restoreInto(
-  { directory, log, host, orders, isStaging, beforeCompletion }: RestoreTarget,
+  { directory, log, host, orders, isStaging, beginLog, beforeCompletion }: RestoreTarget,
   { origin, fill }: RestoreSource,
   { say, progress }: RestoreOutput,
 ): Promise<void> {
-  const cluster = { orders: Number(orders ?? origin.replicas), secret: origin.secret, host };
+  const cluster = {
+    orders: Number(orders ?? origin.replicas),
+    secret: origin.secret,
+    host,
+    beforeCompletion,
+  };
   await createRestoredCluster(directory, cluster, log.engine, async (replicas) => {
     storeTokenHash(directory, origin.tokenHash);
     const { state, restoration } = await createRestoredReplicas(
@@ -42,9 +55,8 @@ export async function restoreInto(
           .then((filled) => (isStaging ? removeWebhooks(filled, store) : filled))
           .finally(() => progress.begin("writing the replicas")),
       createFullDiskNotifier(directory),
-      log.url,
+      log.url === undefined ? undefined : (beginLog ?? beginLogOnEngine.bind(undefined, log.url)),
     );
-    await beforeCompletion?.(present(replicas[0], "a replica").cluster);
     if (!isStaging) printLosses(restoration, say);
     const warning = protectionWarning(origin, state);
     if (warning !== undefined) say(`Warning: ${warning}`);

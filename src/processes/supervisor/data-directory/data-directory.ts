@@ -88,7 +88,7 @@ const secretFile = "secret";
 export const bootstrapFileName = "founding";
 /** Files that a directory without a cluster may contain: the lock, and leftovers of an interrupted creation. */
 const leftoverPattern =
-  /^(lock\.sqlite(-[a-z]+)?|.*\.tmp|logs|archive-notes|supervisor\.json|control\.sock)$/;
+  /^(lock\.sqlite(-[a-z]+)?|.*\.tmp|logs|archive-notes|accepted-losses|supervisor\.json|control\.sock)$/;
 /** Names of files and folders that operating systems and tools put into an otherwise empty volume or folder. */
 const systemEntries = {
   unix: /^(lost\+found|\.snap(shots?)?|\.zfs|\.Trash(-\d+)?|\.nfs[0-9a-f]+|\.directory|a?quota\.(user|group))$/,
@@ -171,6 +171,7 @@ export function refuseInterruptedRestore(directory: string): void {
     throw usageFailure(
       `A restore into ${directory} was interrupted.`,
       `Restore it again with \`bazaar restore FILE --data ${directory}\`.`,
+      "If `recover` began it, run that again. If it then offers no restore, start on an empty directory.",
     );
   }
 }
@@ -324,6 +325,8 @@ interface NewCluster {
   readonly host?: HostIdentity | undefined;
   /** The id of the cluster that this host joins. If absent, a new id is generated. */
   readonly cluster?: string;
+  /** The last step before cluster.json is written. If it fails, the marker stays. */
+  readonly beforeCompletion?: ((cluster: OpenedCluster) => Promise<void>) | undefined;
 }
 
 /**
@@ -334,7 +337,7 @@ interface NewCluster {
 async function buildCluster(
   directory: string,
   marker: { readonly name: string; readonly text: string },
-  { orders, secret, host, cluster = randomBytes(16).toString("hex") }: NewCluster,
+  { orders, secret, host, beforeCompletion, cluster = randomBytes(16).toString("hex") }: NewCluster,
   build: (replicas: readonly PlannedReplica[]) => Promise<Omit<ClusterFile, "cluster" | "orders">>,
 ): Promise<OpenedCluster> {
   writeDurably(join(directory, marker.name), marker.text);
@@ -355,6 +358,7 @@ async function buildCluster(
     ...others,
     ...(host && hostFields(host, bootstrapIds)),
   };
+  await beforeCompletion?.({ file, secret });
   writeClusterFile(directory, file);
   rmSync(join(directory, marker.name), { force: true });
   return { file, secret };

@@ -2,14 +2,13 @@
 
 import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
 import { isoTime } from "../../lib/iso-time.ts";
-import { poll } from "../../lib/waiting.ts";
 import { refuseInterruptedRestore } from "../../processes/supervisor/data-directory/data-directory.ts";
+import { recoverAdvice } from "../../protocol/recovery-advice.ts";
 import { listArchiveEnd } from "../../storage/archive/comparison/compare-log.ts";
 import { lastIgnoredIndex } from "../../storage/archive/comparison/ignored.ts";
 import { lastArchivedIndex } from "../../storage/archive/maintenance/inventory.ts";
 import { openArchive, restoreRetries } from "../../storage/archive/objects/location.ts";
 import { ArchiveFailure } from "../../storage/archive/objects/objects.ts";
-import { listSegments } from "../../storage/archive/objects/segment.ts";
 import {
   findSuccessorMarket,
   summarizeIfNameMatches,
@@ -30,17 +29,16 @@ import {
 import { type RestoreTarget, restoreInto } from "../restore/restore-market.ts";
 import { RestoreProgressReporter } from "../restore/restore-progress.ts";
 import { openSource } from "../restore/restore-source.ts";
-import type { StartContext } from "./start-guard.ts";
-import { restoreChoices } from "./start-refusals.ts";
+import { requireArchivedMarketStopped } from "./require-stopped.ts";
+import type { StartContext } from "./start-context.ts";
 
-/** A running market writes to its archive at least this often, even when it is idle. */
-const archiveWriteIntervalMsMax = 75_000;
-const pollIntervalMs = 1_000;
+type ArchivedStart = StartContext & { readonly location: string };
+
 const warningName = "auto-restore";
 
 /** Restores the market into the data directory, or throws `CommandFailure`. */
 export async function autoRestore(
-  start: StartContext,
+  start: ArchivedStart,
   target: Omit<RestoreTarget, "directory">,
   say: (text: string) => void,
 ): Promise<void> {
@@ -55,14 +53,10 @@ export async function autoRestore(
   const progress = new RestoreProgressReporter(say);
   try {
     const { markets, ignoredIds } = await listArchivedMarkets(start);
-    const market = await chooseMarketToRestore(start, markets);
-    const { location, lastMs = 0 } = market;
+    const { location, lastMs = 0 } = await chooseMarketToRestore(start, markets);
     say(`${data} has no market: restoring ${location}`);
-    progress.begin(
-      `waiting until the archive has been unchanged for ${archiveWriteIntervalMsMax / 1_000} s, in case its market still runs`,
-    );
-    await requireArchivedMarketStopped(market);
     const output = { say, print: (text: string) => say(text.trimEnd()), progress };
+    await requireArchivedMarketStopped(location, output);
     const source = await openSource(location, { data, until: undefined, undo: ignoredIds }, output);
     if (!wasAutomatic) await deleteArchiveNotes(data);
     await raiseWarning(notes, warningName, {
@@ -95,7 +89,7 @@ interface ArchivedMarkets {
   readonly ignoredIds: readonly string[];
 }
 
-async function listArchivedMarkets({ location, name, ignored }: StartContext): Promise<ArchivedMarkets> {
+async function listArchivedMarkets({ location, name, ignored }: ArchivedStart): Promise<ArchivedMarkets> {
   const markets: MarketSummary[] = [];
   const ignoredIds: string[] = [];
   for (const folder of await listMarketFolders(
@@ -121,7 +115,7 @@ async function isIgnored({ id, objects }: MarketFolder, ignored: readonly string
 }
 
 async function chooseMarketToRestore(
-  start: StartContext,
+  start: ArchivedStart,
   markets: readonly MarketSummary[],
 ): Promise<MarketSummary> {
   const { data, location, name } = start;
@@ -135,29 +129,13 @@ async function chooseMarketToRestore(
   if (market === undefined) {
     throw usageFailure(
       `--auto-restore cannot tell which of these markets is the current one:\n${formatMarketList(markets)}`,
-      ...restoreChoices(start, markets),
-      "Or add --ignore-archived ID for each of the others, whose sales are then lost.",
+      recoverAdvice,
     );
   }
   if ((await readCurrentMetadata(market.objects)) !== undefined) return market;
   throw usageFailure(
     `${market.location}/market.json is missing or damaged, so the market's BAZAAR_TOKEN is unknown. Nothing was restored.`,
-    ...restoreChoices(start, [market]),
+    recoverAdvice,
     "If the market had a token, set BAZAAR_TOKEN when you start it.",
-  );
-}
-
-async function requireArchivedMarketStopped({ objects, location, lastMs = 0 }: MarketSummary): Promise<void> {
-  const withinMs = Math.min(archiveWriteIntervalMsMax, lastMs + archiveWriteIntervalMsMax - Date.now());
-  if (withinMs <= 0) return;
-  const end = (await listSegments(objects, 0, true)).at(-1)?.last ?? 0;
-  const later = await poll(
-    { withinMs, everyMs: pollIntervalMs },
-    async () => (await listSegments(objects, end + 1))[0],
-  );
-  if (later === undefined) return;
-  throw usageFailure(
-    `Nothing was restored, because a running market still writes to ${location}. A restored copy would sell the same units a second time.`,
-    "Stop it first, or correct --data. To add a host to it, use --join.",
   );
 }
