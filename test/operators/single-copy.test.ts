@@ -84,7 +84,11 @@ test("a single-replica market can be recovered when its log is compacted and its
           [[action, 2, 0]],
         );
         const office = await BoxOffice.open((await choose(present(choices[0], "the choice"))) ?? data);
-        assert.equal((await office.orderNumbersBySeat().finally(() => office.close())).size, 2);
+        try {
+          assert.equal((await office.orderNumbersBySeat()).size, 2);
+        } finally {
+          await office.close();
+        }
       },
     );
 });

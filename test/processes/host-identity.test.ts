@@ -86,15 +86,22 @@ test("hosts keep their identity", { skip }, async (t) => {
     assert.equal((await readRecord(url, "a")).run, run);
   });
 
-  await t.test("an empty host is refused if it reaches a running host with its name", async (part) => {
-    await assert.rejects(joinMarket(part, "a", url, readMarketSecret(a)), /exited with 2[\s\S]*another name/);
-  });
-
   await t.test("a start does not call a stopped host up", async () => {
     await Promise.all([a.stop(), b.stop()]);
     await a.up();
     assert.deepEqual((await a.status()).silentHosts, ["b"]);
     assert.doesNotMatch(a.supervisorOutput, /is up and part of the market/);
+  });
+
+  await t.test("an empty host whose namesake runs joins under a new name, and outlives it", async (part) => {
+    const successor = await joinMarket(part, "a", url, readMarketSecret(a));
+    await eventually(
+      "the successor to be ready",
+      async () => (await probe(successor, "/readyz/rollout")) === 200,
+    );
+    assert.notEqual((await readRecord(url, "a.2")).run, (await readRecord(url, "a")).run);
+    await a.stop();
+    await eventually("the successor to take an order", async () => (await order(successor)).status === 200);
   });
 });
 

@@ -1,5 +1,5 @@
 /** Reads the change feed like a shop's program that knows neither corrections nor `paidElsewhere`. It must pay rightly. */
-import { assertMatchesModel } from "./assert-matches-model.ts";
+import { assertMatchesModel } from "./model-assertion.ts";
 import type { Order } from "./model-order.ts";
 import type { Payout } from "./model-till.ts";
 

@@ -3,7 +3,6 @@
  * and compare, so they cannot share a mistake with the rules that allocate refunds. Each throws if it is broken.
  */
 import { assert, present } from "../../../src/lib/assert.ts";
-import { assertMatchesModel } from "./assert-matches-model.ts";
 import {
   type Basket,
   type Breakdown,
@@ -12,6 +11,7 @@ import {
   type ReplyData,
   sum,
 } from "./model-actions.ts";
+import { assertMatchesModel } from "./model-assertion.ts";
 import { amountOfTax, nameOfTax, paidPerUnit, receiptOf, sumAmounts, taxRate } from "./model-cash.ts";
 import type { Order } from "./model-order.ts";
 import { isPaidElsewhere, type Refund } from "./model-till.ts";

@@ -4,7 +4,6 @@
  * and money. The model throws an error on any difference.
  */
 import { assert, present } from "../../../src/lib/assert.ts";
-import { assertMatchesModel } from "./assert-matches-model.ts";
 import {
   type Action,
   type Basket,
@@ -19,6 +18,7 @@ import {
   shopItems,
   sum,
 } from "./model-actions.ts";
+import { assertMatchesModel } from "./model-assertion.ts";
 import { amountOfTax, basketGrandTotal, nameOfTax, receiptOf } from "./model-cash.ts";
 import { Order, type Unit } from "./model-order.ts";
 import { checkDefaultRefund, checkRefunds } from "./model-refund-laws.ts";

@@ -66,9 +66,11 @@ export async function carryOut(
     await deleteArchiveNotes(directory);
     const source = await openSource(choice.source ?? rescue, { data: directory, until }, output);
     const restore = start.engineUrl === undefined ? restoreInto : restoreOnEngine.bind(undefined, evidence);
-    await restore({ ...target, directory, beforeCompletion: giveUpOthers }, source, output).finally(() =>
-      source.close?.(),
-    );
+    try {
+      await restore({ ...target, directory, beforeCompletion: giveUpOthers }, source, output);
+    } finally {
+      await source.close?.();
+    }
   }).finally(() => rmSync(rescue, { force: true }));
   return directory;
 }

@@ -13,7 +13,7 @@ import {
 } from "../../processes/supervisor/data-directory/data-directory.ts";
 import { replaceMarket } from "../../processes/supervisor/hosts/shared-market.ts";
 import type { EntryId } from "../../replication/log/port.ts";
-import { archiveLogTail, seedArchive } from "../../storage/archive/shipping/archive-stopped.ts";
+import { archiveLogTail, seedArchive } from "../../storage/archive/archive-stopped.ts";
 import { backUpFiles } from "../../storage/backup/back-up-files.ts";
 import { type RestoreTarget, restoreInto } from "../restore/restore-market.ts";
 import type { RestoreOutput, RestoreSource } from "../restore/restore-source.ts";

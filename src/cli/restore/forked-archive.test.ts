@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { present } from "../../lib/assert.ts";
+import { archiveLogTail, seedArchive } from "../../storage/archive/archive-stopped.ts";
 import { compareArchive } from "../../storage/archive/comparison/compare-archive.ts";
 import { compareWhileRunning } from "../../storage/archive/comparison/record-findings.ts";
 import { openArchive } from "../../storage/archive/objects/location.ts";
@@ -11,7 +12,6 @@ import { MemoryObjects } from "../../storage/archive/objects/objects.test-suppor
 import { objectsInFolder } from "../../storage/archive/objects/objects.ts";
 import { listHistoriesAt } from "../../storage/archive/restore/find-market.ts";
 import { writeAcceptedLoss } from "../../storage/archive/shipping/accepted.ts";
-import { archiveLogTail, seedArchive } from "../../storage/archive/shipping/archive-stopped.ts";
 import { acknowledgeWarnings } from "../../storage/archive/shipping/local-notes.ts";
 import { ForkingShop } from "../../storage/archive/timelines/forking-shop.test-support.ts";
 import { markOf } from "../../storage/archive/timelines/marks.ts";

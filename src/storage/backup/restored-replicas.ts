@@ -61,5 +61,9 @@ export async function createRestoredReplicas(
 
 export async function beginLogOnEngine(url: string, cluster: string, base: EntryId): Promise<void> {
   const engine = openEngine(url);
-  await bootstrapLog(engine, cluster, base).finally(() => engine.close());
+  try {
+    await bootstrapLog(engine, cluster, base);
+  } finally {
+    await engine.close();
+  }
 }

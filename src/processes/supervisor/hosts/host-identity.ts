@@ -7,7 +7,6 @@ import { usageFailure } from "../../../lib/command-line/command-failure.ts";
 import { poll } from "../../../lib/waiting.ts";
 import type { HostIdentity } from "../data-directory/cluster-file.ts";
 import { type HostRecord, hostKey } from "../data-directory/host-record.ts";
-import { OtherHosts } from "./other-hosts.ts";
 import { withEngine } from "./shared-market.ts";
 
 const hostNumberKeyPrefix = "numbers/";
@@ -54,19 +53,14 @@ export async function requireHostNotRunning(url: string, name: string, cluster: 
 }
 
 /**
- * Names and numbers a host with an empty data directory. Throws `CommandFailure` if a host named `given` runs and answers
- * a connection with `key`. One that runs out of reach is taken for the container that this one replaces, and this host
- * becomes the first of NAME.2, NAME.3 and so on that is not running.
+ * Names and numbers a host with an empty data directory. In a deploy, the container that it replaces may still run under
+ * the same name. So it becomes the first of NAME, NAME.2, NAME.3 and so on that is not running.
  */
-export async function allocateHostIdentity(url: string, given: string, key: string): Promise<HostIdentity> {
+export async function allocateHostIdentity(url: string, given: string): Promise<HostIdentity> {
   for (let suffix = 1; ; suffix++) {
     const name = suffix === 1 ? given : `${given}.${suffix}`;
-    const record = await findRunningHost(url, name);
-    if (record === undefined) return { name, number: await allocateHostNumber(url, name) };
-    // The heartbeats that were just seen prove that the namesake uses this log.
-    const namesake = { record, isProven: true };
-    if (name === given && (await new OtherHosts(key, () => {}).statusOf(namesake, heartbeatWait.withinMs)))
-      throw usageFailure(twinProblem(record), "Give this one another name with --host-name NAME.");
+    if ((await findRunningHost(url, name)) === undefined)
+      return { name, number: await allocateHostNumber(url, name) };
   }
 }
 

@@ -158,7 +158,6 @@ export class HostSetup {
   }
 
   #allocateIdentity(): Promise<HostIdentity> {
-    const { url, secret = "" } = this.#flags;
-    return allocateHostIdentity(url, this.#hostName, deriveInterHostKey(secret));
+    return allocateHostIdentity(this.#flags.url, this.#hostName);
   }
 }

@@ -74,8 +74,8 @@ export class OtherHosts {
   }
 
   /** Returns the host's status, or `undefined` if it does not answer, or another host now has its address. */
-  async statusOf(peer: PeerHost, withinMs?: number): Promise<HostStatus["cluster"]> {
-    const reply = await this.#ask(peer, { verb: "status" }, withinMs);
+  async statusOf(peer: PeerHost): Promise<HostStatus["cluster"]> {
+    const reply = await this.#ask(peer, { verb: "status" });
     if (reply?.kind !== "status") return undefined;
     // The handshake does not identify a host of Bazaar 0.6 or older.
     const isItsReplica = ({ name }: { name: string }): boolean =>
