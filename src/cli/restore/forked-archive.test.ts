@@ -20,6 +20,19 @@ import { loadEarlierState } from "./earlier-state.ts";
 import { RestoreProgressReporter } from "./restore-progress.ts";
 import { openSource } from "./restore-source.ts";
 
+/** A running market that was restored from `source`, with a folder of its own. */
+function restoreOf(
+  t: TestContext,
+  source: ForkingShop,
+  { objects, origin }: ForkingShop,
+): Promise<ForkingShop> {
+  const restored = new ForkingShop(t, objects, origin.cluster, source.entries);
+  const backupPosition = source.entries.filter(({ payload }) => payload.length > 0).length;
+  const restoration = { backupPosition, backupOrders: backupPosition - 1, resumedAfter: 1e9, accepted: {} };
+  restored.origin = { ...origin, restorations: [...origin.restorations, restoration] };
+  return restored.start();
+}
+
 const markOfShop = ({ leader }: ForkingShop): string => markOf(present(leader.lastSegment, "a segment"));
 
 /** An archive in a directory, with a shop that has archived two orders. */
@@ -140,4 +153,25 @@ test("two shops share an archive for good, once one was told to ignore the other
   await writeAcceptedLoss(second.objects, shop.origin.cluster, shop.entries.length);
   for (const each of [shop, await second.start()]) await each.sell(2).archive();
   assert.deepEqual([await missing(shop), await missing(second)], [[], []]);
+  assert.deepEqual(await missing(second.copy(second.entries.length - 1)), [1], "also after a failover");
+});
+
+test("MARKET@INDEX gives up no later history of another market that ends at that index", async (t) => {
+  const { shop, create, missing } = await setUp(t);
+  const [restored, copy] = [await restoreOf(t, shop, create("b")), shop.copy()];
+  await shop.sell(3).archive();
+  const word = `${shop.origin.cluster}@${shop.entries.length}`;
+  await (await copy.start()).sell(1).archive();
+  assert.deepEqual(await missing(restored, word), [1]);
+  await copy.sell(1).archive();
+  assert.deepEqual((await missing(restored, word)).sort(), [2, 3]);
+});
+
+test("a log that was set back does not inherit the loss of another market's orders", async (t) => {
+  const { shop, create, missing } = await setUp(t);
+  const [trial, older] = [await restoreOf(t, shop, create("b")), shop.copy()];
+  await trial.sell(3).archive();
+  await shop.sell(1).archive();
+  await writeAcceptedLoss(shop.objects, trial.origin.cluster, trial.entries.length);
+  assert.deepEqual([await missing(shop), await missing(older)], [[], [1, 3]]);
 });

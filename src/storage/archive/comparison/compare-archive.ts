@@ -78,6 +78,9 @@ export interface ComparisonFinding extends ComparedLocation {
 
 type ComparisonOutcome = Omit<ComparisonFinding, keyof ComparedLocation | "of">;
 
+/** The archived history that the local log belongs to or, if it `isForked`, is closest to. */
+type OwnHistory = MarketFolder & Pick<ComparisonFinding, "isForked">;
+
 const isLacked = ({ verdict }: ComparisonOutcome): boolean =>
   verdict.kind === "missing" || verdict.kind === "unrelated";
 
@@ -105,13 +108,14 @@ export async function compareArchive(comparison: ComparisonContext): Promise<rea
   const { data } = comparison;
   if (data === undefined) return await examineOtherFolders(comparison, undefined);
   const whole = ownArchiveFolder(comparison, data.origin.cluster);
-  const { own, findings } = await examineOwnFolder(comparison, whole, data).catch(
-    onArchiveFailure((error) => ({
-      own: whole,
-      findings: [toFinding(whole, "own", uncheckedOutcome(error))],
-    })),
+  const findings = await examineOwnFolder(comparison, whole, data).catch(
+    onArchiveFailure((error) => [toFinding(whole, "own", uncheckedOutcome(error))]),
   );
-  const others = await examineOtherFolders(comparison, { ...whole, objects: own.objects });
+  const others = await examineOtherFolders(comparison, {
+    ...whole,
+    ...findings[0],
+    location: whole.location,
+  });
   // If the whole archive is unreachable, report that once, and omit the same finding for the market's own folder.
   const isUnreachable = [findings, others].every(([first]) => first?.verdict.kind === "unchecked");
   return isUnreachable ? others : [...findings, ...others];
@@ -121,25 +125,26 @@ function toFinding(folder: MarketFolder, of: "own" | "other", outcome: Compariso
   return { ...folder, of, ...(of === "other" && { acceptWhole: folder.id }), ...outcome };
 }
 
-/** The losses that the operator has accepted earlier, each as `ID@INDEX`. `own` is the market's own history. */
+/** The losses that the operator has accepted earlier, each as `ID@INDEX`. */
 async function readAccepted(
   { notes, data }: ComparisonContext,
-  own: MarketFolder | undefined,
+  own: OwnHistory | undefined,
 ): Promise<string[]> {
   const accepted = maxPerKey([
     await readAcceptedLosses(notes),
-    own ? await readAcceptedLosses(own.objects).catch(() => ({})) : {},
+    // What the closest history gave up after it parted from this log is not given up here.
+    own && !own.isForked ? await readAcceptedLosses(own.objects).catch(() => ({})) : {},
     ...(data?.origin.restorations ?? []).map((restoration) => restoration.accepted ?? {}),
   ]);
   return Object.entries(accepted).map(([id, index]) => `${id}@${index}`);
 }
 
-/** Examines each history in the market's folder. `own` is the one that the local log belongs to, and is reported first. */
+/** Examines each history in the market's folder. The one that the local log belongs to is reported first. */
 async function examineOwnFolder(
   comparison: ComparisonContext,
   whole: MarketFolder,
   data: LocalData,
-): Promise<{ readonly own: MarketFolder; readonly findings: readonly ComparisonFinding[] }> {
+): Promise<readonly ComparisonFinding[]> {
   const { notes, location, ignored, isThorough } = comparison;
   const histories = await splitByTimeline(whole, isThorough);
   const [own, another] =
@@ -147,14 +152,14 @@ async function examineOwnFolder(
       ? [(await closestToLogs(histories, data.replicas)).history]
       : histories.filter(({ timeline }) => histories.length === 1 || timeline?.marks.has(data.mark ?? ""));
   // A running market that has archived nothing since the fork is compared at its next maintenance.
-  if (own === undefined || another !== undefined) return { own: whole, findings: [] };
+  if (own === undefined || another !== undefined) return [];
   const forkedAt = await readForkNote(notes, location);
   const informed = { ...comparison, ignored: forkedAt ? [...ignored, `${whole.id}@${forkedAt}`] : ignored };
   // Read the archive before the log. Other hosts may append to both meanwhile, so in the opposite order the archive
   // could wrongly appear to be ahead.
   const listed = data.replicas.length > 0 && (await listArchiveEnd(own.objects, data.recentIndex));
   const outcome: ComparisonOutcome = listed
-    ? await examineOwnHistory(informed, own, listed, data)
+    ? await examineOwnHistory(informed, own, listed, data, histories)
     : { verdict: nothingMissingVerdict };
   // Shippers that crash soon after a fork have not recorded it. The log then lacks the folder's end, or there are two ends.
   const isSuspect =
@@ -166,21 +171,20 @@ async function examineOwnFolder(
     return await examineOwnFolder({ ...comparison, isThorough: true }, whole, data);
   const findings = [toFinding(own, "own", outcome)];
   const siblings = histories.filter((each) => each !== own);
-  // The closest history may be a preview's. What that gave up after it parted from this log is not given up here.
-  const accepted =
-    siblings.length > 0 ? await readAccepted(comparison, outcome.isForked ? undefined : own) : [];
-  // Of several siblings, `MARKET@INDEX` names none: a later one may happen to end where the accepted one did.
-  const isUnambiguous = (each: string): boolean => siblings.length === 1 || !each.startsWith(`${whole.id}@`);
-  const agreed = { ...informed, ignored: [...informed.ignored, ...accepted].filter(isUnambiguous) };
+  const accepted = siblings.length > 0 ? await readAccepted(comparison, { ...own, ...outcome }) : [];
+  const agreed = { ...informed, ignored: [...informed.ignored, ...accepted] };
+  const candidates = outcome.isForked ? histories : siblings;
   for (const sibling of siblings)
     findings.push(
       toFinding(
         sibling,
         "other",
-        await examineSibling(agreed, sibling, own, data).catch(onArchiveFailure(uncheckedOutcome)),
+        await examineSibling(agreed, sibling, own, data, candidates).catch(
+          onArchiveFailure(uncheckedOutcome),
+        ),
       ),
     );
-  return { own, findings };
+  return findings;
 }
 
 async function examineOwnHistory(
@@ -188,6 +192,7 @@ async function examineOwnHistory(
   folder: MarketFolder,
   listed: ArchiveInventory,
   data: LocalData,
+  candidates: readonly MarketFolder[],
 ): Promise<ComparisonOutcome> {
   const end = lastArchivedIndex(listed);
   const found = end === 0 ? "contained" : await compareReplicaLogs(listed, data);
@@ -202,7 +207,7 @@ async function examineOwnHistory(
   const isShared = (mark: string): boolean => indexOfMark(mark) < (firstLacked?.last ?? end + 1);
   if (
     ignored.some((each) => each === acceptWhole) ||
-    lastIgnoredIndexOfHistory(ignored, folder, end, isShared) >= end
+    lastIgnoredIndexOfHistory(ignored, folder, end, isShared, candidates) >= end
   )
     return { verdict: nothingMissingVerdict, isForked: true, end };
   if (!isForked && (await readFolderNote(notes, folder)).clearThrough === end)
@@ -217,6 +222,7 @@ async function examineSibling(
   folder: MarketFolder,
   own: MarketFolder,
   data: LocalData,
+  candidates: readonly MarketFolder[],
 ): Promise<ComparisonOutcome> {
   const listed = await listArchiveEnd(folder.objects, 0);
   const end = lastArchivedIndex(listed);
@@ -224,7 +230,10 @@ async function examineSibling(
   const inLog = data.replicas.length > 0 ? (await closestToLogs([folder], data.replicas)).sharedThrough : 0;
   const isShared = (mark: string): boolean =>
     mine.marks.has(mark) && (inLog === 0 || indexOfMark(mark) <= inLog);
-  const accepted = Math.min(end, lastIgnoredIndexOfHistory(comparison.ignored, folder, end, isShared));
+  const accepted = Math.min(
+    end,
+    lastIgnoredIndexOfHistory(comparison.ignored, folder, end, isShared, candidates),
+  );
   const acceptedIndex = Math.max(accepted, (await readFolderNote(comparison.notes, folder)).clearThrough);
   const outcome = { end, ...(accepted > 0 && { accepted }) };
   if (end <= acceptedIndex) return { ...outcome, verdict: nothingMissingVerdict };
@@ -236,7 +245,7 @@ async function examineSibling(
 /** Examines the archive folders of other markets. The result's first element is about the archive as a whole. */
 async function examineOtherFolders(
   comparison: ComparisonContext,
-  own: MarketFolder | undefined,
+  own: OwnHistory | undefined,
 ): Promise<readonly ComparisonFinding[]> {
   const { storage, location, ignored, isThorough } = comparison;
   const whole = { id: "archive", location, of: "archive" } as const;
@@ -245,25 +254,26 @@ async function examineOtherFolders(
       (each) => each.location !== own?.location,
     );
     const accepted = folders.length > 0 ? await readAccepted(comparison, own) : [];
-    const examine = async (folder: MarketFolder): Promise<ComparisonFinding> =>
-      toFinding(
-        folder,
-        "other",
-        await examineOtherFolder(comparison, folder, accepted).catch(uncheckedOutcome),
+    const examine = (histories: readonly MarketFolder[]): Promise<ComparisonFinding[]> =>
+      Promise.all(
+        histories.map(async (folder) => {
+          const outcome = examineOtherFolder(comparison, folder, accepted, own, histories);
+          return toFinding(folder, "other", await outcome.catch(uncheckedOutcome));
+        }),
       );
     const examineHistories = async (folder: MarketFolder): Promise<readonly ComparisonFinding[]> => {
-      const found = await Promise.all((await splitByTimeline(folder, isThorough)).map(examine));
+      const found = await examine(await splitByTimeline(folder, isThorough));
       if (isThorough || found.length > 1 || !found.some(isLacked)) return found;
       // `recover` names the histories of a fork that no shipper has recorded, and the operator may have given them up.
       const histories = await splitByTimeline(folder, true).catch(onArchiveFailure(() => []));
-      return histories.length > 1 ? await Promise.all(histories.map(examine)) : found;
+      return histories.length > 1 ? await examine(histories) : found;
     };
     const findings = folders.map((folder) =>
-      examineHistories(folder).catch(async (error: unknown) => [
+      examineHistories(folder).catch((error: unknown) =>
         ignored.includes(folder.id)
-          ? await examine(folder)
-          : toFinding(folder, "other", uncheckedOutcome(error)),
-      ]),
+          ? examine([folder])
+          : [toFinding(folder, "other", uncheckedOutcome(error))],
+      ),
     );
     return [{ ...whole, verdict: nothingMissingVerdict }, ...(await Promise.all(findings)).flat()];
   } catch (error) {
@@ -279,20 +289,17 @@ async function examineOtherFolder(
   comparison: ComparisonContext,
   folder: MarketFolder,
   agreed: readonly string[],
+  own: OwnHistory | undefined,
+  candidates: readonly MarketFolder[],
 ): Promise<ComparisonOutcome> {
   const { notes, ignored, name, data } = comparison;
   const { objects, timeline } = folder;
   const cluster = timeline?.cluster ?? folder.id;
-  const lastNamed = async (names: readonly string[]): Promise<number> =>
+  const lastNamed = (names: readonly string[]): number =>
     timeline === undefined || names.includes(cluster)
       ? lastIgnoredIndex(names, cluster)
-      : lastIgnoredIndexOfHistory(
-          names,
-          folder,
-          lastArchivedIndex(await listArchiveEnd(objects, 0)),
-          () => false,
-        );
-  const [noted, exempt] = [await lastNamed(agreed), await lastNamed(ignored)];
+      : lastIgnoredIndexOfHistory(names, folder, timeline.end, () => false, candidates);
+  const [noted, exempt] = [lastNamed(agreed), lastNamed(ignored)];
   const { clearThrough } = await readFolderNote(notes, folder);
   const known = Math.max(noted, clearThrough);
   if (exempt === Number.POSITIVE_INFINITY) {
@@ -314,7 +321,10 @@ async function examineOtherFolder(
   );
   const outcome = { end, ...(accepted > noted && { accepted }) };
   if (end <= accepted) return { ...outcome, verdict: nothingMissingVerdict };
-  if (data && (await isSeparateShop(folder, data, noted + exempt + lastIgnoredIndex(agreed, cluster) > 0)))
+  // Two shops stay separate, whichever of this market's histories was told so.
+  const told = own?.isForked ? await readAccepted(comparison, { ...own, isForked: false }) : agreed;
+  const isTold = lastNamed(told) + exempt + lastIgnoredIndex(told, cluster) > 0;
+  if (data && (await isSeparateShop(folder, data, isTold)))
     return { end, ...(noted === 0 && { accepted: end }), verdict: nothingMissingVerdict };
   const verdict = data
     ? await compareOtherFolder(folder, listed, data, Math.max(known, accepted))

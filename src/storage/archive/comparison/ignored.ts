@@ -18,15 +18,20 @@ export function lastIgnoredIndex(ignored: readonly string[], id: string): number
  * Like `lastIgnoredIndex`, for one history of a folder that may have forked since the operator named it. Any of its
  * marks names it. The market's id and the marks that are `isShared` could mean another history, so they count only with
  * the history's exact `end`. Otherwise a flag that was forgotten in a start script could hide a later loss of data.
+ * `candidates` are the folder's histories that the operator may have meant. If several reach `end`, the market's id
+ * names none of them.
  */
 export function lastIgnoredIndexOfHistory(
   ignored: readonly string[],
   { id, timeline }: MarketFolder,
   end: number,
   isShared: (mark: string) => boolean,
+  candidates: readonly MarketFolder[],
 ): number {
   const marks = ignored.map((each) => each.replace(/@.*/, "")).filter((mark) => timeline?.marks.has(mark));
-  const isExact = [timeline?.cluster ?? id, ...marks].some((name) => ignored.includes(`${name}@${end}`));
+  const isAmbiguous = candidates.some((each) => each.id !== id && (each.timeline?.end ?? 0) >= end);
+  const names = isAmbiguous ? marks : [timeline?.cluster ?? id, ...marks];
+  const isExact = names.some((name) => ignored.includes(`${name}@${end}`));
   return Math.max(
     isExact ? end : 0,
     ...marks.map((mark) => (isShared(mark) ? 0 : lastIgnoredIndex(ignored, mark))),

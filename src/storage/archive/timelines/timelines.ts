@@ -16,6 +16,8 @@ export interface Timeline {
   /** The first mark (marks.ts) that no other timeline has. */
   readonly id: string;
   readonly marks: ReadonlySet<string>;
+  /** The last index in its segments and full copies. */
+  readonly end: number;
   /** The folder without other histories. It has the segments that existed when the timelines were listed. */
   readonly objects: MarketObjects;
   /** Must precede pruning: see `releaseObjects`. */
@@ -42,6 +44,7 @@ export async function listTimelines(
     return {
       id,
       marks: history.marks,
+      end: Math.max(history.segments.at(-1)?.last ?? 0, history.copies.at(-1)?.index ?? 0),
       objects: viewOf(folder, history, id),
       release: (base) => releaseObjects(folder, history, base),
     };
