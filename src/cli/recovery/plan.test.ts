@@ -2,7 +2,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { integerBetween, seededRandom } from "../../lib/random.ts";
-import { type Facts, type History, type Plan, planRecovery } from "./plan.ts";
+import {
+  type Facts,
+  type History,
+  type KeptLogFacts,
+  type Plan,
+  planKeptLog,
+  planRecovery,
+  planReplacement,
+  type ReplacementFacts,
+} from "./plan.ts";
 
 /** Each source's orders, one letter each. Capitals are refunded. */
 function contentsOf(sources: Readonly<Record<string, string>>): Facts["contents"] {
@@ -138,11 +147,14 @@ const laws: Record<string, (facts: Facts, plan: Plan) => readonly [boolean, bool
   ],
 };
 
-test("the plan keeps its laws for every combination of facts", () => {
-  const combinations = Object.entries(values).reduce<object[]>(
+const combine = <All>(choices: { readonly [Name in keyof All]: readonly All[Name][] }): All[] =>
+  Object.entries<readonly unknown[]>(choices).reduce<object[]>(
     (all, [name, options]) => all.flatMap((facts) => options.map((value) => ({ ...facts, [name]: value }))),
     [{}],
-  ) as Facts[];
+  ) as All[];
+
+test("the plan keeps its laws for every combination of facts", () => {
+  const combinations = combine<Facts>(values);
   const [named, unused] = [Object.entries(laws), new Set(Object.keys(laws))];
   for (const facts of combinations) {
     const plan = planRecovery(facts);
@@ -153,6 +165,48 @@ test("the plan keeps its laws for every combination of facts", () => {
     }
   }
   assert.deepEqual([combinations.length, [...unused]], [60_000, []]);
+});
+
+test("of all combinations, --replaces seals only a stopped log whose requests the source has", () => {
+  const all = combine<ReplacementFacts>({
+    requests: [0, 1, "unknown"],
+    log: ["stopped", "running", "sealed"],
+  });
+  assert.deepEqual(all.map(planReplacement), [
+    ...["seal", "running", "sealed"],
+    ...["unarchived", "running", "sealed"],
+    ...["unarchived", "running", "sealed"],
+  ]);
+});
+
+test("of all combinations, --keep-log keeps exactly the intact logs that complete their source", () => {
+  const states = combine({ index: [0, 1, 2, 3, 4], sharesHistory: [false, true] });
+  const all = combine<KeptLogFacts>({
+    base: [0, 1, 2],
+    last: [2, 3],
+    isTruncated: [false, true],
+    state: ["none", "unread", ...states],
+  });
+  for (const facts of all) {
+    const { base, last, isTruncated, state } = facts;
+    const [history, inLog] = ["abcd".slice(0, last), "abcd".slice(base, last)];
+    const source =
+      typeof state === "object" ? "abcd".slice(0, state.index) : { none: "", unread: history }[state];
+    const hasGap = [...history].some((entry) => !(source + inLog).includes(entry));
+    const faults = Object.entries({
+      compacted: state === "none" && hasGap,
+      "log-lost": isTruncated,
+      "too-old": hasGap,
+      "too-new": !history.startsWith(source),
+      "other-history": typeof state === "object" && !state.sharesHistory,
+    });
+    assert.equal(
+      planKeptLog(facts),
+      faults.find(([, applies]) => applies)?.[0] ?? "keep",
+      JSON.stringify(facts),
+    );
+  }
+  assert.equal(new Set(all.map(planKeptLog)).size, 6);
 });
 
 const choicesFor = (sources: Record<string, string>, disk: Facts["disk"] = "empty"): Plan["choices"] =>

@@ -1,6 +1,6 @@
 /**
- * Decides what a start does, and what an operator may choose if it is refused. Bazaar cannot know which history served
- * real customers, because any may be a copy or a trial. So each choice counts what it loses, and none is recommended.
+ * Decides what a start or a restore does, and what an operator may choose if a start is refused. Any history may be a
+ * copy or a trial, and Bazaar cannot know. So each choice counts what it loses, and none is recommended.
  */
 import { hash } from "node:crypto";
 
@@ -127,6 +127,42 @@ function planWithoutMarket(facts: Facts): Plan {
   }
   if (isUnknown) return { step: "refuse", reason: "unconfirmed", choices: [] };
   return mayCreate ? { step: "create", choices: [] } : { step: "refuse", reason: "no-market", choices: [] };
+}
+
+export interface ReplacementFacts {
+  readonly log: "stopped" | "running" | "sealed";
+  /** The clients' requests that the log has and the source lacks; `unknown` if the log cannot tell. */
+  readonly requests: number | "unknown";
+}
+
+/** Decides whether `restore --replaces` seals a log. Any other result is the reason to refuse. */
+export function planReplacement({
+  log,
+  requests,
+}: ReplacementFacts): "seal" | "sealed" | "running" | "unarchived" {
+  if (log !== "stopped") return log;
+  return requests === 0 ? "seal" : "unarchived";
+}
+
+export interface KeptLogFacts {
+  /** The log has the entries after `base`, up to `last`. */
+  readonly base: number;
+  readonly last: number;
+  readonly isTruncated: boolean;
+  /** The state to put under the log; `none` if the log alone is the source. */
+  readonly state: "none" | "unread" | { readonly index: number; readonly sharesHistory: boolean };
+}
+
+export type KeptLogPlan = "keep" | "compacted" | "log-lost" | "too-old" | "too-new" | "other-history";
+
+/** Decides whether `restore --keep-log`, or any other rebuild, keeps a replica's log. */
+export function planKeptLog({ base, last, isTruncated, state }: KeptLogFacts): KeptLogPlan {
+  if (state === "none" && base > 0) return "compacted";
+  if (isTruncated) return "log-lost";
+  if (state === "none" || state === "unread") return "keep";
+  if (state.index < base) return "too-old";
+  if (state.index > last) return "too-new";
+  return state.sharesHistory ? "keep" : "other-history";
 }
 
 const choiceId = (action: Choice["action"], ...terms: readonly unknown[]): string =>

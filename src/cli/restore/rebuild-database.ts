@@ -21,6 +21,7 @@ import {
 } from "../../storage/sqlite/file/rebuilt-store.ts";
 import { readStoredIndex } from "../../storage/sqlite/file/stored-index.ts";
 import { decodeLogEntry } from "../../storage/store/entry-input.ts";
+import { type KeptLogFacts, type KeptLogPlan, planKeptLog } from "../recovery/plan.ts";
 import { readMarketOrigin } from "./backup-origin.ts";
 import { type EarlierState, incompatibleSourceFailure, loadEarlierState } from "./earlier-state.ts";
 import { createFullDiskNotifier, type RestoreOutput } from "./restore-source.ts";
@@ -55,12 +56,14 @@ export async function rebuildDatabases(
   );
   const uncompactedLog = logs.find(({ directory }) => resolve(source) === join(directory, "log"));
   const first = uncompactedLog ?? present(logs[0], "a replica");
-  if (uncompactedLog !== undefined && uncompactedLog.base.index > 0)
+  const facts = factsOf(first);
+  const plan = planKeptLog({ ...facts, state: uncompactedLog ? "none" : "unread" });
+  if (plan === "compacted")
     throw usageFailure(
-      `The database cannot be rebuilt from the log ${source} alone, because the entries up to ${uncompactedLog.base.index} have been compacted away.`,
+      `The database cannot be rebuilt from the log ${source} alone, because the entries up to ${facts.base} have been compacted away.`,
       "Restore from a backup or the archive instead.",
     );
-  if (isLogTruncated(first))
+  if (plan !== "keep")
     throw new CommandFailure(
       exitCodes.verification,
       `The log of ${first.directory} is lost or damaged, so it cannot be kept. Nothing was changed.`,
@@ -87,14 +90,16 @@ export async function rebuildDatabases(
           uncompactedLog === undefined ? await loadEarlierState(source, market, store, output) : emptyState,
       );
     }, output.say);
-    const why = await replayProblem(state, first);
-    if (why !== undefined)
+    const replay = await planReplay(state, first, facts);
+    if (replay !== "keep") {
+      const why = describeMismatch(replay, state, first);
       throw incompatibleSourceFailure(source, data, why, dataLossNote(state, first, data));
+    }
     if (runningReplica !== undefined) return;
     for (const log of logs) {
       // Skip a replica whose log cannot be replayed onto the restored state. Once the market starts, that replica
       // copies a peer's state if it needs to.
-      if (log === first || isLogTruncated(log) || (await replayProblem(state, log)) !== undefined) continue;
+      if (log === first || (await planReplay(state, log)) !== "keep") continue;
       await duplicateStoreForReplica(
         scratchDirectoryOf(first),
         scratchDirectoryOf(log),
@@ -128,13 +133,23 @@ function isLogTruncated({ directory, last }: ReplicaLog): boolean {
   }
 }
 
-async function replayProblem(state: EarlierState, log: ReplicaLog): Promise<string | undefined> {
-  const ends = `ends at entry ${state.index}`;
-  if (state.index < log.base.index) return `${ends}, but the log begins only at entry ${log.base.index + 1}`;
-  if (state.index > log.last.index) return `${ends}, but the log ends at entry ${log.last.index} already`;
-  return (await sharesHistoryWithLog(state, log))
-    ? undefined
-    : "is from a copy of this market with another history";
+const factsOf = (log: ReplicaLog): Omit<KeptLogFacts, "state"> => ({
+  base: log.base.index,
+  last: log.last.index,
+  isTruncated: isLogTruncated(log),
+});
+
+async function planReplay(state: EarlierState, log: ReplicaLog, facts = factsOf(log)): Promise<KeptLogPlan> {
+  const planIf = (sharesHistory: boolean): KeptLogPlan =>
+    planKeptLog({ ...facts, state: { ...state, sharesHistory } });
+  // The log is searched only if that can change the plan.
+  return planIf(planIf(true) === "keep" && (await sharesHistoryWithLog(state, log)));
+}
+
+function describeMismatch(plan: KeptLogPlan, { index }: EarlierState, { base, last }: ReplicaLog): string {
+  if (plan === "too-old") return `ends at entry ${index}, but the log begins only at entry ${base.index + 1}`;
+  if (plan === "too-new") return `ends at entry ${index}, but the log ends at entry ${last.index} already`;
+  return "is from a copy of this market with another history";
 }
 
 /**
