@@ -7,6 +7,7 @@ import { carryOut } from "../../src/cli/recovery/carry-out.ts";
 import { decideStart } from "../../src/cli/recovery/decide-start.ts";
 import { gatherFacts } from "../../src/cli/recovery/facts.ts";
 import { type Choice, planRecovery } from "../../src/cli/recovery/plan.ts";
+import { reportText } from "../../src/cli/recovery/plan-text.ts";
 import { readMarketOrigin } from "../../src/cli/restore/backup-origin.ts";
 import { restoreInto } from "../../src/cli/restore/restore-market.ts";
 import { RestoreProgressReporter } from "../../src/cli/restore/restore-progress.ts";
@@ -56,7 +57,8 @@ export async function runRecover(data: string, location: string) {
   const target = { log: { engine: "embedded" }, host: undefined, orders: "1" } as const;
   const choose = (choice: Choice, quietSeconds = 0) =>
     carryOut(choice, evidence, target, ignoreOutput, quietSeconds);
-  return { ...planRecovery(evidence.facts), histories: evidence.facts.histories, choose };
+  const plan = planRecovery(evidence.facts);
+  return { ...plan, text: reportText(evidence, plan), histories: evidence.facts.histories, choose };
 }
 
 export const runArchiveComparison = (data: string, location: string, mark?: string): Promise<void> =>

@@ -56,6 +56,16 @@ test("a restore does not give up an order that was archived after the count", as
   assert.match(`${await findStartupRefusal(restored, world.archive)}`, / {2}1 order until/);
 });
 
+test("after the wrong history was restored, `recover` lists the right one, and the way back works", async (t) => {
+  const { world, keeping, choose } = await setUpFork(t);
+  const { text } = await runRecover(present(await choose(keeping(2)), "a directory"), world.archive);
+  assert.match(
+    text,
+    new RegExp(`given them up:.*${keeping(3).source} [^\\n]* 3 orders.*an empty --data`, "s"),
+  );
+  await world.recover(world.addEmptyDirectory(), (all) => all.find(({ keeps }) => keeps.orders === 3));
+});
+
 test("without a database, a log that was trimmed past the archive leaves the archive to restore", async (t) => {
   const world = new OperatorWorld(temporaryDirectory(t));
   const market = world.addEmptyDirectory();

@@ -2,6 +2,7 @@
 import type { OpenedCluster } from "../../processes/supervisor/data-directory/data-directory.ts";
 import type { LogRecord } from "../../replication/external/port/engine.ts";
 import type { ComparisonFinding } from "../../storage/archive/comparison/compare-archive.ts";
+import type { MarketSummary } from "../../storage/archive/restore/market-summary.ts";
 import type { DatabaseLoss } from "../../storage/backup/lost-database.ts";
 import type { MarketOrigin } from "../../storage/backup/metadata.ts";
 import type { Facts } from "./plan.ts";
@@ -31,6 +32,8 @@ export interface Evidence {
   readonly earlier: readonly ComparisonFinding[];
   /** For `recover`, where the compared histories ended, as `ID@INDEX`. A restore gives up nothing beyond. */
   readonly ends?: readonly string[];
+  /** For `recover`, the other histories of this name whose sales the market has, or has given up. */
+  readonly settled?: readonly MarketSummary[];
   /** The name of the replica that has the newest database. */
   readonly newestReplica?: string | undefined;
 }

@@ -2,6 +2,7 @@
 import { basename, join } from "node:path";
 import type { LocalData } from "../../storage/archive/comparison/compare-folder.ts";
 import { readLocalHistory } from "../../storage/archive/comparison/local-history.ts";
+import { mayHaveSold, summarizeIfNameMatches } from "../../storage/archive/restore/earlier-markets.ts";
 import { readAccepted } from "./accepted-losses.ts";
 import { examineArchive, listHistoryEnds } from "./archive-facts.ts";
 import { type Evidence, type Inquiry, originOf } from "./evidence.ts";
@@ -55,9 +56,15 @@ export function examineSources(
     const { countContents } = await import("./count-contents.ts");
     const compared = facts.histories.filter(({ verdict }) => verdict !== "unchecked");
     const ends = compared.flatMap(({ location }) => listed?.get(location) ?? []);
+    const summaries = findings.map(async ({ objects, verdict, of, isForked, ...folder }) =>
+      objects && verdict.kind === "clear" && (of === "other" || isForked)
+        ? await summarizeIfNameMatches({ ...folder, objects }, start.name).catch(() => undefined)
+        : undefined,
+    );
     return {
       ...evidence,
       ends,
+      settled: (await Promise.all(summaries)).filter((each) => each !== undefined).filter(mayHaveSold),
       facts: { ...facts, contents: await countContents(evidence, local, scratch, say) },
     };
   });

@@ -151,7 +151,7 @@ function describeChoice({ id, action, source = "", keeps, loses, accepts }: Choi
 }
 
 export function reportText(evidence: Evidence, { step, reason, choices }: Plan): string {
-  const { facts } = evidence;
+  const { facts, settled = [] } = evidence;
   const holds = (source: "disk" | "log"): string =>
     localSources(facts).includes(source) ? `; ${describeCount(facts.contents[source])}` : "";
   const sources = [
@@ -184,5 +184,10 @@ export function reportText(evidence: Evidence, { step, reason, choices }: Plan):
       : []),
   ];
   const paragraphs = [sources, decision, choices.length > 0 ? offer : ["There is nothing to choose."]];
+  if (settled.length > 0)
+    paragraphs.push([
+      `The market has the sales of these archived histories, or has given them up:\n${formatMarketList(settled)}`,
+      `To go back to one, stop every host, and run \`bazaar recover\` with an empty --data directory${evidence.start.engineUrl ? " and a new ?name= in the log's address" : ""}.`,
+    ]);
   return `${paragraphs.map((lines) => lines.join("\n")).join("\n\n")}\nNothing was changed.\n`;
 }
