@@ -66,8 +66,14 @@ export async function carryOut(
     await deleteArchiveNotes(directory);
     const source = await openSource(choice.source ?? rescue, { data: directory, until }, output);
     const restore = start.engineUrl === undefined ? restoreInto : restoreOnEngine.bind(undefined, evidence);
+    // The log may have a history that the archive has not seen yet.
+    const isForked = source.isForked || choice.loses.orders > 0;
     try {
-      await restore({ ...target, directory, beforeCompletion: giveUpOthers }, source, output);
+      await restore(
+        { ...target, directory, beforeCompletion: giveUpOthers },
+        { ...source, isForked },
+        output,
+      );
     } finally {
       await source.close?.();
     }

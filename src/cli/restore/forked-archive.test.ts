@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { present } from "../../lib/assert.ts";
+import { prepareForRestore } from "../../processes/supervisor/data-directory/data-directory.ts";
 import { archiveLogTail, seedArchive } from "../../storage/archive/archive-stopped.ts";
 import { compareArchive } from "../../storage/archive/comparison/compare-archive.ts";
 import { compareWhileRunning } from "../../storage/archive/comparison/record-findings.ts";
@@ -17,6 +18,7 @@ import { ForkingShop } from "../../storage/archive/timelines/forking-shop.test-s
 import { markOf } from "../../storage/archive/timelines/marks.ts";
 import { openMemoryStore } from "../../storage/store/memory-store.ts";
 import { loadEarlierState } from "./earlier-state.ts";
+import { restoreInto } from "./restore-market.ts";
 import { RestoreProgressReporter } from "./restore-progress.ts";
 import { openSource } from "./restore-source.ts";
 
@@ -174,4 +176,23 @@ test("a log that was set back does not inherit the loss of another market's orde
   await shop.sell(1).archive();
   await writeAcceptedLoss(shop.objects, trial.origin.cluster, trial.entries.length);
   assert.deepEqual([await missing(shop), await missing(older)], [[], [1, 3]]);
+});
+
+test("a restore counts the orders of a sibling's successor from the fork, and names no range of lost numbers", async (t) => {
+  const { location, output, shop, create } = await setUp(t);
+  const preview = await (await shop.copy().start()).sell(3).archive();
+  await shop.sell(5).archive();
+  await (await restoreOf(t, preview, create("b"))).archive();
+  const [directory, said] = [join(location, "data"), [] as string[]];
+  const recorded = { ...output, say: (line: string) => said.push(line) };
+  const path = join(location, shop.origin.cluster, markOfShop(shop));
+  prepareForRestore(directory);
+  const source = await openSource(path, { data: directory, until: undefined }, recorded);
+  await restoreInto(
+    { directory, log: { engine: "embedded" }, host: undefined, orders: "1" },
+    source,
+    recorded,
+  );
+  assert.match(`${said}`, /history up to position 3\..* It has 3 later orders.*only other histories have/);
+  assert.doesNotMatch(`${said}`, /or higher|never reached the archive/);
 });

@@ -37,7 +37,7 @@ export interface RestoreTarget {
 
 export async function restoreInto(
   { directory, log, host, orders, isStaging, beginLog, beforeCompletion }: RestoreTarget,
-  { origin, fill }: RestoreSource,
+  { origin, fill, isForked = false }: RestoreSource,
   { say, progress }: RestoreOutput,
 ): Promise<void> {
   const cluster = {
@@ -57,7 +57,7 @@ export async function restoreInto(
       createFullDiskNotifier(directory),
       log.url === undefined ? undefined : (beginLog ?? beginLogOnEngine.bind(undefined, log.url)),
     );
-    if (!isStaging) printLosses(restoration, say);
+    if (!isStaging) printLosses(restoration, isForked, say);
     const warning = protectionWarning(origin, state);
     if (warning !== undefined) say(`Warning: ${warning}`);
     return {

@@ -52,6 +52,8 @@ import { parseUndoFlag } from "./undo-flag.ts";
  */
 export interface RestoreSource {
   readonly origin: MarketOrigin;
+  /** Whether the market has other histories, which may have parted from this one before its end. */
+  readonly isForked?: boolean;
   /** The newest log index that the source has of the market with this id, whatever time is restored; 0 for none. */
   lastIndexOf(cluster: string): Promise<number>;
   check(): Promise<void>;
@@ -192,6 +194,7 @@ async function openArchiveSource(
   const moment = (atMs: number): string => `as of       ${isoTime(atMs)}\n`;
   return {
     origin,
+    isForked: found.timeline !== undefined,
     async lastIndexOf(cluster) {
       if (cluster === origin.cluster) return lastArchivedIndex(archive.inventory);
       const { folder } = found.timeline ? parseTimelineLocation(location) : { folder: location };

@@ -70,14 +70,17 @@ export function preservedCommandsLine(kinds: readonly string[]): string {
 /** Print what was lost since the backup, and what that means for clients. */
 export function printLosses(
   { backupOrders, backupPosition, resumedAfter, nextOrder }: Restoration,
+  isForked: boolean,
   say: (line: string) => void,
 ): void {
   say(
-    `If the original market kept running after the backup, its later changes are lost: orders with number ${backupOrders} or higher, and positions above ${backupPosition}.`,
+    isForked
+      ? `This history's changes above position ${backupPosition} are lost, and so are the orders that only other histories have. Restored orders may have their numbers.`
+      : `If the original market kept running after the backup, its later changes are lost: orders with number ${backupOrders} or higher, and positions above ${backupPosition}.`,
   );
   const numbers =
-    nextOrder === undefined
-      ? `${backupOrders} on, which lost orders may have had`
+    nextOrder === undefined || isForked
+      ? `${nextOrder ?? backupOrders} on, which lost orders may have had`
       : `${nextOrder} on. Only a lost order that never reached the archive may have had such a number`;
   say(
     `New orders get numbers from ${numbers}. Positions continue after ${resumedAfter}; this jump keeps them apart from lost ones.`,

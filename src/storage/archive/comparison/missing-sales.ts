@@ -10,7 +10,12 @@ import { branchesContain } from "../restore/branches.ts";
 import { isFromRestore, isIrreversible } from "../restore/irreversible.ts";
 import { readEntriesAfter } from "../restore/later-entries.ts";
 import { replayInMemory } from "../restore/market-summary.ts";
-import { type NewestState, readChangesAfter, withScratchStore } from "../restore/newest-state.ts";
+import {
+  lastSharedPosition,
+  type NewestState,
+  readChangesAfter,
+  withScratchStore,
+} from "../restore/newest-state.ts";
 import { type ArchivedMarket, findIntactCopy, noFullCopyReason, replayArchive } from "../restore/replay.ts";
 import type { HasChange } from "./local-history.ts";
 
@@ -162,21 +167,6 @@ function isKnownAtOtherPosition(
   const original = positionBeforeRestore(row);
   if (original === undefined) return isFromRestore(row) || branchesContain(carried, row.position);
   return branchesContain(carried, original) || hasOriginal(original, row.at);
-}
-
-/**
- * The position of the last change that both the archive and the local data have. Histories that have diverged never
- * agree again, so a binary search finds it.
- */
-async function lastSharedPosition(end: NewestState, has: HasChange): Promise<number> {
-  let [low, high]: [number, number] = [0, end.market.position];
-  while (low < high) {
-    const middle = Math.floor((low + high) / 2);
-    const { value: next, done } = await readChangesAfter(end, position(middle)).next();
-    if (!done && has(next.position, next.at)) low = next.position;
-    else high = middle;
-  }
-  return low;
 }
 
 /**

@@ -16,7 +16,13 @@ import {
   type LaterChange,
   type UncarriedChange,
 } from "./later-changes.ts";
-import { type NewestState, readChangesAfter, type ScratchOptions, withNewestState } from "./newest-state.ts";
+import {
+  lastSharedPosition,
+  type NewestState,
+  readChangesAfter,
+  type ScratchOptions,
+  withNewestState,
+} from "./newest-state.ts";
 import type { RelatedMarket } from "./relatives.ts";
 import type { ArchivedMarket, ReplayedMarket } from "./replay.ts";
 import {
@@ -92,8 +98,13 @@ export function readRelatedMarketHistory(
   relative: RelatedMarket,
 ): Promise<KeptHistory | undefined> {
   const { id, location, sharedThrough, dismissedUntilMs } = relative;
-  const shared = position(Math.min(sharedThrough, moment.market.position));
+  // The related market may descend from another timeline, which has other changes at the same positions.
+  const isRestored = async (at: number, atMs: number): Promise<boolean> => {
+    const { value: row } = await readChangesAfter(moment, position(at - 1)).next();
+    return at <= sharedThrough && row?.position === at && row.at === atMs;
+  };
   return withNewestState(relative, reading, async (end) => {
+    const shared = position(await lastSharedPosition(end, isRestored));
     const read = await readKeptHistory(relative, moment, end, shared);
     const begunAfter = relative.restorations.at(-1)?.resumedAfter ?? 0;
     const changes = read.changes.map(({ origin, row }) => ({ origin, atMs: row.at }));
@@ -102,7 +113,7 @@ export function readRelatedMarketHistory(
       .filter(({ atMs }) => reading.undo?.has(id) || atMs <= dismissedUntilMs)
       .map(({ origin }) => origin);
     let orders = 0;
-    for await (const row of readChangesAfter(end, position(sharedThrough)))
+    for await (const row of readChangesAfter(end, shared))
       orders += row.changes.filter(({ kind }) => kind === "order-placed").length;
     const readable = end.problem === undefined ? "" : ` up to ${isoTime(end.atMs)}, where it is damaged`;
     const carried =
@@ -110,7 +121,7 @@ export function readRelatedMarketHistory(
         ? ` Its shipments are applied too, and so are its refunds and cancellations of this market's orders. If it was only a trial, restore again with --undo ${id}.`
         : "";
     reading.warn(
-      `${location} shares this market's history up to position ${sharedThrough}. The restored market skips the order numbers and item ids of that market, and keeps its refused payments${readable}. It has ${countWithNoun(orders, "later order")}. Its later orders are neither restored nor listed. If it served your customers, repeat its erasures, and its changes of keys, access and webhooks.${carried}`,
+      `${location} shares this market's history up to position ${shared}. The restored market skips the order numbers and item ids of that market, and keeps its refused payments${readable}. It has ${countWithNoun(orders, "later order")}. The orders that only it has are neither restored nor listed. If it served your customers, repeat its erasures, and its changes of keys, access and webhooks.${carried}`,
     );
     return { ...read, dismissed, commands: await collectIrreversibleCommands(moment, end, shared) };
   }).catch((error: Error) => {

@@ -7,7 +7,7 @@ import { rmSync } from "node:fs";
 import { type JournalChange, readChangeRow } from "../../../app/schema.ts";
 import { present } from "../../../lib/assert.ts";
 import { CommandFailure, exitCodes } from "../../../lib/command-line/command-failure.ts";
-import type { Position } from "../../../lib/units.ts";
+import { type Position, position } from "../../../lib/units.ts";
 import type { ChangeRow } from "../../../market/changes/change.ts";
 import type { ChangesFilter } from "../../../market/state/changes-page.ts";
 import { replaceMarketState } from "../../../market/state/market.ts";
@@ -100,4 +100,22 @@ export async function* readChangesAfter(
 ): AsyncGenerator<ChangeRow<JournalChange>> {
   for await (const rows of readChangePages(store, { ...filter, after, through: market.position }))
     yield* decodeRange(rows, readChangeRow);
+}
+
+/**
+ * The position of the last change of `end` that another history `has` too. Histories that have diverged never
+ * agree again, so a binary search finds it.
+ */
+export async function lastSharedPosition(
+  end: NewestState,
+  has: (position: Position, atMs: number) => boolean | Promise<boolean>,
+): Promise<number> {
+  let [low, high]: [number, number] = [0, end.market.position];
+  while (low < high) {
+    const middle = Math.floor((low + high) / 2);
+    const { value: next, done } = await readChangesAfter(end, position(middle)).next();
+    if (!done && (await has(next.position, next.at))) low = next.position;
+    else high = middle;
+  }
+  return low;
 }

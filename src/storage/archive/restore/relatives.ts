@@ -25,7 +25,7 @@ export interface RelatedMarket extends ArchivedMarket {
    * them, and may have re-entered them by hand.
    */
   readonly dismissedUntilMs: number;
-  /** The position up to which this market and the market being restored have the same history. */
+  /** This market and the market being restored have the same history at most up to this position. */
   readonly sharedThrough: number;
 }
 
