@@ -11,6 +11,8 @@ export interface ArchiveConfig {
   readonly keepDays: number;
   /** The host's data directory. */
   readonly data: string;
+  /** The contents of market.json. The supervisor adds them for its replicas. */
+  readonly metadata?: { readonly market: string; readonly tokenHash?: string };
 }
 
 /** The interval between two full copies of the market's state in the backup archive. */

@@ -269,12 +269,13 @@ async function launchMarket(startup: StartupContext, down: () => Promise<void>):
     bootstrapFile: ensureBootstrapFile(directory, opened.file, options.writeBootstrapFile),
     localToken,
     ...resolveTokens(directory, options.host, options.forgetsToken),
+    tokenHash: storedTokenHash(directory),
   };
   // Subcommands normally authenticate with `localToken`, which older front-ends do not accept. So if the market has a
   // generated token, let the subcommands use that instead.
   if (cluster.tokenFile !== undefined && cluster.token !== undefined)
     saveSupervisorFile(startup, control, url, cluster.token);
-  const tokenHash = storedTokenHash(directory);
+  const { tokenHash } = cluster;
   if (tokenHash !== undefined || options.forgetsToken) await options.hosts?.shareToken(tokenHash);
 
   supervisor.configure(buildProcessConfigs(options, layout, cluster, resources.group?.orders));

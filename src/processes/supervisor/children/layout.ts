@@ -227,6 +227,8 @@ function planProcess(
  * The contents of the opened data directory, plus the tokens and other configuration that the market's processes need.
  */
 export interface ConfiguredCluster extends OpenedCluster, Tokens {
+  /** The stored hash of the last BAZAAR_TOKEN. */
+  readonly tokenHash?: string | undefined;
   /** The token with which subcommands on this machine authenticate. See `FrontendConfig`. */
   readonly localToken?: string;
   /** For a new market with many initial items: the file that contains the commands to create it. */
@@ -251,12 +253,14 @@ export async function planReplica(
 
 function orderConfig(
   { directory, engineUrl, startInline, runSettings: { keptLogBytes, segmentBytes, archive } }: LayoutOptions,
-  { file: { cluster, market }, bootstrapFile }: ConfiguredCluster,
+  { file: { cluster, market }, bootstrapFile, tokenHash }: ConfiguredCluster,
   orders: readonly ServiceAddress[],
   { id, name }: ServiceAddress,
   outside: Address | undefined,
 ): OrderConfig {
-  const own = { directory: join(directory, name), keptLogBytes, segmentBytes, ...(archive && { archive }) };
+  const metadata = { market: market.name, ...(tokenHash && { tokenHash }) };
+  const archiving = archive && { archive: { ...archive, metadata } };
+  const own = { directory: join(directory, name), keptLogBytes, segmentBytes, ...archiving };
   const bootstrap = bootstrapFile === undefined ? { market } : { founding: bootstrapFile };
   const log = {
     ...(engineUrl !== undefined && { engine: engineUrl }),

@@ -27,7 +27,7 @@ export interface ArchiverOwner
   warn(message: string): void;
 }
 
-interface ArchiverDependencies extends MaintenanceRunner {
+interface ArchiverDependencies extends MaintenanceRunner, Pick<ShipperOwner, "writeMetadata"> {
   readonly objects: MarketObjects;
   readonly notes: MarketObjects;
 }

@@ -79,6 +79,8 @@ export interface ShipperOwner {
   writtenByLeader(): Promise<readonly string[]>;
   /** Whether the check at startup found that the log has diverged from the archive (fork-note.ts). */
   isForked?(): Promise<boolean>;
+  /** Says whose folder this is. Other markets must assume that the sales in a nameless folder are theirs. */
+  writeMetadata?(): Promise<void>;
   /** The monotonic clock, in milliseconds. */
   now(): number;
   /** Called when the archive may need a full copy. `warning` is set if entries are lost, or the folder has forked. */
@@ -430,6 +432,7 @@ export class Shipper {
       return;
     }
     const contents = { entries, stateHash: last.index === index ? stateHash : undefined };
+    if (this.#lastSegment === undefined && !this.#isForked) await this.#owner.writeMetadata?.();
     const segment = await writeSegment(objects, contents, this.#lastSegment, this.#isForked);
     this.#writtenKeys = [...this.#writtenKeys, segment.key].slice(-recentSegmentsMax);
     this.#lastSegment = segment;

@@ -3,6 +3,7 @@ import { mkdir, readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ArchiveConfig } from "../../../protocol/archive.ts";
+import { writeCurrentMetadata } from "../maintenance/maintain-archive.ts";
 import { isUrl, openArchive } from "../objects/location.ts";
 import { objectsInFolder } from "../objects/objects.ts";
 import { Archiver, type ArchiverOwner } from "./archiver.ts";
@@ -41,8 +42,10 @@ export interface RunningArchiver extends Pick<Archiver, "shipper" | "status" | "
 
 export function startArchiver(config: ArchiveConfig, cluster: string, host: ArchiverOwner): RunningArchiver {
   const stopped = new AbortController();
+  const objects = objectsInFolder(openArchive(config.location, process.env), `${cluster}/`);
   const archiver = new Archiver(config, host, {
-    objects: objectsInFolder(openArchive(config.location, process.env), `${cluster}/`),
+    objects,
+    writeMetadata: async () => config.metadata && (await writeCurrentMetadata(objects, config.metadata)),
     notes: openArchiveNotes(config.data),
     now: () => performance.now(),
     runMaintenance: (run) => runMaintenanceProcess(config, run, stopped.signal),
