@@ -286,12 +286,15 @@ fullTest(
     await operator.placeOrders(100);
     await operator.stop();
     await refuses(/another history/, ofFork);
-    await refuses(
-      /has log entries that the market's own log lacks.*would lack every order that only/s,
-      archiveDirectory,
-    );
+    const parted = join(temporaryDirectory(t), "data");
+    cpSync(snapshot, parted, { recursive: true });
     damageKinds["a damaged log"](firstReplicaDirectory(operator));
     await refuses(/is lost or damaged, so it cannot be kept/, backupFiles.recent);
+    // Unlike a backup, the archive has a state from before the fork. Its later sales then stop the start.
+    operator.data = parted;
+    assert.equal((await operator.run("restore", archiveDirectory, "--keep-log")).code, 0);
+    const { stdout } = await operator.run("recover", "--archive", archiveDirectory);
+    assert.match(stdout, /The archive has sales that .*A start is refused/s);
   },
 );
 
