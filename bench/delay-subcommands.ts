@@ -23,6 +23,7 @@ export const exemptSubcommands: Readonly<Record<string, string>> = {
   sim: touchesNoMarket,
   verify: touchesNoMarket,
   restore: touchesNoMarket,
+  recover: "It reads the log and the archive by itself, and sends no request to a running market.",
   up: "The market takes no orders before it.",
   down: "The market takes no orders after it.",
   demo: startsItsOwn,
