@@ -14,7 +14,7 @@ export function reversalFinder(
     .pluck();
   const withNegativeRefund = database
     .prepare(`SELECT DISTINCT number FROM order_events
-      CROSS JOIN refunds INDEXED BY negative_refunds USING (position) WHERE refund_minor < 0 AND ${range}`)
+      CROSS JOIN refunds USING (position) WHERE refund_minor < 0 AND ${range}`)
     .pluck();
   return function* (after, before) {
     for (let start = before; ; ) {
