@@ -31,7 +31,7 @@ import {
   listArchiveInventory,
   summarizeRestorability,
 } from "../../src/storage/archive/maintenance/inventory.ts";
-import { currentMetadataKey } from "../../src/storage/archive/maintenance/maintain-archive.ts";
+import { currentMetadataKey } from "../../src/storage/archive/objects/current-metadata.ts";
 import { FullCopyWriter } from "../../src/storage/archive/objects/full-copy.ts";
 import type { MarketObjects } from "../../src/storage/archive/objects/objects.ts";
 import { appendEntry, type ReplayedMarket } from "../../src/storage/archive/restore/replay.ts";

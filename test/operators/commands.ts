@@ -6,8 +6,8 @@
 import { carryOut } from "../../src/cli/recovery/carry-out.ts";
 import { decideStart } from "../../src/cli/recovery/decide-start.ts";
 import { gatherFacts } from "../../src/cli/recovery/facts.ts";
-import { type Choice, planRecovery } from "../../src/cli/recovery/plan.ts";
 import { reportText } from "../../src/cli/recovery/plan-text.ts";
+import { type Choice, planRecovery } from "../../src/cli/recovery-plan/plan.ts";
 import { readMarketOrigin } from "../../src/cli/restore/backup-origin.ts";
 import { restoreInto } from "../../src/cli/restore/restore-market.ts";
 import { RestoreProgressReporter } from "../../src/cli/restore/restore-progress.ts";

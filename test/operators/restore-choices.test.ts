@@ -5,7 +5,7 @@ import { globSync, rmSync } from "node:fs";
 import { type TestContext, test } from "node:test";
 import { carryOut } from "../../src/cli/recovery/carry-out.ts";
 import { gatherFacts } from "../../src/cli/recovery/facts.ts";
-import { planRecovery } from "../../src/cli/recovery/plan.ts";
+import { planRecovery } from "../../src/cli/recovery-plan/plan.ts";
 import { present } from "../../src/lib/assert.ts";
 import { longTest } from "../../src/lib/depth.test-support.ts";
 import {

@@ -11,7 +11,7 @@ import { type TestContext, test } from "node:test";
 import { idempotencyKeyId, named } from "../../src/app/fixture.test-support.ts";
 import type { Command } from "../../src/app/schema.ts";
 import { autoRestore } from "../../src/cli/recovery/auto-restore.ts";
-import type { Choice } from "../../src/cli/recovery/plan.ts";
+import type { Choice } from "../../src/cli/recovery-plan/plan.ts";
 import { present } from "../../src/lib/assert.ts";
 import { listSegments } from "../../src/storage/archive/objects/segment.ts";
 import { listHistoriesAt } from "../../src/storage/archive/restore/find-market.ts";

@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { cpSync, globSync, mkdirSync, renameSync, rmSync, symlinkSync } from "node:fs";
 import { basename, join, relative } from "node:path";
 import { tick } from "../../src/app/fixture.test-support.ts";
-import type { Choice } from "../../src/cli/recovery/plan.ts";
+import type { Choice } from "../../src/cli/recovery-plan/plan.ts";
 import { readMarketOrigin } from "../../src/cli/restore/backup-origin.ts";
 import { containsCluster } from "../../src/processes/supervisor/data-directory/data-directory.ts";
 import { listArchiveInventory } from "../../src/storage/archive/maintenance/inventory.ts";

@@ -22,9 +22,9 @@ import { resolveFlags } from "../arguments/settings.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { lostDatabaseAdvice } from "../recovery/database-losses.ts";
 import { gatherFacts } from "../recovery/facts.ts";
-import { planRecovery } from "../recovery/plan.ts";
 import { explainReason } from "../recovery/plan-text.ts";
 import { startContextOf } from "../recovery/start-context.ts";
+import { planRecovery } from "../recovery-plan/plan.ts";
 import { wasStandalone } from "../startup/standalone-marker.ts";
 
 type Settings = readonly EffectiveSetting[];

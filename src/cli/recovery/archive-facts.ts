@@ -18,8 +18,8 @@ import { listWholeFolders, splitByTimeline } from "../../storage/archive/restore
 import { openArchiveNotes } from "../../storage/archive/shipping/local-notes.ts";
 import { lastArchiveDirectory } from "../../storage/archive/shipping/start-archiver.ts";
 import { markOf } from "../../storage/archive/timelines/marks.ts";
+import type { Facts, History } from "../recovery-plan/plan.ts";
 import type { Evidence } from "./evidence.ts";
-import type { Facts, History } from "./plan.ts";
 
 const statTimeoutMs = 1_000;
 

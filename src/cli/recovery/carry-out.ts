@@ -19,6 +19,7 @@ import { deleteArchiveNotes } from "../../storage/archive/shipping/local-notes.t
 import { backUpFiles } from "../../storage/backup/back-up-files.ts";
 import { formatLossCauses } from "../../storage/backup/lost-database.ts";
 import { openFileOutput } from "../../storage/backup/output.ts";
+import type { Choice } from "../recovery-plan/plan.ts";
 import { readMarketOrigin } from "../restore/backup-origin.ts";
 import { rebuildDatabases } from "../restore/rebuild-database.ts";
 import { type RestoreTarget, restoreInto } from "../restore/restore-market.ts";
@@ -26,7 +27,6 @@ import { withProgress } from "../restore/restore-progress.ts";
 import { openSource } from "../restore/restore-source.ts";
 import { storeAccepted } from "./accepted-losses.ts";
 import type { Evidence } from "./evidence.ts";
-import type { Choice } from "./plan.ts";
 import { requireArchivedMarketStopped } from "./require-stopped.ts";
 import { restoreOnEngine } from "./restore-on-engine.ts";
 

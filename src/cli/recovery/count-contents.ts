@@ -18,12 +18,12 @@ import { applyLogToDatabase } from "../../storage/backup/back-up-with-log.ts";
 import { withNewStore } from "../../storage/backup/new-store.ts";
 import { copyStore } from "../../storage/sqlite/file/duplicate-store.ts";
 import { openReadOnlyView, type ReadOnlyView } from "../../storage/sqlite/read-only-view.ts";
+import { type Facts, isDisputed, localSources } from "../recovery-plan/plan.ts";
 import { loadEarlierState } from "../restore/earlier-state.ts";
 import { withProgress } from "../restore/restore-progress.ts";
 import { createFullDiskNotifier } from "../restore/restore-source.ts";
 import { type Evidence, originOf } from "./evidence.ts";
 import type { LocalReplicas } from "./local-replicas.ts";
-import { type Facts, isDisputed, localSources } from "./plan.ts";
 
 type Say = (line: string) => void;
 

@@ -1,9 +1,9 @@
 /** Executes the plan for a start of `up`. What only an unusual start needs is loaded on demand. */
 import type { OpenedCluster } from "../../processes/supervisor/data-directory/data-directory.ts";
 import { recoverAdvice } from "../../protocol/recovery-advice.ts";
+import { planRecovery } from "../recovery-plan/plan.ts";
 import type { RestoreTarget } from "../restore/restore-market.ts";
 import { gatherFacts } from "./facts.ts";
-import { planRecovery } from "./plan.ts";
 import type { StartContext } from "./start-context.ts";
 
 const embeddedTarget = { log: { engine: "embedded" }, host: undefined, orders: undefined } as const;

@@ -5,7 +5,7 @@ import type { ComparisonFinding } from "../../storage/archive/comparison/compare
 import type { MarketSummary } from "../../storage/archive/restore/market-summary.ts";
 import type { DatabaseLoss } from "../../storage/backup/lost-database.ts";
 import type { MarketOrigin } from "../../storage/backup/metadata.ts";
-import type { Facts } from "./plan.ts";
+import type { Facts } from "../recovery-plan/plan.ts";
 import type { StartContext } from "./start-context.ts";
 
 export interface Inquiry {

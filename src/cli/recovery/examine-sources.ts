@@ -3,11 +3,11 @@ import { basename, join } from "node:path";
 import type { LocalData } from "../../storage/archive/comparison/compare-folder.ts";
 import { readLocalHistory } from "../../storage/archive/comparison/local-history.ts";
 import { mayHaveSold, summarizeIfNameMatches } from "../../storage/archive/restore/earlier-markets.ts";
+import { isDisputed } from "../recovery-plan/plan.ts";
 import { readAccepted } from "./accepted-losses.ts";
 import { examineArchive, listHistoryEnds } from "./archive-facts.ts";
 import { type Evidence, type Inquiry, originOf } from "./evidence.ts";
 import { withLocalReplicas } from "./local-replicas.ts";
-import { isDisputed } from "./plan.ts";
 import { loadEngineAccess } from "./start-context.ts";
 
 function once<Value>(compute: () => Promise<Value>): () => Promise<Value> {

@@ -3,9 +3,9 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { isOtherMarketsLog } from "../../replication/external/verify-log-history.ts";
+import type { Facts } from "../recovery-plan/plan.ts";
 import { findDatabaseLosses } from "./database-losses.ts";
 import type { Evidence, Inquiry } from "./evidence.ts";
-import type { Facts } from "./plan.ts";
 import { loadEngineAccess, type StartContext } from "./start-context.ts";
 
 /** Throws `CommandFailure` if etcd or PostgreSQL cannot be reached. */

@@ -11,8 +11,8 @@ import type { ReadStoredLog } from "../../storage/archive/comparison/compare-log
 import type { StoredReplica } from "../../storage/archive/comparison/local-history.ts";
 import { openReadOnlyView, type ReadOnlyView } from "../../storage/sqlite/read-only-view.ts";
 import { decodeLogEntry } from "../../storage/store/entry-input.ts";
+import type { Facts } from "../recovery-plan/plan.ts";
 import type { Evidence } from "./evidence.ts";
-import type { Facts } from "./plan.ts";
 
 interface LocalReplica extends ReplicaFiles {
   readonly readLog: ReadStoredLog;

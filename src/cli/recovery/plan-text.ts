@@ -10,7 +10,6 @@ import {
 } from "../../storage/archive/comparison/record-findings.ts";
 import { formatMarketList } from "../../storage/archive/restore/market-summary.ts";
 import { formatRecoveryAdvice } from "../../storage/backup/lost-database.ts";
-import type { Evidence } from "./evidence.ts";
 import {
   type Choice,
   type Count,
@@ -19,7 +18,8 @@ import {
   isDisputed,
   localSources,
   type Plan,
-} from "./plan.ts";
+} from "../recovery-plan/plan.ts";
+import type { Evidence } from "./evidence.ts";
 import { deploymentOf } from "./start-context.ts";
 
 const elsewhereAdvice =

@@ -21,7 +21,7 @@ import {
 } from "../../storage/sqlite/file/rebuilt-store.ts";
 import { readStoredIndex } from "../../storage/sqlite/file/stored-index.ts";
 import { decodeLogEntry } from "../../storage/store/entry-input.ts";
-import { type KeptLogFacts, type KeptLogPlan, planKeptLog } from "../recovery/plan.ts";
+import { type KeptLogFacts, type KeptLogPlan, planKeptLog } from "../recovery-plan/plan.ts";
 import { readMarketOrigin } from "./backup-origin.ts";
 import { type EarlierState, incompatibleSourceFailure, loadEarlierState } from "./earlier-state.ts";
 import { createFullDiskNotifier, type RestoreOutput } from "./restore-source.ts";

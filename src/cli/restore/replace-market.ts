@@ -11,7 +11,7 @@ import {
 import { countWithNoun } from "../../protocol/process-events.ts";
 import type { LogRecord } from "../../replication/external/port/engine.ts";
 import { decodeLogEntry } from "../../storage/store/entry-input.ts";
-import { planReplacement, type ReplacementFacts } from "../recovery/plan.ts";
+import { planReplacement, type ReplacementFacts } from "../recovery-plan/plan.ts";
 import type { RestoreTarget } from "./restore-market.ts";
 import type { RestoreSource } from "./restore-source.ts";
 

@@ -24,9 +24,9 @@ import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { carryOut } from "../recovery/carry-out.ts";
 import type { Evidence } from "../recovery/evidence.ts";
 import { gatherFacts } from "../recovery/facts.ts";
-import { type Plan, planRecovery } from "../recovery/plan.ts";
 import { reportText } from "../recovery/plan-text.ts";
 import { startContextOf } from "../recovery/start-context.ts";
+import { type Plan, planRecovery } from "../recovery-plan/plan.ts";
 import { chooseMarket } from "../startup/market-choice.ts";
 import { marketOfDialect } from "../startup/up-options.ts";
 

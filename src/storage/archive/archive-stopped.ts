@@ -1,13 +1,11 @@
 /** Writes to the archive on behalf of a market that is not running. `bazaar recover` does that. */
+
 import type { LogEntry } from "../../replication/log/port.ts";
 import type { MarketOrigin } from "../backup/metadata.ts";
 import type { ReadStoredLog } from "./comparison/compare-log.ts";
 import { closestToLogs } from "./comparison/shared-history.ts";
-import {
-  type MaintenanceOptions,
-  writeCurrentMetadata,
-  writeFullCopy,
-} from "./maintenance/maintain-archive.ts";
+import { type MaintenanceOptions, writeFullCopy } from "./maintenance/maintain-archive.ts";
+import { writeCurrentMetadata } from "./objects/current-metadata.ts";
 import { openArchive, restoreRetries } from "./objects/location.ts";
 import { type MarketObjects, objectsInFolder } from "./objects/objects.ts";
 import { targetSegmentBytes, writeSegment } from "./shipping/write-segment.ts";

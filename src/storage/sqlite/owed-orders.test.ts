@@ -28,6 +28,6 @@ test("the search for debts finds every reversal, and reads a bounded range for e
     .map(({ detail }) => detail);
   assert.deepEqual(reads, [
     ...Array(2).fill("SEARCH order_events USING PRIMARY KEY (number>? AND number<?)"),
-    "SEARCH refunds USING COVERING INDEX negative_refunds (position=? AND refund_minor<?)",
+    "SEARCH refunds USING INTEGER PRIMARY KEY (rowid=?)",
   ]);
 });

@@ -10,7 +10,7 @@ import { isDeepStrictEqual } from "node:util";
 import { dataOf } from "../../../lab/harness/http.ts";
 import { hasExited } from "../../../lab/harness/processes.ts";
 import { eventually } from "../../../lab/harness/wait.ts";
-import type { Choice, Plan } from "../../../src/cli/recovery/plan.ts";
+import type { Choice, Plan } from "../../../src/cli/recovery-plan/plan.ts";
 import { present } from "../../../src/lib/assert.ts";
 import { askStatus } from "../../../src/processes/supervisor/control/control-client.ts";
 import {

@@ -4,7 +4,7 @@
  */
 import { after, before, describe, test } from "node:test";
 import { testSeed } from "../../../scripts/test-seed.ts";
-import type { Choice } from "../../../src/cli/recovery/plan.ts";
+import type { Choice } from "../../../src/cli/recovery-plan/plan.ts";
 import { present } from "../../../src/lib/assert.ts";
 import { byDepth, fullTest } from "../../../src/lib/depth.test-support.ts";
 import { skipWithoutEtcd } from "../../../src/replication/external/etcd/etcd-cluster.test-support.ts";

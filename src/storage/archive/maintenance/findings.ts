@@ -6,8 +6,8 @@
 import { gunzipSync, gzipSync } from "node:zlib";
 import type { ArchiveSurvey } from "../../../protocol/archive.ts";
 import type { MarketObjects } from "../objects/objects.ts";
+import { readWithRetries } from "../objects/read-with-retries.ts";
 import type { Segment } from "../objects/segment.ts";
-import { readWithRetries } from "./read-with-retries.ts";
 
 /** The object key under which the findings are stored. The number in it is the version of the file format. */
 const findingsKey = "findings-1.json.gz";

@@ -4,6 +4,7 @@ import { dayMs } from "../../../lib/iso-time.ts";
 import { type ArchiveSurvey, fullCopyEveryMs, maintenanceEveryMs } from "../../../protocol/archive.ts";
 import type { BackupOutput } from "../../backup/backup-writer.ts";
 import type { BackupContents, MarketOrigin } from "../../backup/metadata.ts";
+import { writeCurrentMetadata } from "../objects/current-metadata.ts";
 import {
   deleteCopy,
   FullCopyWriter,
@@ -12,7 +13,7 @@ import {
   isBeingWritten,
   listCopies,
 } from "../objects/full-copy.ts";
-import { ArchiveFailure, hasSameContent, type MarketObjects, putVerified } from "../objects/objects.ts";
+import { ArchiveFailure, type MarketObjects } from "../objects/objects.ts";
 import { keyBeforeSegment, segmentsFolder } from "../objects/segment.ts";
 import { clearCopyRequest, isCopyRequested } from "../shipping/copy-request.ts";
 import type { MaintenanceRun } from "../shipping/maintenance-schedule.ts";
@@ -22,7 +23,6 @@ import { reportAbandonedTimelines } from "./abandoned-timelines.ts";
 import { type ArchiveExamination, examineArchive } from "./examination.ts";
 import { type MaintenanceFindings, readFindings, resetFindings, writeFindings } from "./findings.ts";
 import { checkFolderMarker } from "./folder-marker.ts";
-import { readWithRetries } from "./read-with-retries.ts";
 import { verifySegments } from "./verification.ts";
 
 /**
@@ -32,13 +32,6 @@ import { verifySegments } from "./verification.ts";
 const rememberedExaminingReplicasMax = 32;
 /** An unfinished copy is deleted when nothing was written to it for this long. */
 const abandonedCopyAgeMs = 60 * 60_000;
-
-/**
- * The name of the archive object that holds the market's current metadata. It is stored separately because the log does
- * not contain it, and it may have changed since the newest full copy.
- */
-export const currentMetadataKey = "market.json";
-export type CurrentMetadata = Pick<MarketOrigin, "market" | "tokenHash">;
 
 export interface MaintenanceOptions extends MaintenanceRun {
   readonly objects: MarketObjects;
@@ -135,17 +128,6 @@ const isFullCopyDue = (
   keepDays: number,
   nowMs: number,
 ): boolean => !isRestorable || Math.abs(nowMs - fullCopyAtMs) >= fullCopyEveryMs(keepDays);
-
-export async function writeCurrentMetadata(
-  objects: MarketObjects,
-  { market, tokenHash }: CurrentMetadata,
-): Promise<void> {
-  const current = Buffer.from(JSON.stringify({ market, tokenHash }));
-  // Write the metadata only if it has changed, because some storage providers allow only one write a second to an
-  // object.
-  if (!(await readWithRetries(objects, () => hasSameContent(objects, currentMetadataKey, current))))
-    await putVerified(objects, currentMetadataKey, current);
-}
 
 /** Takes a full copy of the history that has `mark`. Deletes its parts if that fails. */
 export async function writeFullCopy(

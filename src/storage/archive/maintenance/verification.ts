@@ -3,9 +3,9 @@
 import { dayMs } from "../../../lib/iso-time.ts";
 import { type FullCopy, findCopyDamage, hasAllParts, listCopies } from "../objects/full-copy.ts";
 import { getIfPresent, type MarketObjects } from "../objects/objects.ts";
+import { readWithRetries } from "../objects/read-with-retries.ts";
 import { isSegmentIntact, type Segment, segmentsFrom } from "../objects/segment.ts";
 import type { MaintenanceFindings } from "./findings.ts";
-import { readWithRetries } from "./read-with-retries.ts";
 
 const mebibyte = 1024 * 1024;
 /** Limits how much data verification may read per `periodMs`. A busy market writes about 750 segments in that time. */

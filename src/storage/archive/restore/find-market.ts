@@ -7,7 +7,7 @@ import { existsSync } from "node:fs";
 import { basename, dirname } from "node:path";
 import { CommandFailure, exitCodes, usageFailure } from "../../../lib/command-line/command-failure.ts";
 import { listArchiveInventory } from "../maintenance/inventory.ts";
-import { type CurrentMetadata, currentMetadataKey } from "../maintenance/maintain-archive.ts";
+import { type CurrentMetadata, currentMetadataKey } from "../objects/current-metadata.ts";
 import { openArchive, restoreRetries } from "../objects/location.ts";
 import { ArchiveFailure, type MarketObjects } from "../objects/objects.ts";
 import { listSegments } from "../objects/segment.ts";

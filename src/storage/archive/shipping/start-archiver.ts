@@ -3,7 +3,7 @@ import { mkdir, readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ArchiveConfig } from "../../../protocol/archive.ts";
-import { writeCurrentMetadata } from "../maintenance/maintain-archive.ts";
+import { writeCurrentMetadata } from "../objects/current-metadata.ts";
 import { isUrl, openArchive } from "../objects/location.ts";
 import { objectsInFolder } from "../objects/objects.ts";
 import { Archiver, type ArchiverOwner } from "./archiver.ts";

@@ -2,7 +2,7 @@
  * Retries reads, to distinguish a permanently unreadable object (as on a bad sector) from a transient error and from a
  * storage outage.
  */
-import { getIfPresent, listKeys, type MarketObjects } from "../objects/objects.ts";
+import { getIfPresent, listKeys, type MarketObjects } from "./objects.ts";
 
 const readAttempts = 3;
 
