@@ -4,10 +4,10 @@
  */
 import type { BenchmarkResult, RoundSample } from "./measurement.ts";
 import { formatSignificant, median } from "./numbers.ts";
+import { formatRatio } from "./ratio.ts";
 import {
   appendErrorCount,
   formatCaption,
-  formatMedianAndRange,
   operationsPerSecond,
   processorUsPerOperation,
   type RunInfo,
@@ -111,7 +111,7 @@ export function headlineTable(comparisons: readonly RowComparison[], facts: RunI
       peer === undefined ? "" : formatResultCell(row, peer),
       ofRounds.length === 0
         ? ""
-        : `${formatMedianAndRange(ofRounds)}${displayedMetrics[row.shows].unit === " ms" ? " of the time" : ""}`,
+        : `${formatRatio(ofRounds)}${displayedMetrics[row.shows].unit === " ms" ? " of the time" : ""}`,
       latency("p50Ms"),
       latency("p99Ms"),
     ];

@@ -23,7 +23,7 @@ const fakeResult = (
   });
   return { group: "shop", work: "orders", system, samples };
 };
-const results = [fakeResult("ours", 40, 800, 1_200, 2_000), fakeResult("theirs", 10, 400, 200, 500)];
+const results = [fakeResult("ours", 40, 640, 1_200, 2_000), fakeResult("theirs", 10, 200, 300, 400)];
 const headlineRow = (shows: HeadlineRow["shows"], peer?: string): HeadlineRow => {
   return { name: shows, title: shows, work: "orders", system: "ours", shows, ...(peer && { peer }) };
 };
@@ -39,7 +39,7 @@ const table = headlineTable(comparisons, { date: "2026-12-23", commit: "abc", ro
 
 test("the results table compares Bazaar with a baseline system, and omits rows whose baseline was not measured", () => {
   assert.deepEqual(table.rows, [
-    ["rate", "600/s", "theirs", "200/s", "4.00 (2.00–6.00)", "40.0 / 10.0", "90.0 / 90.0"],
+    ["rate", "600/s", "theirs", "150/s", "4.00 (2.30–6.96)", "40.0 / 10.0", "90.0 / 90.0"],
     ["latency", "40.0 ms", "theirs", "10.0 ms", "4.00 of the time", "40.0 / 10.0", "90.0 / 90.0"],
     ["start", "2.50 GiB, 2.00 s", "", "", "", "40.0", "90.0"],
     ["processor", "6.00 % of a core", "", "", "", "40.0", "90.0"],
@@ -57,6 +57,14 @@ test('the ratio plot draws four times the throughput as a "faster" bar, and four
   }));
   assert(faster?.kind === "faster" && slower?.kind === "slower");
   assert.deepEqual([slower.x + slower.width, slower.width], [faster.x, faster.width]);
+});
+
+test('the ratio plot says "level" where the interval includes 1', () => {
+  const close = [fakeResult("ours", 1, 90, 110, 130), fakeResult("theirs", 1, 100, 100, 100)];
+  assert.match(
+    ratioPlot(buildComparisons([headlineRow("rate", "theirs")], close)),
+    /class="level".*>level</s,
+  );
 });
 
 test("the results table is written into a Markdown page, and its plot into a separate SVG file", (t) => {

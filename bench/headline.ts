@@ -3,7 +3,7 @@ import type { HeadlineRow } from "./headline-table.ts";
 import { baseVersion, shopSystems } from "./scenarios.ts";
 import type { BenchmarkSystem } from "./servers.ts";
 
-const { ours, standalone, warmed, noCache, onEtcd, million } = shopSystems;
+const { ours, standalone, warmed, noCache, onEtcd, onPostgres, million } = shopSystems;
 const { redis, singleRedis, postgres, sqlite, bare } = shopSystems;
 
 const rateRow = (
@@ -18,13 +18,16 @@ const rateRow = (
 
 /** The rows that `npm run bench` measures without flags. */
 export const headline: readonly HeadlineRow[] = [
+  rateRow("sale-redis", "checkouts, 3 copies", "hot-holds", ours, redis),
+  rateRow("sale", "checkouts, 3 copies", "hot-holds", ours, postgres),
+  ...(baseVersion ? [rateRow("sale-base", "checkouts, 3 copies", "hot-holds", ours, baseVersion)] : []),
+  rateRow("sale-postgres-log", "checkouts, log on PostgreSQL", "hot-holds", onPostgres, ours),
   rateRow("vs-redis", "orders, 3 copies", "shop-orders", ours, redis),
   rateRow("vs-postgres", "orders, 3 copies", "shop-orders", ours, postgres),
   ...(baseVersion ? [rateRow("vs-base", "orders, 3 copies", "shop-orders", ours, baseVersion)] : []),
+  rateRow("postgres-log", "orders, log on PostgreSQL", "shop-orders", onPostgres, ours),
   rateRow("standalone", "orders, standalone", "shop-orders", standalone, singleRedis),
   rateRow("vs-sqlite", "orders, standalone", "shop-orders", standalone, sqlite),
-  rateRow("sale-redis", "confirmed holds on one item", "hot-holds", ours, redis),
-  rateRow("sale", "confirmed holds on one item", "hot-holds", ours, postgres),
   rateRow("alone", "one order at a time", "shop-alone", ours, redis),
   rateRow("standalone-alone", "one at a time, standalone", "shop-alone", standalone, sqlite),
   rateRow("polls", "polls of a queue", "kept-polls", ours, bare),
@@ -45,8 +48,8 @@ export const allRows: readonly HeadlineRow[] = [
   rateRow("vs-bare", "reads of any item", "shop-reads", ours, bare),
   rateRow("in-batches", "orders in batches of 1,000", "bulk-batches", ours, sqlite),
   rateRow("etcd", "orders, log on etcd", "shop-orders", onEtcd, ours),
-  { ...rateRow("cold", "the first 2 s, of the warm rate", "shop-cold", ours, ours), peerWork: "shop-orders" },
-  { ...rateRow("warmed", "the same after a warm-up", "shop-cold", warmed, warmed), peerWork: "shop-orders" },
+  { ...rateRow("cold", "the first 2 s, of the warm rate", "shop-cold", ours, ours), peerWork: "shop-warm" },
+  { ...rateRow("warmed", "the same after a warm-up", "shop-cold", warmed, warmed), peerWork: "shop-warm" },
   {
     ...rateRow("network", "an order over 20 ms of network", "shop-distant", ours, noCache),
     shows: "latency",

@@ -22,6 +22,8 @@ export interface RoleUsage {
 
 export interface RoundSample extends Measurement {
   readonly round: number;
+  /** The part of `seconds` that was added for work that the system did after the load. */
+  readonly deferredSeconds?: number;
   readonly parts: readonly RoleUsage[];
   /** The load generator's own processor time per operation, in microseconds. */
   readonly clientUs: number;

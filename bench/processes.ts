@@ -13,7 +13,7 @@ const ticksPerSecond = 100;
 /**
  * Reads /proc/PID/stat, and returns its fields starting with the third. Returns `undefined` if the process has exited.
  */
-function readStatFields(pid: number): readonly string[] | undefined {
+function readStatFields(pid: number | `${number}/task/${number}`): readonly string[] | undefined {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, "latin1");
     return stat.slice(stat.lastIndexOf(")") + 2).split(" ");
@@ -46,6 +46,18 @@ export function processorTime(pids: readonly number[]): ProcessorTime {
     system += Number(fields[12] ?? 0) + Number(fields[14] ?? 0);
   }
   return { userSeconds: user / ticksPerSecond, systemSeconds: system / ticksPerSecond };
+}
+
+/** Returns the sum of both parts of `processorTime`. */
+export function processorSeconds(pids: readonly number[]): number {
+  const { userSeconds, systemSeconds } = processorTime(pids);
+  return userSeconds + systemSeconds;
+}
+
+/** Returns the processor time used so far by the main thread of a process. */
+export function mainThreadSeconds(pid: number): number {
+  const fields = readStatFields(`${pid}/task/${pid}`) ?? [];
+  return (Number(fields[11] ?? 0) + Number(fields[12] ?? 0)) / ticksPerSecond;
 }
 
 /** Returns the total memory of these processes. Pages that several processes share count once. */

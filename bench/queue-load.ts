@@ -10,19 +10,15 @@ import { present } from "../src/lib/assert.ts";
 import { readSecret } from "../src/processes/supervisor/data-directory/data-directory.ts";
 import { queuePath } from "./browsers.ts";
 import { type BenchmarkSystem, bazaarSystem, type Server } from "./servers.ts";
-import { scriptedLoop, type Workload } from "./works.ts";
+import { buyersInTurn, loopOverBuyers, type Workload } from "./works.ts";
 
 const tokenLifetimeMs = 3_600_000;
-/**
- * More buyers than a front-end's token cache holds, so that every poll's token must be verified, as in a large crowd.
- */
-const pollingBuyerCount = 110_000;
 
 const shopFlags = ["--access", "shop", "--allow-origin", shopOrigin];
 const flagsByKind = { open: [], shop: shopFlags, proxied: [...shopFlags, "--trust-proxy", "127.0.0.1"] };
 
 /**
- * Defines a benchmark system that starts a fresh market with a sale in each round. An `open` market needs no API keys,
+ * Defines a benchmark system that starts a fresh market with a sale. An `open` market needs no API keys,
  * a `shop` market requires them, and a `proxied` one also trusts a local proxy. The sale is paused, so that its queue
  * keeps its length.
  */
@@ -43,7 +39,7 @@ export function bazaarWithSale(
       await post("/sales/drop/pause", {});
       if (kind === "open") return server;
       const { secret } = await post("/keys", { name: "web", scopes: ["checkout"] });
-      return { ...server, secret: String(secret) };
+      return { ...server, token, secret: String(secret) };
     } catch (error) {
       await server.close();
       throw error;
@@ -66,20 +62,20 @@ function pollTemplate(hasToken: boolean): string {
  * Measures how fast a market answers queue polls. Buyers take turns on 64 connections, and send tokens if the market
  * requires them. To save time, this function signs their queue tickets itself instead of letting each buyer join.
  */
-export const measurePolls: Workload["measure"] = async (server, seconds) => {
+export const measurePolls: Workload["measure"] = loopOverBuyers(async (server) => {
   const { url, market, secret } = server;
   const keys = new IdempotencyKeys(present(market && readSecret(market.data), "the market's secret"));
   const first = { body: { customer: "first" }, ...(secret && { token: secret }) };
   const { ticket } = dataOf(await call(url + queuePath, first));
   const { sale, arrival } = present(readTicket(keys, String(ticket)), "a valid ticket");
-  const buyers = Array.from({ length: pollingBuyerCount }, (_, i) => {
+  const buyers = Array.from({ length: buyersInTurn }, (_, i) => {
     const customer = `customer-${arrival}-${i}`;
     const token =
       secret === undefined ? "-" : createBuyerToken(secret, customer, Date.now() + tokenLifetimeMs);
     return `${token} ${issueTicket(keys, { sale, arrival, customer })}`;
   });
   const script = `
-local requests, n = {}, 0
+local requests = {}
 init = function(args)
   for token, ticket in string.gmatch("${buyers.join(" ")}", "(%S+) (%S+)") do
     local body = '{"ticket":"' .. ticket .. '"}'
@@ -87,8 +83,8 @@ init = function(args)
   end
 end
 request = function()
-  n = n + 1
-  return requests[n % #requests + 1]
+  turn = turn + 1
+  return requests[turn % #requests + 1]
 end`;
-  return await scriptedLoop(script, 64, 1)(server, seconds);
-};
+  return () => script;
+}, 64);

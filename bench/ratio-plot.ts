@@ -4,16 +4,17 @@
  * system's.
  */
 import type { RowComparison } from "./headline-table.ts";
-import { formatSignificant, median } from "./numbers.ts";
+import { formatSignificant } from "./numbers.ts";
+import { estimateRatio, isLevel } from "./ratio.ts";
 
 const plotWidth = 760;
 const rowHeight = 24;
 const topMargin = 34;
 const axisBounds = { left: 400, right: 690 } as const;
 
-const plotCss = `
+export const plotCss = `
 text { font: 12px system-ui, sans-serif; fill: #1f2328 }
-line { stroke: #1f2328 } .grid { stroke: #d0d7de } .page { fill: #fff } .faster { fill: #54aeff } .slower { fill: #f0883e }
+line { stroke: #1f2328 } .grid { stroke: #d0d7de } .page { fill: #fff } .faster { fill: #54aeff } .slower { fill: #f0883e } .level { fill: #8c959f }
 @media (prefers-color-scheme: dark) {
   text { fill: #e6edf3 }
   line { stroke: #e6edf3 } .grid { stroke: #3d444d } .page { fill: #0d1117 } .faster { fill: #1f6feb } .slower { fill: #bd561d }
@@ -21,7 +22,7 @@ line { stroke: #1f2328 } .grid { stroke: #d0d7de } .page { fill: #fff } .faster 
 
 const escapeXml = (text: string): string => text.replaceAll("&", "&amp;").replaceAll("<", "&lt;");
 
-const svgText = (x: number, y: number, anchor: string, content: string): string =>
+export const svgText = (x: number, y: number, anchor: string, content: string): string =>
   `<text x="${x}" y="${y}" text-anchor="${anchor}">${escapeXml(content)}</text>`;
 
 export function ratioPlot(comparisons: readonly RowComparison[]): string {
@@ -33,11 +34,15 @@ export function ratioPlot(comparisons: readonly RowComparison[]): string {
       .map((ratio) => (row.shows === "latency" ? 1 / ratio : ratio))
       .filter((speed) => speed > 0 && Number.isFinite(speed));
     if (speeds.length === 0) return [];
+    const estimate = estimateRatio(speeds);
+    const { mean: middle, interval: [low, high] = [middle, middle] } = estimate;
+    const side = middle < 1 ? "slower" : "faster";
     return {
       label: `${row.title} / ${row.peer}`,
-      middle: median(speeds),
-      low: Math.min(...speeds),
-      high: Math.max(...speeds),
+      middle,
+      low,
+      high,
+      verdict: isLevel(estimate) ? "level" : side,
     };
   });
   const lowest = Math.floor(Math.log2(Math.min(0.5, ...bars.map(({ low }) => low))));
@@ -52,22 +57,22 @@ export function ratioPlot(comparisons: readonly RowComparison[]): string {
     `<line${speed === 1 ? "" : ' class="grid"'} x1="${xOf(speed)}" x2="${xOf(speed)}" y1="${topMargin}" y2="${bottom}"/>`,
     svgText(xOf(speed), bottom + 16, "middle", speed < 1 ? `1/${1 / speed}` : `${speed}`),
   ]);
-  const rows = bars.flatMap(({ label, middle, low, high }, i) => {
+  const rows = bars.flatMap(({ label, middle, low, high, verdict }, i) => {
     const y = topMargin + (i + 0.5) * rowHeight;
     const [from, to] = [xOf(Math.min(1, middle)), xOf(Math.max(1, middle))];
     return [
       svgText(axisBounds.left - 14, y + 4, "end", label),
-      `<rect class="${middle < 1 ? "slower" : "faster"}" x="${from}" y="${y - 7}" width="${to - from}" height="14"/>`,
+      `<rect class="${verdict}" x="${from}" y="${y - 7}" width="${to - from}" height="14"/>`,
       `<line x1="${xOf(low)}" x2="${xOf(high)}" y1="${y}" y2="${y}"/>`,
-      svgText(plotWidth - 12, y + 4, "end", `${formatSignificant(middle)} ×`),
+      svgText(plotWidth - 12, y + 4, "end", verdict === "level" ? verdict : `${formatSignificant(middle)} ×`),
     ];
   });
-  const title = "Bazaar's speed as a multiple of the peer's: the median, and the range of the rounds";
+  const title = "Bazaar's speed as a multiple of the peer's: the mean of the rounds, and its 95 % interval";
   const height = bottom + 26;
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" width="${plotWidth}" height="${height}" viewBox="0 0 ${plotWidth} ${height}" role="img">`,
     `<title>${title}</title>`,
-    `<desc>${escapeXml(bars.map(({ label, middle }) => `${label}: ${formatSignificant(middle)}`).join("; "))}</desc>`,
+    `<desc>${escapeXml(bars.map(({ label, middle, verdict }) => `${label}: ${verdict === "level" ? verdict : formatSignificant(middle)}`).join("; "))}</desc>`,
     `<style>${plotCss}\n</style>`,
     `<rect class="page" width="${plotWidth}" height="${height}" rx="6"/>`,
     svgText(plotWidth / 2, 20, "middle", title),

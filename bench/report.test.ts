@@ -47,12 +47,12 @@ const table = buildGroupTable(group, results, runInfo);
 test("a benchmark table row shows a system's median, minimum and maximum, and its speed relative to the first system", () => {
   assert.deepEqual(table.rows, [
     ["few orders", "ours", "1,500/s (1,000–2,000)", "1", "1.00", "2.00 (1.00–3.00)", "18.0 µs", "54.0"],
-    // "theirs" is two and three times as fast as "ours" in rounds 1 and 3, so the median ratio is 2.5.
+    // "theirs" is two and three times as fast as "ours" in rounds 1 and 3, but two rounds prove little.
     [
       "",
       "theirs",
       "3,250/s (2,000–4,500), 7 requests failed",
-      "2.50",
+      "level: 2.45 (0.186–32.2)",
       "1.00",
       "2.00 (1.00–3.00)",
       "18.0 µs",

@@ -1,6 +1,7 @@
 /** Formats benchmark results as tables: plain text for the terminal, and Markdown for the docs. */
 import type { BenchmarkResult, RoundSample } from "./measurement.ts";
 import { formatSignificant, median } from "./numbers.ts";
+import { formatRatio } from "./ratio.ts";
 
 export interface Table {
   readonly title: string;
@@ -67,15 +68,15 @@ const formatSampleCell = (
   return values.length === 0 ? "" : formatMedianAndRange(values);
 };
 
-export function formatCaption(
-  results: readonly BenchmarkResult[],
-  { date, commit, seconds }: RunInfo,
-): string {
+export function formatCaption(results: readonly BenchmarkResult[], { date, commit }: RunInfo): string {
   const counts = new Set(results.map(({ samples }) => samples.length));
-  const rounds = [...counts].sort((a, b) => a - b).join(" or ") || 0;
+  const rounds =
+    new Intl.ListFormat("en-GB", { type: "disjunction" }).format(
+      [...counts].sort((a, b) => a - b).map(String),
+    ) || 0;
   const others = median(results.flatMap(({ samples }) => samples.map(({ othersShare }) => othersShare)));
   return (
-    `Measured on ${date} at commit ${commit}: medians of ${rounds} rounds with their range; a load lasts ${seconds} s or more. ` +
+    `Measured on ${date} at commit ${commit}: medians of ${rounds} rounds, and mean ratios with their 95 % interval. ` +
     `Other programs used ${(100 * others).toFixed(0)} % of the processors.`
   );
 }
@@ -111,7 +112,7 @@ export function buildGroupTable(
         result === first ? title : "",
         system,
         formatResultCell(result, isDuration),
-        result === first ? "1" : formatSignificant(median(ratiosPerRound(samples, first.samples))),
+        result === first ? "1" : formatRatio(ratiosPerRound(samples, first.samples)),
         formatSampleCell(samples, ({ p50Ms }) => p50Ms),
         formatSampleCell(samples, ({ p99Ms }) => p99Ms),
         isDuration

@@ -27,7 +27,7 @@ import { listBenchmarkNames, selectBenchmarks } from "./selection.ts";
 const { values } = parseArgs({
   options: {
     only: { type: "string", multiple: true },
-    rounds: { type: "string", default: "3" },
+    rounds: { type: "string", default: "16" },
     seconds: { type: "string", default: "2" },
     list: { type: "boolean", default: false },
     json: { type: "string" },
@@ -100,9 +100,11 @@ const runInfo: RunInfo = {
   commit,
 };
 const tables = chosenGroups.map((group) => buildGroupTable(group, results, runInfo));
-const orderResults = results.filter(({ work }) => work === "shop-orders");
-if (orderResults.length > 0)
-  tables.push(buildProcessorTable("Where the processor time of an order goes", orderResults, runInfo));
+for (const [name, operation] of Object.entries({ "hot-holds": "a checkout", "shop-orders": "an order" })) {
+  const own = results.filter(({ work }) => work === name);
+  if (own.length > 0)
+    tables.push(buildProcessorTable(`Where the processor time of ${operation} goes`, own, runInfo));
+}
 const comparisons = buildComparisons(allRows, results);
 const summaryTable = headlineTable(comparisons, runInfo);
 const shownTables = [...(isHeadlineOnly ? [] : tables), ...(comparisons.length > 0 ? [summaryTable] : [])];

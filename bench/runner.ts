@@ -1,11 +1,13 @@
 /** Runs groups of benchmarks. The systems take turns in every round, so that a slow period of the machine affects them all. */
+import { setTimeout as sleep } from "node:timers/promises";
+import { eventually } from "../lab/harness/wait.ts";
 import type { BenchmarkResult, Measurement, RoleUsage, RoundSample } from "./measurement.ts";
 import { formatSignificant } from "./numbers.ts";
 import { readProcessorTimes, sumProcessorTimeByRole } from "./part-times.ts";
-import { memoryMiB, type ProcessorTime, processorTime, readMachineProcessorTime } from "./processes.ts";
+import { memoryMiB, type ProcessorTime, processorSeconds, readMachineProcessorTime } from "./processes.ts";
 import type { BenchmarkGroup } from "./scenarios.ts";
 import type { BenchmarkSystem, Server } from "./servers.ts";
-import type { Workload } from "./works.ts";
+import { isStored, type Workload } from "./works.ts";
 
 export interface RunOptions {
   readonly rounds: number;
@@ -24,6 +26,41 @@ export interface RunOutcome {
 const totalProcessorSeconds = ({ userSeconds, systemSeconds }: ProcessorTime): number =>
   userSeconds + systemSeconds;
 
+/** Answering for its metrics is charged to the market, so it is asked rarely. */
+const storedPollMs = 400;
+/** A system is quiet once it uses less than `busySeconds` of processor time in one window. */
+const quiet = { windowMs: 100, busySeconds: 0.025, windowsMax: 30 } as const;
+
+/** Waits for the work that a server has deferred, which would otherwise slow down the next system's turn. */
+async function finishDeferredWork(server: Server, pids: readonly number[]): Promise<void> {
+  if (server.market !== undefined)
+    await eventually("all databases to be complete", () => sleep(storedPollMs, server).then(isStored));
+  for (let i = 0; i < quiet.windowsMax; i++) {
+    const before = processorSeconds(pids);
+    await sleep(quiet.windowMs);
+    if (processorSeconds(pids) - before < quiet.busySeconds) return;
+  }
+}
+
+/**
+ * Runs a load, and charges it for deferred work: if that adds a tenth to the processor time, the load counts as a tenth
+ * longer. The wait itself is not charged, because most of it is the pause between two writes.
+ */
+async function measureWithDeferredWork(
+  work: Workload,
+  server: Server,
+  seconds: number,
+  pids: readonly number[],
+): Promise<Measurement & Pick<RoundSample, "deferredSeconds">> {
+  const atStart = processorSeconds(pids);
+  const measured = await work.measure(server, seconds);
+  const atEnd = processorSeconds(pids);
+  await finishDeferredWork(server, pids);
+  const deferredShare = atEnd > atStart ? Math.max(0, processorSeconds(pids) - atEnd) / (atEnd - atStart) : 0;
+  const deferredSeconds = deferredShare * measured.seconds;
+  return { ...measured, seconds: measured.seconds + deferredSeconds, deferredSeconds };
+}
+
 async function measureSample(
   work: Workload,
   server: Server,
@@ -33,11 +70,18 @@ async function measureSample(
   const before = work.sinceStart ? [] : readProcessorTimes(await server.parts());
   // Measure the load generators' processor time. They are children of this process and exit before `measure` resolves,
   // so Linux adds their time to this process's.
-  const clientBefore = totalProcessorSeconds(processorTime([process.pid]));
+  const clientBefore = processorSeconds([process.pid]);
   const machineBefore = readMachineProcessorTime();
-  const measured: Measurement = await work.measure(server, seconds);
+  const measured = work.isDuration
+    ? await work.measure(server, seconds)
+    : await measureWithDeferredWork(
+        work,
+        server,
+        seconds,
+        before.map(({ pid }) => pid),
+      );
   const machineAfter = readMachineProcessorTime();
-  const clientSeconds = totalProcessorSeconds(processorTime([process.pid])) - clientBefore;
+  const clientSeconds = processorSeconds([process.pid]) - clientBefore;
   const pids = await server.parts();
   const perOperation = (used: number): number => (used * 1e6) / measured.operations;
   let usedSeconds = clientSeconds;
@@ -58,11 +102,17 @@ async function measureSample(
   return { ...measured, round, parts, clientUs: perOperation(clientSeconds), othersShare };
 }
 
-/** Rotates the list of systems in each round, so that no system is always measured first. */
-const rotateSystems = (systems: readonly BenchmarkSystem[], round: number): readonly BenchmarkSystem[] => {
-  const first = (round - 1) % systems.length;
-  return [...systems.slice(first), ...systems.slice(0, first)];
-};
+/** Lists the turns of all rounds. Every other round is reversed (ABBA), so that a drift in speed favours no system. */
+function listTurns(
+  systems: readonly BenchmarkSystem[],
+  rounds: number,
+): readonly (readonly [BenchmarkSystem, round: number])[] {
+  return Array.from({ length: rounds }, (_, i) =>
+    (i % 2 === 0 ? systems : systems.toReversed())
+      .filter(({ isSecondary }) => !isSecondary || i < rounds / 2)
+      .map((system) => [system, i + 1] as const),
+  ).flat();
+}
 
 export async function runBenchmarks(
   groups: readonly BenchmarkGroup[],
@@ -76,24 +126,36 @@ export async function runBenchmarks(
   const worksOf = (group: BenchmarkGroup, system: BenchmarkSystem): readonly Workload[] =>
     group.works.filter(({ systems }) => systems?.includes(system.name) !== false);
 
-  const runSystem = async (group: BenchmarkGroup, system: BenchmarkSystem, round: number): Promise<void> => {
-    const server = await system.start();
-    try {
-      for (const work of worksOf(group, system)) {
-        const measured = await measureSample(work, server, (work.times ?? 1) * options.seconds, round);
-        if (work.isWarmUp) continue;
-        const key = keyOf(group, work, system);
-        samples.set(key, [...(samples.get(key) ?? []), measured]);
-        const value = work.isDuration
-          ? `${formatSignificant(measured.seconds)} s`
-          : `${formatSignificant(measured.operations / measured.seconds)}/s`;
-        const errors = measured.errors > 0 ? `, ${measured.errors} errors` : "";
-        options.log(
-          `${group.name} ${round}/${options.rounds}  ${system.name}  ${work.title}  ${value}${errors}`,
-        );
-      }
-    } finally {
-      await server.close();
+  const servers = new Map<BenchmarkSystem, Server>();
+  const closeServers = async (): Promise<void> => {
+    for (const server of servers.values()) await server.close();
+    servers.clear();
+  };
+
+  /** Runs those of the workloads that apply to the system, and starts it first if necessary. */
+  const runTurn = async (
+    group: BenchmarkGroup,
+    works: readonly Workload[],
+    system: BenchmarkSystem,
+    round: number,
+  ): Promise<void> => {
+    const server = servers.get(system) ?? (await system.start());
+    servers.set(system, server);
+    for (const work of worksOf(group, system).filter((own) => works.includes(own))) {
+      const measured = await measureSample(
+        work,
+        server,
+        Math.ceil((work.times ?? 1) * options.seconds),
+        round,
+      );
+      if (work.isWarmUp) continue;
+      const key = keyOf(group, work, system);
+      samples.set(key, [...(samples.get(key) ?? []), measured]);
+      const value = work.isDuration
+        ? `${formatSignificant(measured.seconds)} s`
+        : `${formatSignificant(measured.operations / measured.seconds)}/s`;
+      const errors = measured.errors > 0 ? `, ${measured.errors} errors` : "";
+      options.log(`${group.name} ${round}  ${system.name}  ${work.title}  ${value}${errors}`);
     }
   };
 
@@ -120,12 +182,19 @@ export async function runBenchmarks(
     };
     try {
       for (const system of systems) await attempt(system, () => system.prepare?.());
-      for (let round = 1; round <= Math.min(options.rounds, group.roundsMax ?? options.rounds); round++) {
-        for (const system of rotateSystems(systems, round)) {
-          await attempt(system, () => runSystem(group, system, round));
-        }
+      if (group.restarts === undefined) {
+        const warmUps = group.works.filter(({ isWarmUp }) => isWarmUp);
+        for (const system of systems) await attempt(system, () => runTurn(group, warmUps, system, 0));
+        const turns = listTurns(systems, Math.ceil(options.rounds * (group.roundsShare ?? 1)));
+        for (const work of group.works.filter(({ isWarmUp }) => !isWarmUp))
+          for (const [system, round] of turns)
+            await attempt(system, () => runTurn(group, [work], system, round));
+      } else {
+        for (const [system, round] of listTurns(systems, Math.min(options.rounds, group.restarts)))
+          await attempt(system, () => runTurn(group, group.works, system, round).finally(closeServers));
       }
     } finally {
+      await closeServers();
       for (const { dispose } of systems) await dispose?.();
     }
   }

@@ -1,8 +1,9 @@
 /** Defines every system and workload that `npm run bench` can measure. */
 
 import { resolve } from "node:path";
+import type { MarketOptions } from "../lab/harness/market.ts";
 import { cacheLimits } from "../src/api/http/request/limits.ts";
-import { startEtcd } from "../test/proof/engine-log.ts";
+import { type EngineServers, startEtcd, startPostgres } from "../test/proof/engine-log.ts";
 import { bazaarWithSale, measurePolls } from "./queue-load.ts";
 import {
   type BenchmarkSystem,
@@ -26,16 +27,20 @@ import {
 } from "./works.ts";
 
 /**
- * Systems that take turns running the same workloads. Each system is restarted for each round, and runs the workloads
- * in list order.
+ * Systems that take turns running the same workloads. All start and warm up once. Then each workload has its rounds.
  */
 export interface BenchmarkGroup {
   readonly name: string;
   readonly title: string;
-  /** The systems to measure. The first is the baseline with which the others are compared. */
+  /** The systems to measure. Neighbours are measured closest in time. The group's table compares all with the first. */
   readonly systems: readonly BenchmarkSystem[];
-  /** An upper limit on the number of rounds, for a group that is slow, or whose results vary little. */
-  readonly roundsMax?: number;
+  /** The share of `--rounds` that the group runs; by default all. */
+  readonly roundsShare?: number;
+  /**
+   * For measurements of a fresh system: the maximum number of rounds. In each, every system starts anew, and runs all
+   * workloads in list order while no other system runs.
+   */
+  readonly restarts?: number;
   readonly works: readonly Workload[];
 }
 
@@ -74,10 +79,16 @@ const replicatedFlags = [...shopFlags, "--replicated"];
 
 /** `BAZAAR_BENCH_BASE` is the path of another built checkout of Bazaar to compare with. */
 const baseVersionPath = process.env.BAZAAR_BENCH_BASE;
-export const baseVersion =
-  baseVersionPath === undefined
-    ? undefined
-    : bazaarSystem("base version", { entry: resolve(baseVersionPath, "bin/bazaar.mjs") }, shopItemCount);
+const baseOptions =
+  baseVersionPath === undefined ? undefined : { entry: resolve(baseVersionPath, "bin/bazaar.mjs") };
+
+const openShop = (name: string, options: MarketOptions): BenchmarkSystem =>
+  bazaarSystem(name, options, shopItemCount);
+const shopWithKeys = (name: string, options: MarketOptions): BenchmarkSystem =>
+  bazaarWithApiKeys(name, shopItemCount, options);
+const startDurablePostgres = (): Promise<EngineServers> => startPostgres(true);
+
+export const baseVersion = baseOptions && openShop("base version", baseOptions);
 
 /** The Bazaar configurations and the baseline databases that the main results table compares. */
 export const shopSystems = {
@@ -85,7 +96,9 @@ export const shopSystems = {
   standalone: bazaarSystem("Bazaar, standalone", { words: ["--standalone"] }, shopItemCount),
   warmed: bazaarSystem("Bazaar, --warm-up", { words: ["--warm-up"] }, shopItemCount),
   noCache: bazaarSystem("Bazaar, no cache", { cache: "off" }, shopItemCount),
-  onEtcd: bazaarWithExternalLog("Bazaar, log on 3 etcd members", startEtcd, shopItemCount),
+  onEtcd: bazaarWithExternalLog("Bazaar, log on 3 etcd members", startEtcd, openShop),
+  onPostgres: bazaarWithExternalLog("Bazaar, log on PostgreSQL", startDurablePostgres, openShop),
+  closedOnPostgres: bazaarWithExternalLog("Bazaar, log on PostgreSQL", startDurablePostgres, shopWithKeys),
   closed: bazaarWithApiKeys(defaultBazaar.name, shopItemCount),
   sqlite: forkedSystem("SQLite, 1 copy", "./peers/sqlite.ts", [...shopFlags, "--tuned"]),
   postgres: forkedSystem("PostgreSQL, 2 copies", "./peers/postgres.ts", replicatedFlags),
@@ -109,61 +122,85 @@ const orderingBazaars = [
   ...replicatedBazaars,
   shopSystems.standalone,
   shopSystems.onEtcd,
-  shopSystems.warmed,
+  shopSystems.onPostgres,
 ];
+
+const secondary = (...systems: readonly BenchmarkSystem[]): readonly BenchmarkSystem[] =>
+  systems.map((system) => ({ ...system, isSecondary: true }));
 
 const leaderWarmUp: Workload = {
   ...warmUpWorkload(1, waitForPreferredLeader),
   systems: namesOf(...replicatedBazaars),
 };
 
+/** Node compiles Bazaar's code for longer than a peer's few functions. */
+const shopWarmUps = (load: Workload["measure"]): readonly Workload[] => [
+  warmUpWorkload(2, load),
+  { ...warmUpWorkload(3, load), systems: namesOf(...orderingBazaars) },
+  leaderWarmUp,
+];
+
+const checkoutLoad = hotItemHoldLoad(64);
+
 const systemsWithAndWithoutCache = namesOf(shopSystems.ours, shopSystems.noCache);
 const readBenchmarkSystems = namesOf(shopSystems.ours, bareServer);
 
 export const benchmarkGroups: readonly BenchmarkGroup[] = [
   {
-    name: "shop",
-    title: "Orders with key and customer",
-    systems: [
-      ...orderingBazaars,
-      shopSystems.redis,
-      shopSystems.singleRedis,
-      shopSystems.postgres,
-      shopSystems.sqlite,
-    ],
-    works: [
-      { ...warmUpWorkload(1, waitForWarmUp), systems: [shopSystems.warmed.name] },
-      { name: "shop-cold", title: "the first seconds, 64 connections", measure: shopOrderLoad(64) },
-      warmUpWorkload(2, shopOrderLoad(64)),
-      // Node compiles Bazaar's code for longer than a peer's few functions.
-      { ...warmUpWorkload(3, shopOrderLoad(64)), systems: namesOf(...orderingBazaars) },
-      leaderWarmUp,
-      { name: "shop-orders", title: "64 connections", times: 2, measure: shopOrderLoad(64) },
-      { name: "shop-alone", title: "1 connection", measure: shopOrderLoad(1) },
-    ],
-  },
-  {
     name: "hot-item",
-    title: "Holds on one item",
-    systems: [shopSystems.closed, shopSystems.closedRedis, shopSystems.closedPostgres],
+    title: "Checkouts of one item",
+    systems: [
+      shopSystems.closedRedis,
+      shopSystems.closed,
+      ...(baseOptions ? [shopWithKeys("base version", baseOptions)] : []),
+      ...secondary(shopSystems.closedOnPostgres, shopSystems.closedPostgres),
+    ],
     works: [
-      warmUpWorkload(3, hotItemHoldLoad(64)),
-      leaderWarmUp,
+      ...shopWarmUps(checkoutLoad),
       {
         name: "hot-holds",
         title: "a buyer's hold and its confirmation, 64 connections",
-        times: 2,
-        measure: hotItemHoldLoad(64),
+        measure: checkoutLoad,
       },
+    ],
+  },
+  {
+    name: "shop",
+    title: "Orders with key and customer",
+    systems: [
+      shopSystems.redis,
+      ...replicatedBazaars,
+      ...secondary(shopSystems.onPostgres, shopSystems.onEtcd, shopSystems.postgres),
+      ...secondary(shopSystems.singleRedis, shopSystems.standalone, shopSystems.sqlite),
+    ],
+    roundsShare: 0.75,
+    works: [
+      ...shopWarmUps(shopOrderLoad(64)),
+      { name: "shop-orders", title: "64 connections", measure: shopOrderLoad(64) },
+      { name: "shop-alone", title: "1 connection", times: 0.5, measure: shopOrderLoad(1) },
+    ],
+  },
+  {
+    name: "first-orders",
+    title: "Orders after a start",
+    systems: [shopSystems.ours, shopSystems.warmed],
+    restarts: 4,
+    works: [
+      { ...warmUpWorkload(1, waitForWarmUp), systems: [shopSystems.warmed.name] },
+      { name: "shop-cold", title: "the first seconds, 64 connections", measure: shopOrderLoad(64) },
+      warmUpWorkload(5, shopOrderLoad(64)),
+      leaderWarmUp,
+      { name: "shop-warm", title: "later, 64 connections", measure: shopOrderLoad(64) },
     ],
   },
   {
     name: "polling",
     title: "Polls of a sale's queue",
     systems: [bareServer, shopSystems.onSale],
+    roundsShare: 0.5,
     works: [
       warmUpWorkload(3, measurePollsOrBaselineRequests),
-      { name: "kept-polls", title: "64 connections", times: 2, measure: measurePollsOrBaselineRequests },
+      { name: "kept-polls", title: "64 connections", times: 0.5, measure: measurePollsOrBaselineRequests },
     ],
   },
   {
@@ -200,14 +237,14 @@ export const benchmarkGroups: readonly BenchmarkGroup[] = [
     name: "million",
     title: "A million items",
     systems: [shopSystems.million],
-    roundsMax: 1,
+    restarts: 1,
     works: [{ ...startupWorkload, name: "million-start" }],
   },
   {
     name: "footprint",
     title: "A new market",
     systems: [defaultBazaar, bazaarSystem(shopSystems.standalone.name, { words: ["--standalone"] })],
-    roundsMax: 1,
+    restarts: 1,
     works: [
       startupWorkload,
       { name: "started", title: "some seconds later", isDuration: true, times: 2, measure: measureIdle },
@@ -216,6 +253,7 @@ export const benchmarkGroups: readonly BenchmarkGroup[] = [
   {
     name: "rest",
     title: "At rest",
+    restarts: 3,
     systems: [defaultBazaar],
     works: [
       warmUpWorkload(1, (server) => measureIdle(server, cacheLimits.unusedMs / 1_000 + 2)),

@@ -24,14 +24,18 @@ export interface Server {
   readonly items?: number;
   /** The secret of the API key that confirms holds and signs buyers' tokens. */
   readonly secret?: string;
+  /** The operator's token, if the market requires one. */
+  readonly token?: string;
   close(): Promise<void>;
 }
 
 export interface BenchmarkSystem {
   readonly name: string;
+  /** The system takes part in only the first half of the rounds, to save time. */
+  readonly isSecondary?: true;
   /** Called once, before the first start. */
   readonly prepare?: () => Promise<void>;
-  /** Starts the system. It is called again for each round. */
+  /** Starts the system. A group with `restarts` calls it again for each round. */
   readonly start: () => Promise<Server>;
   /** Called once, after the last round. */
   readonly dispose?: () => Promise<void>;
@@ -99,7 +103,7 @@ function marketDefinition(items: number): object {
   return { name: "benchmark", resource: "stocks", items: all };
 }
 
-/** Defines a benchmark system that starts a fresh Bazaar market in each round. */
+/** Defines a benchmark system that starts a fresh Bazaar market. */
 export function bazaarSystem(name: string, options: MarketOptions = {}, items = itemCount): BenchmarkSystem {
   return {
     name,
@@ -112,13 +116,13 @@ export function bazaarSystem(name: string, options: MarketOptions = {}, items = 
 }
 
 /**
- * Defines a benchmark system that starts a fresh market in each round. The market requires API keys, allows the shop's
+ * Defines a benchmark system that starts a fresh market. The market requires API keys, allows the shop's
  * origin, and has the default limits for buyers.
  */
-export function bazaarWithApiKeys(name: string, items: number): BenchmarkSystem {
+export function bazaarWithApiKeys(name: string, items: number, options: MarketOptions = {}): BenchmarkSystem {
   const token = randomUUID();
-  const words = ["--access", "shop", "--allow-origin", shopOrigin];
-  const { start } = bazaarSystem(name, { words, environment: { BAZAAR_TOKEN: token } }, items);
+  const words = ["--access", "shop", "--allow-origin", shopOrigin, ...(options.words ?? [])];
+  const { start } = bazaarSystem(name, { ...options, words, environment: { BAZAAR_TOKEN: token } }, items);
   return {
     name,
     start: async () => {
@@ -134,7 +138,7 @@ export function bazaarWithApiKeys(name: string, items: number): BenchmarkSystem 
             `the benchmark could not create an API key: POST /keys returned status ${reply.status}`,
           );
         const { data } = (await reply.json()) as { readonly data: { readonly secret: string } };
-        return { ...server, secret: data.secret };
+        return { ...server, token, secret: data.secret };
       } catch (error) {
         await server.close();
         throw error;
@@ -144,25 +148,20 @@ export function bazaarWithApiKeys(name: string, items: number): BenchmarkSystem 
 }
 
 /**
- * Defines a benchmark system that starts a fresh market in each round, with its log on new etcd or PostgreSQL servers.
+ * Defines a benchmark system that starts a fresh market, with its log on new etcd or PostgreSQL servers.
  */
 export function bazaarWithExternalLog(
   name: string,
   startEngine: () => Promise<EngineServers>,
-  items = itemCount,
+  define: (name: string, options: MarketOptions) => BenchmarkSystem,
 ): BenchmarkSystem {
   return {
     name,
     start: async () => {
-      const began = performance.now();
       const engine = await startEngine();
-      const words = ["--log", engine.url];
       try {
-        const market = await Market.start({ definition: marketDefinition(items), words });
-        return marketAsServer(market, (performance.now() - began) / 1_000, async () => {
-          await market.close();
-          await engine.close();
-        });
+        const server = await define(name, { words: ["--log", engine.url] }).start();
+        return { ...server, close: () => server.close().finally(() => engine.close()) };
       } catch (error) {
         await engine.close();
         throw error;

@@ -8,10 +8,10 @@ import { randomInt } from "node:crypto";
 import { shopOrigin } from "../lab/harness/browser-requests.ts";
 import { createBuyerToken } from "../lab/harness/buyer-token.ts";
 import { customerCount, shopItemCount } from "./workload.ts";
-import { scriptedLoop, type Workload } from "./works.ts";
+import { buyersInTurn, loopOverBuyers, scriptedLoop, type Workload } from "./works.ts";
 
 /** The Lua that begins each script. Every run has its own seed, so that it repeats no idempotency key of the previous run. */
-const luaPreamble = (): string => `
+export const luaPreamble = (): string => `
 local random = math.random
 math.randomseed(${randomInt(2 ** 47)})
 local function post(path, headers, body)
@@ -36,50 +36,39 @@ end`;
 }
 
 const tokenLifetimeMs = 3_600_000;
-let lastSigned: { readonly secret: string; readonly tokens: string } | undefined;
-
-/** Returns a token for each customer, separated by spaces. Signing takes a second, so a warm-up's tokens are reused. */
-function buyerTokens(secret: string): string {
-  if (lastSigned?.secret !== secret) {
-    const expiresAtMs = Date.now() + tokenLifetimeMs;
-    const tokens = Array.from({ length: customerCount }, (_, i) =>
-      createBuyerToken(secret, `customer-${i + 1}`, expiresAtMs),
-    );
-    lastSigned = { secret, tokens: tokens.join(" ") };
-  }
-  return lastSigned.tokens;
-}
 
 /**
  * A checkout workload on a single item. A buyer's browser holds one unit, using the buyer's token. The shop's server
  * then confirms the hold, using its API key. Each confirmed hold, which takes two requests, counts as one operation.
  */
 export function hotItemHoldLoad(connections: number): Workload["measure"] {
-  return (server, seconds) => {
-    const { secret } = server;
+  return loopOverBuyers(async ({ secret }) => {
     if (secret === undefined)
       throw new Error(
         "this workload needs an API key to sign buyer tokens, but the benchmarked system was started without one",
       );
-    const script = `${luaPreamble()}
+    const tokens = Array.from({ length: buyersInTurn }, (_, i) =>
+      createBuyerToken(secret, `customer-${i + 1}`, Date.now() + tokenLifetimeMs),
+    ).join(" ");
+    return () => `${luaPreamble()}
 local buyers, ids = {}, {}
 operations = 0
 init = function(args)
-  for token in string.gmatch("${buyerTokens(secret)}", "%S+") do
+  for token in string.gmatch("${tokens}", "%S+") do
     buyers[#buyers + 1] = "Origin: ${shopOrigin}\\r\\nAuthorization: Bearer " .. token .. "\\r\\n"
   end
 end
 request = function()
   local id = table.remove(ids)
   if id then return post("/holds/" .. id .. "/confirm", "Authorization: Bearer ${secret}\\r\\n", "{}") end
-  return post("/holds", buyers[random(#buyers)], '{"lines":[{"id":1,"quantity":1}],"expiresIn":60}')
+  turn = turn + 1
+  return post("/holds", buyers[turn % #buyers + 1], '{"lines":[{"id":1,"quantity":1}],"expiresIn":60}')
 end
 response = function(status, headers, body)
   local id = string.match(body, '^{"data":{"id":"(%x+)"')
   if id then ids[#ids + 1] = id elseif status == 200 then operations = operations + 1 end
 end`;
-    return scriptedLoop(script, connections, 1)(server, seconds);
-  };
+  }, connections);
 }
 
 /**

@@ -1,6 +1,7 @@
 /** The workloads of the benchmarks. Each runs against a server for a few seconds. */
 import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
+import { call } from "../lab/harness/http.ts";
 import { eventually, poll } from "../lab/harness/wait.ts";
 import { runWrk, wrkScript } from "./load.ts";
 import type { Measurement } from "./measurement.ts";
@@ -54,6 +55,27 @@ export function scriptedLoop(
   };
 }
 
+/** More buyers than a front-end's token cache holds, so that every token must be verified, as in a large crowd. */
+export const buyersInTurn = 110_000;
+
+/**
+ * Creates a closed-loop workload in which buyers take turns, one for each operation. `buildScript` signs their tokens,
+ * which takes seconds, so it is called once for each server. Its script counts turns in the Lua variable `turn`. Each
+ * round continues where the last one ended, because the first buyers' tokens would be cached.
+ */
+export function loopOverBuyers(
+  buildScript: (server: Server) => Promise<() => string>,
+  connections: number,
+): Workload["measure"] {
+  const progress = new WeakMap<Server, { readonly script: () => string; readonly turn: number }>();
+  return async (server, seconds) => {
+    const { script, turn } = progress.get(server) ?? { script: await buildScript(server), turn: 0 };
+    const measured = await scriptedLoop(`local turn = ${turn}\n${script()}`, connections, 1)(server, seconds);
+    progress.set(server, { script, turn: turn + Math.ceil(measured.operations) + connections });
+    return measured;
+  };
+}
+
 /**
  * Wraps a workload so that it runs with an added round-trip time of `roundTripMs` between each front-end and the
  * market's other processes.
@@ -91,14 +113,16 @@ end`;
   return scriptedLoop(script, 64, 1)(server, seconds);
 };
 
-/** Waits until every replica has written all orders so far to its database, and returns how long that took. */
-export const waitUntilStored = async ({ url }: Pick<Server, "url">): Promise<Measurement> => {
+/** Whether every replica has written all orders so far to its database. */
+export async function isStored({ url, token }: Pick<Server, "url" | "token">): Promise<boolean> {
+  const { body } = await call(`${url}/metrics`, token === undefined ? {} : { token });
+  return body.match(/^bazaar_store_behind_entries.*/gm)?.every((line) => line.endsWith(" 0")) === true;
+}
+
+/** Waits until `isStored`, and returns how long that took. */
+export const waitUntilStored = async (server: Pick<Server, "url" | "token">): Promise<Measurement> => {
   const began = performance.now();
-  await eventually("all databases to be complete", async () => {
-    const page = await (await fetch(`${url}/metrics`)).text();
-    const behind = page.match(/^bazaar_store_behind_entries.*/gm);
-    return behind?.every((line) => line.endsWith(" 0")) === true;
-  });
+  await eventually("all databases to be complete", () => isStored(server));
   return { operations: 1, seconds: (performance.now() - began) / 1_000, errors: 0 };
 };
 
