@@ -47,6 +47,7 @@ export const replacedFiles: Readonly<Record<string, string>> = {
   "storage/archive/shipping/start-archiver.ts": replacementUrl("archive.ts"),
   "storage/archive/objects/full-copy.ts": replacementUrl("archive.ts"),
   "storage/archive/objects/directory-objects.ts": replacementUrl("archive.ts"),
+  "lib/random-pool.ts": replacementUrl("crypto.ts"),
   "lib/threads/start-thread.ts": replacementUrl("store-threads.ts"),
   "processes/frontend/connections/http-listener.ts": replacementUrl("http-listener.ts"),
   "api/routes/access/verify-token.ts": replacementUrl("verify-token.ts"),

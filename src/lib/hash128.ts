@@ -101,22 +101,18 @@ export function hash128(bytes: Uint8Array, seed = 0, length = bytes.length): Has
   return [h1 >>> 0, h2 >>> 0, h3 >>> 0, h4 >>> 0];
 }
 
-/** Formats a 16-bit integer as four hexadecimal digits. */
-function formatHalfWord(half: number): string {
-  return (half + 0x1_0000).toString(16).slice(1);
-}
+const hexDigitCodes = Array.from({ length: 32 }, () => 0);
 
 /**
- * Formats a 32-bit integer as eight hexadecimal digits. It formats each half separately, because V8 is only fast at
- * formatting integers below 2^30.
+ * Formats a hash as 32 hexadecimal digits, most significant word first. The string is created in one call, because V8
+ * must copy a concatenated string before it can look it up in a `Map`.
  */
-function formatWord(word: number): string {
-  return formatHalfWord(word >>> 16) + formatHalfWord(word & 0xffff);
-}
-
-/** Formats a hash as 32 hexadecimal digits, most significant word first. */
 export function formatHash(hash: Hash128): string {
-  return formatWord(hash[3]) + formatWord(hash[2]) + formatWord(hash[1]) + formatWord(hash[0]);
+  for (let i = 0; i < 32; i++) {
+    const digit = ((hash[i >> 3] as number) >>> (4 * (i & 7))) & 15;
+    hexDigitCodes[31 - i] = digit + (digit < 10 ? 0x30 : 0x57);
+  }
+  return String.fromCharCode(...hexDigitCodes);
 }
 
 /** The inverse of `formatHash`; `undefined` unless the text is 32 hexadecimal digits. */

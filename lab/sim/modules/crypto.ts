@@ -14,6 +14,9 @@ export function randomBytes(size: number): Buffer {
   return Buffer.from(Array.from({ length: size }, () => Math.floor(random() * 256)));
 }
 
+/** A real pool would carry bytes from one simulated run into the next. */
+export const pooledRandomBytes = (size: number): Buffer => randomBytes(size);
+
 /** Returns an integer in [0, `end`). */
 export function randomInt(end: number): number {
   return Math.floor(currentRandom()() * end);

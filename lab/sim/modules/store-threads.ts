@@ -20,7 +20,11 @@ import type { ThreadCall, ThreadReport } from "../../../src/storage/sqlite/file/
 import type { ReaderQueries, SnapshotPart } from "../../../src/storage/sqlite/queries.ts";
 import type { ReaderOptions } from "../../../src/storage/sqlite/reader-worker.ts";
 import { hashToBlob } from "../../../src/storage/sqlite/tables/columns.ts";
-import type { SealedGroup } from "../../../src/storage/sqlite/tables/entry-group.ts";
+import {
+  journalOf,
+  type SealedGroup,
+  tableChangesOf,
+} from "../../../src/storage/sqlite/tables/entry-group.ts";
 import type { CopyStep, WriterCalls, WriterOptions } from "../../../src/storage/sqlite/writer-worker.ts";
 import type { MemoryStore } from "../../../src/storage/store/memory-store.ts";
 import type { IncomingCopy, Snapshot } from "../../../src/storage/store/port.ts";
@@ -187,11 +191,11 @@ function writerCalls(file: StoreFile, { identity, create }: WriterOptions): Mayb
 const wrongDataFailure = (message: string): OperatingFailure => new OperatingFailure("wrong-data", message);
 
 function decodeRowChanges(group: SealedGroup): RowChanges {
-  const { state, cancellations, journal, tables } = group;
+  const { state, cancellations } = group;
   const { counters, definition } = state;
   return {
     ...(definition !== undefined && { definition }),
-    ...{ counters, cancellations, journal, tables },
+    ...{ counters, cancellations, journal: journalOf(group), tables: tableChangesOf(group) },
     orders: decodeAll(group.orders, orderRow.read),
     answers: decodeAll(group.answers, schema.answer.read),
     forgotten: group.forgotten.flatMap(({ session, first, last }) =>

@@ -2,11 +2,13 @@
  * Tracks how long each buyer has held each item. A buyer may hold an item for `secondsPerItem` in total, over any
  * number of holds. The count resets once the buyer has not held the item for another `secondsPerItem`.
  */
+
 import { type CodecValue, list, record, varint } from "../../lib/codec.ts";
 import type { ItemId } from "../../lib/units.ts";
 import { type Market, tableIndexOf } from "../../market/state/market.ts";
 import { putRow, removeRows, type Transaction } from "../../market/state/transaction.ts";
-import { type TableIndex, table } from "../../market/tables/table.ts";
+import { PackedRows } from "../../market/tables/packed-rows.ts";
+import { table } from "../../market/tables/table.ts";
 import { commandPosition, existingItemId, orderFields } from "../../market/values/field-codecs.ts";
 import { accessSince } from "../../market/versions.ts";
 import { accessSettingsOf } from "./tables.ts";
@@ -43,23 +45,6 @@ const buyerRow = record("a buyer's holds", {
 });
 type BuyerRow = CodecValue<typeof buyerRow>;
 
-class BuyerIndex implements TableIndex<BuyerRow> {
-  readonly byCustomer = new Map<string, BuyerRow>();
-  /** The map stays sorted by position, because a changed row is reinserted with the newest position. */
-  readonly byPosition = new Map<number, BuyerRow>();
-
-  constructor(rows: readonly BuyerRow[]) {
-    for (const row of rows) this.replace(undefined, row);
-  }
-
-  replace(before: BuyerRow | undefined, after: BuyerRow | undefined): void {
-    if (before?.customer !== undefined) this.byCustomer.delete(before.customer);
-    if (after?.customer !== undefined) this.byCustomer.set(after.customer, after);
-    if (after !== undefined) this.byPosition.set(after.position, after);
-    else if (before !== undefined) this.byPosition.delete(before.position);
-  }
-}
-
 export const buyerHoldsTable = table({
   name: "buyer_holds",
   since: accessSince,
@@ -67,9 +52,15 @@ export const buyerHoldsTable = table({
   row: buyerRow,
   key: ["position"],
   isPersonal: true,
-  index: (rows) => new BuyerIndex(rows),
+  // The rows stay sorted by position, because a changed row is reinserted with the newest position.
+  storage: () => new PackedRows(buyerRow),
   weight: ({ items }) => 1 + items.length / 4,
 });
+
+const rowOfBuyer = (market: Market, customer: string): BuyerRow | undefined =>
+  tableIndexOf(market, buyerHoldsTable)
+    .candidatesFor(customer)
+    .find((row) => row.customer === customer);
 
 function isUnexpired(market: Market, { until }: ItemHoldTime): boolean {
   return market.ticks < until + accessSettingsOf(market).secondsPerItem;
@@ -77,8 +68,10 @@ function isUnexpired(market: Market, { until }: ItemHoldTime): boolean {
 
 /** Returns the records of how long this buyer has held each item, keyed by item id. Expired records are left out. */
 export function holdTimesOf(market: Market, customer: string): Map<ItemId, ItemHoldTime> {
-  const { items = [] } = tableIndexOf(market, buyerHoldsTable).byCustomer.get(customer) ?? {};
-  return new Map(items.filter((item) => isUnexpired(market, item)).map((item) => [item.id, item]));
+  const kept = new Map<ItemId, ItemHoldTime>();
+  for (const item of rowOfBuyer(market, customer)?.items ?? [])
+    if (isUnexpired(market, item)) kept.set(item.id, item);
+  return kept;
 }
 
 export function storeHoldTimes(
@@ -86,9 +79,9 @@ export function storeHoldTimes(
   customer: string,
   kept: ReadonlyMap<ItemId, ItemHoldTime>,
 ): void {
-  const { byCustomer, byPosition } = tableIndexOf(transaction.market, buyerHoldsTable);
+  const buyers = tableIndexOf(transaction.market, buyerHoldsTable);
   const replaced =
-    byCustomer.get(customer) ?? (byPosition.size >= buyersMax ? byPosition.values().next().value : undefined);
+    rowOfBuyer(transaction.market, customer) ?? (buyers.size >= buyersMax ? buyers.oldest : undefined);
   if (replaced !== undefined) removeRows(transaction, buyerHoldsTable, replaced.position);
   const items = [...kept.values()];
   putRow(transaction, buyerHoldsTable, { position: transaction.market.position, customer, items });
@@ -96,9 +89,9 @@ export function storeHoldTimes(
 
 export function forgetIdleBuyers(transaction: Transaction): void {
   const { market } = transaction;
-  let left = evictionsPerTick;
-  for (const { position, items } of tableIndexOf(market, buyerHoldsTable).byPosition.values()) {
-    if (left-- === 0 || items.some((item) => isUnexpired(market, item))) return;
-    removeRows(transaction, buyerHoldsTable, position);
+  for (let left = evictionsPerTick; left > 0; left--) {
+    const { oldest } = tableIndexOf(market, buyerHoldsTable);
+    if (oldest === undefined || oldest.items.some((item) => isUnexpired(market, item))) return;
+    removeRows(transaction, buyerHoldsTable, oldest.position);
   }
 }

@@ -55,7 +55,7 @@ export function checkBuyerUnitLimit(
   const { units: allowed } = buyerLimitsOf(market);
   if (allowed === 0) return undefined;
   const held = activeHoldsOfBuyer(market, buyer);
-  const available = Math.max(0, allowed - totalQuantity(held.flatMap(({ lines }) => lines)));
+  const available = Math.max(0, allowed - held.reduce((sum, { lines }) => sum + totalQuantity(lines), 0));
   if (requested <= available) return undefined;
   const ticks = held.reduce((latest, { expires }) => Math.max(latest, expires - market.ticks), 1);
   return { reason: "buyer-limit", limit: "units", allowed, available, ticks };
@@ -77,7 +77,7 @@ function allowedHoldTicks(
   if (allowed === 0 || market.ticks + requested + extraTickPerHold <= heldUntil) return requested;
   const kept = holdTimesOf(market, buyer);
   const available = itemsPerBuyerMax - kept.size;
-  if (new Set(items.filter((id) => !kept.has(id))).size > available) {
+  if (items.length > available && new Set(items.filter((id) => !kept.has(id))).size > available) {
     const firstEnd = Math.min(...[...kept.values()].map(({ until }) => until)) + allowed;
     return {
       reason: "buyer-limit",
@@ -117,8 +117,12 @@ const itemAndComponentIds = ({ id, links }: Item): readonly ItemId[] => [
 ];
 
 function requestedItemIds(market: Market, { lines }: HoldCommand<"hold" | "change-hold">): readonly ItemId[] {
-  const items = lines.flatMap(({ item }) => resolveItem(market, item) ?? []);
-  return items.flatMap(itemAndComponentIds);
+  const ids: ItemId[] = [];
+  for (const line of lines) {
+    const item = resolveItem(market, line.item);
+    if (item !== undefined) ids.push(...itemAndComponentIds(item));
+  }
+  return ids;
 }
 
 /**

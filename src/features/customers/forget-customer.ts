@@ -64,7 +64,7 @@ export function forgetCustomer(
   for (const personal of schema.featureTables.filter(
     ({ isPersonal }) => isPersonal,
   ) as Table<PersonalRow>[]) {
-    for (const row of rowsOf(market, personal).all(isTheirs)) {
+    for (const row of rowsOf(market, personal).all(isTheirs, customer)) {
       putRow(transaction, personal, withoutCustomer(row));
       rows.add(row.position);
     }

@@ -54,11 +54,13 @@ export function addOrderFromHold(
   lines: readonly OrderLine[],
 ): PlacedDecision {
   const isReplaced = reference !== hold.reference && holdRules.of(transaction.market).keepsHoldReference;
-  const details = {
+  const request = {
+    shape: hold.shape,
+    customer: hold.customer,
+    reference,
     adjustments,
     metadata: inheritMetadata(hold.marks?.metadata, metadata),
     holdReference: isReplaced ? hold.reference : undefined,
   };
-  const request = { ...hold, ...details, ...(reference !== undefined && { reference }) };
   return addOrder(transaction, "buy", request, lines, hold.totalMinor);
 }

@@ -222,7 +222,10 @@ test("saving and restoring a market's state preserves its active and ended holds
       for (const command of commands) shop.run([command]);
       const { active, ended } = tableIndexOf(restoreMarket(marketState(shop.market)), holdsTable);
       assert.deepEqual([...active.byId], [...tableIndexOf(shop.market, holdsTable).active.byId]);
-      assert.deepEqual([...ended.byId], [...tableIndexOf(shop.market, holdsTable).ended.byId]);
+      assert.deepEqual(
+        [...ended.rows.values()],
+        [...tableIndexOf(shop.market, holdsTable).ended.rows.values()],
+      );
     }),
   );
 });

@@ -115,7 +115,7 @@ function holdFromJournal(
   { hold: id, searched, recorded }: Settlement,
 ): HoldRow | typeof holdNotLoadedRefusal | undefined {
   const { market } = transaction;
-  const [oldest] = tableIndexOf(market, holdsTable).ended.byId.values();
+  const { oldest } = tableIndexOf(market, holdsTable).ended.rows;
   // Every evicted hold ended at or before this position. If no ended hold is left in memory, the bound follows from two
   // facts: a hold is evicted `endedHoldTicks` ticks after it ends, and each tick advances the position.
   const forgottenThrough = oldest?.end?.position ?? market.position - holdRules.of(market).endedHoldTicks;

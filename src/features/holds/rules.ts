@@ -264,10 +264,8 @@ export function storeEndedHold(transaction: Transaction, kind: HoldChange, hold:
 export function evictOldestEndedHolds(transaction: Transaction): void {
   const { market } = transaction;
   const { ended } = tableIndexOf(market, holdsTable);
-  for (const oldest of ended.byId.values()) {
-    if (ended.lines <= holdRules.of(market).endedHoldLinesMax) break;
-    removeRows(transaction, holdsTable, oldest.position);
-  }
+  while (ended.lines > holdRules.of(market).endedHoldLinesMax)
+    removeRows(transaction, holdsTable, present(ended.rows.oldest, "an ended hold").position);
 }
 
 /** The active holds that have expired at this tick, in the order of their positions. */
@@ -298,9 +296,9 @@ export function expireHolds(transaction: Transaction): void {
     lines += holdSizeInLines(hold);
     expireHold(transaction, hold);
   }
-  let left = expiredLinesPerCommand;
-  for (const hold of tableIndexOf(market, holdsTable).ended.byId.values()) {
-    if (left <= 0 || market.ticks - (hold.end?.tick ?? 0) < endedHoldTicks) break;
+  for (let left = expiredLinesPerCommand; left > 0; ) {
+    const hold = tableIndexOf(market, holdsTable).ended.rows.oldest;
+    if (hold === undefined || market.ticks - (hold.end?.tick ?? 0) < endedHoldTicks) break;
     left -= holdSizeInLines(hold);
     removeRows(transaction, holdsTable, hold.position);
   }

@@ -6,10 +6,11 @@
 import type { CodecValue } from "../../lib/codec.ts";
 import { checked, choice, constant, flag, list, optional, record, varint } from "../../lib/codec.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
-import { formatHash } from "../../lib/hash128.ts";
+import { equalHash, formatHash } from "../../lib/hash128.ts";
 import type { ItemId, OrderNumber, Position, Ticks } from "../../lib/units.ts";
 import { linePartsOf, orderLines } from "../../market/tables/order-line.ts";
-import type { TableIndex } from "../../market/tables/table.ts";
+import { PackedRows } from "../../market/tables/packed-rows.ts";
+import type { RowStorage } from "../../market/tables/table.ts";
 import { table } from "../../market/tables/table.ts";
 import { customerKey } from "../../market/values/customer-key.ts";
 import { commandPosition, hash, orderFields, text } from "../../market/values/field-codecs.ts";
@@ -148,31 +149,41 @@ export function holdSizeInLines({
   );
 }
 
-interface HoldGroup {
-  /**
-   * The holds, keyed by their ids as text. Active holds are in the order of their creation, and ended ones in the order
-   * in which they last ended.
-   */
-  readonly byId: Map<string, HoldRow>;
-  /** The sum of `holdSizeInLines` over these holds. Lines take most of a hold's memory. */
-  lines: number;
-}
-
-class HoldIndex implements TableIndex<HoldRow> {
-  readonly active: HoldGroup = { byId: new Map(), lines: 0 };
-  readonly ended: HoldGroup = { byId: new Map(), lines: 0 };
+/** In `active` and `ended`, `lines` is the sum of `holdSizeInLines`. Lines take most of a hold's memory. */
+class HoldStorage implements RowStorage<HoldRow> {
+  /** The active holds by their ids as text, in the order of their creation. */
+  readonly active = { byId: new Map<string, HoldRow>(), lines: 0 };
+  /** The ended holds, in the order in which they last ended. */
+  readonly ended = { rows: new PackedRows(holdRow, ({ hold }) => hold[0]), lines: 0 };
   /** For each item, the units that are held by active waiting-list offers. */
   readonly offeredUnits = new Map<ItemId, number>();
   /** The active holds, grouped by normalised customer name, in no particular order. */
   readonly #activeByCustomer = new Map<string, Set<HoldRow>>();
+  readonly #activeByPosition = new Map<number, HoldRow>();
+  /** A command and its policies look the same hold up several times. */
+  #lastId: { readonly id: Hash128; readonly text: string } | undefined;
 
-  constructor(rows: readonly HoldRow[]) {
-    for (const row of rows) this.replace(undefined, row);
+  get size(): number {
+    return this.#activeByPosition.size + this.ended.rows.size;
+  }
+
+  get(position: number): HoldRow | undefined {
+    return this.#activeByPosition.get(position) ?? this.ended.rows.get(position);
+  }
+
+  values(): HoldRow[] {
+    return [...this.active.byId.values(), ...this.ended.rows.values()];
+  }
+
+  candidatesFor(customer: string): HoldRow[] {
+    return [...this.activeHoldsOf(customer), ...this.ended.rows.candidatesFor(customer)];
   }
 
   find(id: Hash128): HoldRow | undefined {
-    const key = formatHash(id);
-    return this.active.byId.get(key) ?? this.ended.byId.get(key);
+    return (
+      this.active.byId.get(this.#textOf(id)) ??
+      this.ended.rows.withId(id[0]).find(({ hold }) => equalHash(hold, id))
+    );
   }
 
   /** Returns a customer's active holds, whichever spelling of the name they use. */
@@ -180,36 +191,46 @@ class HoldIndex implements TableIndex<HoldRow> {
     return [...(this.#activeByCustomer.get(customerKey(customer)) ?? [])];
   }
 
-  #countOfferedUnits({ marks, lines }: HoldRow, sign: number): void {
-    if (!marks?.isOffer) return;
-    for (const { id, quantity } of linePartsOf(lines))
-      this.offeredUnits.set(id, (this.offeredUnits.get(id) ?? 0) + sign * quantity);
+  set(position: number, hold: HoldRow): void {
+    const before = this.get(position);
+    if (before !== undefined) {
+      // A hold keeps its place in the order, unless it ends, or ends anew.
+      if (before.end?.position === hold.end?.position) this.#count(before, -1);
+      else this.delete(position);
+    }
+    this.#count(hold, 1);
+    if (hold.end !== undefined) return this.ended.rows.set(position, hold);
+    this.active.byId.set(this.#textOf(hold.hold), hold);
+    this.#activeByPosition.set(position, hold);
   }
 
-  replace(before: HoldRow | undefined, after: HoldRow | undefined): void {
-    const { hold } = (after ?? before) as HoldRow;
-    const [from, to] = [before, after].map(
-      (row) => row && (row.end === undefined ? this.active : this.ended),
-    );
-    const key = formatHash(hold);
-    if (before?.end?.position !== after?.end?.position || after === undefined) from?.byId.delete(key);
-    to?.byId.set(key, after as HoldRow);
-    if (from !== undefined) from.lines -= holdSizeInLines(before as HoldRow);
-    if (to !== undefined) to.lines += holdSizeInLines(after as HoldRow);
-    if (from === this.active) this.#countOfferedUnits(before as HoldRow, -1);
-    if (to === this.active) this.#countOfferedUnits(after as HoldRow, 1);
-    if (before?.customer !== undefined && from === this.active) {
-      const customer = customerKey(before.customer);
-      const theirs = this.#activeByCustomer.get(customer);
-      if (theirs?.delete(before) && theirs.size === 0) this.#activeByCustomer.delete(customer);
-    }
-    if (after?.customer !== undefined && to === this.active) {
-      const customer = customerKey(after.customer);
-      this.#activeByCustomer.set(
-        customer,
-        (this.#activeByCustomer.get(customer) ?? new Set<HoldRow>()).add(after),
-      );
-    }
+  delete(position: number): void {
+    const hold = this.get(position);
+    if (hold === undefined) return;
+    this.#count(hold, -1);
+    if (hold.end !== undefined) return this.ended.rows.delete(position);
+    this.active.byId.delete(this.#textOf(hold.hold));
+    this.#activeByPosition.delete(position);
+  }
+
+  #textOf(id: Hash128): string {
+    if (this.#lastId === undefined || !equalHash(this.#lastId.id, id))
+      this.#lastId = { id, text: formatHash(id) };
+    return this.#lastId.text;
+  }
+
+  /** Adds a hold to the sums and to its customer's holds, or takes it out of them. */
+  #count(hold: HoldRow, sign: 1 | -1): void {
+    (hold.end === undefined ? this.active : this.ended).lines += sign * holdSizeInLines(hold);
+    if (hold.end !== undefined) return;
+    if (hold.marks?.isOffer)
+      for (const { id, quantity } of linePartsOf(hold.lines))
+        this.offeredUnits.set(id, (this.offeredUnits.get(id) ?? 0) + sign * quantity);
+    if (hold.customer === undefined) return;
+    const customer = customerKey(hold.customer);
+    const theirs = this.#activeByCustomer.get(customer) ?? new Set<HoldRow>();
+    if (sign > 0) this.#activeByCustomer.set(customer, theirs.add(hold));
+    else if (theirs.delete(hold) && theirs.size === 0) this.#activeByCustomer.delete(customer);
   }
 }
 
@@ -239,7 +260,7 @@ export const holdsTable = table({
   // Active holds come first, in creation order. Ended holds follow in the order in which they ended, with ties broken
   // by creation order.
   compare: (a, b) => (a.end?.position ?? 0) - (b.end?.position ?? 0) || a.position - b.position,
-  index: (rows) => new HoldIndex(rows),
+  storage: () => new HoldStorage(),
   reserves: ({ end, lines }) => (end === undefined ? linePartsOf(lines) : []),
   weight: (hold) => 1 + holdSizeInLines(hold),
   problem(rows, counters) {

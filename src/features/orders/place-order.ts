@@ -232,7 +232,7 @@ function buildOrderDetails(
 export function addOrder(
   transaction: Transaction,
   side: Side,
-  request: Pick<LinesRequest, "shape" | "reference" | "customer"> & RequestedDetails,
+  request: Pick<LinesRequest, "shape"> & ReferenceAndCustomer & RequestedDetails,
   lines: readonly OrderLine[],
   totalMinor: number,
 ): PlacedDecision {
@@ -258,10 +258,15 @@ export function addOrder(
   return { kind: "placed", order };
 }
 
+interface ReferenceAndCustomer {
+  readonly reference?: string | undefined;
+  readonly customer?: string | undefined;
+}
+
 /** Copies `reference` and `customer` to a row, without creating properties for absent ones. */
 export function copyReferenceAndCustomer(
   row: Pick<Mutable<OrderRow>, "reference" | "customer">,
-  { reference, customer }: Pick<OrderRow, "reference" | "customer">,
+  { reference, customer }: ReferenceAndCustomer,
 ): void {
   if (reference !== undefined) row.reference = reference;
   if (customer !== undefined) row.customer = customer;

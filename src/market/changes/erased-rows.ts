@@ -54,13 +54,17 @@ const personalFieldNames = new Set(["customer", "reference", "payment", "trackin
 export function withoutCustomer<Row extends Omit<PersonalRow, "position">>(
   row: Row,
 ): Omit<Row, "customer" | "reference"> {
-  const kept = Object.entries(row).flatMap(([name, value]): [string, unknown][] => {
-    if (personalFieldNames.has(name)) return [];
-    if ((name !== "details" && name !== "marks") || value === undefined) return [[name, value]];
-    const { metadata: _, holdReference: __, ...rest } = value as unknown as Record<string, unknown>;
-    return Object.keys(rest).length === 0 ? [] : [[name, rest]];
-  });
-  return Object.fromEntries(kept) as Omit<Row, "customer" | "reference">;
+  const kept: Record<string, unknown> = {};
+  for (const name in row) {
+    if (personalFieldNames.has(name)) continue;
+    const value = row[name];
+    if ((name !== "details" && name !== "marks") || value === undefined) kept[name] = value;
+    else {
+      const { metadata: _, holdReference: __, ...rest } = value as Record<string, unknown>;
+      if (Object.keys(rest).length > 0) kept[name] = rest;
+    }
+  }
+  return kept as Omit<Row, "customer" | "reference">;
 }
 
 /**

@@ -1,20 +1,34 @@
 /** `KeyedRows` stores the rows of one table by key. `ChangeSet` collects the net effect of changes to tables. */
-import { type KeyPart, keyOf, type Table } from "./table.ts";
+import { type KeyPart, keyOf, type RowStorage, type Table } from "./table.ts";
 
 /** A full key, or the first part of a two-part key, which matches all rows with that prefix. */
 export type KeyPrefix = readonly [KeyPart, KeyPart?];
 
 const compareKeyParts = (a: KeyPart = 0, b: KeyPart = 0): number => (a < b ? -1 : Number(a > b));
 
+/** Compares rows with the table's `compare` function, or else by key. */
+export function sortOrderOf<Row>(table: Table<Row>): (a: Row, b: Row) => number {
+  const byKey = (a: Row, b: Row): number => {
+    const [first, second] = [keyOf(table, a), keyOf(table, b)];
+    return compareKeyParts(first[0], second[0]) || compareKeyParts(first[1], second[1]);
+  };
+  return table.compare ?? byKey;
+}
+
 export class KeyedRows<Row> {
   readonly table: Table<Row>;
   /** The rows, if the table's key has one part. */
-  readonly #rows = new Map<KeyPart, Row>();
+  readonly #rows: RowStorage<Row>;
   /** The rows, if the table's key has two parts. */
   readonly #groups = new Map<KeyPart, Map<KeyPart, Row>>();
   #groupedRowCount = 0;
 
-  constructor(table: Table<Row>, rows: Iterable<Row> = []) {
+  constructor(
+    table: Table<Row>,
+    rows: Iterable<Row> = [],
+    storage: RowStorage<Row> = new Map<KeyPart, Row>(),
+  ) {
+    this.#rows = storage;
     this.table = table;
     for (const row of rows) this.set(row);
   }
@@ -41,13 +55,10 @@ export class KeyedRows<Row> {
     for (const group of this.#groups.values()) yield* group.values();
   }
 
-  /** Returns the matching rows, sorted by the table's `compare` function or else by key. */
-  all(matches: (row: Row) => boolean = () => true): Row[] {
-    const byKey = (a: Row, b: Row): number => {
-      const [first, second] = [keyOf(this.table, a), keyOf(this.table, b)];
-      return compareKeyParts(first[0], second[0]) || compareKeyParts(first[1], second[1]);
-    };
-    return [...this.values()].filter(matches).sort(this.table.compare ?? byKey);
+  /** Returns the matching rows in the table's sort order. If they all name one `customer`, pass it to save time. */
+  all(matches: (row: Row) => boolean = () => true, customer?: string): Row[] {
+    const candidates = customer === undefined ? undefined : this.#rows.candidatesFor?.(customer);
+    return [...(candidates ?? this.values())].filter(matches).sort(sortOrderOf(this.table));
   }
 
   /** Stores a row, and returns the row that it replaces. */

@@ -27,7 +27,7 @@ class MirrorIndex implements TableIndex<Cell> {
   }
 }
 
-const withMirrorIndex = (of: Table<Cell>): Table<Cell, MirrorIndex> => ({
+const withMirrorIndex = (of: Omit<Table<Cell>, "storage">): Table<Cell, MirrorIndex> => ({
   ...of,
   index: (rows) => new MirrorIndex(rows),
 });
@@ -65,7 +65,7 @@ test("a table's index receives the loaded rows sorted by the table's `compare` f
 });
 
 test("removing all rows with one key prefix updates the state hash without rehashing those rows", (t) => {
-  const watched = { ...cellsTable };
+  const watched: Table<Cell> = { ...cellsTable };
   const rows = [cell(1, "a"), cell(1, "b")];
   const memory = new MemoryTable(watched, rows);
   const stateHash = hashOfRows(cellsTable, rows);
@@ -75,7 +75,7 @@ test("removing all rows with one key prefix updates the state hash without rehas
 });
 
 test("if a table's declaration has no `code` field, the table's rows are left out of the market's state hash", () => {
-  const memory = new MemoryTable(table({ ...cellsTable, code: undefined }), []);
+  const memory = new MemoryTable(table<Cell, unknown>({ ...cellsTable, code: undefined }), []);
   const stateHash = new HashSum([1, 2, 3, 4]);
   memory.put(cell(1, "a"), stateHash);
   assert.deepEqual([stateHash.value(), memory.rows.size], [[1, 2, 3, 4], 1]);

@@ -1,6 +1,6 @@
 /** A feature's table in a replica's memory. It keeps the table's index and the state hash up to date. */
 import { HashSum } from "../../lib/hash128.ts";
-import { KeyedRows, type KeyPrefix } from "./keyed-rows.ts";
+import { KeyedRows, type KeyPrefix, sortOrderOf } from "./keyed-rows.ts";
 import { type KeyPart, keyOf, type Table, type TableIndex } from "./table.ts";
 
 /** The read-only view of a table. Commands change rows with `putRow` and `removeRows` (transaction.ts). */
@@ -8,6 +8,7 @@ export type ReadableRows<Row> = Pick<KeyedRows<Row>, "size" | "get" | "all" | "g
 
 export class MemoryTable<Row, Index> {
   readonly #rows: KeyedRows<Row>;
+  readonly #storage: Index | undefined;
   readonly #index: TableIndex<Row> | undefined;
   /**
    * Used if the table's primary key has two columns. For each value of the first column, this is the sum of the hashes
@@ -16,7 +17,9 @@ export class MemoryTable<Row, Index> {
   readonly #groupHashes = new Map<KeyPart, HashSum>();
 
   constructor(table: Table<Row, Index>, rows: readonly Row[]) {
-    this.#rows = new KeyedRows(table, rows);
+    const storage = table.storage?.();
+    this.#storage = storage;
+    this.#rows = new KeyedRows(table, storage ? rows.toSorted(sortOrderOf(table)) : rows, storage);
     this.#index = table.index?.(this.#rows.all());
     if (table.key.length > 1) for (const row of rows) this.#groupHash(row)?.add(table.hash(row));
   }
@@ -26,7 +29,7 @@ export class MemoryTable<Row, Index> {
   }
 
   get index(): Index {
-    return this.#index as Index;
+    return this.#storage ?? (this.#index as Index);
   }
 
   put(row: Row, stateHash: HashSum): void {
@@ -48,11 +51,17 @@ export class MemoryTable<Row, Index> {
 
   #updateHashAndIndex(before: Row | undefined, after: Row | undefined, stateHash: HashSum): void {
     const { table } = this.#rows;
-    const change = new HashSum();
-    if (before !== undefined) change.subtract(table.hash(before));
-    if (after !== undefined) change.add(table.hash(after));
-    stateHash.add(change.value());
-    this.#groupHash((after ?? before) as Row)?.add(change.value());
+    const groupHash = this.#groupHash((after ?? before) as Row);
+    if (before !== undefined) {
+      const hash = table.hash(before);
+      stateHash.subtract(hash);
+      groupHash?.subtract(hash);
+    }
+    if (after !== undefined) {
+      const hash = table.hash(after);
+      stateHash.add(hash);
+      groupHash?.add(hash);
+    }
     this.#index?.replace(before, after);
   }
 

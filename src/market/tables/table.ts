@@ -18,6 +18,17 @@ export interface TableIndex<Row> {
   replace(before: Row | undefined, after: Row | undefined): void;
 }
 
+/** Keeps the rows of a table whose key has one part. By default, a `Map` does. */
+export interface RowStorage<Row> {
+  readonly size: number;
+  get(key: KeyPart): Row | undefined;
+  set(key: KeyPart, row: Row): void;
+  delete(key: KeyPart): void;
+  values(): Iterable<Row>;
+  /** Returns all rows that name the customer in any spelling, and maybe others. */
+  candidatesFor?(customer: string): Iterable<Row>;
+}
+
 export interface TableDescription<Row, Index> {
   /** The table's name in SQL and in a `MarketState`. */
   readonly name: string;
@@ -51,6 +62,11 @@ export interface TableDescription<Row, Index> {
   compare?(a: Row, b: Row): number;
   /** Builds the index from all rows, which are passed in the table's sort order. */
   index?(rows: readonly Row[]): Index & TableIndex<Row>;
+  /**
+   * An alternative to `index`, for a table that grows with a sale: an index that keeps the rows itself, in less memory
+   * (packed-rows.ts). The first rows are stored in the table's sort order.
+   */
+  storage?(): Index & RowStorage<Row>;
   /** Returns the units that the row reserves. Summed over all rows, they must equal each item's `held` counter. */
   reserves?(
     row: Row,

@@ -11,6 +11,7 @@ import { eraseFromJournalRow, erasuresIn, withoutCustomer } from "../../market/c
 import { orderHash } from "../../market/tables/rows.ts";
 import { spellingRemover } from "./indexes/customer-spellings.ts";
 import { searchEraser } from "./search/search-eraser.ts";
+import { journalEntries, toColumn } from "./tables/binary-columns.ts";
 import {
   type JournalColumns,
   joinOrderDetailsSql,
@@ -82,8 +83,9 @@ export function customerEraser(
         if (columns === undefined) continue;
         const before = journalFromColumns(columns);
         const after = eraseFromJournalRow(schema, before, erased);
-        const entries = JSON.stringify(after.entries);
-        if (entries === columns.entries) continue;
+        const entries = toColumn(journalEntries, after.entries, typeof columns.entries !== "string");
+        // An erasure only removes fields, so a row of the same length has not changed.
+        if (entries.length === columns.entries.length) continue;
         search.journalRow(after);
         overwriteRow.run(position);
         shorten.push(() => eraseRow.run(entries, position));

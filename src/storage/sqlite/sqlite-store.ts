@@ -444,10 +444,10 @@ export class SqliteStore implements Store {
    * Begins copying another replica's state into this store. Each step of the copy is one transaction in the writer
    * thread.
    */
-  async beginCopy(): Promise<IncomingCopy> {
+  async beginCopy(rules?: number): Promise<IncomingCopy> {
     this.#isReceivingCopy = true;
     await this.flush();
-    let { progress } = await this.#writer.call("beginCopy");
+    let { progress } = await this.#writer.call("beginCopy", rules);
     const finish = async (step: Promise<CopyStep>): Promise<void> => {
       const { refused, ...done } = await step;
       progress = done.progress;

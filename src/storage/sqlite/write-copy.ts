@@ -25,6 +25,7 @@ import { trimFulfillments } from "./indexes/fulfillment-index.ts";
 import { itemOrdersTrimmer } from "./indexes/item-orders.ts";
 import type { OrderIndexWriter } from "./indexes/order-index-writer.ts";
 import { trimRuns } from "./indexes/order-runs.ts";
+import { allowBinaryColumns } from "./tables/binary-columns.ts";
 import { readTable, tableWriter } from "./tables/described-tables.ts";
 import { isNewestFormat } from "./tables/newest-format.ts";
 import { answersByKeySql } from "./tables/sql-schema.ts";
@@ -64,7 +65,7 @@ export class CopyMismatch extends Error {
  */
 export interface CopyWriter {
   /** Begin a copy, or continue the one that was interrupted. */
-  begin(): void;
+  begin(rules?: number): void;
   add(table: AppendOnlyTable, range: Uint8Array): void;
   install(installed: StateToInstall): void;
   progress(): CopyProgress;
@@ -81,7 +82,8 @@ export function copyWriter(database: Database.Database, orderIndex: OrderIndexWr
     dropAnswersIndex(database);
   });
   return {
-    begin: inTransaction(() => {
+    begin: inTransaction((rules: number = 1) => {
+      allowBinaryColumns(database, rules);
       if (readUnfinishedCopyHash(database) !== undefined) return;
       writeUnfinishedCopyHash(database, appendOnlyHashBeforeCopy(database));
       // Upgrade the file format before copying, so that the copied orders do not go into the old format's indexes. If

@@ -17,10 +17,17 @@ import { fulfillmentWriter } from "./indexes/fulfillment-index.ts";
 import type { OrderIndexWriter } from "./indexes/order-index-writer.ts";
 import type { RevenueWriter } from "./revenue/revenue-writer.ts";
 import { type SearchWriter, searchWriter } from "./search/search-writer.ts";
+import {
+  allowBinaryColumns,
+  hasBinaryColumns,
+  isAboutHold,
+  journalEntries,
+  toColumn,
+} from "./tables/binary-columns.ts";
 import { bulkInsert, type RowWriter } from "./tables/bulk-insert.ts";
 import { hashToBlob } from "./tables/columns.ts";
 import { tableWriter } from "./tables/described-tables.ts";
-import type { SealedGroup, StateAfterEntry } from "./tables/entry-group.ts";
+import { journalOf, type SealedGroup, type StateAfterEntry, tableChangesOf } from "./tables/entry-group.ts";
 import { linesToJson } from "./tables/order-lines-json.ts";
 
 /**
@@ -42,6 +49,7 @@ export function groupWriter(
   );
   const erase = customerEraser(database);
   return database.transaction((group: SealedGroup) => {
+    allowBinaryColumns(database, group.state.counters.rules);
     search.step();
     for (let orders = new ByteReader(group.orders); orders.remaining > 0; ) {
       const order = orderRow.read(orders);
@@ -52,13 +60,14 @@ export function groupWriter(
     tables.orders.end();
     for (const row of group.cancellations) tables.cancellations.add(row);
     tables.cancellations.end();
-    for (const row of group.journal) tables.journal.add(row);
+    const journal = journalOf(group);
+    for (const row of journal) tables.journal.add(row);
     tables.journal.end();
-    search.addJournal(group.journal);
-    erase(group.journal);
-    for (const { table, removed, rows } of group.tables) {
+    search.addJournal(journal);
+    erase(journal);
+    for (const { table, removed, rows } of tableChangesOf(group)) {
       const writer = present(described.get(table), table);
-      for (const key of removed) writer.remove(key);
+      writer.remove(removed);
       writer.put(rows);
     }
     for (const { session, first, last } of group.forgotten) forget.run(session, first, last);
@@ -89,13 +98,20 @@ export function appendOnlyWriters(
   const answers = bulkInsert(database, "answers", Array(7).fill("?"));
   const batch = database.prepare("INSERT INTO batches VALUES (?, ?)");
   const record = bulkInsert(database, "journal", ["?", "?", "?"]);
+  /** Whether the file takes binary values. That may change between two transactions. */
+  let takesBinary: boolean | undefined;
+  const isBinary = (value: object): boolean => {
+    if (!isAboutHold(value)) return false;
+    takesBinary ??= hasBinaryColumns(database);
+    return takesBinary;
+  };
   /**
-   * Caches the JSON text of the previous journal row's `entries`. Consecutive orders placed with the same API key share
+   * Caches the column for the previous journal row's `entries`. Consecutive orders placed with the same API key share
    * that array, so it is serialized only once.
    */
-  let last = { entries: [] as JournalRow["entries"], text: "[]" };
+  let last: { readonly entries: JournalRow["entries"]; readonly column: string | Buffer } | undefined;
   const addErasure = database.prepare("INSERT INTO erasures VALUES (?)");
-  const addKey = database.prepare("INSERT OR IGNORE INTO journal_keys VALUES (?, ?)");
+  const keys = bulkInsert(database, "journal_keys", ["?", "?"], "REPLACE");
   const addDetails = database.prepare("INSERT INTO order_details VALUES (?, ?)");
   const addEvent = database.prepare("INSERT INTO order_events VALUES (?, ?)");
   const addReturnDetails = database.prepare("INSERT INTO return_details VALUES (?, ?, ?)");
@@ -130,12 +146,16 @@ export function appendOnlyWriters(
     },
     journal: {
       add(row) {
-        if (row.entries !== last.entries) last = { entries: row.entries, text: JSON.stringify(row.entries) };
-        record.add([row.position, row.at, last.text]);
+        if (row.entries !== last?.entries)
+          last = {
+            entries: row.entries,
+            column: toColumn(journalEntries, row.entries, row.entries.some(isBinary)),
+          };
+        record.add([row.position, row.at, last.column]);
         if (row.entries.some(({ kind }) => kind === customerErased.name)) addErasure.run(row.position);
         for (const change of row.entries) {
           const key = schema.kindOfChange(change).key?.(change);
-          if (key !== undefined) addKey.run(key[0] | 0, row.position);
+          if (key !== undefined) keys.add([key[0] | 0, row.position]);
         }
         for (const {
           position,
@@ -168,6 +188,8 @@ export function appendOnlyWriters(
       },
       end() {
         record.end();
+        keys.end();
+        takesBinary = undefined;
         fulfillments.end();
       },
     },
@@ -175,10 +197,13 @@ export function appendOnlyWriters(
       add(answer) {
         const { id, position } = answer;
         if (id.kind !== "key") return;
-        answers.add([position, hashToBlob(id.key), ...answerColumns(answer)]);
+        answers.add([position, hashToBlob(id.key), ...answerColumns(answer, isBinary)]);
         if (id.place !== undefined) batch.run(position, id.place);
       },
-      end: answers.end,
+      end() {
+        answers.end();
+        takesBinary = undefined;
+      },
     },
   };
 }
@@ -186,13 +211,15 @@ export function appendOnlyWriters(
 /**
  * Converts a stored reply to the values of the trailing columns that `answers` and `session_answers` have in common.
  */
-function answerColumns({ body, tick, outcome }: StoredReply) {
+function answerColumns({ body, tick, outcome }: StoredReply, isBinary?: (reply: object) => boolean) {
   return [
     hashToBlob(body),
     tick,
     outcome.kind === "order" ? outcome.number : null,
     outcome.kind === "cancellation" ? outcome.number : null,
-    outcome.kind === "reply" ? JSON.stringify(outcome.reply) : null,
+    outcome.kind === "reply"
+      ? toColumn(schema.reply, outcome.reply, isBinary?.(outcome.reply) ?? false)
+      : null,
   ] as const;
 }
 

@@ -15,7 +15,6 @@ import { OperatingFailure } from "../../lib/failure.ts";
 import type { ThreadData } from "../../lib/threads/start-thread.ts";
 import { lowerThreadPriority } from "../../lib/threads/thread-priority.ts";
 import { type LogIndex, logIndex } from "../../lib/units.ts";
-import { erasuresIn } from "../../market/changes/erased-rows.ts";
 import type { CopyProgress } from "../store/port.ts";
 import type { AppendOnlyTable } from "../store/row-ranges.ts";
 import { type DatabaseOptions, openForWriting } from "./file/database.ts";
@@ -93,11 +92,10 @@ const writerCalls = {
   write(group: SealedGroup): void {
     writeGroup(group);
     // After an erasure, truncate the write-ahead log, because it still has old pages with the erased customer's texts.
-    const [erasure] = erasuresIn(group.journal);
-    if (erasure !== undefined && database !== undefined) checkpoint(database, "TRUNCATE");
+    if (group.hasErasure && database !== undefined) checkpoint(database, "TRUNCATE");
     scheduleCatchUp();
   },
-  beginCopy: () => runCopyStep(() => stateCopyWriter.begin()),
+  beginCopy: (rules?: number) => runCopyStep(() => stateCopyWriter.begin(rules)),
   addRows: (table: AppendOnlyTable, range: Uint8Array) =>
     runCopyStep(() => stateCopyWriter.add(table, range)),
   install: (state: StateToInstall) =>

@@ -230,9 +230,9 @@ export interface Store {
 
   /**
    * Begin copying another replica's state, or resume an interrupted copy. Nothing may be appended until it is
-   * installed.
+   * installed. If the store is told the state's version of the `rules`, it may use a format that older programs lack.
    */
-  beginCopy(): Promise<IncomingCopy>;
+  beginCopy(rules?: number): Promise<IncomingCopy>;
 
   /**
    * Reads all durable rows, and verifies the state hash and the stock totals against them. This is slow, and is used by

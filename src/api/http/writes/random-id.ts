@@ -3,10 +3,10 @@
  * deterministic.
  */
 
-import { randomBytes } from "node:crypto";
 import type { Hash128 } from "../../../lib/hash128.ts";
+import { pooledRandomBytes } from "../../../lib/random-pool.ts";
 
 export function randomId(): Hash128 {
-  const bytes = randomBytes(16);
+  const bytes = pooledRandomBytes(16);
   return [bytes.readUInt32LE(0), bytes.readUInt32LE(4), bytes.readUInt32LE(8), bytes.readUInt32LE(12)];
 }

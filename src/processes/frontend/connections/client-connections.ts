@@ -4,8 +4,10 @@
  * that nothing was done. Only a few connections at a time may wait for this 503. Any further ones, and all refused TLS
  * connections, are closed at once.
  */
+
 import type { Socket } from "node:net";
 import { httpLimits } from "../../../api/http/request/limits.ts";
+import { RecentMap } from "../../../api/routes/access/recent-map.ts";
 import { connectionLimitFor } from "../../../lib/net/connection-limit.ts";
 import { LruList, type LruNode } from "../cache/lru-list.ts";
 
@@ -32,10 +34,10 @@ export interface ConnectionSlot extends LruNode<ConnectionSlot> {
 }
 
 /**
- * The maximum size of `#knownAddresses`, the set of client IP addresses that have had a connection protected from
- * eviction. The oldest address is forgotten first.
+ * `#knownAddresses` has the client IP addresses that have had a connection protected from eviction. It remembers at
+ * least this many of the latest, and at most twice as many.
  */
-const knownAddressesMax = 10_000;
+const knownAddressesKept = 10_000;
 
 interface IdleSlots {
   readonly list: LruList<ConnectionSlot>;
@@ -57,7 +59,7 @@ export class ClientConnections {
    */
   readonly #idleUnprotected: IdleSlots = { list: new LruList(), count: 0 };
   readonly #idleProtected: IdleSlots = { list: new LruList(), count: 0 };
-  readonly #knownAddresses = new Set<string | undefined>();
+  readonly #knownAddresses = new RecentMap<true>(knownAddressesKept);
   #openCount = 0;
   #evictions = 0;
   #refusals = 0;
@@ -130,9 +132,7 @@ export class ClientConnections {
   protectFromEviction(slot: ConnectionSlot): void {
     if (slot.isProtected) return;
     slot.isProtected = true;
-    const [known, address] = [this.#knownAddresses, slot.socket?.remoteAddress];
-    known.delete(address);
-    if (known.add(address).size > knownAddressesMax) known.delete(known.values().next().value);
+    this.#knownAddresses.set(slot.socket?.remoteAddress ?? "", true);
   }
 
   /**
@@ -140,7 +140,7 @@ export class ClientConnections {
    * the address is the only way to recognise a client.
    */
   isKnownAddress({ remoteAddress }: Socket): boolean {
-    return this.#knownAddresses.has(remoteAddress);
+    return this.#knownAddresses.get(remoteAddress ?? "") ?? false;
   }
 
   /** Protects the connection from eviction until `markIdle` is called. */

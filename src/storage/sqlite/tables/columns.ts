@@ -1,5 +1,6 @@
-/** Converts the market's values to SQL columns and back. Hashes are blobs; order lines and outcomes are JSON. */
+/** Converts the market's values to SQL columns and back. Hashes are blobs; order lines are JSON. */
 
+import { schema } from "../../../app/schema.ts";
 import { assert } from "../../../lib/assert.ts";
 import type { Hash128 } from "../../../lib/hash128.ts";
 import { orderNumber, position, ticks } from "../../../lib/units.ts";
@@ -9,6 +10,7 @@ import type { OrderDetails } from "../../../market/tables/order-details.ts";
 import type { OrderLine } from "../../../market/tables/order-line.ts";
 import type { CancellationRow, OrderRow, OrderState } from "../../../market/tables/rows.ts";
 import type { StoredReplyId } from "../../../market/values/request-id.ts";
+import { fromColumn, journalEntries } from "./binary-columns.ts";
 
 /**
  * Writes a 128-bit hash into `bytes`, most significant byte first, so that SQLite's `hex()` returns the same text as
@@ -107,14 +109,14 @@ export function cancellationFromColumns(row: CancellationColumns): CancellationR
 export interface JournalColumns {
   readonly position: number;
   readonly at: number;
-  readonly entries: string;
+  readonly entries: string | Buffer;
 }
 
 export function journalFromColumns(row: JournalColumns): JournalRow {
   return {
     position: position(row.position),
     at: checkedInteger(row.at),
-    entries: JSON.parse(row.entries) as JournalRow["entries"],
+    entries: fromColumn(journalEntries, row.entries),
   };
 }
 
@@ -124,7 +126,7 @@ export interface AnswerColumns {
   readonly position: number;
   readonly order_number: number | null;
   readonly cancelled_number: number | null;
-  readonly reply: string | null;
+  readonly reply: string | Buffer | null;
 }
 
 export function answerFromColumns(id: StoredReplyId, row: AnswerColumns): StoredReply {
@@ -158,5 +160,5 @@ function outcomeFromColumns(row: AnswerColumns): Outcome {
     return { kind: "cancellation", number: orderNumber(row.cancelled_number) };
   }
   assert(row.reply !== null, "an answer is an order's number or a reply");
-  return { kind: "reply", reply: JSON.parse(row.reply) as Extract<Outcome, { kind: "reply" }>["reply"] };
+  return { kind: "reply", reply: fromColumn(schema.reply, row.reply) };
 }

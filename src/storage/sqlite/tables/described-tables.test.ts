@@ -111,7 +111,7 @@ for (const sample of sampleTables) {
     fc.assert(
       fc.property(someEdits(sample), (made) => {
         writer.clear();
-        for (const edit of made) "put" in edit ? writer.put([edit.put]) : writer.remove(edit.remove);
+        for (const edit of made) "put" in edit ? writer.put([edit.put]) : writer.remove([edit.remove]);
         assert.deepEqual(readAllRows(database, sample), expectedRows(sample, made));
       }),
     );
@@ -164,7 +164,7 @@ test("a field that is stored in a separate table is deleted there when the field
   writer.put([1, 2, 3].map((id) => ({ id, text: "", author: "Ann" })));
   writer.put([{ id: 1, text: "" }]);
   assert.deepEqual(authored(), [2, 3]);
-  writer.remove([2]);
+  writer.remove([[2]]);
   assert.deepEqual(authored(), [3]);
   writer.clear();
   assert.deepEqual([authored(), readAllRows(database, extendedNotesTable)], [[], []]);

@@ -133,7 +133,7 @@ function columnValue({ path, format }: Column, row: unknown): SqlValue {
 export interface TableWriter {
   /** Inserts or replaces rows. Each row may occur only once in a call. */
   put(rows: Iterable<unknown>): void;
-  remove(key: KeyPrefix): void;
+  remove(keys: readonly KeyPrefix[]): void;
   clear(): void;
 }
 
@@ -163,14 +163,11 @@ export function tableWriter(database: Database.Database, table: Table): TableWri
      */
     absent: [] as KeyPart[],
   }));
-  const removals = key.map((_, last) =>
-    database.prepare(
-      `DELETE FROM ${quoteIdentifier(table.name)} WHERE ${key
-        .slice(0, last + 1)
-        .map((name) => `${quoteIdentifier(name)} = +?`)
-        .join(" AND ")}`,
-    ),
-  );
+  const [first, second] = key.map(quoteIdentifier);
+  const deleteWhere = `DELETE FROM ${quoteIdentifier(table.name)} WHERE ${first}`;
+  const removeByFirstParts = database.prepare(`${deleteWhere} IN (SELECT value FROM json_each(?))`);
+  const removeByBothParts =
+    second === undefined ? undefined : database.prepare(`${deleteWhere} = +? AND ${second} = +?`);
   return {
     put(rows) {
       for (const row of rows) {
@@ -188,9 +185,15 @@ export function tableWriter(database: Database.Database, table: Table): TableWri
         values.end();
       }
     },
-    remove(prefix) {
-      present(removals[prefix.length - 1], "a key's removal").run(...prefix);
-      for (const { remove } of others) remove.run(JSON.stringify(prefix));
+    remove(keys) {
+      const firstParts: KeyPart[] = [];
+      for (const prefix of keys)
+        if (prefix.length === 1) firstParts.push(prefix[0]);
+        else present(removeByBothParts, "a key with two parts").run(...prefix);
+      if (firstParts.length === 0) return;
+      const listed = JSON.stringify(firstParts);
+      removeByFirstParts.run(listed);
+      for (const { anyRow, remove } of others) if (anyRow.get() !== undefined) remove.run(listed);
     },
     clear() {
       for (const name of [table.name, ...later.map((column) => column.table)])

@@ -4,9 +4,10 @@
  * reply that its front-end acknowledges quickly. A row that changes several times, such as an item, is written once, in
  * its latest state.
  *
- * Orders, and replies to requests with idempotency keys, are encoded when they are added, so that sealing a group does
- * not block the event loop. They are kept only in encoded form. Many thousands of objects that live for some tens of
- * milliseconds would grow the heap and keep the garbage collector busy, and few of them are read again so soon.
+ * Orders, changes of holds, and replies to requests with idempotency keys are encoded when they are added, so that
+ * sealing a group does not block the event loop. They are kept only in encoded form. Many thousands of objects that
+ * live for some tens of milliseconds would grow the heap and keep the garbage collector busy, and few of them are read
+ * again so soon.
  */
 
 import { schema } from "../../../app/schema.ts";
@@ -30,6 +31,8 @@ import { countParts } from "../../../market/tables/order-line.ts";
 import type { CancellationRow, OrderRow, ReturnRow } from "../../../market/tables/rows.ts";
 import { orderRow } from "../../../market/tables/rows.ts";
 import type { Counters } from "../../../market/values/counters.ts";
+import { decodeRange, encodeRange } from "../../store/row-ranges.ts";
+import { isAboutHold } from "./binary-columns.ts";
 
 /** The state after a log entry, apart from the rows of tables. */
 export interface StateAfterEntry {
@@ -56,16 +59,32 @@ export interface SealedGroup {
   /** The new orders, encoded as `orderRow`, one after another. */
   readonly orders: Uint8Array;
   readonly cancellations: readonly CancellationRow[];
-  readonly journal: readonly JournalRow[];
+  /** The journal's new rows. A number is the offset of an encoded row in `journalBytes`. */
+  readonly journal: readonly (JournalRow | number)[];
+  readonly journalBytes: Uint8Array;
+  readonly hasErasure: boolean;
   /** The new stored replies, encoded one after another with `schema.answer`. */
   readonly answers: Uint8Array;
-  readonly tables: readonly TableChanges[];
+  /** The rows of a table with its own `storage` are many, and are encoded, because cloning objects is slower. */
+  readonly tables: readonly (TableChanges & { readonly encodedRows?: Uint8Array })[];
   /**
    * Stored replies that an earlier group wrote to the database, and that must now be deleted. They are given as ranges
    * of request sequence numbers.
    */
   readonly forgotten: readonly Readonly<SequenceRange>[];
 }
+
+export const journalOf = ({ journal, journalBytes }: SealedGroup): JournalRow[] =>
+  journal.map((row) =>
+    typeof row === "number" ? schema.journalRow.read(new ByteReader(journalBytes, row)) : row,
+  );
+
+export const tableChangesOf = ({ tables }: SealedGroup): TableChanges[] =>
+  tables.map(({ table, removed, rows, encodedRows }) => ({
+    table,
+    removed,
+    rows: encodedRows ? [...decodeRange(encodedRows, schema.tableNamed(table).row.read)] : rows,
+  }));
 
 export class EntryGroup {
   /** The log index, term and counters after the group's last entry. Undefined while the group is empty. */
@@ -92,7 +111,9 @@ export class EntryGroup {
   readonly #tableChanges = new ChangeSet();
   readonly #sessionAnswers = new Map<SessionId, Map<number, StoredReply>>();
   readonly #repliesToDelete: SequenceRange[] = [];
-  readonly #journal: JournalRow[] = [];
+  readonly #journal: (JournalRow | number)[] = [];
+  readonly #journalBytes = new ByteWriter(1_024);
+  #hasErasure = false;
 
   /** Counts the group's orders whose number is below `number`. */
   countOrdersBelow(number: number): number {
@@ -125,7 +146,10 @@ export class EntryGroup {
       this.weight++;
     }
     for (const row of rows.journal) {
-      this.#journal.push(row);
+      if (row.entries.some(isAboutHold)) {
+        this.#journal.push(this.#journalBytes.length);
+        schema.journalRow.write(this.#journalBytes, row);
+      } else this.#journal.push(row);
       // A command with many changes, such as a part of an import, writes as many items. They cost several times as much
       // as an order's rows, and once the buffer is full, all orders wait until a whole group is written.
       this.weight += 1 + row.entries.length * (row.entries.length < 10 ? 1 : 8);
@@ -141,6 +165,7 @@ export class EntryGroup {
       this.events.set(event.order, [...(this.events.get(event.order) ?? []), event]);
     }
     for (const { orders, changes } of erasuresIn(rows.journal)) {
+      this.#hasErasure = true;
       for (const number of orders) this.erasedOrders.add(number);
       this.erasedChanges.push(...changes);
     }
@@ -213,8 +238,18 @@ export class EntryGroup {
       orders: this.#orderBytes.peek(),
       cancellations: [...this.cancellations.values()],
       journal: this.#journal,
+      journalBytes: this.#journalBytes.peek(),
       answers: this.#answerBytes.peek(),
-      tables: this.#tableChanges.list(),
+      tables: this.#tableChanges.list().map((changes) => {
+        const { storage, row } = schema.tableNamed(changes.table);
+        if (storage === undefined) return changes;
+        return {
+          ...changes,
+          rows: [],
+          encodedRows: encodeRange(changes.rows, row.write, Number.POSITIVE_INFINITY),
+        };
+      }),
+      hasErasure: this.#hasErasure,
       forgotten: this.#repliesToDelete,
     };
   }

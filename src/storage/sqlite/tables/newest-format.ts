@@ -7,8 +7,10 @@
  * older orders. The redeclaration only edits `sqlite_schema`, because SQLite stores an index and such a table as the
  * same B-tree.
  */
+
 import type Database from "better-sqlite3";
 import { assert } from "../../../lib/assert.ts";
+import { editSchema } from "./edit-schema.ts";
 import { fileFormats } from "./sql-schema.ts";
 
 const indexedColumns = ["customer", "reference"] as const;
@@ -32,19 +34,9 @@ export function upgradeToNewestFormat(database: Database.Database): void {
   if (isNewestFormat(database)) return;
   database.exec(newestViewsSql);
   for (const column of indexedColumns) database.exec(`DROP VIEW ${column}_orders`);
-  // Without the driver's unsafe mode, changes to `sqlite_schema` are rejected.
-  database.unsafeMode(true);
-  try {
-    database.pragma("writable_schema = ON");
+  editSchema(database, () => {
     for (const column of indexedColumns) convertIndexToTable(database, column);
-    database.pragma("writable_schema = RESET");
-    // Increasing `schema_version` makes all connections prepare their statements again.
-    const version = Number(database.pragma("schema_version", { simple: true }));
-    database.pragma(`schema_version = ${version + 1}`);
-  } finally {
-    database.pragma("writable_schema = RESET");
-    database.unsafeMode(false);
-  }
+  });
   database.pragma(`user_version = ${fileFormats.newest}`);
 }
 
