@@ -157,6 +157,8 @@ export const benchmarkGroups: readonly BenchmarkGroup[] = [
     ],
     works: [
       ...shopWarmUps(checkoutLoad),
+      // Node goes on compiling Bazaar's code for some 30,000 checkouts.
+      { ...warmUpWorkload(10, checkoutLoad), systems: namesOf(...orderingBazaars) },
       {
         name: "hot-holds",
         title: "a buyer's hold and its confirmation, 64 connections",

@@ -186,6 +186,11 @@ export class ByteWriter {
     return this.#bytes.subarray(0, this.#length);
   }
 
+  /** Reads the written bytes from `offset` on. Cheaper than reading `peek()`, which allocates a view. */
+  readerAt(offset: number): ByteReader {
+    return new ByteReader(this.#bytes, offset, this.#length);
+  }
+
   /** A copy of the written bytes, of exactly their size. */
   copy(): Uint8Array {
     return this.#bytes.slice(0, this.#length);

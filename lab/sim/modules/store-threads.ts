@@ -21,9 +21,9 @@ import type { ReaderQueries, SnapshotPart } from "../../../src/storage/sqlite/qu
 import type { ReaderOptions } from "../../../src/storage/sqlite/reader-worker.ts";
 import { hashToBlob } from "../../../src/storage/sqlite/tables/columns.ts";
 import {
+  changedRowsOf,
   journalOf,
   type SealedGroup,
-  tableChangesOf,
 } from "../../../src/storage/sqlite/tables/entry-group.ts";
 import type { CopyStep, WriterCalls, WriterOptions } from "../../../src/storage/sqlite/writer-worker.ts";
 import type { MemoryStore } from "../../../src/storage/store/memory-store.ts";
@@ -195,7 +195,8 @@ function decodeRowChanges(group: SealedGroup): RowChanges {
   const { counters, definition } = state;
   return {
     ...(definition !== undefined && { definition }),
-    ...{ counters, cancellations, journal: journalOf(group), tables: tableChangesOf(group) },
+    ...{ counters, cancellations, journal: journalOf(group) },
+    tables: group.tables.map((changes) => ({ ...changes, rows: [...changedRowsOf(group, changes)] })),
     orders: decodeAll(group.orders, orderRow.read),
     answers: decodeAll(group.answers, schema.answer.read),
     forgotten: group.forgotten.flatMap(({ session, first, last }) =>

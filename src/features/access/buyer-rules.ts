@@ -107,9 +107,10 @@ function allowedHoldTicks(
  * Returns the ids of a hold's items, including bundle components. All of them count against the buyer's time limit.
  * Otherwise a buyer could hold a component for ever by alternating between two bundles that contain it.
  */
-const heldItemIds = ({ lines }: HoldRow): readonly ItemId[] => [
-  ...new Set(linePartsOf(lines).map(({ id }) => id)),
-];
+function heldItemIds({ lines }: HoldRow): readonly ItemId[] {
+  const ids = linePartsOf(lines).map(({ id }) => id);
+  return ids.length === 1 ? ids : [...new Set(ids)];
+}
 
 const itemAndComponentIds = ({ id, links }: Item): readonly ItemId[] => [
   id,

@@ -151,24 +151,23 @@ export function holdSizeInLines({
 
 /** In `active` and `ended`, `lines` is the sum of `holdSizeInLines`. Lines take most of a hold's memory. */
 class HoldStorage implements RowStorage<HoldRow> {
-  /** The active holds by their ids as text, in the order of their creation. */
-  readonly active = { byId: new Map<string, HoldRow>(), lines: 0 };
+  /** The active holds by their ids as text, and by position, in the order of their creation. */
+  readonly active = { byId: new Map<string, HoldRow>(), byPosition: new Map<number, HoldRow>(), lines: 0 };
   /** The ended holds, in the order in which they last ended. */
   readonly ended = { rows: new PackedRows(holdRow, ({ hold }) => hold[0]), lines: 0 };
   /** For each item, the units that are held by active waiting-list offers. */
   readonly offeredUnits = new Map<ItemId, number>();
   /** The active holds, grouped by normalised customer name, in no particular order. */
   readonly #activeByCustomer = new Map<string, Set<HoldRow>>();
-  readonly #activeByPosition = new Map<number, HoldRow>();
   /** A command and its policies look the same hold up several times. */
   #lastId: { readonly id: Hash128; readonly text: string } | undefined;
 
   get size(): number {
-    return this.#activeByPosition.size + this.ended.rows.size;
+    return this.active.byPosition.size + this.ended.rows.size;
   }
 
   get(position: number): HoldRow | undefined {
-    return this.#activeByPosition.get(position) ?? this.ended.rows.get(position);
+    return this.active.byPosition.get(position) ?? this.ended.rows.get(position);
   }
 
   values(): HoldRow[] {
@@ -201,7 +200,7 @@ class HoldStorage implements RowStorage<HoldRow> {
     this.#count(hold, 1);
     if (hold.end !== undefined) return this.ended.rows.set(position, hold);
     this.active.byId.set(this.#textOf(hold.hold), hold);
-    this.#activeByPosition.set(position, hold);
+    this.active.byPosition.set(position, hold);
   }
 
   delete(position: number): void {
@@ -210,7 +209,7 @@ class HoldStorage implements RowStorage<HoldRow> {
     this.#count(hold, -1);
     if (hold.end !== undefined) return this.ended.rows.delete(position);
     this.active.byId.delete(this.#textOf(hold.hold));
-    this.#activeByPosition.delete(position);
+    this.active.byPosition.delete(position);
   }
 
   #textOf(id: Hash128): string {

@@ -7,7 +7,7 @@
  * the buffer, and its nodes in a chained hash table. Removing a row only marks its slot. When the slots or the buffer
  * run out, the remaining rows move to new ones, so every operation takes constant amortized time.
  */
-import { ByteReader, ByteWriter } from "../../lib/bytes.ts";
+import { ByteWriter } from "../../lib/bytes.ts";
 import type { Codec } from "../../lib/codec.ts";
 import { customerKey } from "../values/customer-key.ts";
 import type { RowStorage } from "./table.ts";
@@ -20,6 +20,11 @@ const slotLength = 8;
 const [positionNode, customerNode, idNode] = [2, 4, 6];
 /** The `end` of a removed row. */
 const removed = 0;
+
+const spareBytes = 4_096;
+
+/** Frees an array's memory now. The next full garbage collection may be minutes away. */
+const free = ({ buffer }: Int32Array | Uint8Array): void => void (buffer as ArrayBuffer).transfer(0);
 
 const hashOfNumber = (value: number | undefined): number => (value === undefined ? 0 : value | 0 || 1);
 
@@ -38,7 +43,9 @@ export class PackedRows<Row extends { readonly position: number; readonly custom
   readonly #codec: Codec<Row>;
   readonly #idOf: ((row: Row) => number) | undefined;
   #bytes = new ByteWriter(0);
+  /** The length of `#bytes` at which it is compacted, and what would remain of it. */
   #bytesMax = 0;
+  #liveBytes = 0;
   #slots = new Int32Array(0);
   #buckets = new Int32Array(1);
   /** All rows have their slots between these offsets. */
@@ -89,9 +96,11 @@ export class PackedRows<Row extends { readonly position: number; readonly custom
     if (this.#nextSlot === this.#slots.length || this.#bytes.length > this.#bytesMax) this.#compact();
     const slot = this.#slotOf(position) ?? this.#nextSlot;
     const slots = this.#slots;
+    this.#liveBytes -= this.#lengthAt(slot);
     slots[slot] = this.#bytes.length;
     this.#codec.write(this.#bytes, row);
     slots[slot + 1] = this.#bytes.length;
+    this.#liveBytes += this.#lengthAt(slot);
     this.#decoded = undefined;
     const [customer, id] = [hashOfCustomer(row.customer), hashOfNumber(this.#idOf?.(row))];
     // A node whose hash becomes 0, as an erased customer's does, can stay in its bucket.
@@ -107,14 +116,19 @@ export class PackedRows<Row extends { readonly position: number; readonly custom
   delete(position: number): void {
     const slot = this.#slotOf(position);
     if (slot === undefined) return;
+    this.#liveBytes -= this.#lengthAt(slot);
     this.#slots[slot + 1] = removed;
     this.#decoded = undefined;
     this.#size--;
   }
 
+  #lengthAt(slot: number): number {
+    return (this.#slots[slot + 1] as number) - (this.#slots[slot] as number);
+  }
+
   #rowAt(slot: number): Row {
     if (this.#decoded?.slot !== slot)
-      this.#decoded = { slot, row: this.#codec.read(new ByteReader(this.#bytes.peek(), this.#slots[slot])) };
+      this.#decoded = { slot, row: this.#codec.read(this.#bytes.readerAt(this.#slots[slot] as number)) };
     return this.#decoded.row;
   }
 
@@ -161,10 +175,11 @@ export class PackedRows<Row extends { readonly position: number; readonly custom
   #compact(): void {
     const [bytes, slots, first, next] = [this.#bytes, this.#slots, this.#firstSlot, this.#nextSlot];
     const capacity = 16 + Math.ceil(1.5 * this.#size);
-    // Pages of the buffer take memory only once they are written.
-    this.#bytes = new ByteWriter(2 * bytes.length);
+    this.#bytesMax = spareBytes + Math.ceil(1.5 * this.#liveBytes);
+    this.#bytes = new ByteWriter(this.#bytesMax + spareBytes);
+    free(this.#buckets);
     this.#slots = new Int32Array(capacity * slotLength);
-    this.#buckets = new Int32Array(3 * capacity + 1);
+    this.#buckets = new Int32Array(2 * capacity + 1);
     [this.#firstSlot, this.#nextSlot, this.#size, this.#decoded] = [0, 0, 0, undefined];
     for (let slot = first; slot < next; slot += slotLength) {
       if (slots[slot + 1] === removed) continue;
@@ -175,6 +190,7 @@ export class PackedRows<Row extends { readonly position: number; readonly custom
       this.#slots[this.#nextSlot + 1] = this.#bytes.length;
       this.#linkNextSlot();
     }
-    this.#bytesMax = 4_096 + 1.5 * this.#bytes.length;
+    free(slots);
+    free(bytes.peek());
   }
 }

@@ -64,7 +64,7 @@ export interface TableDescription<Row, Index> {
   index?(rows: readonly Row[]): Index & TableIndex<Row>;
   /**
    * An alternative to `index`, for a table that grows with a sale: an index that keeps the rows itself, in less memory
-   * (packed-rows.ts). The first rows are stored in the table's sort order.
+   * (packed-rows.ts). The table's key must be `position`. Its first rows are stored in its sort order.
    */
   storage?(): Index & RowStorage<Row>;
   /** Returns the units that the row reserves. Summed over all rows, they must equal each item's `held` counter. */

@@ -27,7 +27,7 @@ import {
 import { bulkInsert, type RowWriter } from "./tables/bulk-insert.ts";
 import { hashToBlob } from "./tables/columns.ts";
 import { tableWriter } from "./tables/described-tables.ts";
-import { journalOf, type SealedGroup, type StateAfterEntry, tableChangesOf } from "./tables/entry-group.ts";
+import { changedRowsOf, journalOf, type SealedGroup, type StateAfterEntry } from "./tables/entry-group.ts";
 import { linesToJson } from "./tables/order-lines-json.ts";
 
 /**
@@ -65,10 +65,10 @@ export function groupWriter(
     tables.journal.end();
     search.addJournal(journal);
     erase(journal);
-    for (const { table, removed, rows } of tableChangesOf(group)) {
-      const writer = present(described.get(table), table);
-      writer.remove(removed);
-      writer.put(rows);
+    for (const changes of group.tables) {
+      const writer = present(described.get(changes.table), changes.table);
+      writer.remove(changes.removed);
+      writer.put(changedRowsOf(group, changes));
     }
     for (const { session, first, last } of group.forgotten) forget.run(session, first, last);
     for (let answers = new ByteReader(group.answers); answers.remaining > 0; ) {

@@ -172,8 +172,9 @@ export function tableWriter(database: Database.Database, table: Table): TableWri
     put(rows) {
       for (const row of rows) {
         main.add(columns.map((column) => columnValue(column, row)));
+        const [id] = keyOf(table, row);
         for (const { column, values, absent } of others) {
-          const [[id], value] = [keyOf(table, row), columnValue(column, row)];
+          const value = columnValue(column, row);
           if (value === null) absent.push(id);
           else values.add([id, value]);
         }

@@ -4,7 +4,7 @@
  * reply that its front-end acknowledges quickly. A row that changes several times, such as an item, is written once, in
  * its latest state.
  *
- * Orders, changes of holds, and replies to requests with idempotency keys are encoded when they are added, so that
+ * Orders, holds, buyers, and replies to requests with idempotency keys are encoded when they are added, so that
  * sealing a group does not block the event loop. They are kept only in encoded form. Many thousands of objects that
  * live for some tens of milliseconds would grow the heap and keep the garbage collector busy, and few of them are read
  * again so soon.
@@ -14,6 +14,7 @@ import { schema } from "../../../app/schema.ts";
 import { present } from "../../../lib/assert.ts";
 import { firstIndexWhere } from "../../../lib/binary-search.ts";
 import { ByteReader, ByteWriter } from "../../../lib/bytes.ts";
+import type { Codec } from "../../../lib/codec.ts";
 import type { Hash128 } from "../../../lib/hash128.ts";
 import type { LogIndex, OrderNumber, Position, SessionId, Term } from "../../../lib/units.ts";
 import type { JournalRow } from "../../../market/changes/change.ts";
@@ -31,7 +32,6 @@ import { countParts } from "../../../market/tables/order-line.ts";
 import type { CancellationRow, OrderRow, ReturnRow } from "../../../market/tables/rows.ts";
 import { orderRow } from "../../../market/tables/rows.ts";
 import type { Counters } from "../../../market/values/counters.ts";
-import { decodeRange, encodeRange } from "../../store/row-ranges.ts";
 import { isAboutHold } from "./binary-columns.ts";
 
 /** The state after a log entry, apart from the rows of tables. */
@@ -59,14 +59,14 @@ export interface SealedGroup {
   /** The new orders, encoded as `orderRow`, one after another. */
   readonly orders: Uint8Array;
   readonly cancellations: readonly CancellationRow[];
-  /** The journal's new rows. A number is the offset of an encoded row in `journalBytes`. */
+  /** The journal's new rows. A number is the offset of an encoded row in `rowBytes`. */
   readonly journal: readonly (JournalRow | number)[];
-  readonly journalBytes: Uint8Array;
+  readonly rowBytes: Uint8Array;
   readonly hasErasure: boolean;
   /** The new stored replies, encoded one after another with `schema.answer`. */
   readonly answers: Uint8Array;
-  /** The rows of a table with its own `storage` are many, and are encoded, because cloning objects is slower. */
-  readonly tables: readonly (TableChanges & { readonly encodedRows?: Uint8Array })[];
+  /** The rows of a table with its own `storage` are offsets in `rowBytes` too. */
+  readonly tables: readonly TableChanges[];
   /**
    * Stored replies that an earlier group wrote to the database, and that must now be deleted. They are given as ranges
    * of request sequence numbers.
@@ -74,17 +74,22 @@ export interface SealedGroup {
   readonly forgotten: readonly Readonly<SequenceRange>[];
 }
 
-export const journalOf = ({ journal, journalBytes }: SealedGroup): JournalRow[] =>
+export const journalOf = ({ journal, rowBytes }: SealedGroup): JournalRow[] =>
   journal.map((row) =>
-    typeof row === "number" ? schema.journalRow.read(new ByteReader(journalBytes, row)) : row,
+    typeof row === "number" ? schema.journalRow.read(new ByteReader(rowBytes, row)) : row,
   );
 
-export const tableChangesOf = ({ tables }: SealedGroup): TableChanges[] =>
-  tables.map(({ table, removed, rows, encodedRows }) => ({
-    table,
-    removed,
-    rows: encodedRows ? [...decodeRange(encodedRows, schema.tableNamed(table).row.read)] : rows,
-  }));
+/** Yields the rows of one of the group's `tables`. */
+export function* changedRowsOf({ rowBytes }: SealedGroup, { table, rows }: TableChanges): Iterable<unknown> {
+  const codec = schema.tableNamed(table).row;
+  for (const row of rows) yield typeof row === "number" ? codec.read(new ByteReader(rowBytes, row)) : row;
+}
+
+/** Stands in for a row that is kept encoded. */
+interface EncodedRow {
+  readonly position: Position;
+  readonly offset: number;
+}
 
 export class EntryGroup {
   /** The log index, term and counters after the group's last entry. Undefined while the group is empty. */
@@ -112,7 +117,7 @@ export class EntryGroup {
   readonly #sessionAnswers = new Map<SessionId, Map<number, StoredReply>>();
   readonly #repliesToDelete: SequenceRange[] = [];
   readonly #journal: (JournalRow | number)[] = [];
-  readonly #journalBytes = new ByteWriter(1_024);
+  readonly #rowBytes = new ByteWriter(1_024);
   #hasErasure = false;
 
   /** Counts the group's orders whose number is below `number`. */
@@ -129,8 +134,12 @@ export class EntryGroup {
       const table = schema.tableNamed(changes.table);
       for (const key of changes.removed) this.#tableChanges.remove(table, key);
       this.weight += changes.removed.length;
-      for (const row of changes.rows)
-        if (this.#tableChanges.put(table, row)) this.weight += table.weight?.(row) ?? 1;
+      for (const row of changes.rows) {
+        const kept = table.storage
+          ? { position: (row as EncodedRow).position, offset: this.#encode(table.row, row) }
+          : row;
+        if (this.#tableChanges.put(table, kept)) this.weight += table.weight?.(row) ?? 1;
+      }
     }
     for (const order of rows.orders) {
       this.orderNumbers.push(order.number);
@@ -146,10 +155,7 @@ export class EntryGroup {
       this.weight++;
     }
     for (const row of rows.journal) {
-      if (row.entries.some(isAboutHold)) {
-        this.#journal.push(this.#journalBytes.length);
-        schema.journalRow.write(this.#journalBytes, row);
-      } else this.#journal.push(row);
+      this.#journal.push(row.entries.some(isAboutHold) ? this.#encode(schema.journalRow, row) : row);
       // A command with many changes, such as a part of an import, writes as many items. They cost several times as much
       // as an order's rows, and once the buffer is full, all orders wait until a whole group is written.
       this.weight += 1 + row.entries.length * (row.entries.length < 10 ? 1 : 8);
@@ -176,6 +182,13 @@ export class EntryGroup {
     }
     // Give every entry a weight of at least 1, even a mere tick, so that the write buffer cannot grow without limit.
     this.weight++;
+  }
+
+  /** Returns the row's offset. */
+  #encode<Row>(codec: Codec<Row>, row: Row): number {
+    const offset = this.#rowBytes.length;
+    codec.write(this.#rowBytes, row);
+    return offset;
   }
 
   #queueReplyDeletion(session: SessionId, sequence: number): void {
@@ -238,17 +251,15 @@ export class EntryGroup {
       orders: this.#orderBytes.peek(),
       cancellations: [...this.cancellations.values()],
       journal: this.#journal,
-      journalBytes: this.#journalBytes.peek(),
+      rowBytes: this.#rowBytes.peek(),
       answers: this.#answerBytes.peek(),
-      tables: this.#tableChanges.list().map((changes) => {
-        const { storage, row } = schema.tableNamed(changes.table);
-        if (storage === undefined) return changes;
-        return {
-          ...changes,
-          rows: [],
-          encodedRows: encodeRange(changes.rows, row.write, Number.POSITIVE_INFINITY),
-        };
-      }),
+      tables: this.#tableChanges
+        .list()
+        .map((changes) =>
+          schema.tableNamed(changes.table).storage
+            ? { ...changes, rows: changes.rows.map((row) => (row as EncodedRow).offset) }
+            : changes,
+        ),
       hasErasure: this.#hasErasure,
       forgotten: this.#repliesToDelete,
     };
