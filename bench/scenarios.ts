@@ -155,6 +155,7 @@ export const benchmarkGroups: readonly BenchmarkGroup[] = [
       ...(baseOptions ? [shopWithKeys("base version", baseOptions)] : []),
       ...secondary(shopSystems.closedOnPostgres, shopSystems.closedPostgres),
     ],
+    roundsShare: 0.625,
     works: [
       ...shopWarmUps(checkoutLoad),
       // Node goes on compiling Bazaar's code for some 30,000 checkouts.
@@ -162,6 +163,8 @@ export const benchmarkGroups: readonly BenchmarkGroup[] = [
       {
         name: "hot-holds",
         title: "a buyer's hold and its confirmation, 64 connections",
+        // A turn spans several of the store's transactions.
+        times: 3,
         measure: checkoutLoad,
       },
     ],
