@@ -57,7 +57,7 @@ async function measureWithDeferredWork(
   const atEnd = processorSeconds(pids);
   await finishDeferredWork(server, pids);
   const deferredShare = atEnd > atStart ? Math.max(0, processorSeconds(pids) - atEnd) / (atEnd - atStart) : 0;
-  const deferredSeconds = deferredShare * measured.seconds;
+  const deferredSeconds = work.isLight ? 0 : deferredShare * measured.seconds;
   return { ...measured, seconds: measured.seconds + deferredSeconds, deferredSeconds };
 }
 

@@ -182,7 +182,7 @@ export const benchmarkGroups: readonly BenchmarkGroup[] = [
     works: [
       ...shopWarmUps(shopOrderLoad(64)),
       { name: "shop-orders", title: "64 connections", measure: shopOrderLoad(64) },
-      { name: "shop-alone", title: "1 connection", times: 0.5, measure: shopOrderLoad(1) },
+      { name: "shop-alone", title: "1 connection", times: 0.5, isLight: true, measure: shopOrderLoad(1) },
     ],
   },
   {
@@ -225,6 +225,7 @@ export const benchmarkGroups: readonly BenchmarkGroup[] = [
         name: "shop-distant",
         title: "orders with key and customer, 1 connection, 20 ms of network",
         systems: systemsWithAndWithoutCache,
+        isLight: true,
         measure: withNetworkDelay(20, shopOrderLoad(1)),
       },
     ],

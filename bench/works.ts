@@ -17,6 +17,8 @@ export interface Workload {
   readonly times?: number;
   /** The workload only warms up the server's JIT compiler, and its results are discarded. */
   readonly isWarmUp?: true;
+  /** The load leaves a processor idle, so deferred work does not slow it down. */
+  readonly isLight?: true;
   /** The result is a time, not a rate. */
   readonly isDuration?: true;
   /** Count processor time from the server's start, instead of from the start of this workload. */

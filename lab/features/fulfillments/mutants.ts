@@ -77,8 +77,8 @@ const paymentMutants: MutantTable = {
   "confirmation-drops-adjustments": {
     rule: "a hold's order records all that was paid",
     file: "features/holds/confirmation.ts",
-    from: "const details = {\n    adjustments,",
-    to: "const details = {",
+    from: "reference,\n    adjustments,",
+    to: "reference,",
   },
   "refund-a-cent-too-large": {
     rule: "a refund without goods never exceeds the payment",

@@ -2,7 +2,7 @@
  * Counts the units that a sale must keep free for its admitted buyers. In a sale with `unitsPerBuyer`, the leader keeps
  * enough for everything that those buyers may still take.
  */
-import { type Market, tableIndexOf } from "../../market/state/market.ts";
+import { type Market, rowsOf, tableIndexOf } from "../../market/state/market.ts";
 import { holdsTable } from "../holds/tables.ts";
 import { countOpenPresaleAdmissions, issuedAdmissionsTable } from "./presale.ts";
 import { countSaleUnits } from "./sale-units.ts";
@@ -23,9 +23,9 @@ function countUnusedQueueAdmissions(market: Market, sale: SaleRow): number {
 /** Yields the positions of the orders and holds that were made with an admission that has not expired yet. */
 function* positionsOfRecentPurchases(market: Market, sale: SaleRow): Iterable<number> {
   const missed = missedRankThreshold(sale, market.ticks);
-  for (const { rank, position } of tableIndexOf(market, usedAdmissionsTable).groups.get(sale.id)?.values() ?? [])
+  for (const { rank, position } of rowsOf(market, usedAdmissionsTable).groups.get(sale.id)?.values() ?? [])
     if (rank >= missed) yield position;
-  for (const { expires, position } of tableIndexOf(market, issuedAdmissionsTable).groups.get(sale.id)?.values() ??
+  for (const { expires, position } of rowsOf(market, issuedAdmissionsTable).groups.get(sale.id)?.values() ??
     [])
     if (expires > market.ticks && position !== undefined) yield position;
 }

@@ -5,7 +5,7 @@
  *
  * Rows are appended to one buffer, and each gets the next *slot* of an array of integers. A slot has the row's range in
  * the buffer, and its nodes in a chained hash table. Removing a row only marks its slot. When the slots or the buffer
- * run out, the remaining rows move to new ones, so every operation takes constant amortized time.
+ * run out, the remaining rows move to new ones, so adding and removing take constant amortized time.
  */
 import { ByteWriter } from "../../lib/bytes.ts";
 import type { Codec } from "../../lib/codec.ts";
@@ -43,8 +43,9 @@ export class PackedRows<Row extends { readonly position: number; readonly custom
   readonly #codec: Codec<Row>;
   readonly #idOf: ((row: Row) => number) | undefined;
   #bytes = new ByteWriter(0);
-  /** The length of `#bytes` at which it is compacted, and what would remain of it. */
+  /** The length of `#bytes` at which it is compacted. */
   #bytesMax = 0;
+  /** The total length of the rows that are neither removed nor replaced. */
   #liveBytes = 0;
   #slots = new Int32Array(0);
   #buckets = new Int32Array(1);
@@ -85,7 +86,7 @@ export class PackedRows<Row extends { readonly position: number; readonly custom
     return this.#slotsWith(customerNode, hashOfCustomer(customer)).map((slot) => this.#rowAt(slot));
   }
 
-  /** Yields the rows, oldest first. No row may be stored meanwhile. */
+  /** Yields the rows, oldest first. No row may change meanwhile. */
   *values(): Generator<Row, void> {
     for (let slot = this.#firstSlot; slot < this.#nextSlot; slot += slotLength)
       if (this.#slots[slot + 1] !== removed) yield this.#rowAt(slot);
@@ -120,6 +121,8 @@ export class PackedRows<Row extends { readonly position: number; readonly custom
     this.#slots[slot + 1] = removed;
     this.#decoded = undefined;
     this.#size--;
+    // Give the memory back when a sale is over.
+    if (this.#bytes.length > spareBytes + 4 * this.#liveBytes) this.#compact();
   }
 
   #lengthAt(slot: number): number {

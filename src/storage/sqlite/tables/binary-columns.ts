@@ -1,7 +1,7 @@
 /**
  * Stores the changes and replies of holds in their binary encoding, which takes a quarter of the bytes of JSON. They
- * are most of what a sale writes. Everything else in `journal.entries` and `answers.reply` stays JSON, for people to
- * query.
+ * are most of what a sale writes. For other commands, `journal.entries` and `answers.reply` stay JSON, for people
+ * to query.
  *
  * Older programs read only JSON. So both columns are declared as `TEXT` until the market has rules that those programs
  * refuse, and as `ANY` afterwards. Existing rows are not rewritten.
@@ -47,8 +47,13 @@ export function toColumn<T>(codec: Codec<T>, value: T, isBinary: boolean): strin
 
 export function fromColumn<T>(codec: Codec<T>, column: string | Uint8Array): T {
   if (typeof column === "string") return JSON.parse(column) as T;
-  const reader = new ByteReader(column);
-  const value = codec.read(reader);
-  reader.end();
-  return value;
+  try {
+    const reader = new ByteReader(column);
+    const value = codec.read(reader);
+    reader.end();
+    return value;
+  } catch (cause) {
+    // Fail as damaged JSON does. During a state copy, a `DecodeError` would blame the other replica.
+    throw new SyntaxError(`a binary column is malformed: ${String(cause)}`, { cause });
+  }
 }

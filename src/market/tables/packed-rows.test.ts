@@ -1,0 +1,77 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { type CodecValue, optional, record, string, varint } from "../../lib/codec.ts";
+import { PackedRows } from "./packed-rows.ts";
+
+const codec = record("a row", {
+  position: varint(),
+  id: varint(),
+  text: string,
+  customer: optional(1, string),
+});
+type Row = CodecValue<typeof codec>;
+
+// Positions that differ only above 32 bits have the same hash.
+const somePosition = fc.tuple(fc.nat(20), fc.nat(2)).map(([low, high]) => low + high * 2 ** 32);
+const customers = ["ann@shop.example", "ANN@shop.example", "bob", "élodie"];
+const someRow = fc.record(
+  {
+    position: somePosition,
+    id: fc.constantFrom(0, 1, 7, 2 ** 32 - 1),
+    text: fc.constantFrom("", "short", "long".repeat(1_500)),
+    customer: fc.constantFrom(...customers),
+  },
+  { requiredKeys: ["position", "id", "text"], noNullPrototype: true },
+);
+const positionsOf = (rows: readonly Row[]) => rows.map(({ position }) => position).sort();
+
+test("packed rows behave like a Map, and are found by id and by any spelling of their customer", () => {
+  const edits = fc.array(fc.oneof(someRow, someRow, somePosition, fc.constant("oldest" as const)), {
+    maxLength: 200,
+    size: "max",
+  });
+  fc.assert(
+    fc.property(edits, (all) => {
+      const [packed, model] = [new PackedRows(codec, ({ id }) => id), new Map<number, Row>()];
+      for (const edit of all) {
+        const position =
+          edit === "oldest"
+            ? (packed.oldest?.position ?? 0)
+            : typeof edit === "number"
+              ? edit
+              : edit.position;
+        for (const rows of [packed, model])
+          typeof edit === "object" ? rows.set(position, edit) : rows.delete(position);
+        const rows = [...model.values()];
+        assert.deepEqual(
+          [packed.get(position), packed.size, packed.oldest],
+          [model.get(position), rows.length, rows[0]],
+        );
+        assert.deepEqual(positionsOf(packed.withId(7)), positionsOf(rows.filter(({ id }) => id === 7)));
+        assert.deepEqual(
+          positionsOf(packed.candidatesFor("Ann@Shop.example")),
+          positionsOf(rows.filter(({ customer }) => customer?.includes("@"))),
+        );
+      }
+      assert.deepEqual([...packed.values()], [...model.values()]);
+    }),
+    { numRuns: 40 },
+  );
+});
+
+test("a full queue decodes one row for each that it evicts, however many went before", () => {
+  let decoded = 0;
+  const packed = new PackedRows<Row>({
+    ...codec,
+    read(reader) {
+      decoded++;
+      return codec.read(reader);
+    },
+  });
+  for (let position = 1; position <= 20_000; position++) {
+    packed.set(position, { position, id: 0, text: "", customer: "bob" });
+    if (packed.size > 1_000) packed.delete(packed.oldest?.position ?? assert.fail());
+  }
+  assert.deepEqual([decoded, packed.oldest?.position], [19_000, 19_001]);
+});

@@ -1,0 +1,92 @@
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { type TestContext, test } from "node:test";
+import Database from "better-sqlite3";
+import { goods, idempotencyKeyId, named, Shop } from "../../app/fixture.test-support.ts";
+import type { Command } from "../../app/schema.ts";
+import { logIndex, term } from "../../lib/units.ts";
+import { counters } from "../../market/state/market.ts";
+import { allocationsSince } from "../../market/versions.ts";
+import { copyWholeSnapshot } from "../store/copying.test-support.ts";
+import { Scratch } from "./scratch.test-support.ts";
+import { allowBinaryColumns, hasBinaryColumns } from "./tables/binary-columns.ts";
+import { allTablesSql } from "./tables/sql-schema.ts";
+
+async function openStore(t: TestContext) {
+  const scratch = new Scratch();
+  scratch.begin();
+  t.after(() => scratch.end());
+  const countBlobs = () => {
+    const database = new Database(scratch.file, { readonly: true });
+    const counts = ["journal WHERE typeof(entries)", "answers WHERE typeof(reply)"].map((rows) =>
+      database.prepare(`SELECT count(*) FROM ${rows} = 'blob'`).pluck().get(),
+    );
+    assert.equal(database.pragma("integrity_check", { simple: true }), "ok");
+    database.close();
+    return counts;
+  };
+  return { store: await scratch.open(), file: scratch.file, countBlobs };
+}
+
+test("holds are stored as JSON until older programs refuse the market, and both forms are read, erased and copied", async (t) => {
+  const [{ store, file, countBlobs }, copy] = await Promise.all([openStore(t), openStore(t)]);
+  const shop = new Shop();
+  const write = (...commands: readonly Command[]): Promise<void> => {
+    store.append(logIndex(shop.market.position + 1), term(1), shop.run(commands).rows);
+    return store.flush();
+  };
+  const cart = {
+    kind: "hold",
+    shape: "single",
+    lines: [named("Lamp", 1)],
+    ticks: 9,
+    ticksMax: 9,
+    unitsMax: 1,
+  } as const;
+  const releasedHolds = (from: number): Command[] =>
+    Array.from({ length: 100 }, (_, i) => from + 2 * i).flatMap((n): Command[] => [
+      {
+        ...cart,
+        id: idempotencyKeyId(n),
+        hold: [n, 0, 0, 1],
+        customer: n % 3 ? "Bob Example" : "Ann Example",
+      },
+      { kind: "release-hold", id: idempotencyKeyId(n + 1), hold: [n, 0, 0, 1] },
+    ]);
+  await write({ kind: "found", rules: allocationsSince - 1, definition: goods }, ...releasedHolds(1_000));
+  assert.deepEqual(countBlobs(), [0, 0]);
+  await write({ kind: "adopt-rules", version: allocationsSince }, ...releasedHolds(2_000));
+  assert.deepEqual(countBlobs(), [200, 200]);
+  const changes = shop.journal.map(({ position }) => position);
+  assert.deepEqual(await store.journalRows(changes), shop.journal);
+  await write({ kind: "forget-customer", customer: "Ann Example", orders: [], changes });
+
+  const snapshot = await store.openSnapshot();
+  await copyWholeSnapshot(snapshot, await copy.store.beginCopy(allocationsSince));
+  await snapshot.close();
+  assert.deepEqual(copy.countBlobs(), [400, 400]);
+  assert.deepEqual((await copy.store.digest()).computed, counters(shop.market).hash);
+  await store.close();
+  assert.deepEqual(
+    ["Ann Example", "Bob Example"].map((name) => readFileSync(file).includes(name)),
+    [false, true],
+  );
+});
+
+test("a transaction that fails, as on a full disk, leaves the columns to be redeclared by the next", (t) => {
+  const database = new Database(":memory:").exec(allTablesSql);
+  t.after(() => database.close());
+  const insert = database.prepare("INSERT INTO journal VALUES (1, 1, zeroblob(?))");
+  const write = database.transaction((bytes: number) => {
+    allowBinaryColumns(database, allocationsSince);
+    insert.run(bytes);
+  });
+  database.pragma("max_page_count = 1000");
+  assert.throws(() => write(10_000_000), { code: "SQLITE_FULL" });
+  assert.equal(hasBinaryColumns(database), false);
+  write(1);
+  assert.match(
+    String(database.prepare("SELECT sql FROM sqlite_schema WHERE name = 'journal'").pluck().get()),
+    /entries ANY/,
+  );
+});
