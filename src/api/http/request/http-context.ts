@@ -345,6 +345,10 @@ export function headerValue(request: HttpContext["request"], name: string): stri
   return value;
 }
 
+/** The request's idempotency key. Other APIs call the header `X-Idempotency-Key`; if both are sent, that one is ignored. */
+export const sentIdempotencyKey = (request: HttpContext["request"]): string | undefined =>
+  headerValue(request, "idempotency-key") ?? (headerValue(request, "x-idempotency-key") || undefined);
+
 /** Whether the request's headers say that a body follows. */
 export const announcesBody = (request: HttpContext["request"]): boolean =>
   Number(headerValue(request, "content-length")) > 0 ||
