@@ -7,7 +7,7 @@ import type { Hash128 } from "../../../lib/hash128.ts";
 import type { RequestId } from "../../../market/values/request-id.ts";
 import { batchKeysSince } from "../../../market/versions.ts";
 import { hasRulesVersion } from "../request/has-rules.ts";
-import { type HttpContext, headerValue } from "../request/http-context.ts";
+import { type HttpContext, sentIdempotencyKey } from "../request/http-context.ts";
 import {
   malformed,
   noLeader,
@@ -51,7 +51,7 @@ const countCommands = (shape: RequestShape): number => (shape === "single" ? 1 :
 
 export const idempotencyKeyReused = problem(
   "idempotency-key-reused",
-  "This Idempotency-Key was used before with another body. Send the same body again, or choose another key.",
+  "This Idempotency-Key was used before for a request with another path or body. If this is a new request, use a new Idempotency-Key. If it is a retry, send it exactly as before.",
 );
 const keyOfOtherBatch = problem(
   "idempotency-key-reused",
@@ -67,7 +67,7 @@ export function whenIdempotencyKeyReadable(
   { request }: HttpContext,
   then: () => void,
 ): void {
-  if (headerValue(request, "idempotency-key") === undefined) then();
+  if (sentIdempotencyKey(request) === undefined) then();
   else replicas.whenRulesKnown(then);
 }
 
@@ -79,7 +79,7 @@ export function identityUnderRulesV1(
   { idempotencyKeys, replicas }: ChangeContext,
   { request }: HttpContext,
 ): RequestIdentity | undefined {
-  const text = headerValue(request, "idempotency-key");
+  const text = sentIdempotencyKey(request);
   if (text === undefined || replicas.rules?.earlierKeys !== true) return undefined;
   const key = idempotencyKeys.read(text, "single");
   if (key.kind !== "chosen") return undefined;
@@ -100,7 +100,7 @@ export function identifyRequest(
   const admission = context.replicas.admission(nowMs, countCommands(shape));
   const isFull = admission === "full" || (shape !== "single" && context.batchWindow.full);
   const refused = isFull ? tooManyRequests : admission === "leaderless" ? noLeader : undefined;
-  const text = headerValue(http.request, "idempotency-key");
+  const text = sentIdempotencyKey(http.request);
   // Parse the idempotency key even if the request will be refused. If a front-end issued the key, this is a retry, and
   // `identityFromKey` makes the market keep the first attempt's replies for later retries.
   const identity =
