@@ -28,7 +28,7 @@ export interface RefusalView<R> {
   values?(refusal: R): Readonly<Record<string, ErrorFields[string] | undefined>>;
   /** Returns header names and values, alternating in a flat list. */
   headers?(refusal: R): readonly string[];
-  /** Set if the refusal is permanent: no later change of the market can reverse it. */
+  /** Set if the refusal is permanent, and its message advises no second attempt, which would need a new key. */
   readonly isFinal?: true;
 }
 

@@ -111,7 +111,6 @@ export const api = featureApi({
       ...locationErrorFields,
       status: 422,
       meaning: "`from` names a location that does not sell.",
-      isFinal: true,
       message: ({ location }) =>
         `The location ${quote(location)} holds stock that is not for sale. Name another location, or first transfer the units to one that sells.`,
     },
@@ -119,7 +118,6 @@ export const api = featureApi({
       ...locationErrorFields,
       status: 409,
       meaning: "A location has this name already.",
-      isFinal: true,
       message: ({ location }) =>
         `There is a location ${quote(location)} already. Use it, or choose another name.`,
     },

@@ -24,7 +24,7 @@ const outOfRangeMessages: Readonly<Record<OutOfRangeValue, string>> = {
   variants: `A product has at most ${formatCount(variantsPerProduct)} variants. Split it into several products.`,
   parts: `An order or hold has at most ${formatCount(partsPerOrder)} parts, counting one for each combination of line, bundle component and location. Split it into smaller ones.`,
   lines: `A hold has at most ${linesPerOrder} lines, and units at another price take a line of their own. Make a second hold.`,
-  returns: `The returns of one order have at most ${formatCount(requestLimits.returnedPartsPerOrder)} parts, counting one for each combination of line, bundle component and location. Cancel the order to take back the rest, or restock the units.`,
+  returns: `The returns of one order have at most ${formatCount(requestLimits.returnedPartsPerOrder)} parts, counting one for each combination of line, bundle component and location. You can still return all remaining units at once.`,
   "the number of customers":
     `The market counts purchases for at most ${formatCount(purchaseCountsMax)} pairs of a customer and an item with maxPerCustomer. ` +
     "Its operator can retire the items of past sales, or remove their maxPerCustomer; new customers can buy a second later.",

@@ -80,8 +80,7 @@ export const itemRefusals: Views["refusals"] = {
     status: 409,
     meaning: "The item has no stock besides that of the items that it uses.",
     facts: itemErrorFields,
-    message: ({ name }) =>
-      `${quote(name)} has no stock of its own. Change the stock of the items that it uses.`,
+    message: ({ name }) => `${quote(name)} has no stock of its own. Name the items that it uses instead.`,
   },
   "uses-nested": {
     status: 409,

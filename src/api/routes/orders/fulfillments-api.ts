@@ -119,14 +119,14 @@ export const api = featureApi({
       meaning: "The location has fewer units on hand than the parcel takes.",
       facts: { name: string, location: string, ...quantityErrorFields },
       message: ({ name, location, requested, available }) =>
-        `The parcel takes ${requested} of ${describeValue(name)} from ${describeValue(location)}, which has only ${available} on hand. Leave out "location" and "parts" to ship from the shelves that have the units, or send the current "parts" of GET /to-ship. If the units did lie there, count that shelf first.`,
+        `The parcel takes ${requested} of ${describeValue(name)} from ${describeValue(location)}, which has only ${available} on hand. Leave out "location" and "parts" to ship from the shelves that have the units, or send the current "parts" of GET /to-ship/{number}. If the units did lie there, count that shelf first.`,
     },
     "parts-mismatch": {
       status: 409,
       meaning: "The `parts` of a line are not what the parcel takes for that line.",
       facts: { line: integer },
       message: ({ line }) =>
-        `The parts of line ${line} do not add up to the units that the parcel takes for that line. List all of them as GET /to-ship does, or none.`,
+        `The parts of line ${line} do not add up to the units that the parcel takes for that line. List all of them as GET /to-ship/{number} does, or none.`,
     },
     "already-fulfilled": {
       status: 409,
@@ -161,7 +161,6 @@ export const api = featureApi({
     "fulfillment-returned": {
       status: 409,
       meaning: "Without this fulfillment, more units would have come back than were shipped.",
-      isFinal: true,
       message:
         'Returned units count against this fulfillment, so it cannot be undone. If they left in a parcel that is not recorded yet, record that one first, and try again. Otherwise record a return for the remaining units, with the "location" that has them, and "refundMinor": 0 if the buyer still gets them.',
     },

@@ -92,7 +92,7 @@ function readLine(line: LineBody, side: Side, path: () => string): LineRequest |
   const otherLimit = priceLimitFieldNames[side === "buy" ? "sell" : "buy"];
   if (line[otherLimit] !== undefined)
     return invalid(
-      `${path()}${otherLimit} does not apply to orders of type "${side}"; use ${priceLimitFieldNames[side]} or leave it out`,
+      `${path()}${otherLimit} does not apply to orders of type "${side}"; use ${priceLimitFieldNames[side]}, or check the type`,
     );
   const limitMinor = line[priceLimitFieldNames[side]];
   return limitMinor === undefined

@@ -43,7 +43,8 @@ export const orderRefusals: Views["refusals"] = {
     status: 422,
     meaning: "The item is limited for each customer: add `customer`.",
     facts: itemErrorFields,
-    message: ({ name }) => `${quote(name)} has a limit per customer. Add the customer field to the order.`,
+    message: ({ name }) =>
+      `${quote(name)} has a limit per customer. Add the customer field. An existing hold cannot get one, so make a new hold for this item.`,
   },
   "customer-limit": {
     status: 409,

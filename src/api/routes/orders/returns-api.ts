@@ -76,7 +76,7 @@ export const api = featureApi({
       meaning: "The location in `missingAt` has fewer units on hand than are said to be missing there.",
       facts: { line: integer, location: string, ...quantityErrorFields },
       message: ({ line, location, requested, available }) =>
-        `${quote(location)} has ${unitsText(available)} for line ${line} on hand, so ${requested} cannot be missing there. Set "missingAt" to the location that GET /to-ship shows for the units.`,
+        `${quote(location)} has ${unitsText(available)} for line ${line} on hand, so ${requested} cannot be missing there. Set "missingAt" to the location that GET /to-ship/{number} shows for the units.`,
     },
   },
   changes: {
