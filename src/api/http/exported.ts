@@ -45,7 +45,11 @@ export function withExport<Part, const Query extends Entries>(
   allow: AccessRule | ((options: ValuesOf<Query>) => AccessRule) = allowOperators("read"),
   refusal?: (options: Parameters<typeof table>[2], rules: RulesNotice | undefined) => Problem | undefined,
 ): Route<Part> {
-  const readQuery = createQueryParser<Entries>({ format: formatParameter, ...query });
+  const inList = { place: "a list (without format)", names: Object.keys(list.query ?? {}) };
+  const inExport = { place: "an export (format=csv)", names: ["format", ...Object.keys(query)] };
+  const readQuery = createQueryParser<Entries>({ format: formatParameter, ...query }, inList);
+  // The list's own parser does not know the export's parameters, so it could not suggest them.
+  const checkListQuery = createQueryParser(list.query ?? {}, inExport);
   const files = Object.values(exportMediaTypes).map((type) => [type.replace(/;.*/, ""), string]);
   return {
     ...list,
@@ -53,9 +57,10 @@ export function withExport<Part, const Query extends Entries>(
     errors: [...(list.errors ?? []), "out-of-range"],
     reply: { ...replySchemasByMediaType(list.reply), ...Object.fromEntries(files) },
     serve(http, segment, text, context, part) {
-      if (!/(?:^|&)format=/.test(text)) return list.serve(http, segment, text, context, part);
-      const options = readQuery(text);
+      const isExport = /(?:^|&)format=/.test(text);
+      const options = isExport ? readQuery(text) : checkListQuery(text);
       if ("status" in options) return rejectRequest(http, options);
+      if (!isExport) return list.serve(http, segment, text, context, part);
       if (options.value.format !== "csv" && options.value.timeZone !== undefined)
         return rejectRequest(http, malformed("JSON has its times in UTC; use timeZone with format=csv"));
       const values = options.value as Parameters<typeof table>[2];

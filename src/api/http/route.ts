@@ -25,6 +25,7 @@ import { text } from "./schemas/fields.ts";
 import {
   describe,
   type Entries,
+  fieldNamesOf,
   object,
   optional,
   type Reader,
@@ -152,7 +153,10 @@ export function route<
   const [method, path] = name.split(" ") as [Method, string];
   const { body: schema, changes, since = 1 } = description;
   const handle = description.handle as (call: Call, part: Part) => void;
-  const readQuery = createQueryParser<Entries>(description.query ?? {});
+  const json = schema ?? description.unreadBody?.["application/json"];
+  const inBody = json && { place: "the JSON body", names: fieldNamesOf(json) };
+  const inQuery = { place: "the query string", names: Object.keys(description.query ?? {}) };
+  const readQuery = createQueryParser<Entries>(description.query ?? {}, inBody);
   const empty = schema !== undefined && v.is(schema, {}) ? {} : undefined;
 
   const serve: Route<Part>["serve"] = (http, segment, queryText, context, part) => {
@@ -179,7 +183,7 @@ export function route<
     };
     if (schema === undefined) return proceed(undefined);
     const check = (given: unknown): void => {
-      const body = readValue(schema, given);
+      const body = readValue(schema, given, "", inQuery);
       return "status" in body ? rejectRequest(http, body) : proceed(body.value);
     };
     return changes === undefined

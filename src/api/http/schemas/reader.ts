@@ -4,6 +4,7 @@
  */
 import * as v from "valibot";
 import { describeValue, malformed, type Problem } from "../request/problem.ts";
+import { type NamesElsewhere, unknownNameAdvice } from "./unknown-name-advice.ts";
 
 /** A schema that validates an unknown value and produces a `T`. */
 export type Reader<T = unknown> = v.GenericSchema<unknown, T>;
@@ -23,12 +24,12 @@ export function isFields(value: unknown): value is Fields {
 
 /**
  * A validation error. `explain` builds its message from the path of the invalid value, such as `lines[0].quantity`. The
- * path is empty for the whole body.
+ * path is empty for the whole body, which alone is told of the names that the route accepts `elsewhere`.
  */
 export class Invalid {
-  readonly explain: (path: string) => string;
+  readonly explain: (path: string, elsewhere?: NamesElsewhere) => string;
 
-  constructor(explain: (path: string) => string) {
+  constructor(explain: Invalid["explain"]) {
     this.explain = explain;
   }
 }
@@ -52,7 +53,7 @@ export function missingField(name: string, schema: v.GenericSchema): Invalid {
   });
 }
 
-type ReadFunction<T> = (value: unknown) => T | Invalid;
+type ReadFunction<T> = ((value: unknown) => T | Invalid) & { fieldNames?: readonly string[] };
 
 /**
  * The read function of each schema made by `field`. Enclosing schemas call it directly, because Valibot's pipes would
@@ -79,6 +80,9 @@ function getReadFunction<T>(schema: v.GenericSchema<unknown, T>): ReadFunction<T
   return (readFunctions.get(schema) as ReadFunction<T> | undefined) ?? byValibot;
 }
 
+/** The names of the fields that a schema accepts. Empty unless it describes an object. */
+export const fieldNamesOf = (schema: Reader): readonly string[] => getReadFunction(schema).fieldNames ?? [];
+
 /**
  * Makes a schema from the validation function `read`. `json` is the JSON Schema of what `read` accepts, and may contain
  * other schemas of this module.
@@ -101,10 +105,12 @@ export function field<T>(json: Fields, read: ReadFunction<T>): Reader<T> {
  */
 export function convert<T, U>(schema: Reader<T>, read: (value: T) => U | Invalid): Reader<U> {
   const readFirst = getReadFunction(schema);
-  return field({ extends: schema }, (value) => {
+  const readBoth: ReadFunction<U> = (value) => {
     const first = readFirst(value);
     return first instanceof Invalid ? first : read(first);
-  });
+  };
+  readBoth.fieldNames = fieldNamesOf(schema);
+  return field({ extends: schema }, readBoth);
 }
 
 /**
@@ -144,7 +150,7 @@ export function object<const E extends Entries>(what: string, entries: E): Reade
       read: getReadFunction((isOptional ? Reflect.get(schema, "wrapped") : schema) as Reader),
     };
   });
-  return field({ extends: v.strictObject(entries) }, (value) => {
+  const readObject: ReadFunction<ValuesOf<E>> = (value) => {
     if (!isFields(value)) {
       const shape = `with the fields of ${what} (${listed}); got ${describeValue(value)}`;
       return new Invalid(
@@ -157,8 +163,10 @@ export function object<const E extends Entries>(what: string, entries: E): Reade
       const bit = known.get(name) ?? 0;
       givenBits |= bit;
       if (bit !== 0) continue;
-      const given = describeValue(name);
-      return new Invalid((path) => `${given} is not a field of ${path || what}; leave it out (${listed})`);
+      return new Invalid((path, elsewhere) => {
+        const advice = unknownNameAdvice(name, [...known.keys()], elsewhere);
+        return `${describeValue(name)} is not a field of ${path || what}; ${advice}`;
+      });
     }
     for (const [name, schema] of required) if (value[name] === undefined) return missingField(name, schema);
     const fields: Record<string, unknown> = {};
@@ -169,7 +177,9 @@ export function object<const E extends Entries>(what: string, entries: E): Reade
       fields[name] = member;
     }
     return fields as ValuesOf<E>;
-  });
+  };
+  readObject.fieldNames = [...known.keys()];
+  return field({ extends: v.strictObject(entries) }, readObject);
 }
 
 /**
@@ -198,7 +208,8 @@ export function readValue<T>(
   schema: v.GenericSchema<unknown, T>,
   value: unknown,
   name = "",
+  elsewhere?: NamesElsewhere,
 ): { readonly value: T } | Problem {
   const read = getReadFunction(schema)(value);
-  return read instanceof Invalid ? malformed(read.explain(name)) : { value: read };
+  return read instanceof Invalid ? malformed(read.explain(name, elsewhere)) : { value: read };
 }

@@ -15,6 +15,7 @@ import {
   readValue,
   type ValuesOf,
 } from "./reader.ts";
+import { type NamesElsewhere, unknownNameAdvice } from "./unknown-name-advice.ts";
 
 /** Splits a URL into its path, the path's last segment, and the query string. Nothing is decoded or validated here. */
 export function splitUrl(url: string): {
@@ -64,10 +65,10 @@ export function decodePathSegment(text: string): string | Problem {
  */
 export function createQueryParser<E extends Entries>(
   entries: E,
+  elsewhere?: NamesElsewhere,
 ): (text: string) => { readonly value: ValuesOf<E> } | Problem {
   const schema = v.object(entries);
   const known = new Map(Object.entries(entries));
-  const listed = known.size === 0 ? "this call takes none" : `known: ${[...known.keys()].join(", ")}`;
   const empty = { value: {} as ValuesOf<E> };
   return (text) => {
     if (text === "") return empty;
@@ -79,10 +80,10 @@ export function createQueryParser<E extends Entries>(
       const value = decodeComponent((split === -1 ? "" : part.slice(split + 1)).replaceAll("+", "%20"));
       if (name === undefined || value === undefined) return malformedEscapeProblem("query string", part);
       const entry = known.get(name);
-      if (entry === undefined)
-        return malformed(
-          `${describeValue(name)} is not a query parameter of this call; leave it out (${listed})`,
-        );
+      if (entry === undefined) {
+        const advice = unknownNameAdvice(name, [...known.keys()], elsewhere);
+        return malformed(`${describeValue(name)} is not a query parameter of this call; ${advice}`);
+      }
       const earlier = given[name];
       if (typeof earlier === "string")
         return malformed(`the query parameter ${name} is given twice; give it once`);

@@ -34,6 +34,7 @@ import {
   string,
   stringEnum,
 } from "../../../api/http/schemas/replies.ts";
+import { builtinMarkets } from "../../../market/definition/builtin-markets.ts";
 import type { ProcessHost } from "../../../protocol/process.ts";
 import type { HtmlPages, Page } from "../../../ui/manual/html-pages.ts";
 import { metricsContentType, renderMetrics } from "./metrics-page.ts";
@@ -248,9 +249,21 @@ export const operationalRoutes: readonly Route<OperationalRouteServices>[] = [
   }),
 ];
 
+const sampleResources = [...builtinMarkets.values()].map(({ resource }) => resource);
+
+/** Points to this market's items if the path is that of another market's items, or else to a dialect or the manual. */
+function unknownPathAdvice(path: string, resource: string, ofDialect: string | undefined): string {
+  const [, first = ""] = path.split("/");
+  if (first === resource || ![...sampleResources, "items"].includes(first))
+    return ofDialect ?? "See /openapi.json, or open / in a browser for the manual.";
+  const advice = `For this market's items, replace /${first} with /${resource}.`;
+  // The clients of published systems expect a sample market, so a dialect would not help a shop.
+  return ofDialect && sampleResources.includes(resource) ? `${advice} ${ofDialect}` : advice;
+}
+
 /**
  * Answers a request that matches no route. A browser gets an HTML page if one exists at that path. All other requests
- * get 404, which names the dialect that has such a route, if any.
+ * get 404.
  */
 export function answerUnknownPath(
   { supervisor, resource, htmlPages }: OperationalRouteServices,
@@ -259,7 +272,7 @@ export function answerUnknownPath(
   showsProcesses: boolean,
 ): void {
   const { method, url = "" } = http.request;
-  const advice = dialectAdvice(method, url) ?? "See /openapi.json, or open / in a browser for the manual.";
+  const advice = unknownPathAdvice(path, resource, dialectAdvice(method, url));
   const notFound = problem("not-found", `There is nothing at ${describeValue(path)}. ${advice}`);
   const isRead = method === "GET" || method === "HEAD";
   if (!isRead || !isBrowser(http)) return respondProblem(http, notFound);
