@@ -4,6 +4,8 @@
  */
 import { readFileSync } from "node:fs";
 
+// The market is in this container, where no proxy can reach it.
+process.env.no_proxy = "*";
 const directory = process.env.BAZAAR_DATA;
 try {
   const { url } = JSON.parse(readFileSync(`${directory}/supervisor.json`, "utf8"));

@@ -1,6 +1,7 @@
 /** The entry point of the command line: runs the subcommand, and turns every failure into a message and an exit code. */
 
 import { unreachable } from "../lib/assert.ts";
+import { bypassProxy } from "../lib/bypass-proxy.ts";
 import { CommandFailure, type ExitCode, exitCodes } from "../lib/command-line/command-failure.ts";
 import { askSupervisorOrThrow } from "../processes/supervisor/control/control-client.ts";
 import { readCourseClusterFile } from "../processes/supervisor/data-directory/data-directory.ts";
@@ -124,6 +125,7 @@ function toCommandFailure(error: unknown): CommandFailure {
 }
 
 export async function main(words: readonly string[]): Promise<void> {
+  bypassProxy();
   // The reader of a pipe may close it early (`watch | head`): that is not a failure.
   process.stdout.on("error", (error: NodeJS.ErrnoException) => {
     if (error.code === "EPIPE") process.exit(exitCodes.ok);

@@ -1,6 +1,6 @@
 /**
- * A transport that sends requests with `fetch`. It is used for all requests outside Node, and for streaming requests in
- * every runtime. The runtime manages the connections.
+ * A transport that sends requests with `fetch`. It is used for all requests outside Node, and for streaming requests to
+ * other machines. The runtime manages the connections.
  */
 import {
   type Attempt,

@@ -44,6 +44,7 @@ export function attempt(
       path: what.path,
       headers: what.headers,
       timeout: silenceMs,
+      signal: what.streamUntil,
     });
     // Count the request as unsent only while it provably waits in the agent's queue, or for its socket to connect. The
     // absence of events is no proof: outside Node, `node:http` may send a request without emitting any.
@@ -69,17 +70,20 @@ export function attempt(
     });
     outgoing.on("error", lost);
     outgoing.on("response", (incoming) => {
-      let body = "";
+      const header = (name: string): string | undefined => {
+        const value = incoming.headers[name];
+        return typeof value === "string" ? value : undefined;
+      };
       incoming.setEncoding("utf8");
-      incoming.on("data", (chunk: string) => (body += chunk));
       incoming.on("error", lost);
-      incoming.on("end", () => {
-        const header = (name: string): string | undefined => {
-          const value = incoming.headers[name];
-          return typeof value === "string" ? value : undefined;
-        };
-        end(answered(incoming.statusCode ?? 0, body, header));
-      });
+      if (what.streamUntil !== undefined && incoming.statusCode === 200) {
+        outgoing.setTimeout(0);
+        const chunks: AsyncIterator<string, undefined> = incoming[Symbol.asyncIterator]();
+        return end({ ...answered(200, "", header), stream: async () => (await chunks.next()).value });
+      }
+      let body = "";
+      incoming.on("data", (chunk: string) => (body += chunk));
+      incoming.on("end", () => end(answered(incoming.statusCode ?? 0, body, header)));
     });
     started(outgoing);
     outgoing.end(what.body);

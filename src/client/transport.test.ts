@@ -1,7 +1,7 @@
 /** Tests that both HTTP transports of the client, `FetchTransport` and `NodeTransport`, behave alike. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { createServer, type RequestListener } from "node:http";
+import { createServer, type RequestListener, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { type TestContext, test } from "node:test";
@@ -73,6 +73,25 @@ for (const [name, create] of Object.entries(transports)) {
     for (const limit of ["silenceMs", "wholeMs"]) {
       const outcome = await transport.send(postRequest, { ...longTimeouts, [limit]: 100 });
       assert.partialDeepStrictEqual(outcome, { kind: "lost", silent: limit === "silenceMs" });
+    }
+  });
+
+  test(`a stream of the ${name} transport arrives in parts, and stays open until it is aborted or the transport is closed`, async (t) => {
+    const responses: ServerResponse[] = [];
+    const transport = await against(t, (_, response) => responses.push(response) && response.write("ä"));
+    const until = new AbortController();
+    for (const [streamUntil, stop] of [
+      [until.signal, () => until.abort()],
+      [new AbortController().signal, () => transport.close()],
+    ] as const) {
+      const outcome = await transport.send({ ...postRequest, streamUntil }, longTimeouts);
+      const response = responses.pop();
+      assert.ok(outcome.kind === "answered" && outcome.stream && response);
+      assert.equal(await outcome.stream(), "ä");
+      response.write("b");
+      assert.equal(await outcome.stream(), "b");
+      stop();
+      await Promise.all([assert.rejects(outcome.stream()), once(response, "close")]);
     }
   });
 

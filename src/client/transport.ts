@@ -12,10 +12,7 @@ export interface Attempt {
   readonly path: string;
   readonly headers: Record<string, string>;
   readonly body: string | Uint8Array<ArrayBuffer> | undefined;
-  /**
-   * Only for `FetchTransport`. If set, the body of a 200 reply is returned unread, as `stream`, and stays open until
-   * this signal is aborted.
-   */
+  /** If set, the body of a 200 reply is returned unread, as `stream`, and stays open until this signal is aborted. */
   readonly streamUntil?: AbortSignal;
 }
 

@@ -10,6 +10,7 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { BazaarClient } from "bazaar";
+import { bypassProxy } from "../../../src/lib/bypass-proxy.ts";
 import { simulateBuyer } from "./crowd.ts";
 import { type Options, readOptions, usage } from "./options.ts";
 import { StripeStandIn } from "./stripe-stand-in.ts";
@@ -116,6 +117,7 @@ function readOptionsAndCreateDirectory(): Options {
 }
 
 const options = readOptionsAndCreateDirectory();
+bypassProxy();
 startDemo(options).catch(stopRequest.reject);
 await stopRequest.promise.catch((error: Error) => {
   console.error(error.message);

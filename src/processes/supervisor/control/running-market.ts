@@ -2,6 +2,7 @@
 
 import { randomUUID } from "node:crypto";
 import { join, resolve } from "node:path";
+import { bypassProxy } from "../../../lib/bypass-proxy.ts";
 import { CommandFailure, exitCodes } from "../../../lib/command-line/command-failure.ts";
 import { readTextFile } from "../../../lib/files/text-file.ts";
 import { parseJsonObject } from "../../../lib/json-object.ts";
@@ -9,13 +10,14 @@ import { readClusterFile } from "../data-directory/data-directory.ts";
 import { readSupervisorFile } from "../data-directory/supervisor-file.ts";
 import { askStatus, NotRunning } from "./control-client.ts";
 
-/** Returns the URL of the running market. Throws `NotRunning` if no market is running. */
+/** Returns the URL of the running market, and exempts it from any proxy. Throws `NotRunning` if no market is running. */
 export async function runningMarketUrl(data: string): Promise<string> {
   // Check first that the supervisor answers. supervisor.json may be left over from a killed process or copied from
   // another market, and its URL could then lead to the wrong market.
   await askStatus(data);
   const running = readSupervisorFile(resolve(data));
   if (running === undefined) throw new NotRunning(`No market is running in ${resolve(data)}.`);
+  bypassProxy(new URL(running.url).hostname);
   return running.url;
 }
 
