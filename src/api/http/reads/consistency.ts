@@ -3,11 +3,11 @@
 import { type Position, position } from "../../../lib/units.ts";
 import { isLostPosition, type Restoration } from "../../../protocol/restoration.ts";
 import {
+  freshReadTimedOut,
   noReplicaAnswered,
   type Problem,
   positionLost,
   positionNotReached,
-  readTimedOut,
 } from "../request/problem.ts";
 
 export interface Consistency {
@@ -33,5 +33,5 @@ export function parseConsistency(
 /** The error for a read that no process could answer in time. */
 export function readTimeoutProblem({ stale, atLeast }: Consistency): Problem {
   if (atLeast !== undefined) return positionNotReached(atLeast);
-  return stale ? noReplicaAnswered : readTimedOut;
+  return stale ? noReplicaAnswered : freshReadTimedOut;
 }

@@ -16,11 +16,11 @@ import {
   respondData,
   respondProblem,
 } from "../request/http-context.ts";
-import type { Problem } from "../request/problem.ts";
+import { type Problem, readTimedOut } from "../request/problem.ts";
 import type { HeldLease, LeaderBarriers } from "../services/read-positions.ts";
 import type { ReadResult, Recipient, ReplicaClient } from "../services/replica-client.ts";
 import type { Consistency } from "./consistency.ts";
-import { linearizable, readTimeoutProblem } from "./consistency.ts";
+import { readTimeoutProblem } from "./consistency.ts";
 import { tryReadRows } from "./decoding.ts";
 
 export interface ReadServices {
@@ -103,10 +103,10 @@ export function serveLinearizableQuery<Row>(
 ): void {
   const deadlineMs = readDeadlineMs(http);
   services.barriers.getPosition(deadlineMs, (at) => {
-    if (at === undefined) return failRead(http, linearizable);
+    if (at === undefined) return failRead(http);
     return services.replicas.ask(query, freshnessAt(at), "replica", deadlineMs, (found) => {
       const rows = found.kind === "rows" ? tryReadRows(found.rows, codec) : undefined;
-      if (found.kind === "failed" || rows === undefined) return failRead(http, linearizable);
+      if (found.kind === "failed" || rows === undefined) return failRead(http);
       const headers = addPositionHeader(uncachedHeaders(services, http, false), found.position);
       const shown = show(rows, found.more);
       return typeof shown === "string" ? send(http, shown, headers) : respondProblem(http, shown, headers);
@@ -130,15 +130,12 @@ export function renderListPage<Row>(
   return `{"data":[${shown.map(render).join()}]${last === undefined ? "" : `,"next":"${cursorOf(last)}"`}}`;
 }
 
-/** Sends the error for a read that no process answered in time. */
-export function failRead(http: NodeHttpContext, consistency: Consistency): void {
-  failReadWith(http, readTimeoutProblem(consistency));
+/** Sends the error for a read that no process answered in time. Omit `consistency` if the route offers no choice. */
+export function failRead(http: NodeHttpContext, consistency?: Consistency): void {
+  failReadWith(http, consistency ? readTimeoutProblem(consistency) : readTimedOut);
 }
 
-/**
- * Fails a read with the given error. Use it instead of `failRead` if the client has no option to retry with a weaker
- * consistency.
- */
+/** Fails a read with the given error. */
 export function failReadWith(http: NodeHttpContext, unavailable: Problem): void {
   http.metrics.reads.unavailable++;
   respondProblem(http, unavailable, orderTierTiming(http));

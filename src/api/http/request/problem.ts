@@ -188,7 +188,8 @@ export const replicasTooOld = problem(
   "unavailable",
   "The market does not support this request yet, because some of its order replicas still run an older version of Bazaar. Try again when all are upgraded.",
 );
-export const readTimedOut = problem(
+export const readTimedOut = problem("unavailable", "No replica could answer in time. Try again shortly.");
+export const freshReadTimedOut = problem(
   "unavailable",
   "No replica could answer in time. Try again shortly, or read the last known value with ?consistency=stale.",
 );
