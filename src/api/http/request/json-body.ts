@@ -13,6 +13,7 @@ import {
   isLastReplySent,
   type NodeHttpContext,
   respondProblem,
+  sentIdempotencyKey,
 } from "./http-context.ts";
 import { JsonNestingChecker } from "./json-nesting.ts";
 import { httpLimits } from "./limits.ts";
@@ -165,9 +166,7 @@ function queueLargeBody(http: NodeHttpContext, bytes: Buffer, handleBody: Handle
 }
 
 function tooManyRequestsProblem(request: IncomingMessage): Problem {
-  return headerValue(request, "idempotency-key") === undefined
-    ? tooManyRequests.withoutKey
-    : tooManyRequests.withKey;
+  return sentIdempotencyKey(request) === undefined ? tooManyRequests.withoutKey : tooManyRequests.withKey;
 }
 
 /**

@@ -10,7 +10,7 @@ import type { EncodedOrders } from "../../../features/orders/encoded-orders.ts";
 import { varint } from "../../../lib/codec.ts";
 import type { Query } from "../../../protocol/reads/read-request.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
-import { type HttpContext, headerValue } from "../../http/request/http-context.ts";
+import { type HttpContext, sentIdempotencyKey } from "../../http/request/http-context.ts";
 import { batchLimits } from "../../http/request/limits.ts";
 import { notSubmitted, type Problem, problem } from "../../http/request/problem.ts";
 import type { ChangeContext } from "../../http/writes/change-context.ts";
@@ -32,7 +32,7 @@ export async function addStockCostEstimates(
   // Skip the estimate if the market has no bundles or locations. Also skip it without a leader, because
   // `identifyRequest` then refuses the batch at once.
   if (!replicas.hasParts || replicas.admission(context.now(), 0) === "leaderless") return undefined;
-  const hasKey = headerValue(http.request, "idempotency-key") !== undefined;
+  const hasKey = sentIdempotencyKey(http.request) !== undefined;
   let work = 0;
   let isRepeated = false;
   for (let place = 0; place < orders.count; ) {

@@ -95,7 +95,8 @@ describe("a front-end that allows CORS requests from two origins", () => {
         const { status, headers } = await preflight(url, shopOrigin, method);
         assert.deepEqual([status, headers.get("access-control-allow-origin")], [200, shopOrigin]);
         assert.ok(headers.get("access-control-allow-methods")?.split(", ").includes(method), method);
-        const accepted = "Authorization, Content-Type, Idempotency-Key, Order-Secret, X-Request-Id";
+        const accepted =
+          "Authorization, Content-Type, Idempotency-Key, Order-Secret, X-Idempotency-Key, X-Request-Id";
         assert.equal(headers.get("access-control-allow-headers"), accepted);
         allowed++;
       }

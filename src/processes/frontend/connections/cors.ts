@@ -17,7 +17,8 @@ const allowedMethods = "DELETE, GET, HEAD, PATCH, POST";
  * The request headers that the API reads. A preflight allows all of them, so that its cached answer covers later
  * requests too. It also allows any other header that the page asks for, such as `traceparent`.
  */
-const apiRequestHeaders = "Authorization, Content-Type, Idempotency-Key, Order-Secret, X-Request-Id";
+const apiRequestHeaders =
+  "Authorization, Content-Type, Idempotency-Key, Order-Secret, X-Idempotency-Key, X-Request-Id";
 
 /** Response headers that browsers hide from pages unless they are listed. */
 const exposedReplyHeaders = [
@@ -27,6 +28,7 @@ const exposedReplyHeaders = [
   "Bazaar-Reason",
   "Idempotency-Key",
   "Idempotent-Replayed",
+  "Link",
   "RateLimit",
   "RateLimit-Policy",
   "Retry-After",

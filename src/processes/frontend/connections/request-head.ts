@@ -100,7 +100,7 @@ function parseHeaderFields(text: string): HeaderFields | undefined {
       closesConnection = true;
     } else if (folded === "connection" || folded === "proxy-connection") {
       isPlain &&= value.toLowerCase() === "keep-alive";
-    } else if (folded === "idempotency-key" || (folded === "authorization" && value.includes("."))) {
+    } else if (folded.endsWith("idempotency-key") || (folded === "authorization" && value.includes("."))) {
       isLikelyToRecur = false;
     } else if (folded === requestIdHeader) {
       isLikelyToRecur = false;
