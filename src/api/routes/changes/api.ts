@@ -20,7 +20,7 @@ import { readOrderHistory } from "./order-history.ts";
 
 const listChangesRoute = route("GET /changes", {
   summary:
-    "Everything that changed the market, oldest first, each change once. The feed has no end: to continue, send `next` as `after`.",
+    "Everything that changed the market, oldest first, each change once. The feed has no end: every page has a `Link`.",
   allow: allowOperators("read"),
   since: 4,
   query: changeFilters,

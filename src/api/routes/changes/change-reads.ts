@@ -12,6 +12,7 @@ import { requestLimits } from "../../../market/values/request-limits.ts";
 import type { Freshness } from "../../../protocol/reads/read-request.ts";
 import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { isLostPosition, type Restoration } from "../../../protocol/restoration.ts";
+import { respondPage } from "../../http/pages/next-link.ts";
 import { linearizable } from "../../http/reads/consistency.ts";
 import {
   failRead,
@@ -25,7 +26,6 @@ import {
   addPositionHeader,
   type NodeHttpContext,
   rejectRequest,
-  respond,
   respondProblem,
 } from "../../http/request/http-context.ts";
 import { changeFeedLimits } from "../../http/request/limits.ts";
@@ -41,7 +41,7 @@ import type { ListQuery, ReadResult } from "../../http/services/replica-client.t
 
 export const changeFilters = {
   after: parameter(
-    "Only changes after this position: the `next` of the previous page.",
+    "Only changes after this position. `Link` sets it to `next`.",
     queryInteger(0, Number.MAX_SAFE_INTEGER - 1),
   ),
   limit: parameter(
@@ -176,7 +176,7 @@ export class ChangeReads {
       if (page === undefined) return failRead(http, linearizable);
       const lacking = await recheckPermission(http.caller, allowOperators("read"));
       if (lacking !== undefined) return respondProblem(http, lacking);
-      return respond(http, 200, page, addPositionHeader(uncachedHeaders(this.#services, http, false), next));
+      return respondPage(http, page, addPositionHeader(uncachedHeaders(this.#services, http, false), next));
     });
   }
 }

@@ -139,7 +139,7 @@ export const holdFilters = {
   customer: customerFilter,
   name: itemNameFilter,
   limit,
-  after: parameter("The `next` of the previous page.", queryInteger(0)),
+  after: parameter("The cursor, which `Link` sets.", queryInteger(0)),
 };
 
 const holdId = field(

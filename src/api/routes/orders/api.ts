@@ -56,7 +56,7 @@ const orderListAccess = { ...allowOperators("read", "checkout"), buyers: true } 
 
 const listOrdersRoute = route("GET /orders", {
   summary:
-    "List orders, newest first. A page may have fewer than `limit`, or none, although there are more: the list ends with the page that has no `next`. The scope `fulfill` allows only the export with `shipping=true`.",
+    "List orders, newest first. A page may have fewer than `limit`, or none, although there are more: the list ends with the page that has no `Link`. The scope `fulfill` allows only the export with `shipping=true`.",
   allow: { ...orderListAccess, ...allowOperators("read", "checkout", "fulfill") },
   query: orderFilters,
   reply: page(orderReply),

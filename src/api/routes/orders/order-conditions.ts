@@ -42,8 +42,8 @@ export const orderConditions = {
     fulfillmentStatesField,
   ),
   owed: parameter("If true, only orders with `owedMinor`.", queryBoolean),
-  after: parameter("Only higher numbers.", queryInteger(0)),
-  before: parameter("Only lower numbers; the `next` of the previous page.", queryInteger(0)),
+  after: parameter("Only higher numbers. For the next page, follow `Link`.", queryInteger(0)),
+  before: parameter("Only lower numbers. `Link` sets it.", queryInteger(0)),
 };
 
 export type OrderConditions = ValuesOf<typeof orderConditions>;

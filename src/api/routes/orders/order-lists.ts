@@ -12,6 +12,7 @@ import { type OrderNumber, orderNumber, type Position, position } from "../../..
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import type { Freshness } from "../../../protocol/reads/read-request.ts";
 import { orderNumberMayBeReused } from "../../../protocol/restoration.ts";
+import { respondPage } from "../../http/pages/next-link.ts";
 import { ConcurrencyLimiter } from "../../http/reads/concurrency-limiter.ts";
 import type { Consistency } from "../../http/reads/consistency.ts";
 import { tryReadOrder } from "../../http/reads/decoding.ts";
@@ -29,7 +30,6 @@ import {
   type NodeHttpContext,
   readDeadlineMs,
   rejectRequest,
-  respond,
 } from "../../http/request/http-context.ts";
 import { listLimits } from "../../http/request/limits.ts";
 import { otherCustomerProblem } from "../../http/request/own-customer.ts";
@@ -151,7 +151,7 @@ export class OrderLists {
       .then((page) => {
         if (page === undefined) return failRead(http, consistency);
         const headers = uncachedHeaders(this.#services, http, consistency.stale);
-        return respond(http, 200, page, addPositionHeader(headers, found.position));
+        return respondPage(http, page, addPositionHeader(headers, found.position), "before");
       });
   }
 

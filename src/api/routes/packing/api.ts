@@ -10,10 +10,11 @@ import { correctionsSince, integritySince } from "../../../market/versions.ts";
 import { TableReads } from "../../http/exports/table-reads.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { failureResponder } from "../../http/handler-failure.ts";
+import { respondPage } from "../../http/pages/next-link.ts";
 import { ConcurrencyLimiter } from "../../http/reads/concurrency-limiter.ts";
 import { uncachedHeaders } from "../../http/reads/read-services.ts";
 import { allowOperators } from "../../http/request/caller.ts";
-import { addPositionHeader, respond, respondData, respondProblem } from "../../http/request/http-context.ts";
+import { addPositionHeader, respondData, respondProblem } from "../../http/request/http-context.ts";
 import { listLimits } from "../../http/request/limits.ts";
 import { problem, readTimedOut } from "../../http/request/problem.ts";
 import { type Call, route } from "../../http/route.ts";
@@ -130,9 +131,8 @@ async function listOrdersToShip({
   }
   const orders = found.slice(0, wanted);
   const next = found.length > wanted ? `${orders.at(-1)?.number}` : undefined;
-  respond(
+  respondPage(
     http,
-    200,
     JSON.stringify({ data: orders, next }),
     addPositionHeader(uncachedHeaders(context, http, false), reads.position),
   );
@@ -167,7 +167,7 @@ export const api = featureApi({
       allow: allowOperators("read", "fulfill"),
       since: integritySince,
       query: {
-        after: parameter("Only higher numbers; the `next` of the previous page.", queryInteger(0)),
+        after: parameter("Only higher numbers. `Link` sets it.", queryInteger(0)),
         limit,
         location: parameter("Only orders with `parts` at this location, and only those parts.", text),
       },

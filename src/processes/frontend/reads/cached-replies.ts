@@ -5,6 +5,7 @@
  */
 
 import type { AnswerFromCache } from "../../../api/dialects/dialect-handler.ts";
+import { nextLink } from "../../../api/http/pages/next-link.ts";
 import { renderItemPage } from "../../../api/http/pages/render-item-page.ts";
 import type { ItemReadResult } from "../../../api/http/reads/item-read.ts";
 import type { Gate, Peer, RequestHead } from "../../../api/http/request/caller.ts";
@@ -68,7 +69,8 @@ function formatServerTiming(ms: number): string {
   return precomputedTimings[Math.round(ms * 1_000)] ?? `frontend;dur=${ms.toFixed(3)}`;
 }
 
-function queryStringForPage(key: string): string {
+function queryStringForPage(pageKey: string): string {
+  const key = pageKey.startsWith(publicPagePrefix) ? pageKey.slice(publicPagePrefix.length) : pageKey;
   if (key.startsWith(productPagePrefix))
     return `?product=${encodeURIComponent(key.slice(productPagePrefix.length))}`;
   return key === "" ? "" : `?topic=${encodeURIComponent(key)}`;
@@ -84,7 +86,7 @@ export function createCachedUrlsFunction(resource: string): CachedUrlsFunction {
     const endings =
       typeof key === "number"
         ? [`/${encodeURIComponent(rows[0]?.name ?? key)}`, `/${key}`]
-        : [queryStringForPage(key.slice(prefix.length))];
+        : [queryStringForPage(key)];
     return [`/${resource}`, `/api/${resource}`, "/api/-/items"].flatMap((path) =>
       endings.map((ending) => [prefix, path, ending].join("")),
     );
@@ -121,6 +123,7 @@ export function prepareReply(
     jsonType,
     "content-length",
     String(body.length),
+    ...(typeof slot.key === "number" ? [] : nextLink(queryStringForPage(slot.key), text)),
   ];
   slot.reply = {
     renderer,
