@@ -282,6 +282,10 @@ const accessCases = [
   ...["GET /webhooks", "POST /webhooks/:id/resume", "POST /webhooks/:id/rotate"].map((route) =>
     requestCase(route, "20 webhooks", async (shop) => ({ at: (await addWebhooks(shop, 20))[0]?.id ?? "" })),
   ),
+  requestCase("PATCH /webhooks/:id", "20 webhooks", async (shop) => ({
+    at: (await addWebhooks(shop, 20))[0]?.id ?? "",
+    body: { url: `${shop.receiverUrl}?moved` },
+  })),
   delayCase("DELETE /webhooks/:id", "all 20", async (shop) => {
     const webhooks = await addWebhooks(shop, 20);
     return () => Promise.all(webhooks.map(({ id }) => shop.data(`DELETE /webhooks/${id}`)));

@@ -37,6 +37,7 @@ import {
 } from "../features/access/buyer-rules.ts";
 import { refuseHiddenItemPolicy, refuseHiddenLinesPolicy } from "../features/access/hidden-items.ts";
 import { checkBeforeLatePayment } from "../features/holds/payments.ts";
+import { acceptShownNames } from "../features/holds/shown-names.ts";
 import { importLock } from "../features/imports/import-lock.ts";
 import { releaseOffersOfErasedCustomer } from "../features/waiting-lists/erasure.ts";
 import { exchangeForOffer } from "../features/waiting-lists/exchange-offer.ts";
@@ -80,6 +81,7 @@ export const policies = {
     cancel: [],
     "return-units": [],
     exchange: [
+      acceptShownNames,
       exchangeForOffer,
       waitingListPriorityOnExchange,
       saleAdmissionOnExchange,
@@ -97,6 +99,7 @@ export const policies = {
     // Commands about holds, each with its list of policies.
     hold: [refuseHiddenLinesPolicy, waitingListPriority, saleAdmission, buyerLimits, importLockOnHold],
     "change-hold": [
+      acceptShownNames,
       refuseHiddenLinesPolicy,
       waitingListPriorityOnChange,
       saleAdmissionOnChange,
@@ -159,6 +162,7 @@ export const policies = {
     "add-webhook": [],
     "remove-webhook": [],
     "resume-webhook": [],
+    "move-webhook": [],
     "rotate-webhook": [],
     "report-webhooks": [],
 

@@ -660,6 +660,11 @@ export class BazaarClient {
     return await this.#api.change("POST", "/webhooks", { url }, key, reply.changedWebhook);
   }
 
+  /** Change a webhook's URL. It keeps its secret and its undelivered changes. */
+  async moveWebhook(id: number, url: string, key = this.#api.newKey()): Promise<T.WebhookResult> {
+    return await this.#api.change("PATCH", `/webhooks/${id}`, { url }, key, reply.changedWebhook);
+  }
+
   async removeWebhook(id: number, key = this.#api.newKey()): Promise<T.WebhookResult> {
     return await this.#api.change("DELETE", `/webhooks/${id}`, undefined, key, reply.changedWebhook);
   }

@@ -278,6 +278,7 @@ export const commandGenerators: { readonly [Kind in Command["kind"]]: CommandGen
   "add-webhook": unrelatedSkipReason,
   "remove-webhook": unrelatedSkipReason,
   "resume-webhook": unrelatedSkipReason,
+  "move-webhook": unrelatedSkipReason,
   "rotate-webhook": unrelatedSkipReason,
   "report-webhooks": unrelatedSkipReason,
 };

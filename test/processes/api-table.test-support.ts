@@ -301,6 +301,9 @@ export function buildApiTestTable(definition: MarketDefinition, isStandalone = f
     rowBuilderFor("POST /webhooks")("a webhook on this machine", "/webhooks", expectMalformed, {
       body: { url: "http://127.0.0.1:9/" },
     }),
+    rowBuilderFor("PATCH /webhooks/{id}")("a move to this machine", "/webhooks/7", expectMalformed, {
+      body: { url: "http://127.0.0.1:9/" },
+    }),
     rowBuilderFor("GET /webhooks")("all webhooks", "/webhooks", expectData([])),
     rowBuilderFor("DELETE /webhooks/{id}")("a missing webhook", "/webhooks/7", noWebhook),
     rowBuilderFor("POST /webhooks/{id}/resume")("a missing webhook", "/webhooks/7/resume", noWebhook),

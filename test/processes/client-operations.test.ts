@@ -19,7 +19,8 @@ test("the typed client manages webhooks, ships orders and imports items", async 
   const rotated = await client.rotateWebhook(id, { overlapSeconds: 60 });
   assert.ok(rotated.kind === "changed" && rotated.webhook.secret?.startsWith("whsec_"));
   assert.notEqual(rotated.webhook.secret, added.webhook.secret);
-  assert.equal((await client.removeWebhook(id)).kind, "changed");
+  assert.partialDeepStrictEqual(await client.moveWebhook(id, `${url}b`), { webhook: { id, url: `${url}b` } });
+  assert.partialDeepStrictEqual(await client.removeWebhook(id), { kind: "changed", webhook: { dropped: 0 } });
   assert.deepEqual(await client.webhooks(), []);
   for (const call of ["removeWebhook", "resumeWebhook", "rotateWebhook"] as const) {
     const missing = await client[call](7);

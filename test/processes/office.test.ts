@@ -311,7 +311,10 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
         .waitFor();
       await api("POST", "shoes", { name: "Rare", priceMinor: 1, quantity: 0 });
       await api("POST", "waiting-list", { name: "Rare", customer: htmlInjectionText });
-      await row(/Last error: .* failing/).waitFor();
+      await click("Change address");
+      await dialog.getByLabel("Address").fill(`${market.url}/moved`);
+      await click("Change it", dialog);
+      await row(/moved.*Last error: .* failing/).waitFor();
       await looksRight("webhooks");
       await show("Overview");
       await page.getByRole("alert").getByText("Changes are not reaching").waitFor();

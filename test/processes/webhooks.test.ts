@@ -63,11 +63,11 @@ test("after a customer is erased, pending webhook deliveries no longer contain t
   assert.doesNotMatch(bodies.slice(1).join("\n"), /erased-(ada|basket)/);
 });
 
-test("a webhook receiver that was down gets every change once and in order, although the leader and front-ends are killed", async (t) => {
+test("a webhook receiver that was down and has moved gets every change once and in order, although the leader and front-ends are killed", async (t) => {
   const market = sharedMarket();
   const { url } = market;
   const port = await choosePort();
-  const { stdout } = await market.run("webhook", "add", `http://127.0.0.1:${port}/changes`);
+  const { stdout } = await market.run("webhook", "add", `http://127.0.0.1:${await choosePort()}/`);
   const [, id = "", firstSecret = ""] =
     /^webhook (\d+) gets .*\nsecret .*: (whsec_\S+)\n$/.exec(stdout) ?? [];
   assert.notEqual(firstSecret, "", stdout);
@@ -93,6 +93,7 @@ test("a webhook receiver that was down gets every change once and in order, alth
   await eventually("a failed attempt", async () => {
     return (await call(`${url}/webhooks`)).body.includes('"status":"failing"');
   });
+  await runSuccessfully(market, "webhook", "move", id, `http://127.0.0.1:${port}/changes`);
   await market.killOrPauseLeader("kill");
   const receiver = await startReceiver({ after: (cleanup) => registerCleanup(t, cleanup) }, { port, secret });
   await eventually("the first deliveries", () => receiver.lines.length > 0, 30_000);
@@ -112,7 +113,12 @@ test("a webhook receiver that was down gets every change once and in order, alth
   await eventually("all deliveries", () => receiver.lines.length >= expected.length, 30_000);
   assert.deepEqual(receiver.lines, expected);
   assert.equal(await market.findReplicaDifferences("--deep"), "");
-  await runSuccessfully(market, "webhook", "remove", id);
+  await runSuccessfully(market, "webhook", "move", id, `http://127.0.0.1:${await choosePort()}/`);
+  dataOf(await call(`${url}/orders`, order));
+  const removal = (await market.run("webhook", "remove", id)).stdout;
+  const [, dropped, after = ""] =
+    /undelivered changes: (\d+); GET \/changes\?after=(\d+)/.exec(removal) ?? assert.fail(removal);
+  assert.equal(Number(dropped), (await changeIdsAfter(url, after)).length);
   assert.equal((await market.run("webhook", "list")).stdout, "no webhooks\n");
   assert.equal(await market.findReplicaDifferences("--deep"), "");
 });

@@ -13,6 +13,7 @@ const addCommand: fc.Arbitrary<CommandOf<"add-webhook">> = requestId.map((id) =>
   id,
   url: "https://shop.example/",
 }));
+const url = fc.constantFrom("https://shop.example/", "https://moved.example/");
 const singleWebhookCommand = fc.record({ id: requestId, webhook: webhookId });
 const reportCommand: fc.Arbitrary<CommandOf<"report-webhooks">> = fc
   .record(
@@ -23,6 +24,7 @@ const reportCommand: fc.Arbitrary<CommandOf<"report-webhooks">> = fc
       error: fc.constantFrom("status 500", "ECONNREFUSED"),
       isFinal: fc.boolean(),
       releases: fc.boolean(),
+      url,
     },
     { requiredKeys: ["webhook", "delivered", "accepted", "isFinal", "releases"], noNullPrototype: true },
   )
@@ -37,6 +39,12 @@ export const generator: CommandGenerator<typeof webhooks> = {
   "resume-webhook": {
     weight: 2,
     arbitrary: singleWebhookCommand.map((fields) => ({ kind: "resume-webhook", ...fields })),
+  },
+  "move-webhook": {
+    weight: 2,
+    arbitrary: fc
+      .tuple(singleWebhookCommand, url)
+      .map(([fields, url]) => ({ kind: "move-webhook", ...fields, url })),
   },
   "rotate-webhook": {
     weight: 2,

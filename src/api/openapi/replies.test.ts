@@ -122,6 +122,7 @@ test("every route has a successful reply that matches its OpenAPI description", 
   });
   await call(`POST /webhooks/${webhook.id}/rotate`, {});
   await call(`POST /webhooks/${webhook.id}/resume`);
+  await call(`PATCH /webhooks/${webhook.id}`, { url: `${webhook.url}moved` });
   await read("/webhooks");
   await call(`DELETE /webhooks/${webhook.id}`);
 

@@ -6,6 +6,7 @@ import { findItem, idempotencyKeyId, named, order, tick } from "../../app/fixtur
 import { type Command, latestRules } from "../../app/schema.ts";
 import { waitingListTable } from "../../features/waiting-lists/tables.ts";
 import { salesTable, toPublicSale } from "../../features/waiting-room/tables.ts";
+import { webhooksTable } from "../../features/webhooks/tables.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import { itemId, orderNumber, position } from "../../lib/units.ts";
 import { marketState, rowsOf } from "../../market/state/market.ts";
@@ -92,6 +93,16 @@ test("a point-in-time restore never reuses the number of an order that it drops,
   assert.deepEqual(kindsInJsonLines(restored.readRestoredFile("dropped-commands.jsonl")), ["add-webhook"]);
   assert.match(restored.restoreOutput, /1 × hold-made.*dropped-changes.jsonl/);
   assert.deepEqual((await restored.state.store.digest()).problems, []);
+});
+
+test("a point-in-time restore keeps a webhook's newest URL, and pauses it", async (t) => {
+  const shop = await ArchivedShop.create(t, 11);
+  await shop.run({ kind: "add-webhook", id: newRequestId(), url: "https://shop.example/" });
+  const [moment, webhook, url] = [Date.now(), shop.state.market.position, "https://moved.example/"];
+  await shop.run({ kind: "adopt-rules", version: 12 });
+  await shop.run({ kind: "move-webhook", id: newRequestId(), webhook, url });
+  const { market } = (await shop.restore(moment)).state;
+  assert.partialDeepStrictEqual(rowsOf(market, webhooksTable).all(), [{ url, failure: { isFinal: true } }]);
 });
 
 test("a restore that drops no orders keeps the rules version, so the previous release can still run the market", async (t) => {

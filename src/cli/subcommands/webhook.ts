@@ -1,4 +1,4 @@
-/** `webhook`: adds, lists, removes and resumes webhooks, and rotates their secrets, over the API of the running market. */
+/** `webhook`: adds, lists, moves, removes and resumes webhooks, and rotates their secrets, over the API. */
 
 import type { webhookSubcommands } from "../../features/webhooks/subcommands.ts";
 import { type ExitCode, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
@@ -10,13 +10,16 @@ interface Webhook {
   readonly id: number;
   readonly url: string;
   readonly status: string;
+  readonly delivered: number;
+  readonly dropped?: number;
+  readonly countIncomplete?: boolean;
   readonly error?: string;
   readonly secret?: string;
   readonly overlapEndsAt?: string;
 }
 
 interface WebhookRequest {
-  readonly method: "GET" | "POST" | "DELETE";
+  readonly method: "GET" | "POST" | "PATCH" | "DELETE";
   readonly path: string;
   readonly body?: object;
   /** Formats the API reply's data for printing without `--json`. */
@@ -24,7 +27,7 @@ interface WebhookRequest {
 }
 
 const usage =
-  "Usage: `webhook add URL`, `webhook list`, `webhook remove ID`, `webhook resume ID` or `webhook rotate ID [--overlap SECONDS]`.";
+  "Usage: `webhook add URL`, `webhook list`, `webhook move ID URL`, `webhook remove ID`, `webhook resume ID` or `webhook rotate ID [--overlap SECONDS]`.";
 
 function formatAddedWebhook(data: unknown): string {
   const { id, url, secret } = data as Webhook;
@@ -34,6 +37,18 @@ function formatAddedWebhook(data: unknown): string {
 function formatRotatedSecret(data: unknown): string {
   const { id, secret, overlapEndsAt } = data as Webhook;
   return `webhook ${id} has a new secret; the previous one also signs until ${overlapEndsAt}\nsecret (not shown again): ${secret}\n`;
+}
+
+function formatMovedWebhook(data: unknown): string {
+  const { id, url, status } = data as Webhook;
+  const when = status === "active" ? "now" : `after \`webhook resume ${id}\``;
+  return `webhook ${id} continues ${when}, with the same secret: ${url}\n`;
+}
+
+function formatRemovedWebhook(data: unknown): string {
+  const { id, delivered, dropped, countIncomplete } = data as Webhook;
+  const loss = `undelivered changes: ${dropped}${countIncomplete ? " or more" : ""}; GET /changes?after=${delivered} still lists them\n`;
+  return `webhook ${id} is removed\n${dropped || countIncomplete ? loss : ""}`;
 }
 
 function formatWebhookTable(data: unknown): string {
@@ -48,20 +63,21 @@ function formatWebhookTable(data: unknown): string {
 }
 
 function buildWebhookRequest(
-  [action, operand]: readonly string[],
+  [action, operand, url]: readonly string[],
   overlapSeconds: number | undefined,
 ): WebhookRequest {
   if (action !== "rotate" && overlapSeconds !== undefined)
     throw usageFailure("--overlap applies only to `webhook rotate`.");
   if (action === "list" && operand === undefined)
     return { method: "GET", path: "webhooks", text: formatWebhookTable };
-  if (operand === undefined) throw usageFailure(usage);
+  if (operand === undefined || (action === "move") !== (url !== undefined)) throw usageFailure(usage);
   if (action === "add")
     return { method: "POST", path: "webhooks", body: { url: operand }, text: formatAddedWebhook };
   if (!/^\d+$/.test(operand))
     throw usageFailure("The ID of a webhook must be a number. `webhook list` shows the IDs.", usage);
   const path = `webhooks/${operand}`;
-  if (action === "remove") return { method: "DELETE", path, text: () => `webhook ${operand} is removed\n` };
+  if (action === "remove") return { method: "DELETE", path, text: formatRemovedWebhook };
+  if (action === "move") return { method: "PATCH", path, body: { url }, text: formatMovedWebhook };
   if (action === "rotate")
     return { method: "POST", path: `${path}/rotate`, body: { overlapSeconds }, text: formatRotatedSecret };
   if (action === "resume")

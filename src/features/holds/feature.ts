@@ -209,11 +209,13 @@ const changeHoldCommand = command({
   affects(request, writeSet) {
     affectsHeldItems(request, writeSet);
     addLineItemsToWriteSet(request, writeSet);
+    const hold = tableIndexOf(writeSet.market, holdsTable).find(request.hold);
+    // A former name can add units of a held bundle, whose components may have changed since.
+    for (const { id } of hold?.lines ?? []) writeSet.addItem({ kind: "id", id });
     writeSet.forecast.revised.push(request.hold[0]);
     // Adding units to a waiting-list offer may bring its expiry forward. So assume that it can expire at the next tick
     // when predicting cache invalidations.
-    if (tableIndexOf(writeSet.market, holdsTable).find(request.hold)?.marks?.isOffer)
-      writeSet.forecast.shortestTimer = Math.min(writeSet.forecast.shortestTimer, 1);
+    if (hold?.marks?.isOffer) writeSet.forecast.shortestTimer = Math.min(writeSet.forecast.shortestTimer, 1);
   },
   work: (request) => unknownLinesWork + orderWork(request),
   workIn: (market, request) =>

@@ -6,7 +6,7 @@ import { defineRuleSet } from "../../market/rules.ts";
 import { adjustments, minRulesForAdjustments } from "../../market/tables/order-details.ts";
 import { hash, orderFields } from "../../market/values/field-codecs.ts";
 import { metadata } from "../../market/values/metadata.ts";
-import { integritySince, journalSince, salesSince } from "../../market/versions.ts";
+import { allocationsSince, integritySince, journalSince, salesSince } from "../../market/versions.ts";
 import { linesBody, requestedLines } from "../orders/order-request.ts";
 
 /**
@@ -120,6 +120,8 @@ export const holdRules = defineRuleSet(
     limitsAddedUnits: false,
     /** Whether an order also stores its hold's reference when the confirmation supplies a different one. */
     keepsHoldReference: false,
+    /** Whether a request about a hold may name a renamed item as the hold shows it. */
+    acceptsShownNames: false,
   },
   {
     [journalSince]: { activeHoldLinesMax: 100_000 },
@@ -129,5 +131,6 @@ export const holdRules = defineRuleSet(
       limitsAddedUnits: true,
       keepsHoldReference: true,
     },
+    [allocationsSince]: { acceptsShownNames: true },
   },
 );

@@ -12,7 +12,7 @@ import { type Market, rowsOf } from "../../market/state/market.ts";
 import { refusal, reply } from "../../market/state/reply.ts";
 import { putRow, removeRows } from "../../market/state/transaction.ts";
 import { singleItemWork } from "../../market/values/work.ts";
-import { accessSince, journalSince } from "../../market/versions.ts";
+import { accessSince, allocationsSince, journalSince } from "../../market/versions.ts";
 import { webhookEvents } from "./events.ts";
 import { secretOverlapSeconds } from "./overlap.ts";
 import { expireWebhookClaims, recordReport, webhookReport } from "./reports.ts";
@@ -101,6 +101,27 @@ const resumeCommand = command({
 });
 
 /**
+ * Changes a webhook's URL. The new receiver gets every change after `delivered`, signed with the same secret. The old
+ * receiver's failure is cleared, but a restore's pause is not: the original market may still be delivering.
+ */
+const moveCommand = command({
+  ...changeCommandDefaults,
+  since: allocationsSince,
+  kind: "move-webhook",
+  code: 249,
+  body: { ...changeCommandDefaults.body, url: webhookUrl },
+  decide(transaction, { webhook: id, url }) {
+    const found = rowsOf(transaction.market, webhooksTable).get(id);
+    if (found === undefined) return { reason: "webhook-not-found" } as const;
+    const { failure, ...resumed } = found;
+    const webhook = { ...(failure?.error === stoppedByRestoreError ? found : resumed), url };
+    putRow(transaction, webhooksTable, webhook);
+    return { kind: "webhook-changed", webhook } as const;
+  },
+  describe: ({ webhook, url }) => `move webhook ${webhook} to ${url}`,
+});
+
+/**
  * Replaces a webhook's signing secret. The replaced secret stays valid for `overlapSeconds`, and any older one expires
  * immediately.
  */
@@ -136,6 +157,7 @@ const reportCommand = command({
   ...commandDefaults,
   kind: "report-webhooks",
   code: 33,
+  since: ({ reports }) => (reports.some(({ url }) => url !== undefined) ? allocationsSince : journalSince),
   from: "frontend",
   body: {
     /**
@@ -170,19 +192,20 @@ const webhooksQuery = query({
 });
 
 /**
- * Keeps a point-in-time restore from reviving removed webhooks or old secrets. Returns commands that replay the webhook
- * removals and secret rotations made after the restore point. `market` is the restored state, and `newest` is the
+ * Keeps a point-in-time restore from reviving removed webhooks, old URLs or old secrets. Returns commands that replay
+ * the removals, moves and rotations made after the restore point. `market` is the restored state, and `newest` is the
  * latest known state.
  */
-function repeatRemovalsAndRotations(market: Market, newest: Market): readonly AnyCommand[] {
+function repeatWebhookChanges(market: Market, newest: Market): readonly AnyCommand[] {
   return rowsOf(market, webhooksTable)
     .all()
     .flatMap((row) => {
       const now = rowsOf(newest, webhooksTable).get(row.id);
       if (now === undefined) return [{ kind: "remove-webhook", webhook: row.id }];
+      const moves = now.url === row.url ? [] : [{ kind: "move-webhook", webhook: row.id, url: now.url }];
       return currentSecretPosition(now) === currentSecretPosition(row)
-        ? []
-        : [{ kind: "rotate-webhook", webhook: row.id, overlapSeconds: 0 }];
+        ? moves
+        : [...moves, { kind: "rotate-webhook", webhook: row.id, overlapSeconds: 0 }];
     });
 }
 
@@ -190,13 +213,13 @@ export const webhooks = {
   name: "webhooks",
   rules: webhookRules,
   tables: [webhooksTable],
-  commands: [addCommand, removeCommand, resumeCommand, reportCommand, rotateCommand],
+  commands: [addCommand, removeCommand, resumeCommand, reportCommand, rotateCommand, moveCommand],
   queries: [webhooksQuery],
   subcommands: webhookSubcommands,
   settings: webhookSettings,
   events: webhookEvents,
   tick: { changes: [], affects: affectsNoItems, run: expireWebhookClaims },
-  rewind: { carryOver: repeatRemovalsAndRotations },
+  rewind: { carryOver: repeatWebhookChanges },
   paused: (market) =>
     rowsOf(market, webhooksTable)
       .all(({ failure }) => failure?.error === stoppedByRestoreError)

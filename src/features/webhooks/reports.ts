@@ -12,7 +12,7 @@ import type { Transaction } from "../../market/state/transaction.ts";
 import { putRow } from "../../market/state/transaction.ts";
 import { text } from "../../market/values/field-codecs.ts";
 import type { WebhookRow } from "./tables.ts";
-import { webhookRules, webhooksTable } from "./tables.ts";
+import { webhookRules, webhooksTable, webhookUrl } from "./tables.ts";
 
 export const webhookReport = record("a report on a webhook", {
   webhook: varint<Position>(),
@@ -29,16 +29,18 @@ export const webhookReport = record("a report on a webhook", {
    * position can have many changes.
    */
   accepted: flag(8),
+  /** Where the front-end delivers to. Absent under rules in which webhooks cannot move. */
+  url: optional(16, webhookUrl),
 });
 export type WebhookReport = CodecValue<typeof webhookReport>;
 
 /**
  * Applies a front-end's report on its webhook deliveries. The report is ignored if the webhook was removed, has failed
- * permanently, or is now delivered by another front-end.
+ * permanently, has moved, or is now delivered by another front-end.
  */
 export function recordReport(transaction: Transaction, frontend: number, report: WebhookReport): void {
   const row = rowsOf(transaction.market, webhooksTable).get(report.webhook);
-  if (row === undefined || row.failure?.isFinal === true) return;
+  if (row === undefined || row.failure?.isFinal === true || (report.url ?? row.url) !== row.url) return;
   if (row.claim !== undefined && row.claim.frontend !== frontend) return;
   putRow(transaction, webhooksTable, applyReport(transaction, row, frontend, report));
 }

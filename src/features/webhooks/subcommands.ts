@@ -6,7 +6,7 @@ import { secretOverlapSeconds } from "./overlap.ts";
 export const webhookSubcommands = {
   webhook: {
     summary: "send every change of the market to a URL, see docs/webhooks.md",
-    operands: ["add|list|remove|resume|rotate", "[URL|ID]"],
+    operands: ["add|list|move|remove|resume|rotate", "[URL|ID]", "[URL]"],
     flags: {
       overlap: integer(
         "SECONDS",
@@ -18,6 +18,7 @@ export const webhookSubcommands = {
     },
     notes: [
       "`add URL` prints the secret with which deliveries are signed. It is not shown again.",
+      "`move ID URL` changes the address, and keeps the secret and the undelivered changes.",
       "`resume ID` continues after a failure, with the first change that the receiver lacks.",
       "`rotate ID` prints a new secret. Give it to the receiver before the overlap ends.",
     ],

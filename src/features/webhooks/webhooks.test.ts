@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import fc from "fast-check";
 import { at, goods, openShop, requestIdInSession, type Shop, tick } from "../../app/fixture.test-support.ts";
 import type { Command } from "../../app/schema.ts";
 import { requiredRules, restoreMarket } from "../../app/schema.ts";
@@ -8,7 +9,7 @@ import { position } from "../../lib/units.ts";
 import { counters, marketState, rowsOf } from "../../market/state/market.ts";
 import type { WebhookReport } from "./reports.ts";
 import type { WebhookRow } from "./tables.ts";
-import { webhooksTable } from "./tables.ts";
+import { stoppedByRestoreError, webhooksTable } from "./tables.ts";
 
 const url = "https://shop.example/changes";
 
@@ -143,4 +144,44 @@ test("a market accepts at most 20 webhooks, and none under rules version 3", () 
   assert.partialDeepStrictEqual(remove(22), { refusal: { reason: "webhook-not-found" } });
   assert.equal(rowsOf(shop.market, webhooksTable).all().length, 19);
   assert.equal(openShop(goods, 3).runOne({ ...more, id: requestIdInSession(0) }).kind, "refused");
+});
+
+test("whatever moves and late reports there are, only the current receiver advances or stops a webhook", () => {
+  const step = fc.tuple(fc.constantFrom("move", "accept", "gone"), fc.constantFrom(url, `${url}/2`));
+  const property = fc.property(fc.array(step, { minLength: 12 }), (steps) => {
+    const shop = openShop();
+    const webhook = addWebhook(shop, 0).id;
+    let [current, received, isStopped] = [url, webhook, false];
+    for (const [i, [action, to]] of steps.entries()) {
+      const delivered = shop.market.position;
+      if (action === "move") {
+        shop.runOne({ kind: "move-webhook", id: requestIdInSession(i + 1), webhook, url: to });
+        [current, isStopped] = [to, false];
+      } else {
+        const isFinal = action === "gone";
+        sendReport(shop, 1, {
+          webhook,
+          url: to,
+          delivered,
+          ...(isFinal && { isFinal, error: "status 410" }),
+        });
+        if (to === current && !isStopped) [received, isStopped] = [delivered, isFinal];
+      }
+      const row = rowsOf(shop.market, webhooksTable).get(webhook);
+      assert.deepEqual(
+        [row?.url, row?.delivered, row?.failure !== undefined],
+        [current, received, isStopped],
+      );
+    }
+  });
+  fc.assert(property, { numRuns: 30 });
+});
+
+test("a move needs rules 12, and does not end a restore's pause", () => {
+  const shop = openShop();
+  const webhook = addWebhook(shop, 0).id;
+  const paused = sendReport(shop, 1, { webhook, error: stoppedByRestoreError, isFinal: true });
+  const move = { kind: "move-webhook", id: requestIdInSession(1), webhook, url: `${url}/2` } as const;
+  assert.partialDeepStrictEqual(shop.runOne(move), { webhook: { ...paused, url: move.url } });
+  assert.equal(requiredRules(move), 12);
 });

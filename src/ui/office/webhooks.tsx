@@ -44,12 +44,21 @@ export function WebhooksScreen(): JSX.Element {
       done("The deliveries are tried again.");
     };
     const remove = async (): Promise<string> => {
-      await request("DELETE", `webhooks/${id}`);
-      return "The webhook is removed.";
+      const { dropped, countIncomplete } = (await request<Webhook>("DELETE", `webhooks/${id}`)).data;
+      const loss = ` Undelivered changes: ${dropped}${countIncomplete ? " or more" : ""}.`;
+      return `The webhook is removed.${dropped || countIncomplete ? loss : ""}`;
+    };
+    const move = async (body: object): Promise<string> => {
+      await request("PATCH", `webhooks/${id}`, body);
+      return "The address is changed.";
     };
     return (
       <div class="row">
         {status !== "active" && <ActionButton label="Try now" run={resume} />}
+        <DialogButton label="Change address" submit="Change it" run={move}>
+          <Field label="Address" name="url" type="url" value={url} required />
+          <p>It gets the undelivered changes too. The secret stays the same.</p>
+        </DialogButton>
         <DialogButton
           label="New secret"
           submit="Make it"
@@ -58,7 +67,8 @@ export function WebhooksScreen(): JSX.Element {
           <p>The present secret signs too for another day. Give the new one to {url} before then.</p>
         </DialogButton>
         <DialogButton label="Remove" kind="danger" run={remove}>
-          <p>Nothing more is sent to {url}.</p>
+          <p>Nothing more is sent to {url}, not even the undelivered changes.</p>
+          <p>If the receiver has moved, change the address instead.</p>
         </DialogButton>
       </div>
     );

@@ -191,6 +191,15 @@ function endSeason(shop: HistoryWriter): void {
   });
 }
 
+/** Renames a held item, and adds a unit under the name that the hold shows. */
+function renameHeldItem(shop: HistoryWriter): void {
+  const [name, hold] = [addItem(shop, "Mug", 5), newId(shop)];
+  shop.send({ kind: "hold", hold, shape: "single", lines: [named(name, 1)], ...holdLimits });
+  shop.send({ kind: "edit-item", item: byName(name), texts: { name: `Cup ${shop.rules}` } });
+  shop.send({ kind: "change-hold", hold, lines: [named(name, 2)], unitsMax: 100 });
+  shop.send({ kind: "confirm-hold", hold });
+}
+
 /** Sells a bundle that contains a download, and returns it to a shelf. */
 function sellDownload(shop: HistoryWriter): void {
   const [download, bundle] = [addItem(shop, "Film", 9), addItem(shop, "Tasting", 9)];
@@ -265,6 +274,9 @@ function administer(shop: HistoryWriter): void {
     shop.send({ kind: "report-webhooks", frontend: 1, reports: [each] });
   shop.send({ kind: "resume-webhook", webhook });
   shop.send({ kind: "rotate-webhook", webhook, overlapSeconds: 60 });
+  shop.send({ kind: "move-webhook", webhook, url: "https://moved.example/" });
+  for (const url of ["https://shop.example/", "https://moved.example/"])
+    shop.send({ kind: "report-webhooks", frontend: 1, reports: [{ ...report, error: "status 500", url }] });
   shop.send({ kind: "remove-webhook", webhook });
 }
 
@@ -323,6 +335,7 @@ export function continueHistory(earlierEntries: readonly Uint8Array[]): readonly
   sellOut(shop);
   endSeason(shop);
   sellDownload(shop);
+  if (shop.rules >= 12) renameHeldItem(shop);
   runSale(shop);
   administer(shop);
   keepAfterRestore(shop);

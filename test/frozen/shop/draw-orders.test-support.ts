@@ -20,6 +20,8 @@ export function drawPurchase(shop: HistoryWriter) {
     label: `VAT ${rate} %`,
     amountMinor: Math.round((base * rate) / (included ? 100 + rate : 100)),
     ...included,
+    ...(shop.rules >= 12 &&
+      shop.oneIn(3) && { taxableMinor: included ? Math.round((base * 100) / (100 + rate)) : base }),
   });
   const discount = (base: number): Adjustment => ({
     kind: "discount",
@@ -109,9 +111,17 @@ function drawReturn(shop: HistoryWriter, { units, refundable }: Inspected) {
   };
 }
 
+const drawPaidElsewhere = (shop: HistoryWriter) =>
+  shop.rules >= 12 && shop.oneIn(4) && { paidElsewhere: !shop.oneIn(4) };
+
 const returnUnits: Step = (shop, seen) => {
   if (seen.units.length > 0)
-    shop.send({ kind: "return-units", order: seen.order, ...drawReturn(shop, seen) });
+    shop.send({
+      kind: "return-units",
+      order: seen.order,
+      ...drawReturn(shop, seen),
+      ...drawPaidElsewhere(shop),
+    });
 };
 
 const exchange: Step = (shop, seen) => {
@@ -136,7 +146,7 @@ const refund: Step = (shop, { order, state, refundable, owed }) => {
     { refundMinor: drawAmount(shop, state.order.lines[line]?.priceMinor ?? 0), line },
     { refundMinor: shop.pick([100, 345, 690]), of: "shipping" },
   ]);
-  shop.send({ kind: "refund", order, ...request, ...drawReference(shop) });
+  shop.send({ kind: "refund", order, ...request, ...drawReference(shop), ...drawPaidElsewhere(shop) });
 };
 
 /** Records a reversed refund again: unchanged, in halves, or with a misplaced decimal point. */
@@ -217,7 +227,7 @@ const annotate: Step = (shop, { order }) => {
 };
 
 const cancel: Step = (shop, { order }) => {
-  shop.send({ kind: "cancel", order, ...(shop.oneIn(4) && { writeOff: true }) });
+  shop.send({ kind: "cancel", order, ...(shop.oneIn(4) && { writeOff: true }), ...drawPaidElsewhere(shop) });
 };
 
 const weights: readonly (readonly [Step, number])[] = [

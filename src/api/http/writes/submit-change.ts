@@ -1,6 +1,6 @@
 /** The steps that all write requests share: read the body, submit a command, and answer with the result. */
 
-import { type IdentifiedCommand, schema } from "../../../app/schema.ts";
+import { type Decision, type IdentifiedCommand, schema } from "../../../app/schema.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
 import {
   type BufferedHttpContext,
@@ -50,6 +50,8 @@ export interface AnswerOptions {
   readonly delayMs?: number;
   /** Extra fields for the `data` object of a successful reply. */
   readonly replyFields?: object;
+  /** Reads `replyFields` that depend on the market's reply. The change is made, so if this fails, they are left out. */
+  readonly readFields?: (reply: Decision) => Promise<object>;
   /**
    * If set, the reply to a repeated request shows the order as it is now, including any cancellation or returns. By
    * default it shows the order as it was placed.
@@ -66,7 +68,7 @@ export function submitChange(
   createCommand: CommandFactory,
   answering: AnswerOptions = {},
 ): void {
-  const { delayMs = 0, showsCurrentOrder } = answering;
+  const { delayMs = 0, showsCurrentOrder, readFields } = answering;
   const nowMs = context.now();
   const identity = identifyRequest(context, http, nowMs, "single");
   if ("status" in identity) return rejectChange(context, http, identity, counts, 1);
@@ -75,7 +77,14 @@ export function submitChange(
     context.changeMonitor.recordLatency(settledMs, settledMs - nowMs);
     const answer = (result: ChangeResult): void => {
       countResult(counts, result);
-      answerChange(context, http, identity, result, settledMs - nowMs, answering);
+      const orderMs = settledMs - nowMs;
+      if (readFields === undefined || result.kind === "problem")
+        return answerChange(context, http, identity, result, orderMs, answering);
+      return void readFields(result.reply)
+        .catch(() => ({}))
+        .then((replyFields) =>
+          answerChange(context, http, identity, result, orderMs, { ...answering, replyFields }),
+        );
     };
     const conclude = (): void =>
       runRequestStep(http, () => determineResult(context, settlement, identity, answer, showsCurrentOrder));

@@ -1,9 +1,10 @@
 /**
- * The HTTP routes that add, list, remove and resume webhooks and rotate their secrets. Also describes a delivery for
+ * The HTTP routes that add, list, move, remove and resume webhooks and rotate their secrets. Also describes a delivery for
  * OpenAPI.
  */
 
 import { randomInt } from "node:crypto";
+import type { Decision } from "../../../app/schema.ts";
 import { secretOverlapSeconds } from "../../../features/webhooks/overlap.ts";
 import { webhookSettings } from "../../../features/webhooks/settings.ts";
 import type { WebhookRow } from "../../../features/webhooks/tables.ts";
@@ -18,7 +19,7 @@ import { allowOperators } from "../../http/request/caller.ts";
 import { rejectRequest } from "../../http/request/http-context.ts";
 import type { WriteCounterDefinition } from "../../http/request/metrics.ts";
 import { describeValue, malformed } from "../../http/request/problem.ts";
-import type { Call } from "../../http/route.ts";
+import type { Call, NewCommand } from "../../http/route.ts";
 import { noBody, route, submit } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { integerIn } from "../../http/schemas/fields.ts";
@@ -26,6 +27,7 @@ import { describe, field, invalid, mustBe, object, optional } from "../../http/s
 import {
   anyChange,
   array,
+  boolean,
   data,
   integer,
   namedSchema,
@@ -37,6 +39,7 @@ import {
 import type { PathParameter } from "../../http/schemas/url.ts";
 import { allDigits } from "../../http/schemas/url.ts";
 import type { ViewContext } from "../../http/writes/change-context.ts";
+import { countDropped } from "./feed-pages.ts";
 import { webhookSecret } from "./signature.ts";
 import { LazyDeliveries } from "./webhook-deliveries.ts";
 
@@ -65,7 +68,17 @@ const webhookFields = {
 };
 const failureFields = { error: string, failingSince: timestamp };
 const overlapEndsAt = describe("Until then, deliveries are also signed with the previous secret.", timestamp);
-const webhookReply = namedSchema("Webhook", reply(webhookFields, { ...failureFields, overlapEndsAt }));
+const removalFields = {
+  dropped: describe(
+    "After a removal: the number of changes after `delivered`. The feed keeps them.",
+    integer,
+  ),
+  countIncomplete: describe("More than `dropped` may be undelivered.", boolean),
+};
+const webhookReply = namedSchema(
+  "Webhook",
+  reply(webhookFields, { ...failureFields, overlapEndsAt, ...removalFields }),
+);
 
 /** Validates a webhook's URL, and normalises it according to the URL standard. */
 const webhookUrlField = field(
@@ -105,31 +118,35 @@ const privateAddressProblem = malformed(
 const allowsPrivateAddresses = ({ config }: RouteContext): boolean =>
   readSettingValues(webhookSettings, config).allowsPrivateWebhooks;
 
-function addWebhook(call: Call<undefined, unknown, { readonly url: URL }>): void {
+const addressBody = object("a webhook", { url: webhookUrlField });
+
+function submitIfAddressAllowed(
+  call: Call<unknown, unknown, { readonly url: URL }>,
+  command: NewCommand,
+): void {
   const { url } = call.body;
-  const add = (): void => submit(call, { kind: "add-webhook", url: url.href });
-  if (allowsPrivateAddresses(call.context)) return add();
+  if (allowsPrivateAddresses(call.context)) return submit(call, command);
   // Loaded on demand, because most markets have no webhooks.
   return void import("./address-guard.ts")
     .then((guard) => guard.hostIsRefusedAddress(url, guard.publicAddressCheck()))
     .catch(() => true)
-    .then((isRefused) => (isRefused ? rejectRequest(call.http, privateAddressProblem) : add()));
+    .then((isRefused) =>
+      isRefused ? rejectRequest(call.http, privateAddressProblem) : submit(call, command),
+    );
 }
 
 const webhookChangeCounter: WriteCounterDefinition = {
   name: "bazaar_webhook_changes_total",
-  help: "Answered requests to add, remove or resume webhooks by outcome.",
+  help: "Answered requests to add, change or remove webhooks by outcome.",
 };
 
-const webhookChangeOptions = (kind: "remove-webhook" | "resume-webhook", summary: string) =>
+const webhookChangeOptions = (kind: `${"move" | "remove" | "resume"}-webhook`) =>
   ({
-    summary,
     allow: allowOperators(),
     parameter: webhookIdParameter,
     body: noBody,
     reply: data(webhookReply),
     changes: { commands: [kind], counter: webhookChangeCounter },
-    handle: (call: Call<Position>) => submit(call, { kind, webhook: call.parameter }),
   }) as const;
 
 const requiredHeader = (name: string, description: string) => ({
@@ -188,19 +205,37 @@ export const api = featureApi({
       summary:
         "Add a webhook: a URL that gets every further change by POST, signed as Standard Webhooks says. Only this reply contains the secret.",
       allow: allowOperators(),
-      body: object("a webhook", { url: webhookUrlField }),
+      body: addressBody,
       reply: data(reply({ ...webhookFields, secret: string })),
       changes: { commands: ["add-webhook"], counter: webhookChangeCounter },
-      handle: addWebhook,
+      handle: (call) => submitIfAddressAllowed(call, { kind: "add-webhook", url: call.body.url.href }),
     }),
-    route("DELETE /webhooks/:id", webhookChangeOptions("remove-webhook", "Remove a webhook.")),
-    route(
-      "POST /webhooks/:id/resume",
-      webhookChangeOptions(
-        "resume-webhook",
-        "Try to deliver again now, beginning with the first change that the receiver lacks.",
-      ),
-    ),
+    route("PATCH /webhooks/:id", {
+      ...webhookChangeOptions("move-webhook"),
+      summary:
+        "Change a webhook's URL. The new one gets every change after `delivered`, with the same secret.",
+      body: addressBody,
+      handle: (call) =>
+        submitIfAddressAllowed(call, {
+          kind: "move-webhook",
+          webhook: call.parameter,
+          url: call.body.url.href,
+        }),
+    }),
+    route("DELETE /webhooks/:id", {
+      ...webhookChangeOptions("remove-webhook"),
+      summary: "Remove a webhook, and count the changes that it has not received.",
+      handle(call) {
+        const readFields = async (done: Decision): Promise<object> =>
+          "webhook" in done ? await countDropped(call.context, done.webhook.delivered, done.position) : {};
+        submit(call, { kind: "remove-webhook", webhook: call.parameter }, { readFields });
+      },
+    }),
+    route("POST /webhooks/:id/resume", {
+      ...webhookChangeOptions("resume-webhook"),
+      summary: "Try to deliver again now, beginning with the first change that the receiver lacks.",
+      handle: (call) => submit(call, { kind: "resume-webhook", webhook: call.parameter }),
+    }),
     route("POST /webhooks/:id/rotate", {
       summary:
         "Give a webhook a new secret, which only this reply contains. During the overlap, deliveries are signed with the previous secret too.",

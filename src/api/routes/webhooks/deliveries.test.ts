@@ -24,6 +24,7 @@ test("while a market is idle, webhook delivery polls for changes only every few 
     onAnswer({ kind: "rows", correlationId: 0, position: market.position, ...market.rows(query) }, false);
   };
   const replicas: DeliveriesOwner["replicas"] & { isWorkIdle: boolean } = {
+    rules: undefined,
     hasWork: true,
     isWorkIdle: true,
     admission: () => "open",

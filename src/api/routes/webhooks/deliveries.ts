@@ -12,15 +12,17 @@ import { currentSecretPosition, webhookRow } from "../../../features/webhooks/ta
 import type { Random } from "../../../lib/random.ts";
 import { type Position, position } from "../../../lib/units.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
+import { allocationsSince } from "../../../market/versions.ts";
 import type { ProcessEvent } from "../../../protocol/process.ts";
-import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import type { FeatureSample } from "../../http/feature-api.ts";
 import type { ChangePage } from "../../http/pages/render-change-page.ts";
 import { tryReadReply, tryReadRows } from "../../http/reads/decoding.ts";
 import { askReplicas, freshnessAt } from "../../http/reads/read-services.ts";
+import { hasRulesVersion } from "../../http/request/has-rules.ts";
 import type { ReplicaClient } from "../../http/services/replica-client.ts";
 import type { ConnectionOptions } from "./allowed-connection.ts";
 import { type AttemptCounts, Delivery, type WebhookMessage } from "./delivery.ts";
+import { readFeedPage } from "./feed-pages.ts";
 import { webhookLimits } from "./limits.ts";
 import { type AttemptResult, ReceiverClient } from "./receiver.ts";
 import { signDelivery, signingSecretPositions } from "./signature.ts";
@@ -30,7 +32,7 @@ export interface DeliveriesOwner {
   readonly frontend: number;
   readonly replicas: Pick<
     ReplicaClient,
-    "ask" | "askList" | "submit" | "admission" | "hasWork" | "isWorkIdle"
+    "ask" | "askList" | "submit" | "admission" | "hasWork" | "isWorkIdle" | "rules"
   >;
   readonly renderer: Renderer;
   readonly connections: ConnectionOptions;
@@ -64,10 +66,10 @@ export class Deliveries {
   #inRound = false;
   #stopped = false;
   /**
-   * The position at which this front-end's last progress report was applied. Webhooks are never read from an earlier
-   * state.
+   * The position of this front-end's last progress report or read of the webhooks. They are never read from an earlier
+   * state, which could bring back a former URL.
    */
-  #lastReportPosition = position(0);
+  #lastSeenPosition = position(0);
   #failedWebhookCount = 0;
   readonly #endedDeliveryCounts = { delivered: 0, failed: 0 };
 
@@ -105,8 +107,8 @@ export class Deliveries {
   stop(): void {
     if (this.#stopped) return;
     this.#stopped = true;
-    const reports = Array.from(this.#runningDeliveries.values(), ({ delivery, reported }) =>
-      delivery.buildReport(reported, true),
+    const reports = Array.from(this.#runningDeliveries.values(), (running) =>
+      this.#buildReport(running, true),
     );
     for (const webhook of this.#runningDeliveries.keys()) this.#endDelivery(webhook);
     void this.#submitReports(reports);
@@ -149,7 +151,7 @@ export class Deliveries {
         // announced.
         if (!this.#owner.replicas.isWorkIdle) return await this.#readLatest(after);
       }
-      const page = await this.#readPage(after, after);
+      const page = await readFeedPage(this.#owner, after, after);
       // The encoded rows begin with their count, so a first byte of 0 means an empty page.
       hasCaughtUp = page?.rows[0] === 0;
       return page;
@@ -179,10 +181,10 @@ export class Deliveries {
     await this.#reportProgress(claims);
   }
 
-  /** Ends deliveries to webhooks that were removed, have failed, or belong to another front-end. */
+  /** Ends deliveries to webhooks that were removed, have failed or moved, or belong to another front-end. */
   #endObsoleteDeliveries(webhooks: readonly WebhookRow[]): void {
-    for (const [webhook, { delivery }] of this.#runningDeliveries) {
-      const row = webhooks.find(({ id }) => id === webhook);
+    for (const [webhook, { delivery, row: known }] of this.#runningDeliveries) {
+      const row = webhooks.find(({ id, url }) => id === webhook && url === known.url);
       if (row?.failure?.isFinal === true) {
         const { error } = row.failure;
         this.#owner.emit({ kind: "webhook-failed", webhook, error });
@@ -202,14 +204,11 @@ export class Deliveries {
     const renews = nowMs >= this.#nextRenewalMs;
     const sent = Array.from(this.#runningDeliveries.values())
       .filter(({ delivery, reported }) => renews || delivery.hasUnreportedAttempts(reported))
-      .map((running) => {
-        const { delivery, reported } = running;
-        return {
-          running,
-          attempts: { ...delivery.attemptCounts },
-          report: delivery.buildReport(reported, false),
-        };
-      });
+      .map((running) => ({
+        running,
+        attempts: { ...running.delivery.attemptCounts },
+        report: this.#buildReport(running, false),
+      }));
     const reports = [...claims, ...sent.map(({ report }) => report)];
     if (reports.length > 0 && !(await this.#submitReports(reports))) return;
     for (const { running, attempts, report } of sent) {
@@ -232,6 +231,12 @@ export class Deliveries {
     this.#endDelivery(webhook);
   }
 
+  /** The report names the URL, so that the market ignores what a former receiver has accepted or refused. */
+  #buildReport({ delivery, reported, row: { url } }: RunningDelivery, releases: boolean): WebhookReport {
+    const report = delivery.buildReport(reported, releases);
+    return hasRulesVersion(this.#owner.replicas.rules, allocationsSince) ? { ...report, url } : report;
+  }
+
   /** Submits progress reports as one command. Resolves to whether the market has applied it. */
   #submitReports(reports: readonly WebhookReport[]): Promise<boolean> {
     const { replicas, frontend, now } = this.#owner;
@@ -241,16 +246,18 @@ export class Deliveries {
     return new Promise((resolve) => {
       replicas.submit(nowMs, command, ({ outcome }) => {
         const reply = outcome.kind === "reply" ? tryReadReply(outcome.reply) : undefined;
-        if (reply !== undefined) this.#lastReportPosition = reply.position;
+        if (reply !== undefined) this.#lastSeenPosition = reply.position;
         resolve(reply !== undefined);
       });
     });
   }
 
   async #readWebhooks(): Promise<readonly WebhookRow[] | undefined> {
-    const freshness = freshnessAt(this.#lastReportPosition);
+    const freshness = freshnessAt(this.#lastSeenPosition);
     const found = await askReplicas(this.#owner, { kind: "webhooks" }, freshness, "replica");
-    return found.kind === "rows" ? tryReadRows(found.rows, webhookRow) : undefined;
+    if (found.kind !== "rows") return undefined;
+    this.#lastSeenPosition = found.position;
+    return tryReadRows(found.rows, webhookRow);
   }
 
   #startDelivery(row: WebhookRow): void {
@@ -299,20 +306,7 @@ export class Deliveries {
 
   async #readLatest(after: Position): Promise<ChangePage | undefined> {
     const barrier = await askReplicas(this.#owner, { kind: "position" }, { kind: "latest" }, "leader");
-    return barrier.kind === "rows" ? await this.#readPage(after, barrier.position) : undefined;
-  }
-
-  /** Reads a page of changes from a state that includes the position `atLeast`. */
-  #readPage(after: Position, atLeast: Position): Promise<ChangePage | undefined> {
-    const { replicas, now } = this.#owner;
-    const withinMs = requestTimeouts.readDeadlineMs;
-    const query = { kind: "changes", after, limit: webhookLimits.page, withinMs } as const;
-    return new Promise((resolve) => {
-      replicas.askList(query, freshnessAt(atLeast), now() + withinMs, (found) => {
-        const isPage = found.kind === "rows" && found.next !== undefined;
-        resolve(isPage ? { rows: found.rows, next: position(found.next as number) } : undefined);
-      });
-    });
+    return barrier.kind === "rows" ? await readFeedPage(this.#owner, after, barrier.position) : undefined;
   }
 }
 

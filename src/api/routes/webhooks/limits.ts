@@ -11,6 +11,8 @@ export const webhookLimits = {
   idleMs: 500,
   /** How many changes are read in one page. */
   page: 100,
+  /** A removal stops counting its undelivered changes here, so that it is answered soon. */
+  countedChanges: 10_000,
   /**
    * A delivery attempt fails if the reply is not complete within this time. Standard Webhooks recommends 15 to 30 s.
    */

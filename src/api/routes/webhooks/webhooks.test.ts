@@ -16,6 +16,7 @@ import {
   type World,
   withIdempotencyKey,
 } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import { webhookLimits } from "./limits.ts";
 import { startReceiver } from "./receiver-example.test-support.ts";
 import { signDelivery } from "./signature.ts";
 
@@ -39,6 +40,13 @@ async function addWebhook(world: World, url: string, headers = {}): Promise<Webh
 
 const listWebhooks = async (world: World): Promise<readonly Webhook[]> =>
   (await world.get("/webhooks")).body.list as unknown as readonly Webhook[];
+
+const moveWebhook = (world: World, id: number, url: string, headers = {}) =>
+  world.get(`/webhooks/${id}`, {
+    method: "PATCH",
+    headers: { "content-type": "application/json", ...headers },
+    body: JSON.stringify({ url }),
+  });
 
 async function changeIds(world: World, after: number): Promise<readonly string[]> {
   const response = await fetch(`${world.url}/changes?after=${after}&limit=1000`);
@@ -238,6 +246,10 @@ test("webhooks can be added, listed and removed, and only the reply that adds on
       [400, "malformed"],
       String(url),
     );
+  assert.match(
+    (await moveWebhook(world, 7, "http://127.0.0.1/", token)).body.error?.message ?? "",
+    /--allow-private-webhooks/,
+  );
   const missing = await world.get("/webhooks/7", { method: "DELETE", headers: token });
   assert.deepEqual(statusAndReason(missing), [404, "webhook-not-found"]);
   const malformed = await world.get("/webhooks/x", { method: "DELETE", headers: token });
@@ -252,4 +264,47 @@ test("webhooks can be added, listed and removed, and only the reply that adds on
   assert.deepEqual([only?.url, only?.secret, others.length], [url, undefined, 0]);
   assert.equal((await open.get(`/webhooks/${added.id}`, { method: "DELETE" })).status, 200);
   assert.deepEqual(await listWebhooks(open), []);
+});
+
+test("a webhook that moves during an attempt sends its undelivered changes to the new URL, with the same secret", async (t) => {
+  const world = await startWorldForTest(t, { allowsPrivateWebhooks: true });
+  const attempts: ServerResponse[] = [];
+  const former = createServer((_, response) => attempts.push(response)).listen(0, "127.0.0.1");
+  t.after(() => former.close().closeAllConnections());
+  await once(former, "listening");
+  const {
+    id,
+    url,
+    secret = "",
+  } = await addWebhook(world, `http://127.0.0.1:${(former.address() as AddressInfo).port}/`);
+  await world.post("/orders/batch", { orders: Array(3).fill(oneFishOrder) });
+  const port = await choosePort();
+  const receiver = await startReceiver(t, { port, secret });
+  await until("an attempt", () => attempts.length > 0);
+  const earlier = await moveWebhook(world, id, url, withIdempotencyKey("k"));
+  assert.equal((await moveWebhook(world, id, `http://127.0.0.1:${port}/`)).status, 200);
+  // Neither a late retry nor the former receiver's last word undoes the move.
+  assert.deepEqual((await moveWebhook(world, id, url, withIdempotencyKey("k"))).body, earlier.body);
+  attempts[0]?.writeHead(410).end();
+  await until("all changes", () => receiver.lines.length >= 3);
+  assert.deepEqual(receiver.lines, await changeIds(world, id));
+});
+
+test("a removal counts the changes that it drops, and its retry gives the same count", async (t) => {
+  const world = await startWorldForTest(t, { allowsPrivateWebhooks: true, rules: 11 });
+  const url = `http://127.0.0.1:${await choosePort()}/`;
+  const remove = async (id: number) =>
+    (await world.get(`/webhooks/${id}`, { method: "DELETE", headers: withIdempotencyKey(`${id}`) })).body
+      .data;
+  await world.post("/orders", oneFishOrder);
+  const { id } = await addWebhook(world, url);
+  await world.post("/orders/batch", { orders: Array(150).fill(oneFishOrder) });
+  await until("a report under the older rules", () => world.market.webhooks[0]?.failure !== undefined);
+  const removed = await remove(id);
+  assert.partialDeepStrictEqual(removed, { dropped: 150 });
+  await world.post("/orders", oneFishOrder);
+  assert.deepEqual(await remove(id), removed);
+  assert.partialDeepStrictEqual(await remove((await addWebhook(world, url)).id), { dropped: 0 });
+  t.mock.property(webhookLimits as { countedChanges: number }, "countedChanges", 100);
+  assert.deepEqual(await remove(id), { ...removed, dropped: 100, countIncomplete: true });
 });
