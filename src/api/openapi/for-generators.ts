@@ -7,7 +7,7 @@
  * - A union of objects also lists the fields of all its alternatives, so that a language without unions gets one class
  *   with all fields. The alternatives, which are mutually exclusive, move to `allOf[0].anyOf`. NSwag uses only the
  *   first alternative of a `oneOf`, and openapi-typescript would treat fields beside an `anyOf` as one more
- *   alternative.
+ *   alternative. A single alternative is `allOf[0]` itself, because linters warn of a union of one.
  */
 import { present } from "../../lib/assert.ts";
 import { type Fields, isFields } from "../http/schemas/reader.ts";
@@ -32,7 +32,8 @@ export function adaptForGenerators(document: Fields): Fields {
     // A `oneOf` beside `properties` only says which fields may be combined. Wrap it in `allOf`, so that code generators
     // do not take it for a union of types.
     if ("properties" in own) return { ...mapValues(own, visit), allOf: [{ oneOf }] };
-    return mapValues({ ...mergeSchemas(oneOf, schemas), ...own, allOf: [{ anyOf: oneOf }] }, visit);
+    const allOf = oneOf.length === 1 ? oneOf : [{ anyOf: oneOf }];
+    return mapValues({ ...mergeSchemas(oneOf, schemas), ...own, allOf }, visit);
   };
   return visit(document) as Fields;
 }

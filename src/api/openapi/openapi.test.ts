@@ -23,6 +23,7 @@ interface Parameter {
 
 interface OpenApiOperation {
   readonly parameters: Parameter[];
+  readonly responses: { readonly 200: { readonly headers: Schema } };
   readonly requestBody?: { readonly content: { readonly "application/json": { readonly schema: Schema } } };
 }
 
@@ -91,10 +92,24 @@ describe("the OpenAPI document", () => {
       if (typeof node === "boolean" && /\/(properties\/\w+|items|not|\w+Of\/\d+)$/.test(path))
         problems.push(`${path} is a boolean`);
       if (typeof node !== "object" || node === null) return;
-      const { type, format, maximum, oneOf, allOf, properties = {} } = node as Schema;
+      const {
+        type,
+        format,
+        maximum,
+        oneOf,
+        anyOf,
+        allOf,
+        operationId,
+        security,
+        properties = {},
+      } = node as Schema;
       const isWideEnough = format === "int64" || (format === "int32" && Number(maximum) < 2 ** 31);
       if ([type].flat().includes("integer") && !isWideEnough) problems.push(`${path} may overflow`);
       if (oneOf && !/\/(allOf\/0|not)$/.test(path)) problems.push(`${path} would be its first alternative`);
+      // Linters check these two; test/toolchains runs Redocly's.
+      if ([oneOf, anyOf].some((union) => Array.isArray(union) && union.length < 2))
+        problems.push(`${path} is a union of one`);
+      if (operationId && !security) problems.push(`${path} does not say who may call it`);
       if (allOf && Object.keys(properties as Schema).length === 0) problems.push(`${path} would be empty`);
       for (const [key, inner] of Object.entries(node)) visit(inner, `${path}/${key}`);
     };
@@ -104,6 +119,16 @@ describe("the OpenAPI document", () => {
       sku: { type: "string" },
       lines: { items: { properties: { maxPriceMinor: { format: "int64" } }, required: ["quantity"] } },
     });
+  });
+
+  test("exactly the lists that take a cursor document a `Link` header", () => {
+    for (const [path, { get }] of Object.entries(api.paths))
+      if (get)
+        assert.equal(
+          "Link" in get.responses[200].headers,
+          get.parameters.some(({ name }) => name === "after"),
+          path,
+        );
   });
 
   test("every request body that is not JSON has a binary form, which generated clients can send", () => {

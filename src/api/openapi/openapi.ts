@@ -40,6 +40,7 @@ const replyHeaderDescriptions = {
     "The key with which the request can be repeated. After a 200 (for a batch: without a 503 or 504 among its orders), a key that Bazaar issued expires within a second, sometimes at once. Your own key stays valid.",
   "Idempotent-Replayed":
     "`true`: this is the stored answer to an earlier attempt, of the client or of the front-end.",
+  Link: '`<URL>; rel="next"`, if the reply has `next`: the next page, relative to the requested URL.',
   "X-Request-Id": "The request's own id, also in an error. With `--access-log`, a new one if it had none.",
 } as const;
 
@@ -51,6 +52,11 @@ function replyHeaderNames({
   if (changes) return ["Server-Timing", "Bazaar-Position", "Idempotency-Key", "Idempotent-Replayed"];
   if (query) return ["Server-Timing", "Bazaar-Position", "X-Cache"];
   return hasPosition ? ["Server-Timing", "Bazaar-Position"] : ["Server-Timing"];
+}
+
+function isPagedList({ method, reply }: Route<never>): boolean {
+  const { properties = {} } = convertToJsonSchema(replySchemasByMediaType(reply)["application/json"] ?? {});
+  return method === "GET" && "next" in (properties as Fields);
 }
 
 const idempotencyKeyParameter = {
@@ -179,10 +185,9 @@ function describeAccessRule({ keys, buyers, strangers }: AccessRule): string {
 
 function describeOperation(route: Route<never>, path: string, errors: Fields): Fields {
   const body = route.body ? replySchemasByMediaType(route.body) : route.unreadBody;
-  const sent = [...replyHeaderNames(route), "X-Request-Id"].map((name) => [
-    name,
-    { $ref: `#/components/headers/${name}` },
-  ]);
+  const sent = [...replyHeaderNames(route), ...(isPagedList(route) ? ["Link"] : []), "X-Request-Id"].map(
+    (name) => [name, { $ref: `#/components/headers/${name}` }],
+  );
   return {
     // For example, `getOrdersByNumber` for `GET /orders/:number`.
     operationId: route.method.toLowerCase() + toPascalCase(path.replace("/:", "/by-")),
@@ -293,7 +298,12 @@ export function describeApi(apis: readonly FeatureApi[], { resource, dialect }: 
   });
   return {
     openapi: "3.1.0",
-    info: { title: "Bazaar", version: "1", description: `${introduction}\n\n${describeDialects(dialect)}` },
+    info: {
+      title: "Bazaar",
+      version: "1",
+      license: { name: "Apache-2.0", identifier: "Apache-2.0" },
+      description: `${introduction}\n\n${describeDialects(dialect)}`,
+    },
     "x-items-path": `/${resource}`,
     servers: dialect === undefined ? [{ url: "/" }, { url: "/api" }] : [{ url: "/api" }],
     ...convertToJsonSchema(

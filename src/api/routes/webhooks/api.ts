@@ -160,6 +160,8 @@ const requiredHeader = (name: string, description: string) => ({
 const deliveryOperation = {
   operationId: "receiveChange",
   summary: "One change of the market, in the order of the feed. A change may arrive more than once.",
+  // A delivery has no token: the receiver checks its signature.
+  security: [],
   parameters: [
     requiredHeader("webhook-id", "The change's id, the same in every attempt."),
     requiredHeader("webhook-timestamp", "The time of this attempt, in Unix seconds."),
