@@ -21,7 +21,7 @@ if (!isNewEnough(process.versions.node)) {
   const node = findProjectNode(isNewEnough);
   if (node !== undefined) await runWith(node);
   const advice = isCheckout
-    ? "Run `npm ci` in the project's folder: it installs the right version, which `bazaar` then uses."
+    ? "Run `npm ci --include=dev --ignore-scripts=false` in the project's folder: it installs the right version, which `bazaar` then uses."
     : `Install Node ${needed.major} (https://nodejs.org). Or install it only for this project with \`npm install node@${needed.major}\`: \`bazaar\` then uses it.`;
   process.stderr.write(
     `bazaar needs Node ${needed.major}.${needed.minor} or newer; this is ${process.versions.node} (${process.execPath}).\n${advice}\n`,

@@ -12,4 +12,12 @@ const isBuilt = existsSync(new URL("../dist", import.meta.url));
 // `npx bazaar` in a checkout runs this script too, and should not wait for another build.
 if (command === "exec" && isBuilt) process.exit();
 // Without the tools, packing must fail instead of making an empty package.
-if (hasBuildTools || command === "pack") await import("./build.ts");
+if (!hasBuildTools && command !== "pack") process.exit();
+if (!process.features.typescript) {
+  process.stderr.write(
+    `Bazaar cannot be built: Node ${process.versions.node} does not run TypeScript here, and the project's own Node is missing.\n` +
+      "Run `npm ci --include=dev --ignore-scripts=false`, which installs it.\n",
+  );
+  process.exit(1);
+}
+await import("./build.ts");

@@ -1,0 +1,8 @@
+# pnpm does not read `allowScripts` in package.json. The script of `node` installs the Node that builds and runs Bazaar.
+allowBuilds:
+  node: true
+  "@swc/core": false
+  better-sqlite3: false
+  esbuild: false
+# The build finds the licenses of bundled packages, and the checks find imports, in a flat node_modules like that of npm.
+nodeLinker: hoisted
