@@ -13,7 +13,6 @@ import type { Freshness } from "../../../protocol/reads/read-request.ts";
 import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { isLostPosition, type Restoration } from "../../../protocol/restoration.ts";
 import { respondPage } from "../../http/pages/next-link.ts";
-import { linearizable } from "../../http/reads/consistency.ts";
 import {
   failRead,
   freshnessAt,
@@ -111,7 +110,7 @@ export class ChangeReads {
   /** Starts the read at a position that includes every change that was acknowledged before the request arrived. */
   #startRead(read: PendingChangesRead): void {
     withLinearizableFreshness(this.#services, this.#lease, (freshness) => {
-      if (freshness === undefined) failRead(read.http, linearizable);
+      if (freshness === undefined) failRead(read.http);
       else this.#requestPage(read, freshness);
     });
   }
@@ -126,9 +125,9 @@ export class ChangeReads {
   #handlePage(read: PendingChangesRead, freshness: Freshness, found: ReadResult): void {
     const { http, query } = read;
     const waitUntilMs = this.#waitUntilMs(read);
-    if (found.kind === "failed") return failRead(http, linearizable);
+    if (found.kind === "failed") return failRead(http);
     if (found.next === undefined) {
-      if (query.item === undefined) return failRead(http, linearizable);
+      if (query.item === undefined) return failRead(http);
       // No item has this name, perhaps because it was renamed. An empty page would wrongly say that nothing has
       // changed.
       return respondProblem(http, itemNotFound(query.item), addPositionHeader([], found.position));
@@ -173,7 +172,7 @@ export class ChangeReads {
 
   #sendPage(http: NodeHttpContext, rows: Uint8Array, next: Position): void {
     void this.#pageRenderer.render({ rows, next }).then(async (page) => {
-      if (page === undefined) return failRead(http, linearizable);
+      if (page === undefined) return failRead(http);
       const lacking = await recheckPermission(http.caller, allowOperators("read"));
       if (lacking !== undefined) return respondProblem(http, lacking);
       return respondPage(http, page, addPositionHeader(uncachedHeaders(this.#services, http, false), next));

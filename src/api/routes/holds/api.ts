@@ -9,6 +9,7 @@ import type { Hash128 } from "../../../lib/hash128.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { salesSince, stockSince } from "../../../market/versions.ts";
 import { featureApi } from "../../http/feature-api.ts";
+import { respondPage } from "../../http/pages/next-link.ts";
 import { readRows } from "../../http/reads/decoding.ts";
 import {
   failRead,
@@ -21,7 +22,6 @@ import { hasRulesVersion } from "../../http/request/has-rules.ts";
 import {
   addPositionHeader,
   rejectRequest,
-  respond,
   respondData,
   respondProblem,
 } from "../../http/request/http-context.ts";
@@ -111,9 +111,7 @@ function listHolds({ context, http, query }: Call<undefined, ValuesOf<typeof hol
     after,
     limit: limit + 1,
   } as const;
-  return serveLinearizableQuery(context, http, holds, holdRow, show, (to, body, headers) =>
-    respond(to, 200, body, headers),
-  );
+  return serveLinearizableQuery(context, http, holds, holdRow, show, respondPage);
 }
 
 const holdCounter: WriteCounterDefinition = {
@@ -276,12 +274,12 @@ export const api = featureApi({
       ...endedHoldRefusal,
       meaning: "The hold has expired, and nothing was ordered.",
       message:
-        "This hold has expired: its units are back in stock, and nothing was ordered. Make a new hold.",
+        "This hold has expired: its units are back in stock, and nothing was ordered. If the buyer still wants them, make a new hold.",
     },
     "hold-released": {
       ...endedHoldRefusal,
       meaning: "The hold was released, and nothing was ordered.",
-      message: "This hold was released: its units are back in stock, and nothing was ordered.",
+      message: "This hold was released: its units are back in stock or written off, and nothing was ordered.",
     },
     "hold-confirmed": {
       ...endedHoldRefusal,

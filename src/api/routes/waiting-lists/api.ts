@@ -15,9 +15,10 @@ import { withoutCustomer } from "../../../market/changes/erased-rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { salesSince } from "../../../market/versions.ts";
 import { featureApi } from "../../http/feature-api.ts";
+import { respondPage } from "../../http/pages/next-link.ts";
 import { renderListPage, serveLinearizableQuery } from "../../http/reads/read-services.ts";
 import { allowOperators, allowScopesOrOpenMarket, callerAudience } from "../../http/request/caller.ts";
-import { rejectRequest, respond } from "../../http/request/http-context.ts";
+import { rejectRequest } from "../../http/request/http-context.ts";
 import { isVisibleToCaller, otherCustomerProblem } from "../../http/request/own-customer.ts";
 import { malformed, problem } from "../../http/request/problem.ts";
 import { noBody, type Route, route, submit } from "../../http/route.ts";
@@ -157,7 +158,7 @@ const routes: readonly Route<HoldLimits>[] = [
       name: parameter("Only the entries for this item.", text),
       customer: parameter("Only the entries of this customer.", text),
       limit,
-      after: parameter("The `next` of the previous page.", queryInteger(0)),
+      after: parameter("The cursor, which `Link` sets.", queryInteger(0)),
     },
     reply: page(entryReply),
     handle({ context, http, query }) {
@@ -185,7 +186,7 @@ const routes: readonly Route<HoldLimits>[] = [
             ({ entry, place }) => renderEntry(entry, "waiting", place),
             ({ entry }) => rankOf(entry),
           ),
-        (to, body, headers) => respond(to, 200, body, headers),
+        respondPage,
       );
     },
   }),
@@ -255,7 +256,7 @@ export const api = featureApi({
     "waiting-list-full": {
       status: 409,
       meaning: "The waiting lists have reached their limit (docs/waiting-lists.md).",
-      message: `A waiting-list limit is reached: a customer can wait for at most ${waitingListLimits.perCustomer} items, and the market keeps at most ${waitingListLimits.entries.toLocaleString("en-US")} entries. Remove some entries first, with POST /waiting-list/remove.`,
+      message: `A waiting-list limit is reached: a customer can wait for at most ${waitingListLimits.perCustomer} items, and the market keeps at most ${waitingListLimits.entries.toLocaleString("en-US")} entries. Leave another list first, with DELETE /waiting-list/{id}. The shop can remove many entries with POST /waiting-list/remove.`,
     },
     "entry-not-found": {
       status: 404,

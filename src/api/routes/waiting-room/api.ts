@@ -9,7 +9,7 @@ import { customerKey } from "../../../market/values/customer-key.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { integritySince, salesSince } from "../../../market/versions.ts";
 import { featureApi } from "../../http/feature-api.ts";
-import { linearizable } from "../../http/reads/consistency.ts";
+import { respondPage } from "../../http/pages/next-link.ts";
 import { failRead, renderListPage, uncachedHeaders } from "../../http/reads/read-services.ts";
 import {
   allowOperators,
@@ -21,7 +21,6 @@ import {
   addPositionHeader,
   type HttpContext,
   rejectRequest,
-  respond,
   respondData,
   respondProblem,
   runRequestStep,
@@ -121,11 +120,11 @@ function salesReadResponder(
   body: (found: FoundSales) => string | Problem,
 ): (found: FoundSales | undefined) => void {
   return (found) => {
-    if (found === undefined) return failRead(http, linearizable);
+    if (found === undefined) return failRead(http);
     const headers = addPositionHeader(uncachedHeaders(context, http, false), found.position);
     const shown = body(found);
     return typeof shown === "string"
-      ? respond(http, 200, shown, headers)
+      ? respondPage(http, shown, headers)
       : respondProblem(http, shown, headers);
   };
 }
@@ -181,7 +180,7 @@ function admitCustomer(
   found: FoundSales | undefined,
 ): void {
   const { context, http, parameter: name, body } = call;
-  if (found === undefined) return failRead(http, linearizable);
+  if (found === undefined) return failRead(http);
   const nonce = found.views[0]?.sale.nonce;
   if (nonce === undefined)
     return respondProblem(http, refusalToProblem(context, { reason: "sale-not-found", sale: name }));
@@ -230,7 +229,7 @@ const routes: readonly Route<WaitingRooms>[] = [
     summary: "List the sales, oldest first.",
     allow: allowOperators("read", "stock", "checkout"),
     since: salesSince,
-    query: { limit, after: parameter("The `next` of the previous page.", queryInteger(0)) },
+    query: { limit, after: parameter("The cursor, which `Link` sets.", queryInteger(0)) },
     reply: page(saleReply),
     handle(call, { saleReads: reads }: WaitingRooms) {
       const { limit: size = requestLimits.pageDefault, after = 0 } = call.query;
@@ -332,16 +331,18 @@ const admissionAdvice = {
 /** The error message for each cause (`why`) of an `item-protected` refusal. Both names are passed in already quoted. */
 const itemProtectedMessages = {
   "leaves-sale": (item: string, sale: string) =>
-    `This edit would take ${item} out of the running sale ${sale}, so that it could be bought without a ticket. End the sale first. To rename a product, give all its variants the same unused name, or use PATCH /product-groups.`,
+    `This edit would take ${item} out of the running sale ${sale}, so that it could be bought without a ticket. End the sale first. To rename a product, give all its variants the same unused name, or use PATCH /product-groups/{name}.`,
   "two-sales": (item: string, sale: string) =>
     `This edit would put ${item} into two running sales, ${sale} and another. End one of them first.`,
   "loses-terms": (item: string, product: string) =>
-    `${item} would escape the limits or other terms of the product ${product}. Remove those first, or rename the whole product with PATCH /product-groups.`,
+    `${item} would escape the limits or other terms of the product ${product}. Remove those first, or rename the whole product with PATCH /product-groups/{name}.`,
   held: (item: string, quota: string) =>
     `${item} cannot start to use the stock of ${quota} while units of it are held, because that stock would not count them. Wait until these holds have ended, or release them.`,
   "too-large": (_: string, product: string) =>
     `Renaming ${product} would change too many variants and per-customer purchase counts at once. Rename fewer products at a time, or keep this name.`,
 } as const;
+
+const endingWarning = "Ending a sale drops its queue, and lets anybody buy its items.";
 
 const saleErrorFields = { sale: string };
 
@@ -371,7 +372,7 @@ export const api = featureApi({
       meaning: "The pacing `scarcest` needs a sale with `unitsPerBuyer`.",
       facts: saleErrorFields,
       message: ({ sale }) =>
-        `The sale ${quote(sale)} cannot use the pacing "scarcest", because it does not limit the units per buyer. Create the sale with unitsPerBuyer.`,
+        `The sale ${quote(sale)} cannot use the pacing "scarcest", because it does not limit the units per buyer. Use the pacing "total", or create the sale with unitsPerBuyer; if it is running, end it first. ${endingWarning}`,
     },
     "item-protected": {
       status: 409,
@@ -383,14 +384,15 @@ export const api = featureApi({
       status: 409,
       meaning: "A running sale has this name.",
       facts: saleErrorFields,
-      message: ({ sale }) => `There is a sale ${quote(sale)} already. End it, or choose another name.`,
+      message: ({ sale }) =>
+        `There is a sale ${quote(sale)} already. Choose another name, or end it. ${endingWarning}`,
     },
     "sale-overlaps": {
       status: 409,
       meaning: "A running sale has one of the items.",
       facts: { ...saleErrorFields, name: string },
       message: ({ sale, name }) =>
-        `${quote(name)} would need tickets for both this sale and the sale ${quote(sale)}. End that sale first, or put everything into one sale.`,
+        `${quote(name)} would need tickets for both this sale and the sale ${quote(sale)}. End that sale first, or leave its items out of this one. ${endingWarning}`,
     },
     "too-many-sales": {
       status: 409,
@@ -427,7 +429,7 @@ export const api = featureApi({
       meaning: "The sale was created without `presale`.",
       facts: saleErrorFields,
       message: ({ sale }) =>
-        `The sale ${quote(sale)} admits buyers only from its queue. To issue admissions, create a sale with "presale": true.`,
+        `The sale ${quote(sale)} admits buyers only from its queue. Send the customer there, or end the sale and create it again with "presale": true. ${endingWarning}`,
     },
     "sale-ended": {
       status: 409,
