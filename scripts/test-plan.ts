@@ -66,7 +66,7 @@ export const testGroups: readonly TestGroup[] = [
   // - orders-first: unit tests show that orders take priority over list queries.
   // - record-label: office.test.ts visits the same screens.
   defineTestGroup("variants", /^test\/processes\/(forget-customer|orders-first|record-label)\./, 600_000),
-  defineTestGroup("unit", /^(src|published|lab|scripts|bench|test\/frozen)\//, 300_000),
+  defineTestGroup("unit", /^(src|published|lab|scripts|bench|test\/(advice|frozen))\//, 300_000),
   defineTestGroup("histories", /^test\/sim\/histories\./, 1_200_000),
   defineTestGroup("engine-histories", /^test\/sim\/engine-histories\./, 1_200_000),
   defineTestGroup("simulator", /^test\/sim\//, 600_000),

@@ -1,5 +1,5 @@
 /**
- * Advice for an unknown field or query parameter. It never just says to leave the name out: without a misspelled
+ * Advice for an unknown field or query parameter. It never says to leave the name out: without a misspelled
  * `dryRun` or `maxPriceMinor`, the request would succeed and do what its sender wanted to prevent.
  */
 import { editDistance, nearest } from "../../../lib/nearest.ts";
@@ -15,20 +15,17 @@ const nameLengthMax = 40;
 
 const fold = (name: string): string => name.toLowerCase().replace(/[-_ ]/g, "");
 
-/** Suggests the accepted name that is closest to `given`, or all that are equally close, and lists the `known` names. */
+/** Suggests the accepted name that is closest to `given`, or all that are equally close. Otherwise lists `known`. */
 export function unknownNameAdvice(given: string, known: readonly string[], other?: NamesElsewhere): string {
   const word = given.length > nameLengthMax ? "" : fold(given);
   const similar = [...new Set([...known, ...(other?.names ?? [])])].filter((name) =>
     nearest(word, [fold(name)]),
   );
+  if (similar.length === 0) return known.length === 0 ? "it takes none" : `it takes only ${known.join(", ")}`;
   const distances = similar.map((name) => editDistance(word, fold(name)));
   const meant = similar.filter((_, i) => distances[i] === Math.min(...distances));
   const choices = meant.map((name) => (known.includes(name) ? `"${name}"` : `"${name}" in ${other?.place}`));
   // Renaming `"price": 49` to `priceMinor` without converting it would sell for 49 cents.
   const unit = meant.some((name) => name.endsWith("Minor")) ? ", in the currency's smallest unit" : "";
-  const advice =
-    meant.length === 0
-      ? "remove it only if you do not need its effect"
-      : `did you mean ${choices.join(" or ")}${unit}?`;
-  return `${advice} (known: ${known.join(", ") || "none"})`;
+  return `did you mean ${choices.join(" or ")}${unit}?`;
 }

@@ -59,6 +59,8 @@ export interface World {
 export interface WorldOptions {
   /** The version of the market's rules. The default is the latest. */
   readonly rules?: number;
+  /** The default is the stock market. */
+  readonly definition?: typeof stocks;
   readonly replicas?: number;
   readonly catalogs?: number;
   /**
@@ -109,7 +111,7 @@ export async function startWorldForTest(t: TestContext, options?: WorldOptions):
 }
 
 export async function startWorld(options: WorldOptions = {}): Promise<World> {
-  const market = new FakeMarket(stocks, options.rules);
+  const market = new FakeMarket(options.definition ?? stocks, options.rules);
   const replicas = Array.from({ length: options.replicas ?? 1 }, () => new FakeReplica(market, cluster));
   const ports = await Promise.all(replicas.map((replica) => replica.open()));
   const catalogs = Array.from({ length: options.catalogs ?? 0 }, () => new FakeCatalog(market, cluster));
@@ -144,7 +146,7 @@ export async function startWorld(options: WorldOptions = {}): Promise<World> {
       catalogs: serviceAddresses("catalog", catalogPorts),
       cache: options.cache ?? 0,
       listen: { host: "127.0.0.1", port },
-      market: stocks,
+      market: options.definition ?? stocks,
       secret: "ab".repeat(32),
       localToken: "local-token",
       ...options.config,

@@ -1,0 +1,176 @@
+/** Refusals of changes to an order: cancellations, returns, refunds and parcels. */
+import assert from "node:assert/strict";
+import { type Attempt, firstLine } from "./attempt.ts";
+import { after, type Cases, corrected, repeat, unblocked, wrongParameter } from "./case.ts";
+
+const shipOne = (a: Attempt): Promise<unknown> => a.order("fulfillments", { lines: firstLine(1) });
+
+/** Replaces the order in the path by one that sold 4 units to the market. */
+export async function sellInstead(a: Attempt): Promise<void> {
+  a.parameter = (await a.ok("POST /orders", { ...a.units(4), type: "sell" })).number;
+}
+
+/** Makes the `i`th change of the route's kind, and prepares the request for the next one. */
+async function changeOnce(a: Attempt, i: number): Promise<void> {
+  await a.ok(a.route, a.body);
+  const next = (fields: object): unknown => Object.assign(a.body, fields);
+  if (a.route.startsWith("PATCH")) next({ metadata: { gift: `${i}` } });
+  if (a.route.endsWith("tracking")) next({ tracking: `UPS ${i}` });
+  if (a.route.endsWith("correct")) next({ refundId: i + 1, refundMinor: 10 + i });
+  if (a.route.endsWith("reverse")) {
+    await a.order("refunds", { refundMinor: 400 });
+    next({ refundId: i + 1 });
+  }
+  if (a.route.endsWith("fulfillments")) await a.order("fulfillments/cancel", { id: i });
+  if (a.route.endsWith("cancel")) {
+    await a.order("fulfillments");
+    next({ id: i + 1 });
+  }
+}
+
+export const orderCases: Cases = {
+  "order-not-found": wrongParameter(999_999, /There is no order 999999/),
+  "already-cancelled on refunds": async (a) => {
+    await a.order("cancel");
+    await a.refused(/a refund only after one was reversed/);
+    await a.order("refunds/reverse", { refundId: 1 });
+    await a.order("refunds", a.body);
+  },
+  "already-cancelled": async (a) => {
+    if (a.route.includes("/fulfillments/")) await a.order("fulfillments/cancel", { id: 1 });
+    await a.order("cancel");
+    assert.equal(
+      (await a.ok(`GET /orders/${await a.refused(/Order (\d+) was cancelled/)}`)).status,
+      "cancelled",
+    );
+  },
+  "nothing-to-write-off": after(
+    sellInstead,
+    corrected(
+      () => ({ restock: false }),
+      /Leave out the field (\w+)/,
+      (_, field) => ({ [field]: undefined }),
+    ),
+  ),
+  "order-fulfilled": unblocked(shipOne, /Return them first/, (a) =>
+    a.order("return", a.returned(1, { fulfilled: true })),
+  ),
+  "metadata-too-large": async (a) => {
+    const text = "x".repeat(450);
+    await a.ok(a.route, { metadata: { a: text, b: text, c: text, d: text } });
+    await a.refused(/setting them to null/, { lines: undefined, metadata: { e: text } });
+    await a.retry({ metadata: { a: null, e: text } });
+  },
+  "too-many-changes": {
+    isLong: true,
+    async steps(a) {
+      await repeat(100, (i) => changeOnce(a, i));
+      await a.refused(/still ship, refund or return everything that remains at once/);
+      if (!a.route.endsWith("cancel")) await a.order("fulfillments");
+      if (a.route.endsWith("refunds")) await a.retry({ refundMinor: 300 });
+      await a.order("return", a.returned(4));
+    },
+  },
+
+  "return-ambiguous": after(
+    shipOne,
+    corrected(
+      () => ({}),
+      /Set its "(\w+)" to true/,
+      (a, field) => a.returned(1, { [field]: true }),
+    ),
+  ),
+  "return-too-large": corrected(
+    (a) => a.returned(5),
+    /has (\d+) units/,
+    (a, left) => a.returned(left),
+  ),
+  "write-off-too-large": async (a) => {
+    const shown = await a.ok(
+      await a.refused(/location that (GET \S+) shows/, { restock: false, missingAt: "north" }),
+    );
+    await a.retry({ missingAt: shown.parts[0].location });
+  },
+  "difference-changed": corrected(
+    () => ({ differenceMinor: 1 }),
+    /is (\d+),.*Send that amount/,
+    (_, amount) => ({ differenceMinor: Number(amount) }),
+  ),
+
+  "refund-too-large": corrected(
+    () => ({ refundMinor: 999 }),
+    /at most (\d+)/,
+    (_, amount) => ({ refundMinor: Number(amount) }),
+  ),
+  "line-not-found": corrected(
+    () => ({ line: 1 }),
+    /Lines count from 0/,
+    () => ({ line: 0 }),
+  ),
+  "refund-not-found": async (a) => {
+    await a.refused(/Read the order to find the refundId/, { refundId: 9 });
+    await a.retry({ refundId: (await a.ok("GET /orders/:number")).refunds[0].refundId });
+  },
+  "already-reversed": async (a) => {
+    await a.order("refunds/reverse", { refundId: 1 });
+    await a.refused(/record a new refund/);
+    await a.order("refunds", { refundMinor: 5 });
+  },
+  "already-corrected": after(
+    (a) => a.ok(a.route, a.body),
+    corrected(
+      () => ({ refundMinor: 7 }),
+      /correct refund (\d+)/,
+      (_, id) => ({ refundId: Number(id) }),
+    ),
+  ),
+  "refund-has-no-part": after(
+    (a) => a.order("return", a.returned(1)),
+    corrected(
+      () => ({ refundId: 2, of: "goods" }),
+      /Leave out "of"/,
+      () => ({ of: undefined }),
+    ),
+  ),
+  "refund-exchanged": async (a) => {
+    await a.order("exchange", { ...a.units(1), return: firstLine(1) });
+    a.parameter = await a.refused(/credited to order (\d+).*Refund or cancel that order/, { refundId: 2 });
+    await a.order("refunds", { refundMinor: 5 });
+    await a.order("cancel");
+  },
+
+  "not-at-location": corrected(
+    () => ({ location: "north" }),
+    /Leave out "location"/,
+    () => ({ location: undefined }),
+  ),
+  "parts-mismatch": async (a) => {
+    const [part] = (await a.ok("GET /to-ship/:number")).parts;
+    const request = await a.refused(/as (GET \S+) does/, {
+      lines: undefined,
+      parts: [{ ...part, quantity: 1 }],
+    });
+    await a.retry({ parts: (await a.ok(request)).parts });
+  },
+  "already-fulfilled on fulfillments$": "Only the rows of a table of parcels ask for this check.",
+  "tracking-erased on fulfillments$": "Only the rows of a table of parcels ask for this check.",
+  "nothing-to-fulfill": async (a) => {
+    await a.order("fulfillments");
+    await a.refused(/its units were shipped/, { lines: undefined });
+    assert.equal((await a.ok("GET /orders/:number")).fulfillment, "fulfilled");
+  },
+  "fulfillment-too-large": corrected(
+    () => ({ lines: firstLine(5) }),
+    /has (\d+) units left/,
+    (_, left) => ({ lines: firstLine(Number(left)) }),
+  ),
+  "fulfillment-not-found": async (a) => {
+    await a.refused(/Look at the order's fulfillments/, { id: 9 });
+    await a.retry({ id: (await a.ok("GET /orders/:number")).fulfillments[0].id });
+  },
+  "fulfillment-returned": unblocked(
+    (a) => a.order("return", a.returned(1, { fulfilled: true })),
+    /record that one first, and try again/,
+    shipOne,
+  ),
+};
