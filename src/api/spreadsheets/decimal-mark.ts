@@ -1,7 +1,13 @@
 /** Finds out whether a comma or a point separates the decimals of a file's numbers. */
 
 import type { FileProblem } from "./cells/file-problem.ts";
-import { type DecimalMark, detectCellDecimalMark, readNumber } from "./cells/numbers.ts";
+import { homeDecimalMark } from "./cells/home-decimal-mark.ts";
+import {
+  type DecimalMark,
+  detectCellDecimalMark,
+  readNumber,
+  stripNumberFormatting,
+} from "./cells/numbers.ts";
 import type { TableRecord } from "./cells/table-records.ts";
 import { parseExportedCell } from "./columns/exported-item.ts";
 import { numberColumns } from "./columns/item-columns.ts";
@@ -13,7 +19,8 @@ import type { TableHeader } from "./table-header.ts";
  * ambiguous.
  *
  * A number such as `2,5` decides it for the whole file; `1,234` does not. In a file that Bazaar exported, an ambiguous
- * price can decide it too, if one reading equals the price that was exported.
+ * price can decide it too, if one reading equals the price that was exported. If nothing else decides, prices that
+ * are all written as in the currency's own country do.
  */
 export async function findDecimalMark(
   records: PausableIterable<TableRecord>,
@@ -26,6 +33,8 @@ export async function findDecimalMark(
   let ambiguous: FileProblem | undefined;
   /** The separators (comma or point) that occur in ambiguous prices such as `1,234`. */
   const priceMarks = new Set<string | undefined>();
+  const homeMarks = new Set<DecimalMark | undefined>();
+  let homeMarkOf: ReturnType<typeof homeDecimalMark> | undefined;
   const places = [
     ...numberColumns.flatMap((column) => columns.get(column) ?? []),
     ...stores.map(({ place }) => place),
@@ -38,12 +47,15 @@ export async function findDecimalMark(
         if (found !== undefined) marks.add(found);
         continue;
       }
+      const { number } = stripNumberFormatting(cell);
       ambiguous ??= {
         line,
-        problem: `${JSON.stringify(cell)} may be ${cell.replace(/[.,]/, "")} or ${cell.replace(",", ".")}, and the file's other numbers do not show which. Say whether its decimal mark is a comma or a point.`,
+        problem: `${JSON.stringify(cell)} may be ${number.replace(/[.,]/, "")} or ${number.replace(",", ".")}, and the file's other numbers do not show which. Say whether its decimal mark is a comma or a point.`,
       };
       if (place !== columns.get("price")) continue;
-      priceMarks.add(/[.,]/.exec(cell)?.[0]);
+      priceMarks.add(/[.,]/.exec(number)?.[0]);
+      homeMarkOf ??= homeDecimalMark(currency, decimals);
+      homeMarks.add(homeMarkOf(cell));
       const before = parseExportedCell(cells[columns.get("exported") ?? -1] ?? "")?.priceMinor;
       for (const mark of [",", "."] as const)
         if (before && readNumber(cell, { mark, decimals, currency }) === before) exportedMarks.add(mark);
@@ -52,6 +64,8 @@ export async function findDecimalMark(
   if (rows === 0) return { problem: "There are no rows below the column names." };
   const [exportedMark, otherExported] = exportedMarks;
   if (exportedMark !== undefined && otherExported === undefined) return exportedMark;
+  const [homeMark] = homeMarks;
+  if (homeMark && new Set([...homeMarks, ...marks, ...exportedMarks]).size === 1) return homeMark;
   const [mark = ".", other] = marks;
   // In a currency with three decimals, the price `1.250` probably does not mean 1250. So it stays ambiguous even if
   // other numbers, such as `2,5`, use a decimal comma.

@@ -3,10 +3,11 @@
  * `1.8E+01`.
  *
  * Most numbers show by themselves whether their decimal mark is a comma or a point. But `1,234` may mean 1234 or 1.234.
- * The other numbers in the file decide such cases; the mark is never guessed.
+ * The whole file decides such cases (decimal-mark.ts).
  */
 
 import { isCurrency } from "../../../market/definition/currency.ts";
+import { localCurrencySigns } from "./local-currency-signs.ts";
 
 export type DecimalMark = "," | ".";
 
@@ -48,10 +49,26 @@ const currencySigns: Readonly<Record<string, readonly string[]>> = {
   kr: ["SEK", "NOK", "DKK", "ISK"],
 };
 
-const currencyWords = Object.keys(currencySigns).filter((sign) => /^\p{L}/u.test(sign));
-const currencySymbols = `(${[...currencyWords, "Euro", "Kč", "Ft", "Kr", "\\p{Sc}", "[A-Z]{3}"].join("|")})`;
-const currencyPrefix = new RegExp(`^${currencySymbols}\\.?\\s*(?=[\\d+-])`, "u");
-const currencySuffix = new RegExp(`(?<=\\d)\\s*${currencySymbols}\\.?$`, "u");
+const currencyPrefix = /^([^\d.,+-][^\d+-]{0,11}?)\.?\s*(?=[\d+-])/;
+const currencySuffix = /(?<=\d)\s*([^\d\s]\D{0,11}?)\.?$/;
+
+/** Unicode encodes the digits of each script in a row, from 0 to 9. */
+function toAsciiDigit(digit: string): string {
+  let below = 0;
+  while (/\p{Nd}/u.test(String.fromCodePoint((digit.codePointAt(0) ?? 0) - below - 1))) below++;
+  return `${below % 10}`;
+}
+
+/** Converts the digits, marks and spaces of all scripts to ASCII, and removes invisible marks of writing direction. */
+const toAsciiNumber = (cell: string): string =>
+  cell
+    .normalize("NFKC")
+    .replace(/\p{Cf}/gu, "")
+    .replace(/(?!\d)\p{Nd}/gu, toAsciiDigit)
+    .replace("\u2212", "-")
+    // Arabic has its own marks for thousands and decimals. The exponent keeps `1.250` from becoming ambiguous.
+    .replaceAll("\u066c", " ")
+    .replace(/\u066b(\d+)/, ".$1E0");
 
 interface StrippedNumber {
   /** The number without its currency and spaces: only sign, digits, commas, points and exponent. */
@@ -62,14 +79,22 @@ interface StrippedNumber {
 
 /** Removes what only decorates a number: spaces and apostrophes between thousands, and a currency. */
 export function stripNumberFormatting(cell: string): StrippedNumber {
+  if (/^[\d.,]*$/.test(cell)) return { number: cell, currency: undefined };
   const isPlain = /^[\x20-\x7e]*$/.test(cell);
   // Leave a cell with superscript digits unchanged. They may be cents or a footnote, and the normalisation below would
   // turn them into ordinary digits.
   if (!isPlain && /\p{No}/u.test(cell)) return { number: cell, currency: undefined };
-  // NFKC normalisation also turns full-width digits into ordinary ones, and no-break spaces into spaces.
-  const text = (isPlain ? cell : cell.normalize("NFKC")).trim().replace(/^\u2212/, "-");
-  const [decoration, sign = ""] = currencyPrefix.exec(text) ?? currencySuffix.exec(text) ?? [];
-  const isMoney = !/^[A-Z]{3}$/.test(sign) || isCurrency(sign);
+  const text = (isPlain ? cell : toAsciiNumber(cell))
+    .trim()
+    // Price tags have `12,-`, `12€50`, `12$50 CVE` and `$.99`.
+    .replace(/(?<=\d[.,])[-–—]{1,2}(?!\d)/, "00")
+    .replace(/(?<=\d)([€$])(\d\d)$/, ",$2$1")
+    .replace(/\$(?=\d\d CVE$)/, ",")
+    .replace(/(?<=[$£])\.(?=\d)/, "0.");
+  const [decoration, written = ""] = currencyPrefix.exec(text) ?? currencySuffix.exec(text) ?? [];
+  const sign = written.replaceAll(" ", "");
+  const isMoney =
+    /^\p{Sc}$/u.test(sign) || localCurrencySigns.has(sign) || currenciesForSign(sign).length > 0;
   const bare = decoration === undefined || !isMoney ? text : text.replace(decoration, "");
   return {
     number: bare.replace(/(?<=\d)[ '’](?=\d{3}(?!\d))/g, ""),
@@ -159,6 +184,7 @@ export function readInteger(cell: string): number | undefined {
 }
 
 function currencyProblem(given: string, expected: string | undefined): string | undefined {
+  if (expected === undefined && /^\p{L}$/u.test(given)) return "is not a number";
   if (expected === undefined) return "is an amount of money, not a number of units";
   if (given === "¢") return `is in cents; write it in ${expected}, such as 0.99`;
   return mayMeanCurrency(given, expected) ? undefined : `is not in ${expected}, the market's currency`;
@@ -180,7 +206,10 @@ export function currenciesForSign(sign: string): readonly string[] {
 
 /** Whether a sign, code or word may stand for the currency. */
 export function mayMeanCurrency(sign: string, currency: string): boolean {
-  return sign === currency || currenciesForSign(sign).includes(currency);
+  return (
+    sign === currency ||
+    [...currenciesForSign(sign), ...(localCurrencySigns.get(sign) ?? [])].includes(currency)
+  );
 }
 
 /**
