@@ -14,6 +14,7 @@ import { type Api, useApiGet, useApiList, useOffice, withQuery } from "./office.
 import { DataTable, DescriptionList, Heading, itemLink, Link, orderLink, WhenLoaded } from "./pieces.tsx";
 import { SaleWarnings, saleLink } from "./sale-warnings.tsx";
 import { NewSaleDialog, useSalesOfItem } from "./sales.tsx";
+import { soldFigures } from "./sold-figures.ts";
 
 type Item = Api["Item"];
 type LocationStock = Api["LocationStock"];
@@ -143,7 +144,7 @@ const countColumn = (title: string, count: (stock: LocationStock) => number) =>
   [title, (stock: LocationStock) => formatInteger(count(stock)), "number"] as const;
 
 function ItemDetails({ item }: { readonly item: Item }): JSX.Element {
-  const { money, may } = useOffice();
+  const { money, may, caller } = useOffice();
   const { name, options = {}, uses = [] } = item;
   const stocks = ownStockByLocation(item);
   const sales = useSalesOfItem(item);
@@ -162,7 +163,7 @@ function ItemDetails({ item }: { readonly item: Item }): JSX.Element {
             ["Price", money(item.priceMinor)],
             ["Available", renderAvailableUnits(item)],
             ["Held", formatInteger(item.held)],
-            ["Sold", formatInteger(item.unitsSold ?? 0)],
+            ...soldFigures(caller).map(([title, read]) => [title, read(item)] as const),
           ]}
         />
         <DescriptionList

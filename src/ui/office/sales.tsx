@@ -1,4 +1,5 @@
 /** The screens for sales with a waiting room: the list, the form for a new sale, and a running sale. */
+
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { highestPurchaseLimit } from "../../market/items/highest-purchase-limit.ts";
@@ -19,6 +20,7 @@ import {
   WhenLoaded,
 } from "./pieces.tsx";
 import { SaleWarnings, saleLink } from "./sale-warnings.tsx";
+import { soldFigures } from "./sold-figures.ts";
 
 type Sale = Api["Sale"];
 type Item = Api["Item"];
@@ -164,6 +166,7 @@ export function NewSaleDialog({ item, product }: SaleTarget): JSX.Element | null
 }
 
 function SaleItems({ sale: { items, products } }: { readonly sale: Sale }): JSX.Element {
+  const { caller } = useOffice();
   const loaded = useSaleItems(items, products, refreshMs.items);
   const names = items.length + products.length;
   return (
@@ -176,7 +179,7 @@ function SaleItems({ sale: { items, products } }: { readonly sale: Sale }): JSX.
           ["Item", itemLinkWithHiddenBadge],
           ["Available", ({ quantity }) => formatInteger(quantity), "number"],
           ["Held", ({ held }) => formatInteger(held), "number"],
-          ["Sold", ({ unitsSold = 0 }) => formatInteger(unitsSold), "number"],
+          ...soldFigures(caller).map((figure) => [...figure, "number"] as const),
         ]}
       />
     </Section>

@@ -25,7 +25,11 @@ export const callerRoute = route("GET /caller", {
           currency: string,
           decimals: integer,
         },
-        { keyId: integer, rules: describe("The version of the market's rules.", integer) },
+        {
+          keyId: integer,
+          rules: describe("The version of the market's rules.", integer),
+          sides: describe("The types of order that the market takes.", array(stringEnum("buy", "sell"))),
+        },
       ),
     ),
   ),
@@ -38,6 +42,7 @@ export const callerRoute = route("GET /caller", {
       market: market.name,
       currency: market.currency ?? "USD",
       decimals: marketDecimals(market),
+      sides: market.sides,
       rules: context.replicas.rules?.version,
     };
     respondData(http, JSON.stringify({ key: name, ...key, ...facts }));
