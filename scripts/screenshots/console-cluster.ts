@@ -1,4 +1,4 @@
-/** The console's first screen while a follower is paused and falls behind. */
+/** The console's Processes screen while a follower is paused and falls behind. */
 import { openBusyConsole, waitForMoreOrders } from "./console.ts";
 import { clickLink, type Scene, screenshotDownTo, waitForHeading } from "./scene.ts";
 

@@ -12,11 +12,13 @@ import { backOffice } from "./back-office.ts";
 import { consoleCluster } from "./console-cluster.ts";
 import { consoleOrder } from "./console-order.ts";
 import { consoleTimeline } from "./console-timeline.ts";
+import { consoleTry } from "./console-try.ts";
 import { drop } from "./drop.ts";
 import { playground } from "./playground.ts";
 import type { Scene } from "./scene.ts";
 
 const scenes: Readonly<Record<string, Scene>> = {
+  "console-try": consoleTry,
   "console-cluster": consoleCluster,
   "console-order": consoleOrder,
   "console-timeline": consoleTimeline,

@@ -157,6 +157,7 @@ export async function announceConsole(
   directory: string,
   flags: FlagsOf<"up">,
   output: UpOutput,
+  isSample: boolean,
 ): Promise<void> {
   if (flags.console === 0) return;
   // The console's address contains a token, which must not get into collected logs.
@@ -164,7 +165,14 @@ export async function announceConsole(
     return output.say("info", "notice", "--print json opens no console; run `bazaar console` for one.");
   try {
     const { openConsole } = await import("./open-console.ts");
-    output.announce("console", `console     ${await openConsole(directory, flags)}`, {});
+    const invitation = isSample
+      ? "\nOpen this in a browser to buy, kill the leader, and find your order again:\n"
+      : "";
+    output.announce(
+      "console",
+      `${invitation}console     ${await openConsole(directory, flags, isSample)}`,
+      {},
+    );
   } catch (error) {
     // Only warn, because the market can run without the console.
     output.say(
@@ -180,6 +188,7 @@ export async function announceReady(
   system: RunningSystem,
   flags: FlagsOf<"up">,
   output: UpOutput,
+  isSample: boolean,
 ): Promise<void> {
   const { supervisor, url, cluster, layout } = system;
   const namesOf = (matches: (state: string) => boolean): string =>
@@ -208,7 +217,11 @@ export async function announceReady(
   const [item] = items;
   const pathOf = (name: string): string =>
     (flags.dialect && dialects[flags.dialect].examplePath?.(name)) ?? `/${resource}/${name}`;
-  const target = item && url + pathOf(encodeURIComponent(item.name));
+  // A newcomer gets one thing to try, which is the console.
+  const target =
+    isSample && flags.console !== 0 && !flags.dialect
+      ? undefined
+      : item && url + pathOf(encodeURIComponent(item.name));
   const example = target && `\ntry         curl ${/[?'()*![]/.test(target) ? quoteForShell(target) : target}`;
   output.announce("ready", message + (example ?? ""), { message, url });
 }

@@ -10,6 +10,8 @@ import type { FlagsOf } from "../arguments/subcommand-table.ts";
 
 /** The console process gets its token in this variable, because every user of the machine can read a command line. */
 export const consoleTokenVariable = "BAZAAR_CONSOLE_TOKEN";
+/** "true" if `up` grants its console the rights of a sample (sample-market.ts). */
+export const consoleSampleVariable = "BAZAAR_CONSOLE_SAMPLE";
 
 /** The console's port is this far above the public port: a market on port 8000 has its console on 8100. */
 const consolePortOffset = 100;
@@ -22,6 +24,7 @@ const portMax = 65_535;
 export async function openConsole(
   directory: string,
   { port, console: requested, control, lab }: FlagsOf<"up">,
+  isSample: boolean,
 ): Promise<string> {
   const token = randomBytes(16).toString("base64url");
   const entry = fileURLToPath(new URL("bin/bazaar.mjs", programFolder));
@@ -38,7 +41,7 @@ export async function openConsole(
       directory,
       ...rights,
     ],
-    environment: { [consoleTokenVariable]: token },
+    environment: { [consoleTokenVariable]: token, [consoleSampleVariable]: `${isSample}` },
   });
   return `${opened.url}#${token}`;
 }

@@ -28,13 +28,15 @@ import { readClusterFile } from "../../processes/supervisor/data-directory/data-
 import { readSupervisorFile } from "../../processes/supervisor/data-directory/supervisor-file.ts";
 import type { ClusterStatus } from "../../protocol/process.ts";
 import { watchTopics } from "../../protocol/timeline.ts";
+import type { ConsolePermissions } from "../../ui/model/frames.ts";
 import { commandToType } from "../arguments/invocation.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { commitProgressFromStatus, EventSorter, EventSummarizer } from "../output/event-summary.ts";
 import { eventParts } from "../output/event-text.ts";
 import { onStopSignals } from "../output/stop-signals.ts";
 import { loadLab } from "../programs/load-lab.ts";
-import { consoleTokenVariable } from "../startup/open-console.ts";
+import { consoleSampleVariable, consoleTokenVariable } from "../startup/open-console.ts";
+import { isStillSample } from "../startup/sample-market.ts";
 
 const host = "127.0.0.1";
 /** A console process started by `up` exits after this long without a viewer. */
@@ -99,7 +101,12 @@ async function serveForwardedConnections(server: Server, live: LiveMarket): Prom
   await promise;
 }
 
-async function attachLab(data: string, resource: string, live: LiveMarket): Promise<LabRequestHandler> {
+async function attachLab(
+  data: string,
+  resource: string,
+  live: LiveMarket,
+  rights: () => ConsolePermissions,
+): Promise<LabRequestHandler> {
   const { openLab } = await (await loadLab()).loadConsole();
   let url = await runningMarketUrl(data);
   const lab = openLab(resolve(data), {
@@ -114,7 +121,7 @@ async function attachLab(data: string, resource: string, live: LiveMarket): Prom
     },
     resource,
     publish: (frame) => live.publish(frame),
-    isWatched: () => live.isWatched,
+    isWatched: () => live.isWatched && rights().lab,
   });
   live.observe(lab.observe);
   return lab.request;
@@ -157,7 +164,10 @@ export async function run(flags: FlagsOf<"console">): Promise<ExitCode> {
   const directory = resolve(data);
   const { name, resource, decimals, isRunning } = await findMarket(directory);
   const market = currentMarketClient(data);
-  const rights = { control: isRunning && flags.control, lab: isRunning && flags.lab };
+  const rights = (): ConsolePermissions =>
+    isRunning && process.env[consoleSampleVariable] === "true" && isStillSample(directory)
+      ? { control: true, lab: true, isSample: true }
+      : { control: isRunning && flags.control, lab: isRunning && flags.lab };
   const inside = relative(process.cwd(), directory);
   const shownData = quoteForShell(inside === "" || inside.startsWith("..") ? directory : inside);
   const live = new LiveMarket({
@@ -167,17 +177,17 @@ export async function run(flags: FlagsOf<"console">): Promise<ExitCode> {
       at: 0,
       market: name,
       resource,
-      rights,
       topics: watchTopics,
       command: commandTemplate(shownData),
       data: shownData,
       decimals,
     },
+    rights,
     readEvents: createEventReader,
     metrics: async () =>
       await (await market("metrics", { signal: AbortSignal.timeout(metricsTimeoutMs) })).text(),
   });
-  const lab = rights.lab ? await attachLab(data, resource, live) : undefined;
+  const lab = rights().lab ? await attachLab(data, resource, live, rights) : undefined;
   const token = process.env[consoleTokenVariable] || randomBytes(16).toString("base64url");
   const server = createConsoleServer({
     token,

@@ -39,6 +39,7 @@ import {
 import { archiveConfigFromFlags } from "../startup/archive-flags.ts";
 import { applyCourseFlags } from "../startup/course-flags.ts";
 import { chooseMarket } from "../startup/market-choice.ts";
+import { updateSampleMarker } from "../startup/sample-market.ts";
 import { applyStandaloneFlags } from "../startup/standalone-flags.ts";
 import { updateStandaloneMarker } from "../startup/standalone-marker.ts";
 import {
@@ -301,8 +302,13 @@ function announceStart(up: UpContext, system: RunningSystem): void {
   announceLayout(system, directory, flags, output, isNew);
   for (const warning of startWarnings(system.cluster, directory, flags, settings))
     output.say("warn", "warning", warning);
-  void announceReady(system, flags, output)
-    .then(() => announceConsole(directory, flags, output))
+  // Rights that the operator has stated, even as `false`, replace those of a sample.
+  const hasStatedRights = settings.some(
+    ({ name, source }) => ["control", "lab"].includes(name) && source !== "default",
+  );
+  const isSample = updateSampleMarker(flags, system.cluster, isNew) && !hasStatedRights;
+  void announceReady(system, flags, output, isSample)
+    .then(() => announceConsole(directory, flags, output, isSample))
     .then(() =>
       flags["warm-up"] ? warmUpAndReport(system, directory, runSettings, output, isStopping) : undefined,
     );

@@ -23,13 +23,14 @@ async function startConsoleServer(
   const names = { market: "stocks", resource, command: "bazaar SUBCOMMAND", data: "data" };
   const live = new LiveMarket({
     directory: "/nonexistent",
-    first: { kind: "market", at: 0, ...names, topics: [], decimals: 2, rights },
+    first: { kind: "market", at: 0, ...names, topics: [], decimals: 2 },
+    rights: () => rights,
     readEvents: () => ({ add: () => undefined, take: () => [] }),
     metrics: async () => "",
   });
   const server = createConsoleServer({
     token,
-    rights: { ...rights, control },
+    rights: () => ({ ...rights, control }),
     resource,
     live,
     market: async (path, { method } = {}) => {

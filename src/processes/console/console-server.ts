@@ -19,14 +19,15 @@ export type LabRequestHandler = (path: string, body: unknown) => Promise<unknown
 
 export interface ConsoleServerOptions {
   readonly token: string;
-  readonly rights: ConsolePermissions;
+  /** Asked at each request, because a sample loses its rights as soon as it requires keys. */
+  readonly rights: () => ConsolePermissions;
   /** The path segment under which the API serves the market's items, such as `stocks`. */
   readonly resource: string;
   readonly live: LiveMarket;
   readonly market: OperatorClient;
   /** Traces an order's path through the system. */
   readonly trace: (order: number) => Promise<unknown>;
-  /** Handles fault-injection requests. It is absent unless the console runs with `--lab`. */
+  /** Handles fault-injection requests. It is absent unless the console started with the right `lab`. */
   readonly lab?: LabRequestHandler | undefined;
 }
 
@@ -79,7 +80,8 @@ async function serveApi(
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
-  const { rights, resource, live, market, trace, lab } = options;
+  const { resource, live, market, trace, lab } = options;
+  const rights = options.rights();
   if (path === "stream") return streamFrames(live, response);
   if (path === "recording") return sendJson(response, 200, live.buildRecording());
   if (path === "recording-file")
@@ -102,7 +104,7 @@ async function serveApi(
     });
   }
   if (path.startsWith("lab/")) {
-    if (lab === undefined)
+    if (lab === undefined || !rights.lab)
       return sendError(
         response,
         403,

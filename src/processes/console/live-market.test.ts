@@ -42,7 +42,8 @@ test("an open console page is notified when the market stops, and again when it 
   const rights = { control: false, lab: false };
   const live = new LiveMarket({
     directory,
-    first: { kind: "market", at: 0, ...names, topics: [], decimals: 2, rights },
+    first: { kind: "market", at: 0, ...names, topics: [], decimals: 2 },
+    rights: () => rights,
     readEvents: () => ({ add: () => undefined, take: () => [] }),
     metrics: async () => "",
   });

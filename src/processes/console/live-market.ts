@@ -7,7 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { ClusterStatus } from "../../protocol/process.ts";
 import type { TimelineEvent } from "../../protocol/timeline.ts";
 import { countOrders } from "../../storage/sqlite/order-history.ts";
-import type { FormattedEvent, Frame, TimedOrder } from "../../ui/model/frames.ts";
+import type { ConsolePermissions, FormattedEvent, Frame, TimedOrder } from "../../ui/model/frames.ts";
 import type { RecordedEvent, Recording } from "../../ui/model/recording.ts";
 import { readLoggedEvents } from "../supervisor/children/logged-events.ts";
 import { askStatus, watchSupervisor } from "../supervisor/control/control-client.ts";
@@ -26,7 +26,8 @@ export interface EventFormatter {
 export interface LiveMarketOptions {
   /** The data directory, as an absolute path. */
   readonly directory: string;
-  readonly first: Extract<Frame, { readonly kind: "market" }>;
+  readonly first: Omit<Extract<Frame, { readonly kind: "market" }>, "rights">;
+  readonly rights: () => ConsolePermissions;
   /** Creates an event reader. `cluster` is `undefined` when the reader is for past events. */
   readonly readEvents: (cluster: ClusterStatus | undefined) => EventFormatter;
   /** Fetches the market's `/metrics` page. Rejects if the market does not answer. */
@@ -79,7 +80,7 @@ export class LiveMarket {
 
   /** Calls `listener` with the retained frames, and then with every new frame. Returns a function that unsubscribes. */
   subscribe(listener: Listener): () => void {
-    listener({ ...this.#options.first, at: Date.now() });
+    listener({ ...this.#options.first, at: Date.now(), rights: this.#options.rights() });
     for (const frame of [...this.#latestFrameByKind.values(), ...this.#retainedFrames]) listener(frame);
     this.#listeners.add(listener);
     if (this.#watchAbortController === undefined) void this.#watchAndReconnect();
@@ -263,7 +264,7 @@ export class LiveMarket {
       try {
         const cluster = await askStatus(this.#options.directory);
         const at = Date.now();
-        this.publish({ kind: "status", at, cluster });
+        this.publish({ kind: "status", at, cluster, rights: this.#options.rights() });
         const replicas = cluster.processes.filter(
           ({ role, up, silent }) => role === "order" && up && !silent,
         );

@@ -19,6 +19,7 @@ const forwardedResponseHeaders = [
   "idempotency-key",
   "server-timing",
   "age",
+  "x-cache",
 ] as const;
 
 export class BodyTooLarge extends Error {

@@ -47,7 +47,6 @@ document.body.addEventListener("click", (event) => {
   event.preventDefault();
   navigateTo(link.pathname + link.search);
 });
-scheduleRender();
 void connect(headers, {
   frames: (frames) => {
     state = frames.reduce(applyFrame, state);
@@ -55,6 +54,7 @@ void connect(headers, {
   },
   changed: (now) => {
     connection = now;
-    scheduleRender();
+    // A live connection sends frames at once, and the first one decides which screen opens.
+    if (now !== "live") scheduleRender();
   },
 });

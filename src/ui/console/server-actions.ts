@@ -42,6 +42,7 @@ export function serverActions(
         status: response.status,
         body: answer,
         position: position === null ? undefined : Number(position),
+        cache: response.headers.get("x-cache"),
         tookMs: performance.now() - started,
       };
     },

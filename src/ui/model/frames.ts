@@ -34,6 +34,8 @@ export interface ConsolePermissions {
   readonly control: boolean;
   /** Whether the console may inject faults and run simulated shoppers (`--lab`). */
   readonly lab: boolean;
+  /** Set if the console has these permissions because its market is a sample. */
+  readonly isSample?: true;
 }
 
 export const promiseNames = [
@@ -80,7 +82,7 @@ export interface TimedOrder {
   readonly by: string;
 }
 
-/** Facts about the market that do not change while the console runs. */
+/** Facts about the market that do not change while the console runs, except that a status may update `rights`. */
 export interface StaticMarketInfo {
   /** The path of the market's items in the API, such as `stocks`. */
   readonly resource: string;
@@ -98,7 +100,12 @@ export interface StaticMarketInfo {
 export type Frame =
   /** Describes the market. The field `market` is its name. */
   | ({ readonly kind: "market"; readonly at: number; readonly market: string } & StaticMarketInfo)
-  | { readonly kind: "status"; readonly at: number; readonly cluster: ClusterStatus }
+  | {
+      readonly kind: "status";
+      readonly at: number;
+      readonly cluster: ClusterStatus;
+      readonly rights?: ConsolePermissions;
+    }
   | { readonly kind: "events"; readonly at: number; readonly events: readonly FormattedEvent[] }
   | { readonly kind: "sample"; readonly at: number; readonly sample: Sample }
   | { readonly kind: "promises"; readonly at: number; readonly promises: readonly PromiseVerdict[] }

@@ -59,7 +59,13 @@ export function applyFrame(state: ViewState, frame: Frame): ViewState {
       return { ...emptyViewState, ...market };
     }
     case "status":
-      return { ...state, cluster: frame.cluster, ended: false, at: frame.at };
+      return {
+        ...state,
+        cluster: frame.cluster,
+        rights: frame.rights ?? state.rights,
+        ended: false,
+        at: frame.at,
+      };
     case "events":
       return { ...state, events: [...state.events, ...frame.events].slice(-eventsMax), at: frame.at };
     case "sample":

@@ -10,6 +10,8 @@ export interface MarketReply {
   readonly body: unknown;
   /** The log position from the reply's `Bazaar-Position` header. */
   readonly position: number | undefined;
+  /** The reply's `X-Cache` header. */
+  readonly cache: string | null;
   readonly tookMs: number;
 }
 

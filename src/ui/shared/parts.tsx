@@ -64,9 +64,11 @@ export function ActionButton(props: {
       <button
         type="button"
         class={props.kind ?? "plain"}
-        disabled={busy || props.disabled === true}
+        disabled={props.disabled === true}
+        // Unlike `disabled`, this keeps the keyboard's focus on the button.
+        aria-disabled={busy || undefined}
         aria-describedby={props.describedBy}
-        onClick={run}
+        onClick={busy ? undefined : run}
       >
         {(busy && props.busyLabel) || props.label}
       </button>

@@ -19,6 +19,7 @@ import { PromisesScreen } from "./promises-screen.tsx";
 import { ReplayScreen } from "./replay-screen.tsx";
 import { ShopScreen } from "./shop-screen.tsx";
 import { TimelineScreen } from "./timeline-screen.tsx";
+import { TryScreen } from "./try-screen.tsx";
 
 interface Screen {
   readonly path: string;
@@ -26,8 +27,10 @@ interface Screen {
   readonly Page: FunctionComponent<ScreenProps & { readonly detail: string | undefined }>;
 }
 
+const tryScreen: Screen = { path: "/", title: "Try to lose an order", Page: TryScreen };
+
 const clusterScreens: readonly Screen[] = [
-  { path: "/", title: "Processes", Page: ClusterScreen },
+  { path: "/processes", title: "Processes", Page: ClusterScreen },
   { path: "/timeline", title: "Timeline", Page: TimelineScreen },
   { path: "/orders", title: "Trace an order", Page: OrderScreen },
   { path: "/replay", title: "Replay", Page: ReplayScreen },
@@ -115,8 +118,9 @@ export function App(props: AppProps): JSX.Element {
   const { state, actions, path, connection } = props;
   const place = pathInSellArea(path);
   const [, first = "", detail] = /^\/([a-z-]*)(?:\/(\d+))?/.exec(path) ?? [];
+  const learning = state.rights.isSample ? [tryScreen, ...learnScreens] : learnScreens;
   const screen =
-    [...clusterScreens, ...learnScreens].find((each) => each.path === `/${first}`) ?? clusterScreens[0];
+    [...clusterScreens, ...learning].find((each) => each.path === `/${first}`) ?? clusterScreens[0];
   const current = place === undefined ? screen : officeScreenAt(place, consoleScopes(state)).screen;
   const [tone, summary] = healthSummary(state, connection);
   const kinds = state.cluster === undefined ? [] : accessStatus(state.cluster).kinds;
@@ -141,7 +145,7 @@ export function App(props: AppProps): JSX.Element {
   const areas = [
     ...(isCourse ? [] : [area("Sell", allowedOfficeScreens(consoleScopes(state)), sellPath)]),
     area("Cluster", clusterScreens.filter(isOffered)),
-    ...(isForLearning ? [area("Learn", learnScreens.filter(isOffered))] : []),
+    ...(isForLearning ? [area("Learn", learning.filter(isOffered))] : []),
   ];
   const status = (
     <>

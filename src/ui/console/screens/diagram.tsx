@@ -88,7 +88,13 @@ function ReplicationProgressBar({ row, newest }: { row: ProcessRow; newest: numb
   );
 }
 
-export function Diagram({ cluster, flows }: { cluster: ClusterStatus; flows: boolean }): JSX.Element {
+export function Diagram(props: {
+  cluster: ClusterStatus;
+  flows: boolean;
+  /** What a box shows below its state, instead of the progress of replication. */
+  notes?: (row: ProcessRow) => JSX.Element;
+}): JSX.Element {
+  const { cluster, flows, notes } = props;
   const replicas = cluster.processes.filter(({ role }) => role === "order");
   const others = cluster.processes
     .filter(({ role }) => role !== "order")
@@ -100,7 +106,8 @@ export function Diagram({ cluster, flows }: { cluster: ClusterStatus; flows: boo
       {rows.map((each) => (
         <ProcessNode key={each.name} row={each} cluster={cluster}>
           {/* Recordings have no positions. */}
-          {each.role === "order" && newest > 0 && <ReplicationProgressBar row={each} newest={newest} />}
+          {notes?.(each) ??
+            (each.role === "order" && newest > 0 && <ReplicationProgressBar row={each} newest={newest} />)}
         </ProcessNode>
       ))}
     </div>

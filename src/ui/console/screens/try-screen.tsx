@@ -1,0 +1,182 @@
+/** A sample market's first screen: four steps, whose effects appear in the picture of the processes. */
+import type { ComponentChildren, JSX } from "preact";
+import { useState } from "preact/hooks";
+import type { ClusterStatus, ProcessRow } from "../../../protocol/process.ts";
+import { quorumStatusOf } from "../../model/majority.ts";
+import type { MarketReply } from "../../shared/actions.ts";
+import { formatInteger } from "../../shared/format.ts";
+import {
+  type Api,
+  formatMoney,
+  type Item,
+  loadItems,
+  type Order,
+  unwrapReply,
+  useAsyncData,
+} from "../../shared/market-data.ts";
+import { ActionButton, LinkButton, type ScreenProps, Select, StaleDataWarning } from "../../shared/parts.tsx";
+import { ClusterScreen } from "./cluster-screen.tsx";
+import { Diagram } from "./diagram.tsx";
+
+type Answer<Data> = MarketReply & { readonly data: Data };
+
+const refreshMs = 5_000;
+const roleTexts = { frontend: "answers you", catalog: "serves items", order: "stores orders" } as const;
+/** By the value of `X-Cache`. */
+const cacheTexts: Readonly<Record<string, string>> = {
+  hit: "Cache hit, and never stale.",
+  miss: "Cache miss. Look it up again!",
+  bypass: "The cache was not used this time.",
+};
+
+const orderText = ({ type, lines, total, currency }: Order): string =>
+  `You ${type === "sell" ? "sold" : "bought"} 1 × ${lines[0]?.name} for ${formatMoney(total, currency)}.`;
+
+/** A numbered card. It shows `hint` until it has a `result`, which is a headline and a sentence. */
+function Step(props: {
+  readonly title: string;
+  readonly hint: string;
+  readonly result: readonly [string, string | undefined] | undefined;
+  readonly children: ComponentChildren;
+}): JSX.Element {
+  const [headline, text] = props.result ?? ["", props.hint];
+  return (
+    <li class={props.result ? "card done" : "card"}>
+      <h2>{props.title}</h2>
+      <div class="remedy">{props.children}</div>
+      <p role="status">
+        <b key={headline}>{headline}</b> {text}
+      </p>
+    </li>
+  );
+}
+
+/** `killedIn` is the cluster's status at the moment when this screen killed its leader. */
+function electionResult(killedIn: ClusterStatus, { leader, term }: ClusterStatus): readonly [string, string] {
+  const headline = leader !== null && term > killedIn.term ? `${leader} leads now` : "The others vote …";
+  return [headline, `You killed ${killedIn.leader}.`];
+}
+
+export function TryScreen({ state, actions }: ScreenProps): JSX.Element {
+  const { cluster, resource } = state;
+  const ask = async <Data,>(method: string, path: string, body?: object): Promise<Answer<Data>> => {
+    const reply = await actions.market(method, path, body);
+    return { ...reply, data: unwrapReply<Data>(reply) };
+  };
+  const load = () => Promise.all([loadItems(actions, resource), ask<Api["Caller"]>("GET", "-/caller")]);
+  const { data: [items = [], caller] = [], failure } = useAsyncData(resource, load, refreshMs);
+  const [chosen, setChosen] = useState<string>();
+  const [seen, setSeen] = useState<Answer<Item>>();
+  const [placed, setPlaced] = useState<Answer<Order>>();
+  const [killedIn, setKilledIn] = useState<ClusterStatus>();
+  const [found, setFound] = useState<Answer<Order>>();
+  if (cluster === undefined || state.ended) return <ClusterScreen state={state} actions={actions} />;
+
+  const name = chosen ?? items[0]?.name ?? "";
+  const number = placed?.data.number;
+  const isOutdated =
+    seen?.data.name === placed?.data.lines[0]?.name && (seen?.position ?? 0) < (placed?.position ?? 0);
+  const dead = cluster.processes.find(({ role, life }) => role === "order" && life === "down");
+  const hasSpare = quorumStatusOf(cluster).spare > 0;
+  const lookUp = async (): Promise<void> =>
+    setSeen(await ask("GET", `${resource}/${encodeURIComponent(name)}`));
+  const trade = async (type: Order["type"]): Promise<void> => {
+    setPlaced(await ask("POST", "orders", { name, quantity: 1, type }));
+    setFound(undefined);
+  };
+  const kill = async (): Promise<void> => {
+    if (!hasSpare || cluster.leader === null)
+      throw new Error("No other replica could take over now. See Processes in the menu.");
+    await actions.fault({ verb: "kill", name: cluster.leader, stayDown: true });
+    setKilledIn(cluster);
+    setFound(undefined);
+  };
+  const find = async (): Promise<void> => setFound(await ask("GET", `orders/${number}`));
+
+  // A reply does not say which of several front-ends sent it.
+  const hasOneFrontend = cluster.processes.filter(({ role }) => role === "frontend").length === 1;
+  const notes = ({ name: process, role, life, position = 0 }: ProcessRow): JSX.Element => {
+    const badges = [
+      role === "frontend" && hasOneFrontend && seen && (isOutdated ? "invalidated" : `cache ${seen.cache}`),
+      process === cluster.leader && (killedIn && cluster.term > killedIn.term ? "new leader" : "leader"),
+      role === "order" && life === "ready" && position >= (placed?.position ?? Infinity) && "your order",
+    ];
+    return (
+      <>
+        <small>{roleTexts[role]}</small>
+        <p>
+          {badges.map(
+            (text) =>
+              text && (
+                <mark key={text} data-text={text}>
+                  {text}
+                </mark>
+              ),
+          )}
+        </p>
+      </>
+    );
+  };
+  return (
+    <div class="try stack">
+      <StaleDataWarning failure={failure} />
+      <ol>
+        <Step
+          title="Look an item up"
+          hint="Do it twice, and watch the cache."
+          result={
+            seen && [
+              `${formatInteger(seen.data.quantity)} ${seen.data.name} left`,
+              isOutdated ? "That was before your order. Look again!" : cacheTexts[seen.cache ?? ""],
+            ]
+          }
+        >
+          <Select
+            label="Item"
+            value={name}
+            options={items.map((it) => [it.name, it.name])}
+            choose={setChosen}
+          />
+          <ActionButton label="Look up" disabled={!name} run={lookUp} />
+        </Step>
+        <Step
+          title="Place an order"
+          hint="Watch it being copied."
+          result={placed && [`Order #${number}`, orderText(placed.data)]}
+        >
+          <ActionButton label="Buy one" disabled={!name} run={() => trade("buy")} />
+          {caller?.data.sides?.includes("sell") && (
+            <ActionButton label="Sell one" run={() => trade("sell")} />
+          )}
+        </Step>
+        <Step
+          title="Kill the leader"
+          hint="A real process, and a real kill -9."
+          result={killedIn && electionResult(killedIn, cluster)}
+        >
+          <ActionButton
+            label={dead ? `Start ${dead.name} again` : "Kill it"}
+            kind={dead ? "plain" : "danger"}
+            run={dead ? () => actions.fault({ verb: "start", name: dead.name }) : kill}
+          />
+        </Step>
+        <Step
+          title="Find your order"
+          hint="Did it survive?"
+          result={found && [`Order #${found.data.number} is safe`, orderText(found.data)]}
+        >
+          <ActionButton label="Find my order" disabled={!placed} run={find} />
+        </Step>
+      </ol>
+      <div class="card picture">
+        <Diagram cluster={cluster} flows={false} notes={notes} />
+      </div>
+      <p class="row">
+        {placed && <LinkButton text="Trace your order" click={() => actions.go(`/orders/${number}`)} />}
+        <LinkButton text="Race for the last unit" click={() => actions.go("/shop")} />
+        <LinkButton text="Break more" click={() => actions.go("/break")} />
+        <LinkButton text="Open the back office" click={() => actions.go("/sell")} />
+      </p>
+    </div>
+  );
+}

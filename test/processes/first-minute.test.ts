@@ -1,0 +1,167 @@
+/** Plays a newcomer's first minute from the address that `up` prints, and tests which markets get the rights for it. */
+import assert from "node:assert/strict";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { call, dataOf } from "../../lab/harness/http.ts";
+import type { Market, MarketOptions } from "../../lab/harness/market.ts";
+import { eventually } from "../../lab/harness/wait.ts";
+import {
+  assertAccessible,
+  collectPageErrors,
+  launchChromium,
+  skipWithoutChromium as skip,
+} from "./browser.test-support.ts";
+import { leaseTimeoutMs, registerCleanup, runSuccessfully, startMarket } from "./market.test-support.ts";
+import { unpackReleasedData } from "./released.test-support.ts";
+
+const printedAddress = (market: Market): Promise<string> =>
+  eventually("the console's address", () => /^console +(\S+)$/m.exec(market.supervisorOutput)?.[1]);
+
+/** Asserts that the console of `up` answers both an order and a fault request with `status`. */
+async function assertConsoleAnswers(market: Market, status: number, otherToken?: string): Promise<void> {
+  const [url, printed = ""] = (await printedAddress(market)).split("#");
+  const token = otherToken ?? printed;
+  const order = await call(`${url}api/market/orders`, { token, body: { name: "FishCo", quantity: 1 } });
+  const fault = await call(`${url}api/lab/shoppers`, { token, body: { rate: 0 } });
+  assert.deepEqual([order.status, fault.status], [status, status], order.body + fault.body);
+}
+
+async function restart(market: Market, options: MarketOptions = {}): Promise<void> {
+  await market.stop();
+  await market.up({ standalone: true, ...options });
+}
+
+test("a newcomer looks up, buys, kills the leader and finds the order, by keyboard", { skip }, async (t) => {
+  const market = await startMarket(t);
+  const address = await printedAddress(market);
+  assert.match(market.supervisorOutput, /^ready in .*\n\nOpen this in a browser.*\nconsole /m);
+  const browser = await launchChromium();
+  registerCleanup(t, () => browser.close());
+  const page = await browser.newPage({ viewport: { width: 1_366, height: 768 }, reducedMotion: "reduce" });
+  const errors: string[] = [];
+  collectPageErrors(page, address, errors, { expectsRefusals: true });
+  const see = (text: string | RegExp): Promise<void> => page.getByText(text, { exact: true }).waitFor();
+  const box = (name: string) => page.locator(".node", { hasText: name });
+  const press = async (name: string | RegExp, key = "Tab"): Promise<void> => {
+    const button = page.getByRole("button", { name, disabled: false });
+    await button.waitFor();
+    for (let tabs = 0; (await button.and(page.locator(":focus")).count()) === 0; tabs++) {
+      assert.ok(tabs < 8, `the keyboard does not reach ${name}`);
+      await page.keyboard.press(key);
+    }
+    await page.keyboard.press("Enter");
+    await page.locator("[aria-disabled]").waitFor({ state: "detached" });
+  };
+  await page.goto(address);
+  await see("Sell one");
+  await assertAccessible(page, "before the first step");
+
+  // On a busy machine the front-end may lack a lease for a while, and then bypasses its cache.
+  for (const outcome of ["cache miss", "cache hit"]) {
+    const isShown = async (): Promise<boolean> => {
+      await press("Look up");
+      return await box("frontend-1").getByText(outcome).isVisible();
+    };
+    await eventually(outcome, isShown, leaseTimeoutMs);
+  }
+  await see("1,000 FishCo left");
+  await press("Buy one");
+  await see("Order #0 You bought 1 × FishCo for $17.99.");
+  await box("frontend-1").getByText("invalidated").waitFor();
+  await box("your order").nth(2).waitFor();
+  await press("Kill it");
+  const dead = await eventually("a dead replica", async () =>
+    (await market.processes("order")).find(({ life }) => life === "down"),
+  );
+  await eventually("the new leader in the picture", async () =>
+    box(await market.waitForLeaderOtherThan(dead.name))
+      .getByText("new leader")
+      .isVisible(),
+  );
+  await box(dead.name).getByText("down").waitFor();
+  await press("Find my order");
+  await see("Order #0 is safe");
+  await press("Look up", "Shift+Tab");
+  await see("999 FishCo left");
+  await assertAccessible(page, "after the last step");
+  await page.setViewportSize({ width: 390, height: 844 });
+  await page.emulateMedia({ colorScheme: "dark" });
+  assert.equal(await page.evaluate("document.documentElement.scrollWidth"), 390);
+  await assertAccessible(page, "on a phone, in the dark");
+
+  for (const number of [1, 2, 3]) {
+    await press("Sell one");
+    await see(`Order #${number}`);
+  }
+  assert.equal(dataOf(await call(`${market.url}/stocks/FishCo`)).quantity, 1_002);
+  await press(`Start ${dead.name} again`);
+  await box(dead.name).getByText("your order").waitFor();
+
+  await t.test("an item that was sold back more than bought has no negative figure", async () => {
+    await press("Open the back office");
+    await page.setViewportSize({ width: 1_366, height: 768 });
+    await page.getByRole("link", { name: "Items", exact: true }).click();
+    await page.getByRole("row", { name: /Traded Net bought Net sold back$/ }).waitFor();
+    await page.getByRole("row", { name: /^FishCo .* 4 0 2$/ }).waitFor();
+  });
+
+  await t.test(
+    "`access shop` takes the rights from an open page, and `access open` does not return them",
+    async () => {
+      await assertConsoleAnswers(market, 401, "wrong");
+      await assertConsoleAnswers(market, 200);
+      await runSuccessfully(market, "access", "shop");
+      await see(/This console only shows/);
+      await assertConsoleAnswers(market, 403);
+      await runSuccessfully(market, "access", "open");
+      await assertConsoleAnswers(market, 403);
+    },
+  );
+  assert.deepEqual(errors, []);
+});
+
+test("a sample keeps its rights over restarts, until it has had a token", async (t) => {
+  const market = await startMarket(t, { standalone: true, environment: { BAZAAR_LAB: "false" } });
+  await assertConsoleAnswers(market, 403);
+  await restart(market);
+  await assertConsoleAnswers(market, 200);
+  await restart(market, { environment: { BAZAAR_TOKEN: "a-secret-of-the-operator" } });
+  await assertConsoleAnswers(market, 403);
+  await restart(market, { words: ["--no-token"] });
+  await assertConsoleAnswers(market, 403);
+});
+
+test("a restored sample has no rights, even beside the old marker", async (t) => {
+  const market = await startMarket(t, { standalone: true });
+  const marker = readFileSync(join(market.data, "sample"));
+  await runSuccessfully(market, "backup", market.file("backup"));
+  await market.stop();
+  rmSync(market.data, { recursive: true });
+  await runSuccessfully(market, "restore", market.file("backup"));
+  writeFileSync(join(market.data, "sample"), marker);
+  await market.up();
+  await assertConsoleAnswers(market, 403);
+});
+
+const items = [{ name: "FishCo", price: 1, quantity: 5 }];
+const noSamples: Readonly<Record<string, MarketOptions>> = {
+  // Bazaar treats this spelling of 127.0.0.1 as a public address, so the test need not expose a port.
+  "has a public --host": { words: ["--host", "127.1"] },
+  "requires keys from the start": { words: ["--access", "shop"] },
+  "comes from a file with a built-in market's name": {
+    definition: { name: "stocks", resource: "stocks", currency: "USD", sides: ["buy"], items },
+  },
+  "version 0.6 created": {
+    standalone: false,
+    catalogs: 1,
+    prepare: (data) => unpackReleasedData("9-stocks", data),
+  },
+};
+for (const [what, options] of Object.entries(noSamples)) {
+  test(`the console only shows a market that ${what}`, async (t) => {
+    const market = await startMarket(t, { standalone: true, ...options }, { awaitsLeader: false });
+    await assertConsoleAnswers(market, 403);
+    assert.doesNotMatch(market.supervisorOutput, /Open this in a browser/);
+  });
+}
