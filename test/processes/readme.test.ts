@@ -54,27 +54,31 @@ test("the README's quick start does what it says", async (t) => {
   assert.equal((await terminal.curl(look[0])).data?.number, 0);
   assert.equal((await terminal.curl(look[1])).data?.quantity, 997);
   assert.match(await terminal.run(look[2]), /^order-\d /m);
-  await eventually(
-    "another leader, and the killed one back and caught up",
-    async () => {
-      const { leader, term, processes } = await terminal.status();
-      const positions = processes.flatMap(({ role, position }) => (role === "order" ? [position] : []));
-      const floor = Math.max(...before.processes.map(({ position }) => position ?? 0));
-      const caughtUp = positions.every((position) => position !== undefined && position > floor);
-      const isKilled = processes.some(({ restarts }) => restarts > 0);
-      const isLed = leader !== null && term > before.term;
-      return isKilled && isLed && processes.every(({ life }) => life === "ready") && caughtUp;
-    },
-    recoveryTimeoutMs,
-  );
+  const awaitRecovery = (kills: number) =>
+    eventually(
+      "another leader, and the killed one back and caught up",
+      async () => {
+        const { leader, term, processes } = await terminal.status();
+        const positions = processes.flatMap(({ role, position }) => (role === "order" ? [position] : []));
+        const floor = Math.max(...before.processes.map(({ position }) => position ?? 0));
+        const caughtUp = positions.every((position) => position !== undefined && position > floor);
+        const isKilled = processes.reduce((sum, { restarts }) => sum + restarts, 0) >= kills;
+        const isLed = leader !== null && term > before.term;
+        return isKilled && isLed && processes.every(({ life }) => life === "ready") && caughtUp;
+      },
+      recoveryTimeoutMs,
+    );
+  await awaitRecovery(1);
 
   // At the default test depth, add a rate limit, so that `bazaar shop` does not saturate the CPU for ten seconds.
   const pace = byDepth("", " --rate 50", "");
-  if (!isQuickRun)
+  if (!isQuickRun) {
     assert.match(
       await terminal.run(`${shop[0]?.replace(/ +#.*/, "")}${pace}`),
       /^5 clients.*\n[\s\S]*verified/m,
     );
+    await awaitRecovery(2);
+  }
   await terminal.run(shop[1]);
 
   await terminal.status();
