@@ -11,20 +11,21 @@ import {
   emptyItemTable,
   type ItemTable,
   type NamedItem,
+  setSku,
   setTitleAndTopic,
 } from "./item-table.ts";
 import { itemsPerBlock } from "./text-block.ts";
 
-type Texts = Partial<Pick<NamedItem, "title" | "topic">>;
+type Texts = Partial<Pick<NamedItem, "title" | "topic" | "sku">>;
 
-function addItem(table: ItemTable<NamedItem>, name: string, { title, topic }: Texts = {}) {
+function addItem(table: ItemTable<NamedItem>, name: string, { title, topic, sku }: Texts = {}) {
   const id = itemId(table.items.length + 1);
   addToItemTable(table, {
     id,
     name,
     title,
     topic,
-    sku: undefined,
+    sku,
     terms: undefined,
     links: undefined,
   });
@@ -51,12 +52,17 @@ test("an item search ignores case in any script, and reflects later changes to t
   addItem(table, "Grünkohl");
   assert.deepEqual(find({ q: "grün", after: itemId(1) }), ["Grünkohl"]);
   assert.deepEqual(find({ after: itemId(1), limit: 1 }), ["Käse"]);
+  setSku(table, tea, "BT-42-RED");
+  for (const q of ["bt-42-red", "BT-42", "42-r"]) {
+    assert.deepEqual(find({ q, searchSkus: true }), ["Чай"]);
+    assert.deepEqual(find({ q }), []);
+  }
   clearItemTable(table);
   assert.deepEqual(find({ q: "grün" }), []);
 });
 
 /** A reference implementation of the search, as simple as possible. */
-function matchesFilter({ name, title, topic }: NamedItem, filter: ItemFilter): boolean {
+function matchesFilter({ name, title, topic, sku }: NamedItem, filter: ItemFilter): boolean {
   if (
     filter.topic !== undefined &&
     (topic === undefined || normalizeForSearch(topic) !== normalizeForSearch(filter.topic))
@@ -65,7 +71,10 @@ function matchesFilter({ name, title, topic }: NamedItem, filter: ItemFilter): b
   if (filter.q === undefined) return true;
   const part = normalizeForSearch(filter.q);
   return (
-    part !== "" && [name, title].some((text) => text !== undefined && normalizeForSearch(text).includes(part))
+    part !== "" &&
+    [name, title, filter.searchSkus ? sku : undefined].some(
+      (text) => text !== undefined && normalizeForSearch(text).includes(part),
+    )
   );
 }
 
@@ -86,12 +95,17 @@ const someText = (maxLength: number) =>
     })
     .map((characters) => characters.join(""));
 const someTitleAndTopic = fc.record(
-  { title: someText(12), topic: fc.constantFrom("a", "A", "ab", "茶", " ") },
+  { title: someText(12), sku: someText(6), topic: fc.constantFrom("a", "A", "ab", "茶", " ") },
   { requiredKeys: [] },
 );
 const someFilter = fc
   .record(
-    { q: someText(4), topic: fc.constantFrom("a", "AB", "茶", "b"), after: fc.nat(3 * itemsPerBlock) },
+    {
+      q: someText(4),
+      searchSkus: fc.boolean(),
+      topic: fc.constantFrom("a", "AB", "茶", "b"),
+      after: fc.nat(3 * itemsPerBlock),
+    },
     { requiredKeys: [] },
   )
   .chain((filter) => fc.record({ filter: fc.constant(filter), limit: fc.constantFrom(1, 5, 1_000) }))

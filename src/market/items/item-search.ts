@@ -17,6 +17,8 @@ export interface ItemFilter {
   readonly product?: string;
   /** The text to search for in the item's name or title. */
   readonly q?: string;
+  /** Search for `q` in the sku too. */
+  readonly searchSkus?: boolean;
   /** Selects only items with a higher id. */
   readonly after?: ItemId;
   readonly limit: number;
@@ -89,7 +91,7 @@ export class ItemSearch<I extends NamedItem> {
         block ??= makeTextBlock(items.slice(start, start + itemsPerBlock));
         textBlocks[first + i] = block;
         this.#searchedBlocks[i] = block;
-        this.#matchMasks[i] = matchingItemsMask(block, query);
+        this.#matchMasks[i] = matchingItemsMask(block, query, this.#filter.searchSkus);
       }
       for (let matches = this.#matchMasks[i] as number; matches !== 0; matches &= matches - 1) {
         const item = present(items[start + 31 - Math.clz32(matches & -matches)], "an item of a block");
@@ -101,7 +103,10 @@ export class ItemSearch<I extends NamedItem> {
 
   #matchesTextQuery(item: I): boolean {
     if ((this.#filter.topic ?? this.#filter.q) === undefined) return true;
-    return this.#query !== undefined && matchingItemsMask(makeTextBlock([item]), this.#query) !== 0;
+    return (
+      this.#query !== undefined &&
+      matchingItemsMask(makeTextBlock([item]), this.#query, this.#filter.searchSkus) !== 0
+    );
   }
 }
 

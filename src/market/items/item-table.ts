@@ -164,6 +164,7 @@ export function setSku<I extends NamedItem>(table: ItemTable<I>, item: I, sku: s
   // another item may already have taken it.
   if (item.sku !== undefined && table.itemsBySku.get(item.sku) === item) table.itemsBySku.delete(item.sku);
   item.sku = sku;
+  invalidateTextBlock(table, item.id);
   if (sku !== undefined) table.itemsBySku.set(sku, item);
 }
 

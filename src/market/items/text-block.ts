@@ -5,7 +5,7 @@
  * have all of the sequences but not the text. An inverted index would be no faster for rare texts. It would take
  * several times the memory, and each change would update many lists.
  *
- * Memory: one byte per character of names, titles and topics (two in a block with characters beyond ASCII), and
+ * Memory: one byte per character of names, titles, skus and topics (two in a block with characters beyond ASCII), and
  * half a byte to one byte for its signature. With ordinary texts that is 12 MB for 100,000 items.
  */
 import { normalizeForSearch, searchPattern, withoutEdgeMarks } from "../values/search-text.ts";
@@ -18,16 +18,17 @@ export interface SearchedTexts {
   readonly name: string;
   readonly title: string | undefined;
   readonly topic: string | undefined;
+  readonly sku: string | undefined;
 }
 
 /**
- * The search index of up to 32 items. It is immutable: when an item's name, title or topic changes, the block is
- * rebuilt.
+ * The search index of up to 32 items. It is immutable: when one of these texts changes, the block is rebuilt.
  */
 export interface TextBlock {
   /** The names and titles of all items, normalised by `normalizeForSearch` and joined with separators. */
   readonly texts: string;
   readonly topics: string;
+  readonly skus: string;
   /** The block's Bloom filter. Its number of bits is a power of two. */
   readonly signature: Uint32Array;
 }
@@ -89,19 +90,20 @@ function addToSignature(signature: Uint32Array, shift: number, text: string): vo
 export function makeTextBlock(items: readonly SearchedTexts[]): TextBlock {
   let texts = separator;
   let topics = separator;
-  for (const { name, title, topic } of items) {
+  let skus = separator;
+  for (const { name, title, topic, sku = "" } of items) {
+    skus += normalizeForSearch(sku) + separator;
     texts += normalizeForSearch(name);
     if (title !== undefined && title !== name) texts += nameTitleSeparator + normalizeForSearch(title);
     texts += separator;
     topics += (topic === undefined ? noTopic : normalizeForSearch(topic)) + separator;
   }
   let bits = signatureBitsMin;
-  while (bits < (texts.length + topics.length) * signatureBitsPerCharacter) bits *= 2;
+  while (bits < (texts.length + topics.length + skus.length) * signatureBitsPerCharacter) bits *= 2;
   const signature = new Uint32Array(bits / 32);
   const shift = signatureShift(signature);
-  addToSignature(signature, shift, texts);
-  addToSignature(signature, shift, topics);
-  return { texts, topics, signature };
+  for (const text of [texts, topics, skus]) addToSignature(signature, shift, text);
+  return { texts, topics, skus, signature };
 }
 
 /** Returns the right shift that turns a hash into a bit index of the Bloom filter `signature`. */
@@ -142,18 +144,26 @@ export function prepareTextQuery(q: string | undefined, topic: string | undefine
 }
 
 /** Searches a block, and returns a bit mask in which bit `i` is set if item `i` matches. */
-export function matchingItemsMask(block: TextBlock, { part, pattern, topic, hashes }: TextQuery): number {
+export function matchingItemsMask(
+  block: TextBlock,
+  { part, pattern, topic, hashes }: TextQuery,
+  searchSkus = false,
+): number {
   const { signature } = block;
   const shift = signatureShift(signature);
   for (const hash of hashes) {
     const bit = hash >>> shift;
     if (((signature[bit >>> 5] as number) & (1 << (bit & 31))) === 0) return 0;
   }
-  let matches = topic === undefined ? -1 : maskOfTextsContaining(block.topics, topic);
-  if (part !== undefined && matches !== 0) matches &= maskOfTextsContaining(block.texts, part);
-  if (pattern === undefined || matches === 0) return matches;
-  const texts = block.texts.split(separator).slice(1, -1);
-  return matches & texts.reduce((mask, text, i) => (pattern.test(text) ? mask | (1 << i) : mask), 0);
+  const ofTopic = topic === undefined ? -1 : maskOfTextsContaining(block.topics, topic);
+  const search = (joined: string): number => {
+    let matches = ofTopic;
+    if (part !== undefined && matches !== 0) matches &= maskOfTextsContaining(joined, part);
+    if (pattern === undefined || matches === 0) return matches;
+    const texts = joined.split(separator).slice(1, -1);
+    return matches & texts.reduce((mask, text, i) => (pattern.test(text) ? mask | (1 << i) : mask), 0);
+  };
+  return search(block.texts) | (searchSkus ? search(block.skus) : 0);
 }
 
 /**

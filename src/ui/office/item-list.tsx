@@ -29,6 +29,7 @@ import {
   WhenLoaded,
 } from "./pieces.tsx";
 import { NewSaleDialog } from "./sales.tsx";
+import { soldFigures } from "./sold-figures.ts";
 
 type Item = Api["Item"];
 
@@ -93,11 +94,11 @@ function ProductTermsOfSale({ name }: { readonly name: string }): JSX.Element {
 
 export function ItemList(): JSX.Element {
   const { query, money, may, request, go, caller } = useOffice();
-  const { q, sku, product, sort, show, after } = Object.fromEntries(query);
+  const { sku, q = sku, product, sort, show, after } = Object.fromEntries(query);
   const shownOnly = { low: { maxQuantity: lowStockThreshold }, retired: { retired: "true" } }[show ?? ""];
-  const filters = { q, product, sort, ...shownOnly, limit: rowsPerPage };
+  const filters = { q, searchSkus: q && "true", product, sort, ...shownOnly, limit: rowsPerPage };
   const list = useApiList<Item>(
-    (next = after) => withQuery("items", sku ? { sku } : { ...filters, after: next }),
+    (next = after) => withQuery("items", { ...filters, after: next }),
     rowsPerPage,
     refreshMs,
   );
@@ -154,8 +155,7 @@ export function ItemList(): JSX.Element {
           <FilterForm
             path="/items"
             fields={[
-              { label: "Name or title", name: "q" },
-              { label: "SKU or barcode", name: "sku" },
+              { label: "Name, title or SKU", name: "q" },
               {
                 label: "Show",
                 name: "show",
@@ -207,7 +207,7 @@ export function ItemList(): JSX.Element {
                   ["Price", ({ priceMinor }) => money(priceMinor), "number"],
                   ["Available", renderAvailableUnits, "number"],
                   ["Held", ({ held }) => formatInteger(held), "number extra"],
-                  ["Sold", ({ unitsSold = 0 }) => formatInteger(unitsSold), "number extra"],
+                  ...soldFigures(caller).map((figure) => [...figure, "number extra"] as const),
                 ]}
               />
               <Pager path="/items" cursor="after" next={next} />

@@ -25,15 +25,22 @@ const isExactly = (text: string, name: string | undefined): boolean =>
 /** Returns the matches for a text. `exact` has the text as its sku or its whole name, and comes first among them. */
 async function search(request: SendRequest, text: string, of: "name" | "product") {
   const find = (path: string) => findRows<Item>(request, path);
-  const [bySku = [], ...others] = await Promise.all(
-    [{ sku: text }, { product: text, limit: matchesMax }, { q: text, limit: searchedMax }].map((filter) =>
-      find(withQuery("items", filter)),
-    ),
+  const [bySku = [], ofProduct = [], byText = []] = await Promise.all(
+    [
+      { sku: text },
+      { product: text, limit: matchesMax },
+      { q: text, limit: searchedMax, searchSkus: "true" },
+    ].map((filter) => find(withQuery("items", filter))),
   );
-  const found = others.flat();
+  const found = [...ofProduct, ...byText];
+  // Two skus may differ only in case, and then the user must choose.
+  const [inOtherCase, rival] = byText.filter(({ sku }) => isExactly(text, sku));
   // A short name can be a part of so many others that it is not on the first page.
   const named = found.length < searchedMax ? [] : await find(`items/${encodeURIComponent(text)}`);
-  const exact = bySku[0] ?? [...named, ...found].find((item) => isExactly(text, item[of]));
+  const exact =
+    bySku[0] ??
+    [...named, ...found].find((item) => isExactly(text, item[of])) ??
+    (rival ? undefined : inOtherCase);
   const all = [...(exact ? [exact] : []), ...found].filter((item) => item[of] !== undefined);
   const matches = [...new Map(all.map((item) => [item[of], item])).values()].slice(0, matchesMax);
   return { exact: exact?.[of] ? exact : undefined, matches };

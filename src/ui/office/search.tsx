@@ -45,7 +45,8 @@ export function SearchResultsScreen(): JSX.Element {
     may("read", "checkout") ? orderPaths : [],
     ({ number }) => number,
   );
-  const items = useFoundRows<Api["Item"]>(by("items", ["sku", "product", "q"]), ({ id }) => id);
+  const itemPaths = [...by("items", ["sku", "product"]), `${by("items", ["q"])}&searchSkus=true`];
+  const items = useFoundRows<Api["Item"]>(itemPaths, ({ id }) => id);
   return (
     <div class="stack">
       <Heading title={`Results for “${text}”`} />
