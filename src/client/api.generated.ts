@@ -657,6 +657,10 @@ export interface components {
              * @description Until then, deliveries are also signed with the previous secret.
              */
             readonly overlapEndsAt?: string;
+            /** @description After a removal: the number of changes after `delivered`. The feed keeps them. */
+            readonly dropped?: number;
+            /** @description More than `dropped` may be undelivered. */
+            readonly countIncomplete?: boolean;
         };
         readonly Imported: {
             readonly dryRun: boolean;
@@ -698,6 +702,16 @@ export interface components {
             readonly example?: string;
             /** @description The sheet of a workbook that was read. */
             readonly sheet?: string;
+            /** @description How many rows `skipUnknown` has skipped. */
+            readonly unknownCount?: number;
+            /** @description The first 10000 of them. */
+            readonly unknownItems?: readonly {
+                readonly line: number;
+                readonly name?: string;
+                readonly sku?: string;
+            }[];
+            /** @description Answer for each with `newLocation` or `sameLocation`. */
+            readonly doubtfulLocations?: readonly string[];
         };
         readonly StockMovement: {
             /** @description The item's id. */
@@ -775,6 +789,8 @@ export interface components {
             readonly keyId?: number;
             /** @description The version of the market's rules. */
             readonly rules?: number;
+            /** @description The types of order that the market takes. */
+            readonly sides?: readonly ("buy" | "sell")[];
         };
         readonly Product: {
             readonly name: string;

@@ -18,11 +18,13 @@ export async function importItems(
   api: Requester,
   resource: string,
   file: string | Uint8Array,
-  { columns = {}, ...others }: ImportOptions,
+  { columns = {}, newLocations = [], sameLocations = {}, ...others }: ImportOptions,
 ): Promise<ImportResult> {
   const query = new URLSearchParams();
   for (const [name, value] of Object.entries(others)) if (value !== undefined) query.set(name, String(value));
   for (const [name, heading] of Object.entries(columns)) query.append("column", `${name}=${heading}`);
+  for (const name of newLocations) query.append("newLocation", name);
+  for (const pair of Object.entries(sameLocations)) query.append("sameLocation", pair.join("="));
   return await upload(api, `/${resource}/import?${query}`, file, others.dryRun, parseImport);
 }
 

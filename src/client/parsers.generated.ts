@@ -339,6 +339,8 @@ export function parseHold(value: unknown) {
 
 export const optionalOfWebhook = {
   overlapEndsAt: f.text,
+  dropped: f.integer,
+  countIncomplete: f.flag,
 };
 
 export function parseWebhook(value: unknown) {
@@ -482,11 +484,27 @@ export function parseFileProblem(value: unknown) {
   };
 }
 
+export const optionalOfImported_unknownItems = {
+  name: f.text,
+  sku: f.text,
+};
+
+export function parseImported_unknownItems(value: unknown) {
+  const from = f.fields(value, "Imported.unknownItems");
+  return {
+    line: f.integer(from, "line"),
+    ...f.optionalFields(from, optionalOfImported_unknownItems),
+  };
+}
+
 export const optionalOfImported = {
   skipped: f.integer,
   addedLocations: f.each(f.nested(parseImported_addedLocations)),
   format: f.text,
   sheet: f.text,
+  unknownCount: f.integer,
+  unknownItems: f.each(f.nested(parseImported_unknownItems)),
+  doubtfulLocations: f.each(f.text),
 };
 
 export function parseImported(value: unknown) {

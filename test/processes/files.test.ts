@@ -1,6 +1,7 @@
 /** Tests importing and exporting item files on a real market, including imports during which processes are killed. */
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { call } from "../../lab/harness/http.ts";
@@ -10,8 +11,9 @@ import {
   numericCell,
   sheetXml,
 } from "../../src/api/spreadsheets/xlsx/workbook.test-support.ts";
+import { writeShop } from "../../src/cli/new-shop/shop-files.ts";
 import { BazaarClient } from "../../src/client/client.ts";
-import { isFullDepth, shareMarket } from "./market.test-support.ts";
+import { isFullDepth, shareMarket, startMarket, temporaryDirectory } from "./market.test-support.ts";
 
 const sharedMarket = shareMarket({ frontends: 2, catalogs: 1 });
 
@@ -168,4 +170,31 @@ test("an Excel export from Square is recognised on import, and its stores become
     await runSubcommand("export", "items"),
     /\r\nLatte - Small,007,,,3.5,0,9,.*,Latte,Variation=Small,/,
   );
+});
+
+test("a shop from `init` refuses the count of a renamed store until the command line or the client answers", async (t) => {
+  const folder = temporaryDirectory(t);
+  writeShop(folder, { name: "shop", currency: "EUR", ships: true });
+  const market = await startMarket(t, { standalone: true, words: ["--config", join(folder, "bazaar.json")] });
+  const importFile = (text: string, ...words: readonly string[]) => {
+    writeFileSync(market.file("items.csv"), text);
+    return market.run("import", market.file("items.csv"), "--set-stock", ...words);
+  };
+  await importFile("name,sku,price,quantity @ Shop location\nBag,B1,5,23");
+  const count = "Handle,Title,SKU,Location,On hand\nbag,Bag,B1,Mall,23\nhat,Hat,H1,Mall,1";
+  assert.match((await importFile(count, "--skip-unknown")).stderr, /Nothing was imported.*from 23 to 46/s);
+  const same = await importFile(count, "--skip-unknown", "--same-location", "Mall=Shop location");
+  assert.match(same.stdout, /^unknown item: line 3: "H1"\n0 added, 0 changed, 1 unchanged, 1 skipped/);
+  const { secret } = JSON.parse((await market.run("key", "add", "a", "--scope", "admin", "--json")).stdout);
+  const client = new BazaarClient({ url: market.url, token: secret });
+  t.after(() => client.close());
+  const options = { setStock: true, skipUnknown: true, dryRun: true };
+  for (const [answer, expected] of [
+    [{}, { doubtfulLocations: ["Mall"], unknownItems: [{ line: 3, sku: "H1" }] }],
+    [{ sameLocations: { Mall: "Shop location" } }, { unchanged: 1 }],
+    [{ newLocations: ["Mall"], dryRun: false }, { changed: 1 }],
+  ] as const)
+    assert.partialDeepStrictEqual(await client.importItems(count, { ...options, ...answer }), expected);
+  const added = await importFile("sku,on hand @ Pier\nB1,1", "--new-location", "Pier");
+  assert.match(added.stdout, /new locations: "Pier"/);
 });

@@ -231,5 +231,37 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
     assert.partialDeepStrictEqual(locations, [{ name: "north", quantity: 9 }]);
   });
 
+  await t.test("every search finds a sku in any case, and by a part", async () => {
+    await add("Boot", { sku: "BT-42-RED" });
+    for (const place of ["/search?for=bt-42-red", "/search?for=BT-42", "/items?q=42-red&sort=name"]) {
+      await open(place);
+      await main.getByRole("link", { name: "Boot" }).waitFor();
+    }
+    await open("/holds");
+    await box("Item").fill("bt-42-red");
+    await page.keyboard.press("Enter");
+    await page.waitForURL(/item=Boot$/);
+  });
+
+  await t.test("a count asks whether a location is new, and can skip unknown items", async () => {
+    await open("/import");
+    const buffer = Buffer.from("name,on hand @ St. Mary\nNib,8\nQuill,2\n");
+    await page.getByLabel("File of items").setInputFiles({ name: "count.csv", mimeType: "text/csv", buffer });
+    await box("Stock of existing items").selectOption("true");
+    await main.getByText("choose “skip them” above").waitFor();
+    await box("Unknown items").selectOption("skip them");
+    await main.getByText("1 unknown item skipped").click();
+    await main.getByText("Line 3: Quill").waitFor();
+    await main.getByText('The total of "Nib" goes from 9 to 17.').waitFor();
+    assert.ok(await main.getByRole("button", { name: "Import", exact: true }).isDisabled());
+    await assertAccessible(page, "the question about a location");
+    await box("The location “St. Mary” is").selectOption("a new location");
+    await main.getByRole("button", { name: "Import", exact: true, disabled: false }).waitFor();
+    await box("The location “St. Mary” is").selectOption("the same as north");
+    await click("Import");
+    await told("1 changed");
+    assert.equal((await api("GET", "items/Nib")).quantity, 8);
+  });
+
   assert.deepEqual(wrong, []);
 });

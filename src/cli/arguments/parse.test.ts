@@ -51,6 +51,7 @@ test("flag values are parsed into their declared types, and omitted flags get th
     access: undefined,
     "min-access": undefined,
     "import-similar": undefined,
+    "import-locations": undefined,
     "trust-proxy": [],
     orders: undefined,
     log: { engine: "embedded" },

@@ -28,6 +28,8 @@ const settingsFileText = `{
   "min-access": "shop",
   // An import asks before it adds a row that looks like an item with a corrected title.
   "import-similar": "ask",
+  // An import asks before it adds a location that may be an existing one under another name.
+  "import-locations": "ask",
   // A continuous backup. Before a real sale, name a directory on another disk, or s3://BUCKET/PATH.
   "archive": "${shopPaths.archive}"
 }

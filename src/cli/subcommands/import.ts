@@ -31,6 +31,8 @@ interface ImportResult {
   readonly sheet?: string;
   readonly skipped?: number;
   readonly addedLocations?: readonly { readonly name: string; readonly sells: boolean }[];
+  readonly unknownCount?: number;
+  readonly unknownItems?: readonly { readonly line: number; readonly name?: string; readonly sku?: string }[];
   readonly warningCount?: number;
   readonly warnings?: readonly { readonly line?: number; readonly warning: string }[];
   readonly columns?: Readonly<Record<string, string>>;
@@ -72,7 +74,7 @@ function formatFieldChange([field, value]: readonly [string, unknown]): string {
 function formatResult(outcome: ImportResult, dryRun: boolean): string {
   const { added, changed, unchanged, keptStocks, changes, encoding, example, ignoredColumns } = outcome;
   const { warnings = [], warningCount = 0, columns = {} } = outcome;
-  const { format = "table", sheet, skipped = 0, addedLocations = [] } = outcome;
+  const { format = "table", sheet, skipped = 0, addedLocations = [], unknownItems = [] } = outcome;
   const lines = changes.map(({ line, name, kind, values: { terms, ...values } }) => {
     const all = Object.entries({ ...values, ...terms }).filter(
       ([field, value]) => field !== "name" || value !== name,
@@ -81,7 +83,9 @@ function formatResult(outcome: ImportResult, dryRun: boolean): string {
   });
   const shown = dryRun ? lines : [];
   if (dryRun && added + changed > lines.length) shown.push(`and ${added + changed - lines.length} more`);
+  const unknown = unknownItems.map(({ line, name, sku }) => ({ line, problem: JSON.stringify(sku ?? name) }));
   shown.push(
+    ...formatProblems(unknown, outcome.unknownCount ?? 0).map((line) => `unknown item: ${line}`),
     `${added} added, ${changed} changed, ${unchanged} unchanged${skipped > 0 ? `, ${skipped} skipped` : ""}${dryRun ? ": a dry run, nothing was imported" : ""}`,
   );
   if (format !== "table" && format !== "bazaar") shown.push(`recognised as ${format}`);
@@ -118,6 +122,7 @@ export async function run(
   const query = new URLSearchParams({
     dryRun: String(flags["dry-run"]),
     setStock: String(flags["set-stock"]),
+    ...(flags["skip-unknown"] && { skipUnknown: "true" }),
     ...(flags.similar !== undefined && { similar: flags.similar }),
     ...(flags.decimal !== undefined && { decimal: flags.decimal }),
     ...(flags.encoding !== undefined && { encoding: flags.encoding }),
@@ -125,6 +130,8 @@ export async function run(
     ...(flags.sheet !== undefined && { sheet: flags.sheet }),
   });
   for (const column of flags.column) query.append("column", column);
+  for (const name of flags["new-location"]) query.append("newLocation", name);
+  for (const pair of flags["same-location"]) query.append("sameLocation", pair);
   const response = await requestAsOperator(flags.data, `RESOURCE/import?${query}`, {
     method: "POST",
     body: await readImportFile(path),

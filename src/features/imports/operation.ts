@@ -1,4 +1,4 @@
-/** Declares the subcommand `import` and the setting `--import-similar`. */
+/** Declares the subcommand `import` and the settings for imports. */
 
 import { choice, text, texts, toggle } from "../../lib/command-line/flags.ts";
 import type { Settings } from "../../lib/command-line/setting.ts";
@@ -17,6 +17,10 @@ export const importSettings = {
       "what an import does if a new row looks like an item with a corrected title (default: warn)",
     ),
   },
+  importLocations: {
+    flag: "import-locations",
+    ...choice(["warn", "ask"], "what an import does if a new location may be a renamed one (default: warn)"),
+  },
 } satisfies Settings;
 
 export const importSubcommands = {
@@ -26,6 +30,7 @@ export const importSubcommands = {
     flags: {
       "dry-run": toggle("only show what would change, and every problem with its line"),
       "set-stock": toggle("replace the stock of existing items by the file's quantities"),
+      "skip-unknown": toggle("add no items: skip and list the rows that match none"),
       similar: choice(
         similarRowModes,
         "for rows that look like items with corrected titles: add them with a warning, ask first, or say what they are; default: the market's --import-similar",
@@ -36,6 +41,8 @@ export const importSubcommands = {
         'which column of the file is the name, sku, price, quantity and so on, such as price="Regular price"; NAME= for none; may be repeated',
       ),
       location: text("NAME", "the stock location for rows that name none; default: default"),
+      "new-location": texts("NAME", "confirm that this location is new; may be repeated"),
+      "same-location": texts("NAME=EXISTING", "the file's name for an existing location; may be repeated"),
       sheet: text("NAME", "the sheet with the items, if the workbook has several candidates"),
       encoding: text("NAME", "encoding of the file, such as windows-1250, if it cannot be recognised"),
       data,

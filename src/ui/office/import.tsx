@@ -77,12 +77,12 @@ function ImportPreview(props: {
 }): JSX.Element {
   const { plan, lacksLocation, carryOut } = props;
   const { money } = useOffice();
-  const { added, changed, problemCount, keptStocks } = plan;
+  const { added, changed, problemCount, keptStocks, unknownItems, unknownCount = 0 } = plan;
   const units = ({ values }: PlannedChange): string => {
     const all = Object.entries(values).flatMap(([key, each]) => (/^quantity/.test(key) ? Number(each) : []));
     return all.length > 0 ? formatInteger(sum(all)) : "";
   };
-  const isPossible = problemCount === 0 && added + changed > 0 && !lacksLocation;
+  const isPossible = problemCount === 0 && added + changed > 0 && !lacksLocation && !plan.doubtfulLocations;
   return (
     <Section
       title="Preview"
@@ -112,6 +112,7 @@ function ImportPreview(props: {
         </p>
       )}
       {lacksLocation && <p role="alert">Choose above at which location the file's units lie.</p>}
+      {plan.doubtfulLocations && <p role="alert">Choose above whether each location is new.</p>}
       {keptStocks > 0 && (
         <p>
           The quantities of {plural(keptStocks, "row")} are ignored, because their items exist. To import a
@@ -119,6 +120,16 @@ function ImportPreview(props: {
         </p>
       )}
       <ImportProblemList plan={plan} />
+      {unknownItems && (
+        <details>
+          <summary>{plural(unknownCount, "unknown item")} skipped</summary>
+          <ul class="remarks">
+            {unknownItems.map(({ line, sku, name }) => (
+              <li key={line}>{`Line ${line}: ${sku ?? ""} ${name ?? ""}`}</li>
+            ))}
+          </ul>
+        </details>
+      )}
       <DataTable<PlannedChange>
         label="The first changes"
         rows={plan.changes}
@@ -152,12 +163,17 @@ function FileImport({ file }: { readonly file: File }): JSX.Element {
   // Headings keep their places, so that no menu moves while the user chooses.
   const addHeadings = (more: readonly string[]): void =>
     setHeadings((all) => [...new Set([...all, ...more])]);
+  // For each doubtful location of the file: "" until it is answered, then "new", or "=" and an existing location.
+  const [answers, setAnswers] = useState<ReadonlyMap<string, string>>(new Map());
   const sending = useRef<Promise<unknown>>(Promise.resolve());
   const { data: locations } = useApiGet<readonly Api["Location"][]>("locations");
   const query = new URLSearchParams([
     ...Object.entries(settings).filter(([, value]) => value !== ""),
     ...Object.entries(assigned).map(([name, title]) => ["column", `${name}=${title}`]),
   ]);
+  for (const [name, answer] of answers)
+    if (answer === "new") query.append("newLocation", name);
+    else if (answer !== "") query.append("sameLocation", name + answer);
   const send = async (dryRun: boolean): Promise<ImportPlan> => {
     const path = `items/import?dryRun=${dryRun}${query.size > 0 ? "&" : ""}${query}`;
     // Wait for the previous upload, because a front-end processes only one import file at a time.
@@ -171,6 +187,8 @@ function FileImport({ file }: { readonly file: File }): JSX.Element {
       const read = Object.entries(plan.columns).toSorted(([a], [b]) => columnRank(a) - columnRank(b));
       setColumns(Object.fromEntries(read.map(([name, heading]) => [camelCase(name), heading])));
       addHeadings([...read.map(([, heading]) => heading), ...plan.ignoredColumns]);
+      const doubtful = (plan.doubtfulLocations ?? []).map((name) => [name, ""] as const);
+      setAnswers((all) => new Map([...all, ...doubtful.filter(([name]) => !all.has(name))]));
       return plan;
     } catch (error) {
       const offered = error instanceof RequestRefusedError && error.details.problems?.[0]?.headings;
@@ -216,6 +234,7 @@ function FileImport({ file }: { readonly file: File }): JSX.Element {
     "quantity" in read &&
     !("location" in read) &&
     (added > 0 || Boolean(settings.setStock));
+  const existing = (locations ?? []).map(({ name }) => [`=${name}`, `the same as ${name}`] as const);
   const format = preview.data?.format ?? "table";
   return (
     <div class="stack">
@@ -233,6 +252,19 @@ function FileImport({ file }: { readonly file: File }): JSX.Element {
             ["", "keep it"],
             ["true", "replace it by the file's"],
           ])}
+          {setting("Unknown items", "skipUnknown", [
+            ["", "add them"],
+            ["true", "skip them"],
+          ])}
+          {Array.from(answers, ([name, answer]) => (
+            <Select
+              key={name}
+              label={`The location “${name}” is`}
+              value={answer}
+              options={[["", "Choose …"], ["new", "a new location"], ...existing]}
+              choose={(value) => setAnswers(new Map(answers).set(name, value))}
+            />
+          ))}
           {setting("Rows that resemble an item", "similar", [
             ["ask", "ask"],
             ["same", "are the same item"],

@@ -58,7 +58,16 @@ const importSummarySchema = namedSchema(
       ),
       ...tableReadingFields,
     },
-    { example: string, sheet: sheetSchema },
+    {
+      example: string,
+      sheet: sheetSchema,
+      unknownCount: describe("How many rows `skipUnknown` has skipped.", integer),
+      unknownItems: describe(
+        `The first ${importLimits.listedUnknown} of them.`,
+        array(reply({ line: integer }, { name: string, sku: string })),
+      ),
+      doubtfulLocations: describe("Answer for each with `newLocation` or `sameLocation`.", array(string)),
+    },
   ),
 );
 

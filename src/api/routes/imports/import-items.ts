@@ -45,9 +45,12 @@ import { importLimits } from "./limits.ts";
 import type { FindItems, FindRelatives, FindSources } from "./source-lookup.ts";
 import { setStockProblem } from "./stock-warnings.ts";
 
+const textList = field({ type: "array", items: { type: "string" } }, (values) => values as string[]);
+
 export const importOptions = {
   dryRun: parameter("Only say what would happen, and list every problem.", queryBoolean),
   setStock: parameter("Quantities replace the stock of existing items.", queryBoolean),
+  skipUnknown: parameter("Add no items: skip and list the rows that match none.", queryBoolean),
   similar: parameter(
     "For rows that look like existing items with corrected titles: `warn` adds them with a warning, `ask` refuses the file, and `same` or `new` says what they are. Default: `warn`, unless the market runs with `--import-similar ask`.",
     oneOfWords(...similarRowModes),
@@ -64,6 +67,8 @@ export const importOptions = {
     }),
   ),
   location: parameter("The location for rows that do not name one. Default: `default`.", text),
+  newLocation: repeatedParameter("Confirms that this location is new.", textList),
+  sameLocation: repeatedParameter("`NAME=EXISTING`: the file's name for an existing location.", textList),
   requireLocation: parameter("Refuse a count whose units may not lie at `default`.", queryBoolean),
   sheet: parameter("Which sheet of a workbook has the items, if several may.", anyText),
   note: parameter("Why the stock changes. The feed shows it.", text),
@@ -122,11 +127,12 @@ export class ItemImporter {
     earlier: readonly TitleCorrections[] = [],
   ): Promise<void> {
     const { currency, digits: decimals } = this.#context.renderer;
+    const settings = readSettingValues(importSettings, this.#context.config);
     const {
       dryRun = false,
       setStock = false,
       decimal,
-      similar = readSettingValues(importSettings, this.#context.config).importSimilar,
+      similar = settings.importSimilar,
       note,
       column: namedColumns = new Map(),
       ...others
@@ -134,11 +140,11 @@ export class ItemImporter {
     const mark = decimal && ({ decimalMark: decimal === "comma" ? "," : "." } as const);
     const reads = await TableReads.open(this.#context);
     const locations = new ImportLocations(await reads.locations());
-    if (options.location !== undefined && locations.find(options.location) === undefined)
-      return respondProblem(
-        http,
-        fileRefusedProblem([{ problem: locations.notFoundMessage(options.location) }], 1),
-      );
+    const unusable =
+      options.location !== undefined && locations.find(options.location) === undefined
+        ? locations.notFoundMessage(options.location)
+        : locations.recordAnswers(options.newLocation, options.sameLocation);
+    if (unusable !== undefined) return respondProblem(http, fileRefusedProblem([{ problem: unusable }], 1));
     const { rules } = this.#context.replicas;
     const hasIntegrityRules = hasRulesVersion(rules, integritySince);
     const reading = {
@@ -147,7 +153,7 @@ export class ItemImporter {
       decimals,
       namedColumns,
       formerTitles: new Map(earlier.flatMap(({ titles }) => [...titles])),
-      hasLocations: locations.hasNonDefaultLocations,
+      hasLocations: locations.hasNonDefaultLocations || options.newLocation !== undefined,
       ...mark,
       ...others,
     };
@@ -158,6 +164,8 @@ export class ItemImporter {
     const comparison = {
       setStock,
       similar,
+      skipUnknown: options.skipUnknown === true,
+      asksAboutLocations: settings.importLocations === "ask",
       requiresLocation: options.requireLocation === true && options.location === undefined,
       recognized: new Map(earlier.flatMap(({ items }) => [...items])),
       market: this.#context.config.cluster,
@@ -247,6 +255,11 @@ function takeHalfOfKeys(keys: LookupKeys, half: number): LookupKeys {
   );
 }
 
+const parametersByFlag = {
+  ...{ column: "column=NAME=HEADING", sheet: "sheet", location: "location", similar: "similar" },
+  ...{ "skip-unknown": "skipUnknown=true", "new-location": "newLocation", "same-location": "sameLocation" },
+};
+
 export function fileRefusedProblem(problems: readonly FileProblem[], problemCount: number): Problem {
   const [first] = problems;
   const where = first?.line === undefined ? "" : `Line ${first.line}: `;
@@ -254,12 +267,10 @@ export function fileRefusedProblem(problems: readonly FileProblem[], problemCoun
     problemCount > 1
       ? ` There ${problemCount === 2 ? "is 1 more problem" : `are ${problemCount - 1} more problems`}.`
       : "";
-  const flag = /--(sheet|location|similar)\b/.exec(first?.problem ?? "")?.[1];
-  const byHttp = first?.problem.includes("--column")
-    ? " By HTTP, each --column is a parameter column=NAME=HEADING."
-    : flag === undefined
-      ? ""
-      : ` By HTTP, --${flag} is the parameter ${flag}.`;
+  const translations = Object.entries(parametersByFlag).flatMap(([flag, name]) =>
+    first?.problem.includes(`--${flag}`) ? `--${flag} is the parameter ${name}` : [],
+  );
+  const byHttp = translations.length > 0 ? ` By HTTP, ${translations.join(", and ")}.` : "";
   const message = `Nothing was imported. ${where}${first?.problem ?? ""}${byHttp}${more}`;
   return problem(fileRefusedError, message, { problemCount, problems });
 }

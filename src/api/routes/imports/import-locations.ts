@@ -7,9 +7,13 @@ import { newTextProblem, textProblem } from "../../../market/values/names.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { listHeadings } from "../../spreadsheets/columns/column-choice.ts";
 import { comparableText, nameKey } from "../../spreadsheets/columns/exported-item.ts";
+import type { ImportedLocationStock, ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
 import type { LocationInImportFile } from "../../spreadsheets/columns/store-columns.ts";
+import { columnFlag } from "../../spreadsheets/columns/user-column-mapping.ts";
+import type { ItemFile } from "../../spreadsheets/item-file.ts";
 import { importLimits } from "./limits.ts";
 import { quoteCellText } from "./quote-cell-text.ts";
+import { rowQuantities } from "./stock-comparison.ts";
 
 /** An error message lists the locations only if their names fit into this many characters. */
 const listedNamesLengthMax = 120;
@@ -21,6 +25,9 @@ export class ImportLocations {
   /** The names of the locations whose stock is not for sale. */
   readonly notForSaleNames = new Set<string>();
   readonly #locationsByName = new Map<string, LocationDefinition>();
+  /** What the user has said about the file's names, by `nameKey`: which location each means, or that it is new. */
+  readonly #aliases = new Map<string, LocationDefinition>();
+  readonly #confirmedNames = new Set<string>();
   /** A suggestion is costly, so only the problems that a reply lists get one. */
   #suggestionsLeft: number = importLimits.listed;
 
@@ -32,8 +39,34 @@ export class ImportLocations {
     return this.#locationsByName.size > 1;
   }
 
+  /** Records the options `newLocation` and `sameLocation`. Returns an error message if one is unusable. */
+  recordAnswers(newNames: readonly string[] = [], pairs: readonly string[] = []): string | undefined {
+    for (const name of newNames) this.#confirmedNames.add(nameKey(name));
+    for (const pair of pairs) {
+      // Both names may contain "=", so split where an existing location follows.
+      const splits = Array.from(pair.matchAll(/=/g), ({ index }) => index);
+      const after = (at: number) => this.#locationsByName.get(nameKey(pair.slice(at + 1)));
+      const at = splits.find(after) ?? splits[0];
+      if (!at)
+        return `--same-location must be NAME=EXISTING, such as "Mall=default"; got ${quoteCellText(pair)}.`;
+      const [name, location] = [pair.slice(0, at), after(at)];
+      if (location === undefined) return this.notFoundMessage(pair.slice(at + 1));
+      if (nameKey(name) === defaultLocation)
+        return `"default" cannot mean another location. Use --location instead.`;
+      if (this.isConfirmedNew(name) || this.#aliases.has(nameKey(name)))
+        return `There are two answers for the location ${quoteCellText(name)}. Give only one.`;
+      this.#aliases.set(nameKey(name), location);
+    }
+    return undefined;
+  }
+
+  isConfirmedNew(name: string): boolean {
+    return this.#confirmedNames.has(nameKey(name));
+  }
+
   find(name: string): LocationDefinition | undefined {
-    return this.#locationsByName.get(nameKey(name));
+    const key = nameKey(name);
+    return this.#aliases.get(key) ?? this.#locationsByName.get(key);
   }
 
   /** The error message for a location name that `find` does not know. */
@@ -60,6 +93,36 @@ export class ImportLocations {
       return `The location ${quoteCellText(name)} cannot be added, because a market has at most ${requestLimits.locationsMax}.`;
     this.added.push({ name, sells });
     return this.#register({ name, sells });
+  }
+
+  /** Returns the row with its locations named as in the market, or an error message if one is unusable. */
+  resolveRow(row: ItemFileRow, { addsLocations, columns }: ItemFile): ItemFileRow | string {
+    if (row.stocks === undefined) return row;
+    const stocks = new Map<string, ImportedLocationStock>();
+    for (const { location: name, quantity } of rowQuantities(row)) {
+      const location =
+        addsLocations || this.isConfirmedNew(name)
+          ? this.findOrAdd({ name })
+          : (this.find(name) ??
+            `${this.notFoundMessage(name)} To add all that the file names, use ${columnFlag("location", columns.get("location"))}. If they are shelves, leave them out with ${columnFlag("location", "")}.`);
+      if (typeof location === "string") return location;
+      if (stocks.has(location.name))
+        return `The item has two quantities for ${quoteCellText(location.name)}, under different names. Delete one, or say that the location is new.`;
+      stocks.set(location.name, { location: location.name, quantity });
+    }
+    const committed = row.committed?.map((at) => ({
+      ...at,
+      location: this.find(at.location)?.name ?? at.location,
+    }));
+    const { stocks: _, ...others } = row;
+    const atDefault = row.quantity === undefined && stocks.get(defaultLocation);
+    stocks.delete(defaultLocation);
+    return {
+      ...others,
+      ...(atDefault && { quantity: atDefault.quantity, namesDefault: true }),
+      ...(stocks.size > 0 && { stocks: [...stocks.values()] }),
+      ...(committed && { committed }),
+    };
   }
 
   #register(location: LocationDefinition): LocationDefinition {

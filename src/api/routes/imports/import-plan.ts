@@ -7,18 +7,13 @@ import type { SimilarRowMode } from "../../../features/imports/operation.ts";
 import type { ItemSource } from "../../../features/imports/sources.ts";
 import { ByteWriter } from "../../../lib/bytes.ts";
 import type { ItemId } from "../../../lib/units.ts";
-import { stockAt } from "../../../market/items/item-stock.ts";
+import { defaultLocation, stockAt } from "../../../market/items/item-stock.ts";
 import { isRetired } from "../../../market/items/item-table.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { foldName } from "../../../market/values/names.ts";
 import type { FileProblem } from "../../spreadsheets/cells/file-problem.ts";
 import type { FileWarning } from "../../spreadsheets/cells/warning-collector.ts";
-import type {
-  ImportedLocationStock,
-  ItemFileRow,
-  TableVariant,
-} from "../../spreadsheets/columns/item-row.ts";
-import { columnFlag } from "../../spreadsheets/columns/user-column-mapping.ts";
+import type { ItemFileRow, TableVariant } from "../../spreadsheets/columns/item-row.ts";
 import { yieldPoint } from "../../spreadsheets/data-records.ts";
 import type { ItemFile } from "../../spreadsheets/item-file.ts";
 import { TitleCorrectionDetector, type TitleCorrections } from "./corrected-titles.ts";
@@ -36,6 +31,7 @@ import {
 import { importLimits } from "./limits.ts";
 import { type ListedChange, toListedChange } from "./listed-change.ts";
 import { quoteCellText } from "./quote-cell-text.ts";
+import { RenamedLocationDetector } from "./renamed-locations.ts";
 import { rowSaleWarnings, unshippedOrdersWarning } from "./sale-warnings.ts";
 import {
   type CandidateItems,
@@ -54,7 +50,10 @@ interface PlannedRow {
   readonly source?: ItemSource | undefined;
 }
 
-interface PlanOptions extends Pick<ComparisonOptions, "setStock" | "market" | "maxStock" | "decimals"> {
+interface PlanOptions
+  extends Pick<ComparisonOptions, "setStock" | "market" | "maxStock" | "decimals" | "skipUnknown"> {
+  /** Whether a location that may have been renamed is a problem, instead of a warning. */
+  readonly asksAboutLocations?: boolean;
   readonly similar?: SimilarRowMode | undefined;
   readonly requiresLocation?: boolean;
   readonly recognized?: TitleCorrections["items"] | undefined;
@@ -77,6 +76,11 @@ export class ImportPlan {
   unchanged = 0;
   /** The number of rows that do not describe an item. */
   skipped = 0;
+  /** How many of the skipped rows match no item, and the first of them. */
+  unknownCount = 0;
+  readonly unknownItems: Pick<ItemFileRow, "line" | "name" | "sku">[] = [];
+  /** The added locations that may be existing ones under another name. */
+  doubtfulLocations: readonly string[] = [];
   /**
    * The number of rows whose quantity was ignored because their item already exists, and orders may have changed its
    * stock.
@@ -108,6 +112,7 @@ export class ImportPlan {
   readonly #postponedRows: PlannedRow[] = [];
   readonly #sourceMatcher: SourceMatcher;
   readonly #tableMatcher = new TableMatcher();
+  readonly #renamedLocations = new RenamedLocationDetector();
   readonly #titleCorrectionDetector: TitleCorrectionDetector;
   #rowsPerComparison: number = importLimits.rowsPerComparison;
   #findSources: FindSources | undefined;
@@ -127,6 +132,9 @@ export class ImportPlan {
   constructor(file: ItemFile, options: PlanOptions, itemsMax: number, locations = new ImportLocations()) {
     const { shop, columns, hasMereIds, mayHaveTotals, meaningAt } = file;
     this.#file = file;
+    const namesInFile = new Map(file.stores.map(({ name }) => [locations.find(name)?.name, name]));
+    // The stores of such a file replace the units at `default`.
+    if (shop?.listsAllStores) this.#renamedLocations.named.add(defaultLocation);
     this.#titleCorrectionDetector = new TitleCorrectionDetector(shop?.hasNoIds === true, options.similar);
     this.#sourceMatcher = new SourceMatcher(file);
     this.#options = {
@@ -138,7 +146,7 @@ export class ImportPlan {
         requiresLocation: options.requiresLocation === true && file.stores.length === 0,
         aside: locations.notForSaleNames,
       },
-      meaningAt,
+      meaningAt: (location) => meaningAt(namesInFile.get(location) ?? location),
       ...(shop && {
         shopFile: shop.isInventory ? "inventory" : "catalog",
         listsAllStores: shop.listsAllStores === true,
@@ -158,8 +166,9 @@ export class ImportPlan {
     this.#findSources = findSources;
     this.#findRelatives = findRelatives;
     for (const store of this.#file.stores) {
-      const problem = this.#locations.findOrAdd(store);
-      if (typeof problem === "string") this.#reportProblem({ problem });
+      const location = this.#locations.findOrAdd(store);
+      if (typeof location === "string") this.#reportProblem({ problem: location });
+      else this.#renamedLocations.named.add(location.name);
     }
     if (this.problemCount > 0) return true;
     let rows: ItemFileRow[] = [];
@@ -192,6 +201,7 @@ export class ImportPlan {
     for (const [id, question] of this.#possibleDuplicates)
       if (!this.#linesByItem.has(id)) this.#reportProblem(question);
     if (this.problemCount === 0 && !(await this.#detectCorrectedTitles(find))) return false;
+    this.#detectRenamedLocations();
     for (const planned of this.#postponedRows) {
       if (++read % importLimits.rowsPerComparison === 0) await setImmediate();
       this.#writeChange(planned);
@@ -219,17 +229,35 @@ export class ImportPlan {
       this.#findRelatives && this.#findSources,
     );
     if (doubts === undefined) return false;
-    for (const doubt of doubts) if ("problem" in doubt) this.#reportProblem(doubt);
-    const warnings = doubts.filter((doubt) => "warning" in doubt);
-    this.warningCount += warnings.length;
-    // Put the warnings about similar titles first. They matter most, and a reply lists only a limited number of
-    // warnings.
-    this.warnings.unshift(...warnings.slice(0, importLimits.listed));
+    this.#reportDoubts(doubts);
     return true;
   }
 
+  #detectRenamedLocations(): void {
+    const added = this.#locations.added.flatMap(({ name }) =>
+      this.#locations.isConfirmedNew(name) ? [] : name,
+    );
+    const questions = this.#renamedLocations.questions(added);
+    if (questions.length > 0) this.doubtfulLocations = added;
+    const asWarning = ({ problem, ...where }: FileProblem): FileWarning => ({ ...where, warning: problem });
+    this.#reportDoubts(this.#options.asksAboutLocations ? questions : questions.map(asWarning));
+  }
+
+  #reportDoubts(doubts: readonly (FileProblem | FileWarning)[]): void {
+    for (const doubt of doubts) if ("problem" in doubt) this.#reportProblem(doubt);
+    const warnings = doubts.filter((doubt) => "warning" in doubt);
+    this.warningCount += warnings.length;
+    // Put these warnings first. They matter most, and a reply lists only a limited number of warnings.
+    this.warnings.unshift(...warnings.slice(0, importLimits.listed));
+  }
+
   async #compareRows(given: readonly ItemFileRow[], find: FindItems): Promise<boolean> {
-    const rows = given.flatMap((row) => this.#normalizeLocations(row) ?? []);
+    const rows = given.flatMap((row) => {
+      const resolved = this.#locations.resolveRow(row, this.#file);
+      if (typeof resolved === "string") this.#reportProblem({ line: row.line, problem: resolved });
+      else for (const { location } of rowQuantities(resolved)) this.#renamedLocations.named.add(location);
+      return typeof resolved === "string" ? [] : resolved;
+    });
     for (const location of this.#locations.added.slice(this.#locationsWritten)) {
       this.#writeImportRow({ kind: "add-location", ...location });
       this.#locationsWritten++;
@@ -270,26 +298,6 @@ export class ImportPlan {
         });
     }
     return true;
-  }
-
-  /**
-   * Returns the row with its locations spelt as in the market. Reports a problem and returns undefined if one is
-   * unusable.
-   */
-  #normalizeLocations(row: ItemFileRow): ItemFileRow | undefined {
-    if (row.stocks === undefined) return row;
-    const { addsLocations, columns } = this.#file;
-    const stocks: ImportedLocationStock[] = [];
-    for (const { location: name, quantity } of row.stocks) {
-      const location = addsLocations
-        ? this.#locations.findOrAdd({ name })
-        : (this.#locations.find(name) ??
-          `${this.#locations.notFoundMessage(name)} To add all that the file names, use ${columnFlag("location", columns.get("location"))}. If they are shelves, leave them out with ${columnFlag("location", "")}.`);
-      if (typeof location === "string")
-        return void this.#reportProblem({ line: row.line, problem: location });
-      stocks.push({ location: location.name, quantity });
-    }
-    return { ...row, stocks };
   }
 
   #compareRow(row: ItemFileRow, found: CandidateItems): PlannedRow | undefined {
@@ -360,10 +368,12 @@ export class ImportPlan {
    * Records a row's outcome in the plan's counts, warnings and problems. Returns the change to write, if there is one.
    */
   #recordOutcome(row: ItemFileRow, compared: RowComparison, source?: ItemSource): PlannedRow | undefined {
-    const { line } = row;
+    const { line, name, sku } = row;
     if (compared.kind === "impossible") return void this.#reportProblem({ line, problem: compared.problem });
     if ("note" in compared) this.#file.notes.add(line, compared.note);
-    if (compared.kind === "skipped") return void this.skipped++;
+    if (compared.kind === "unknown" && ++this.unknownCount <= importLimits.listedUnknown)
+      this.unknownItems.push({ line, ...(name && { name }), ...(sku && { sku }) });
+    if (compared.kind === "skipped" || compared.kind === "unknown") return void this.skipped++;
     const earlier = this.#findDuplicateLine(line, compared);
     if (earlier !== undefined) {
       const problem = `Line ${earlier} is about the same item. Delete one of them, or give them different names and skus.`;
@@ -380,6 +390,7 @@ export class ImportPlan {
       });
     } else {
       this.#titleCorrectionDetector.recordMatchedRow(row, compared.item);
+      if (row.stocks) this.#renamedLocations.recordItem(line, compared.item, compared.edit);
       const unread = ignoredOptionColumnsWarning(row, compared, this.#file.possibleOptions);
       if (unread !== undefined) this.#file.notes.add(line, unread);
       this.#addWarning(line, compared.warning);

@@ -301,3 +301,26 @@ test("with `requireLocation`, a count must say where the units lie of an item th
   ])
     assert.equal((await importSuccessfully(world, file, strict)).changed, 1);
 });
+
+test("with `skipUnknown`, a count adds no items, and lists every row that it skips", async (t) => {
+  const world = await startWorldForTest(t);
+  await importSuccessfully(world, "name,sku,price\nBag,B1,5");
+  const skipping = "?setStock=true&skipUnknown=true";
+  for (const [size, headings, row] of [
+    [1_780, "sku,quantity", (sku: string) => sku],
+    [2, "Handle,Title,SKU,Location,On hand", (sku: string) => `${sku},${sku},${sku},default`],
+    [3, "name,sku,price,quantity", (sku: string) => `${sku},${sku},5`],
+  ] as const) {
+    const unknown = Array.from({ length: size }, (_, i) => ({ line: i + 2, sku: `X${i}` }));
+    const file = [headings, ...[...unknown, { sku: "B1" }].map(({ sku }) => `${row(sku)},${size}`)].join(
+      "\n",
+    );
+    if (!headings.includes("price")) assert.match(await importErrorMessage(world, file), /skipUnknown=true/);
+    const { added, skipped, unknownCount, unknownItems } = await importSuccessfully(world, file, skipping);
+    assert.deepEqual([added, skipped, unknownCount], [0, size, size]);
+    assert.partialDeepStrictEqual(unknownItems, unknown);
+    assert.equal((await world.get("/stocks/Bag")).body.data.quantity, size);
+  }
+  // A damaged code may be that of a known item.
+  assert.match(await importErrorMessage(world, "sku,quantity\n4.00638E+12,1", skipping), /was shortened/);
+});

@@ -32,6 +32,8 @@ export function buildImportSummary(
   return {
     ...{ added, changed, unchanged, skipped, keptStocks, problemCount, problems, changes },
     ...{ warningCount: general.length + plan.warningCount, warnings },
+    ...(plan.unknownCount > 0 && { unknownCount: plan.unknownCount, unknownItems: plan.unknownItems }),
+    ...(plan.doubtfulLocations.length > 0 && { doubtfulLocations: plan.doubtfulLocations }),
     format: file.shop?.name ?? (file.columns.has("exported") ? "bazaar" : "table"),
     ...{ sheet, encoding, example, columns, ignoredColumns: file.ignoredColumns() },
   };

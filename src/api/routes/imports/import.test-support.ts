@@ -9,6 +9,9 @@ interface ImportOutcome {
   readonly keptStocks: number;
   readonly format: string;
   readonly addedLocations: readonly object[];
+  readonly doubtfulLocations?: readonly string[];
+  readonly unknownCount?: number;
+  readonly unknownItems?: readonly object[];
   readonly problems: readonly { readonly problem: string }[];
   readonly warnings: readonly { readonly warning: string }[];
 }

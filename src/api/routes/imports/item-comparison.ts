@@ -44,6 +44,8 @@ export interface ComparisonOptions extends StockOptions {
   readonly hasMereIds?: boolean;
   /** For a shop system's export: whether it describes the items (`catalog`), or has only their stock (`inventory`). */
   readonly shopFile?: "catalog" | "inventory";
+  /** Whether a row that matches no item is skipped, instead of adding one. */
+  readonly skipUnknown?: boolean;
 }
 
 type ItemEdit = Omit<
@@ -66,6 +68,7 @@ export type RowComparison =
       readonly note?: string;
     }
   | { readonly kind: "skipped"; readonly note: string }
+  | { readonly kind: "unknown" }
   /** The row cannot be imported. `problem` says why, as a complete sentence. */
   | { readonly kind: "impossible"; readonly problem: string };
 
@@ -206,14 +209,16 @@ function planNewItem(row: ItemFileRow, options: ComparisonOptions): RowCompariso
   const { columns, shopFile } = options;
   const { name, sku, title, topic, priceMinor, quantity = 0, stocks } = row;
   if (sku !== undefined && isCorruptedCode(sku)) return refuseRow(corruptedSkuProblem(sku));
+  if (options.skipUnknown) return { kind: "unknown" };
+  const orSkip = "To skip such rows, say --skip-unknown.";
   if (shopFile === "inventory")
     return refuseRow(
-      `There is no item ${name === undefined ? `with the sku ${quoteCellText(sku ?? "")}` : quoteCellText(name)}, and this file lists only stock levels, so it cannot add items. Import the shop's products first, or delete the row.`,
+      `There is no item ${name === undefined ? `with the sku ${quoteCellText(sku ?? "")}` : quoteCellText(name)}, and this file lists only stock levels, so it cannot add items. Import the shop's products first. ${orSkip}`,
     );
   if (shopFile === "catalog" && priceMinor === undefined && columns.has("price"))
     return { kind: "skipped", note: "The row is skipped, because it has no price." };
   const needs = (column: "name" | "price", isFound: boolean): string =>
-    `the row cannot add it without a ${column}.${isFound ? ` Fill in the ${column}.` : ` If the file has a column of ${column}s, select it with ${columnFlag(column)}.`}`;
+    `the row cannot add it without a ${column}.${isFound ? ` Fill in the ${column}.` : ` If the file has a column of ${column}s, select it with ${columnFlag(column)}.`} ${orSkip}`;
   if (name === undefined)
     return refuseRow(
       `There is no item with the sku ${quoteCellText(sku ?? "")}, and ${needs("name", columns.has("name"))}`,

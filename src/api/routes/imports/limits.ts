@@ -38,6 +38,8 @@ export const importLimits = {
   partsInFlight: 2,
   /** Maximum number of problems and changes that a reply lists. */
   listed: 100,
+  /** Maximum number of skipped unknown items that a reply lists. */
+  listedUnknown: 10_000,
   /**
    * How long the front-end waits for a committed import to be applied, before telling the client that the outcome is
    * unknown.
