@@ -353,7 +353,9 @@ export type ReturnWish = Api["NewReturn"] & DryRun;
 /** The result of a return: the `order` after the return, or a refusal. */
 export type ReturnResult = ({ readonly kind: "returned"; readonly order: Order } | Refused) & Concluded;
 
-export interface Webhook extends Pick<ParsedReply<Api["Webhook"]>, "id" | "url" | "delivered" | "error"> {
+export interface Webhook
+  extends Pick<ParsedReply<Api["Webhook"]>, "id" | "url" | "delivered" | "error">,
+    Pick<Api["Webhook"], "dropped" | "countIncomplete"> {
   /** The state of the webhook's deliveries: `active`, `failing` or `failed`. */
   readonly status: string;
   /** The signing secret. It appears only in the results of `addWebhook` and `rotateWebhook`. */
@@ -416,6 +418,12 @@ export interface ImportOptions {
   readonly columns?: Readonly<Record<string, string>>;
   /** The stock location for rows that do not name one. */
   readonly location?: string;
+  /** Confirms that these locations of the file are new. */
+  readonly newLocations?: readonly string[];
+  /** Maps the file's names to existing locations, such as `{ "Main Street": "Shop" }`. */
+  readonly sameLocations?: Readonly<Record<string, string>>;
+  /** Add no items: skip the rows that match none, and list them in `unknownItems`. */
+  readonly skipUnknown?: boolean;
   /** The sheet that contains the items, if the workbook has several candidates. */
   readonly sheet?: string;
   /** The encoding of a file that is given as bytes, such as `windows-1250`. Set it if the encoding cannot be recognised. */
@@ -427,6 +435,7 @@ export interface ImportOptions {
 /** The summary of an import: how many items were added, changed and left unchanged, or would be in a dry run. */
 export interface Imported
   extends Pick<Api["Imported"], "added" | "changed" | "unchanged" | "ignoredColumns">,
+    Pick<Api["Imported"], "unknownCount" | "unknownItems" | "doubtfulLocations">,
     Partial<Pick<Api["Imported"], "format" | "sheet" | "skipped" | "addedLocations">> {
   /** The problems that a dry run found. A real import refuses a file with problems. */
   readonly problems: readonly ParsedReply<Api["FileProblem"]>[];
@@ -477,6 +486,8 @@ export interface ItemFilter {
   readonly product?: string;
   /** Text that the name or title must contain. */
   readonly q?: string;
+  /** Search for `q` in the sku too. */
+  readonly searchSkus?: boolean;
   /** `stock` sorts by lowest stock first, and `sales` by highest sales first. The default is `id`. */
   readonly sort?: "id" | "name" | "stock" | "sales";
   /** Selects only items with at most this many units available. */

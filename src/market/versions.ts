@@ -92,6 +92,7 @@ export const balancesSince = 11;
  * - A refund's allocation to goods, shipping and taxes is stored with it.
  * - A refund can be corrected, and can be marked as paid elsewhere.
  * - A tax can state its taxable amount.
+ * - The database stores the changes and replies of holds in binary.
  * - A webhook's URL can be changed.
  * - A change of a hold, or an exchange for an offer, can name a renamed item as the hold shows it.
  */

@@ -8,25 +8,27 @@ import type { ItemRank, ItemSortOrder } from "../../../market/items/item-ranking
 import { itemRankOf } from "../../../market/items/item-ranking.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { integritySince, stockSince } from "../../../market/versions.ts";
+import { allocationsSince, integritySince, stockSince } from "../../../market/versions.ts";
+import { respondPage } from "../../http/pages/next-link.ts";
 import { encodeItemCursor, renderItemPage } from "../../http/pages/render-item-page.ts";
 import type { ItemRead } from "../../http/reads/item-read.ts";
 import { callerAudience } from "../../http/request/caller.ts";
 import { hasRulesVersion } from "../../http/request/has-rules.ts";
-import { addPositionHeader, rejectRequest, respond } from "../../http/request/http-context.ts";
+import { addPositionHeader, rejectRequest } from "../../http/request/http-context.ts";
 import type { Problem } from "../../http/request/problem.ts";
 import { describeValue, malformed, problem, rulesVersionProblem } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { anyText, oneOfWords, sku, text } from "../../http/schemas/fields.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";
-import { limit, parameter, queryInteger } from "../../http/schemas/url.ts";
+import { limit, parameter, queryBoolean, queryInteger } from "../../http/schemas/url.ts";
 
 export const itemFilters = {
   topic: parameter("Only items of this topic.", text),
   product: parameter("Only the variants of this product.", text),
   sku: parameter("The one item that has this sku, or none. Cannot be combined with other filters.", sku),
   q: parameter("Only items with this text in their name or title. Upper and lower case are the same.", text),
+  searchSkus: parameter("`q` also searches the skus.", queryBoolean),
   sort: parameter(
     "By default `id`. `stock`: the lowest first; `sales`: the most traded first.",
     oneOfWords("id", "name", "stock", "sales"),
@@ -37,7 +39,7 @@ export const itemFilters = {
   ),
   retired: parameter("`true`: list the retired items instead of the others.", oneOfWords("true", "false")),
   limit,
-  after: parameter("The `next` of the previous page.", anyText),
+  after: parameter("The cursor, which `Link` sets.", anyText),
 };
 
 type ItemFilters = ValuesOf<typeof itemFilters> & { readonly isPublic?: true };
@@ -60,7 +62,11 @@ export function listItems({
   // Ask the replica to leave out hidden items only if the market's rules version is known to support that. Otherwise
   // `context.items` removes them from the reply.
   const isPublic = audience !== "staff" && hasRulesVersion(context.replicas.rules, integritySince);
-  const list = buildItemsQuery(isPublic ? { ...filters, isPublic } : filters, context);
+  // During an upgrade, `q` searches only names and titles.
+  const skus = filters.searchSkus && {
+    searchSkus: hasRulesVersion(context.replicas.rules, allocationsSince),
+  };
+  const list = buildItemsQuery({ ...filters, ...skus, ...(isPublic && { isPublic }) }, context);
   if ("status" in list) return rejectRequest(http, list);
   const nextOf = list.query.kind === "ranked-items" ? sortCursorEncoder(list.query.sort) : undefined;
   return context.items.read({
@@ -68,9 +74,8 @@ export function listItems({
     ...list,
     consistency,
     show: (content, headers) =>
-      respond(
+      respondPage(
         http,
-        200,
         renderItemPage(context.renderer.for(callerAudience(http.caller)), content, nextOf),
         addPositionHeader(headers, content.position),
       ),
@@ -96,7 +101,8 @@ function buildItemsQuery(filters: ItemFilters, { replicas: { rules } }: RouteCon
   return rulesVersionProblem(rules, 4, "this filter") ?? sortedItemsQuery(filters);
 }
 
-const filterConditions = ({ topic, q, product, isPublic }: ItemFilters) => ({
+const filterConditions = ({ topic, q, product, isPublic, searchSkus }: ItemFilters) => ({
+  ...(searchSkus && { searchSkus }),
   ...(isPublic && { isPublic }),
   ...(product !== undefined && { product }),
   ...(topic !== undefined && { topic }),
