@@ -190,8 +190,10 @@ export async function runBenchmarks(
           for (const [system, round] of turns)
             await attempt(system, () => runTurn(group, [work], system, round));
       } else {
-        for (const [system, round] of listTurns(systems, Math.min(options.rounds, group.restarts)))
-          await attempt(system, () => runTurn(group, group.works, system, round).finally(closeServers));
+        for (const [system, round] of listTurns(systems, Math.min(options.rounds, group.restarts))) {
+          await attempt(system, () => runTurn(group, group.works, system, round));
+          await closeServers();
+        }
       }
     } finally {
       await closeServers();

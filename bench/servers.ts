@@ -161,7 +161,14 @@ export function bazaarWithExternalLog(
       const engine = await startEngine();
       try {
         const server = await define(name, { words: ["--log", engine.url] }).start();
-        return { ...server, close: () => server.close().finally(() => engine.close()) };
+        const close = async (): Promise<void> => {
+          try {
+            await server.close();
+          } finally {
+            await engine.close();
+          }
+        };
+        return { ...server, close };
       } catch (error) {
         await engine.close();
         throw error;

@@ -15,7 +15,7 @@ export interface Consistency {
   readonly atLeast: Position | undefined;
 }
 
-export const linearizable: Consistency = { stale: false, atLeast: undefined };
+const linearizable: Consistency = { stale: false, atLeast: undefined };
 
 /**
  * Converts the query parameters `consistency` and `atLeast` to a `Consistency`. Returns an error if one of the market's
