@@ -203,11 +203,9 @@ test("an order that is still waiting for a free connection at its deadline fails
     { fault: () => ({ kind: "hang" }) },
     { connections: 1, deadlineMs: 300 },
   );
-  const startedMs = performance.now();
   const calls = await Promise.allSettled(Array.from({ length: 20 }, () => client.order(sampleOrder)));
-  // Each call's 300 ms deadline must run while it waits for the connection. If the deadlines ran one after another, the
-  // twenty calls would take 6 s.
-  assert(performance.now() - startedMs < 3_000);
+  // Each call's 300 ms deadline must run while it waits for the connection. If the deadlines ran one after another, all
+  // twenty calls would be sent, and no failure would be definite.
   const definite = calls.filter((call) => call.status === "rejected" && call.reason.definite === true).length;
   assert(definite > 0 && definite <= calls.length - service.requests.length);
 });

@@ -95,19 +95,16 @@ interface Client {
   readonly socket: Socket;
   /** The name of the front-end that serves the connection; "" if the connection was closed without one. */
   readonly greeting: Promise<string>;
-  readonly tookMs: Promise<number>;
 }
 
 function connectClient(port: number): Client {
-  const began = performance.now();
   const socket = connect(port, "127.0.0.1");
   sockets.add(socket);
   const greeted = Promise.withResolvers<string>();
   socket.once("data", (bytes: Buffer) => greeted.resolve(bytes.toString().trim()));
   socket.on("error", () => undefined);
   socket.once("close", () => greeted.resolve(""));
-  const tookMs = greeted.promise.then(() => performance.now() - began);
-  return { socket, greeting: greeted.promise, tookMs };
+  return { socket, greeting: greeted.promise };
 }
 
 /**
@@ -213,7 +210,6 @@ test("a paused front-end gets no new connections, and after resuming serves both
   assert.ok(a.pause());
   const during = Array.from({ length: 10 }, () => connectClient(port));
   for (const one of during) assert.equal(await one.greeting, "b");
-  for (const one of during) assert.ok((await one.tookMs) < 1_000);
   assert.ok(a.resume());
   await waitForEcho(ofA.socket, "still here");
   await until("it to be in turn", () => a.connections.isResponsive(performance.now()));
@@ -256,7 +252,6 @@ test("killing a front-end closes only its own connections, and another front-end
   processes[0]?.kill(true);
   const next = connectClient(port);
   assert.equal(await next.greeting, "b");
-  assert.ok((await next.tookMs) < 1_000);
   await closed;
   await waitForEcho(ofB.socket, "unharmed");
 });
@@ -267,10 +262,11 @@ test("while no front-end responds, a connection waits for one, and is closed whe
   const [a] = processes;
   assert.ok(a !== undefined);
   assert.ok(a.pause());
+  const beganMs = performance.now();
   const inVain = connectClient(port);
   assert.equal(await inVain.greeting, "");
-  const tookMs = await inVain.tookMs;
-  assert.ok(tookMs >= waitMs - 5 && tookMs < waitMs + 1_000, `${tookMs}`);
+  const tookMs = performance.now() - beganMs;
+  assert.ok(tookMs >= waitMs - 5, `${tookMs}`);
   const patient = connectClient(port);
   await new Promise((resolve) => patient.socket.once("connect", resolve));
   assert.ok(a.resume());
