@@ -1,7 +1,9 @@
 /** A misspelled or misplaced name is answered with the name that was meant, for every field and parameter in OpenAPI. */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { readValue } from "../../src/api/http/schemas/reader.ts";
+import { unknownNameAdvice } from "../../src/api/http/schemas/unknown-name-advice.ts";
 import { createQueryParser } from "../../src/api/http/schemas/url.ts";
 import { convertToJsonSchema } from "../../src/api/openapi/json-schema.ts";
 import { featureApis } from "../../src/api/routes/index.ts";
@@ -114,4 +116,11 @@ test("a shop points the README's path to its own items, and not to a dialect", a
     const [, wrong = "", right = ""] = /replace (\S+) with (\S+)\.$/.exec(message) ?? assert.fail(message);
     assert.equal((await world.get(path.replace(wrong, right))).status, 200);
   }
+});
+
+test("a minimum is not advised to become a maximum", () => {
+  assert.equal(
+    unknownNameAdvice("min_quantity", ["maxQuantity", "limit"]),
+    "it takes only maxQuantity, limit",
+  );
 });

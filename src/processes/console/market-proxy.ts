@@ -12,7 +12,7 @@ import type { OperatorClient } from "../supervisor/control/running-market.ts";
 const bodyBytesMax = 64 * 1024 * 1024;
 /** The timeout for reads. A paused front-end accepts requests but never answers them. */
 const readTimeoutMs = 5_000;
-const forwardedRequestHeaders = ["content-type", "idempotency-key"] as const;
+const forwardedRequestHeaders = ["content-type", "idempotency-key", "x-idempotency-key"] as const;
 const forwardedResponseHeaders = [
   "content-type",
   "bazaar-position",

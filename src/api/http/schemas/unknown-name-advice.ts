@@ -15,11 +15,15 @@ const nameLengthMax = 40;
 
 const fold = (name: string): string => name.toLowerCase().replace(/[-_ ]/g, "");
 
+/** A minimum is only two letters from a maximum, and must not be mistaken for one. */
+const areOpposites = (a: string, b: string): boolean =>
+  /^(minmax|maxmin)$/.test(a.slice(0, 3) + b.slice(0, 3));
+
 /** Suggests the accepted name that is closest to `given`, or all that are equally close. Otherwise lists `known`. */
 export function unknownNameAdvice(given: string, known: readonly string[], other?: NamesElsewhere): string {
   const word = given.length > nameLengthMax ? "" : fold(given);
-  const similar = [...new Set([...known, ...(other?.names ?? [])])].filter((name) =>
-    nearest(word, [fold(name)]),
+  const similar = [...new Set([...known, ...(other?.names ?? [])])].filter(
+    (name) => nearest(word, [fold(name)]) && !areOpposites(word, name),
   );
   if (similar.length === 0) return known.length === 0 ? "it takes none" : `it takes only ${known.join(", ")}`;
   const distances = similar.map((name) => editDistance(word, fold(name)));

@@ -3,11 +3,12 @@
  * session with the market.
  */
 
+import { hash } from "node:crypto";
 import type { Hash128 } from "../../../lib/hash128.ts";
 import type { RequestId } from "../../../market/values/request-id.ts";
 import { batchKeysSince } from "../../../market/versions.ts";
 import { hasRulesVersion } from "../request/has-rules.ts";
-import { type HttpContext, sentIdempotencyKey } from "../request/http-context.ts";
+import { type HttpContext, headerValue, sentIdempotencyKey } from "../request/http-context.ts";
 import {
   malformed,
   noLeader,
@@ -106,7 +107,7 @@ export function identifyRequest(
   const identity =
     text === undefined
       ? (refused?.withoutKey ?? newIdentity(context, shape))
-      : identityFromKey(context, text, shape, http.caller.actor?.buyer);
+      : identityFromKey(context, text, shape, http);
   if ("status" in identity) return identity;
   if (refused !== undefined) return refused.withKey;
   http.key = identity.key;
@@ -132,14 +133,18 @@ function identityFromKey(
   context: ChangeContext,
   text: string,
   shape: RequestShape,
-  buyer: string | undefined,
+  http: HttpContext,
 ): RequestIdentity | Problem {
+  const buyer = http.caller.actor?.buyer;
   const { sessionKeeper, idempotencyKeys, replicas } = context;
   const content = shape === "single" ? shape : shape.content;
   const key = idempotencyKeys.read(text, content);
   switch (key.kind) {
     case "malformed":
-      return malformed(key.problem);
+      // Earlier versions ignored `X-Idempotency-Key`, so any text in it must stay acceptable.
+      return headerValue(http.request, "idempotency-key") === undefined
+        ? identityFromKey(context, hash("sha256", text), shape, http)
+        : malformed(key.problem);
     case "chosen": {
       if (replicas.rules === undefined) return noLeader.withKey;
       const usesFirstRules = !hasRulesVersion(replicas.rules, batchKeysSince);

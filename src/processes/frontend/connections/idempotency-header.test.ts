@@ -33,7 +33,11 @@ test("a retry with X-Idempotency-Key changes nothing, in the API and in a dialec
   assert.deepEqual([both.body.data.number, both.headers.get("idempotency-key")], [4, "new"]);
   assert.equal((await buy({ "x-idempotency-key": "new", "idempotency-key": "new" })).body.data.number, 4);
   assert.equal((await buy({ "x-idempotency-key": "" })).body.data.number, 5);
-  assert.deepEqual(statusAndReason(await buy({ "x-idempotency-key": "a b" })), [400, "malformed"]);
+  for (const [i, odd] of ["a b", "bz-1", "é", "k".repeat(999)].entries()) {
+    for (const attempt of ["first", "retry"])
+      assert.equal((await buy({ "x-idempotency-key": odd })).body.data.number, 6 + i, attempt);
+    assert.deepEqual(statusAndReason(await buy({ "idempotency-key": odd })), [400, "malformed"]);
+  }
 });
 
 test("request heads with an idempotency key stay out of the parser's cache", () => {
