@@ -18,3 +18,6 @@ const typed = "CHF Fr SFr, CNY 元 RMB, INR Rs, RUB руб р, THB บาท, TR
 export const localCurrencySigns = new Map<string, readonly string[]>();
 for (const [code = "", ...signs] of `${formatted}, ${typed}`.split(/,\s/).map((entry) => entry.split(/\s/)))
   for (const sign of signs) localCurrencySigns.set(sign, [...(localCurrencySigns.get(sign) ?? []), code]);
+
+/** Matches the abbreviations that are written with a final point, so that `Rs.99` is 99 rupees. */
+export const dottedAbbreviation = /^(?:Rs|S?Fr|kr|Ft|Rp|[KTU]sh|[BG]s|[BS]\/|Afl|Cg|Nu|руб|грн|रू|රු|.+\..)$/i;

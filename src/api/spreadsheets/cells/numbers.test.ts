@@ -4,6 +4,8 @@ import { test } from "node:test";
 import { byDepth } from "../../../lib/depth.test-support.ts";
 import { currencyDecimals, isCurrency } from "../../../market/definition/currency.ts";
 import { summarizeFile } from "../read-file.test-support.ts";
+import { localCurrencySigns } from "./local-currency-signs.ts";
+import { readNumber } from "./numbers.ts";
 
 /** Any other currency has one country, whose code begins its own. */
 const countriesByCurrency: Readonly<Record<string, string>> = {
@@ -97,4 +99,34 @@ test("a price with two readings, or in another currency, is refused", async () =
     assert.match(await readPrices(currency, ...cells), /a comma or a point/, cells.join());
   for (const cell of ["R$ 12,50", "980円", "5 K", "12€50", "5 kg", "$5 €"])
     assert.match(await readPrices("USD", cell), /is not (in USD|a number)/, cell);
+});
+
+test("a point after any sign is a decimal point, unless it ends a known abbreviation", () => {
+  const abbreviations = "Rs Fr FR SFr kr Ft Rp Ksh TSh USh Bs Gs B/ S/ Afl Cg Nu руб грн रू රු".split(" ");
+  const signs = [...localCurrencySigns].map(([sign, [currency = ""]]) => ({ sign, currency }));
+  for (const currency of Intl.supportedValuesOf("currency").filter(isCurrency))
+    for (const currencyDisplay of ["narrowSymbol", "code"] as const) {
+      const format = new Intl.NumberFormat("en", { style: "currency", currency, currencyDisplay });
+      signs.push({ sign: format.format(1).replace(/[\s\d.]+$/, ""), currency });
+    }
+  let accepted = 0;
+  for (const { sign, currency } of signs) {
+    const read = (rest: string) => readNumber(sign + rest, { mark: ".", decimals: 2, currency });
+    if (read("1") !== 100) continue;
+    accepted++;
+    const attached = abbreviations.includes(sign) || sign.includes(".") ? 9_900 : 99;
+    assert.deepEqual([".99", " .99", ". 99", ".12.50"].map(read), [attached, 99, 9_900, 1_250], sign);
+  }
+  assert.ok(accepted > 380, `${accepted}`);
+});
+
+test("a letter that may be a currency or a multiplier is refused after a number", async () => {
+  for (const [currency, cell] of [
+    ["MMK", "5K"],
+    ["ZMW", "5K"],
+    ["LSL", "1.5M"],
+    ["LSL", "1.5 M"],
+  ] as const)
+    assert.match(await readPrices(currency, cell), /may multiply it/, cell);
+  assert.equal(await readPrices("LSL", "M1.5"), "150");
 });

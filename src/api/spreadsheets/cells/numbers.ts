@@ -7,7 +7,7 @@
  */
 
 import { isCurrency } from "../../../market/definition/currency.ts";
-import { localCurrencySigns } from "./local-currency-signs.ts";
+import { dottedAbbreviation, localCurrencySigns } from "./local-currency-signs.ts";
 
 export type DecimalMark = "," | ".";
 
@@ -51,6 +51,8 @@ const currencySigns: Readonly<Record<string, readonly string[]>> = {
 
 const currencyPrefix = /^([^\d.,+-][^\d+-]{0,11}?)\.?\s*(?=[\d+-])/;
 const currencySuffix = /(?<=\d)\s*([^\d\s]\D{0,11}?)\.?$/;
+/** `5K` may be 5 kyats or 5000. With a space, it is how Myanmar writes prices. */
+const multiplierSuffix = /\d(?:K|\s*M)\.?$/;
 
 /** Unicode encodes the digits of each script in a row, from 0 to 9. */
 function toAsciiDigit(digit: string): string {
@@ -86,16 +88,18 @@ export function stripNumberFormatting(cell: string): StrippedNumber {
   if (!isPlain && /\p{No}/u.test(cell)) return { number: cell, currency: undefined };
   const text = (isPlain ? cell : toAsciiNumber(cell))
     .trim()
-    // Price tags have `12,-`, `12€50`, `12$50 CVE` and `$.99`.
+    // Price tags have `12,-`, `12€50` and `12$50 CVE`.
     .replace(/(?<=\d[.,])[-–—]{1,2}(?!\d)/, "00")
     .replace(/(?<=\d)([€$])(\d\d)$/, ",$2$1")
-    .replace(/\$(?=\d\d CVE$)/, ",")
-    .replace(/(?<=[$£])\.(?=\d)/, "0.");
+    .replace(/\$(?=\d\d CVE$)/, ",");
+  if (multiplierSuffix.test(text)) return { number: text, currency: undefined };
   const [decoration, written = ""] = currencyPrefix.exec(text) ?? currencySuffix.exec(text) ?? [];
   const sign = written.replaceAll(" ", "");
   const isMoney =
     /^\p{Sc}$/u.test(sign) || localCurrencySigns.has(sign) || currenciesForSign(sign).length > 0;
-  const bare = decoration === undefined || !isMoney ? text : text.replace(decoration, "");
+  const isFraction = /^\.\d[\dE]*$/.test(text.slice(written.length)) && !dottedAbbreviation.test(written);
+  const bare =
+    decoration === undefined || !isMoney ? text : text.replace(isFraction ? written : decoration, "");
   return {
     number: bare.replace(/(?<=\d)[ '’](?=\d{3}(?!\d))/g, ""),
     currency: bare === text ? undefined : sign,
@@ -229,6 +233,7 @@ const datePattern =
 
 function explainNotANumber(text: string): string {
   if (text.startsWith("#")) return "is a spreadsheet's error, not a number; fix the formula";
+  if (multiplierSuffix.test(text)) return "is not a number, as K and M may multiply it; write only digits";
   if (datePattern.test(text))
     return "looks like a date, probably because a spreadsheet converted the number; enter it again";
   return "is not a number";
