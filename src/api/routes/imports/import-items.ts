@@ -166,7 +166,8 @@ export class ItemImporter {
       similar,
       skipUnknown: options.skipUnknown === true,
       asksAboutLocations: settings.importLocations === "ask",
-      requiresLocation: options.requireLocation === true && options.location === undefined,
+      requiresLocation:
+        (options.requireLocation ?? settings.importLocations === "ask") && options.location === undefined,
       recognized: new Map(earlier.flatMap(({ items }) => [...items])),
       market: this.#context.config.cluster,
       maxStock: this.#context.maxQuantity,

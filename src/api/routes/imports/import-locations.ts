@@ -2,7 +2,8 @@
 
 import { nearest } from "../../../lib/nearest.ts";
 import type { LocationDefinition } from "../../../market/definition/definition.ts";
-import { defaultLocation } from "../../../market/items/item-stock.ts";
+import { defaultLocation, onHand } from "../../../market/items/item-stock.ts";
+import type { ItemRow } from "../../../market/tables/rows.ts";
 import { newTextProblem, textProblem } from "../../../market/values/names.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { listHeadings } from "../../spreadsheets/columns/column-choice.ts";
@@ -13,6 +14,7 @@ import { columnFlag } from "../../spreadsheets/columns/user-column-mapping.ts";
 import type { ItemFile } from "../../spreadsheets/item-file.ts";
 import { importLimits } from "./limits.ts";
 import { quoteCellText } from "./quote-cell-text.ts";
+import { emptyingAdvice } from "./renamed-locations.ts";
 import { rowQuantities } from "./stock-comparison.ts";
 
 /** An error message lists the locations only if their names fit into this many characters. */
@@ -62,6 +64,22 @@ export class ImportLocations {
 
   isConfirmedNew(name: string): boolean {
     return this.#confirmedNames.has(nameKey(name));
+  }
+
+  /** Whether the user has said that the file's units belong at this location of the market. */
+  isAnswered(name: string): boolean {
+    return this.isConfirmedNew(name) || [...this.#aliases.values()].some((meant) => meant.name === name);
+  }
+
+  /** Returns an error message if an alias would leave units of the item uncounted, under the file's name. */
+  aliasProblem(item: ItemRow): string | undefined {
+    const left = item.places?.find(
+      (at) => onHand(at) > 0 && (this.find(at.location)?.name ?? at.location) !== at.location,
+    );
+    return (
+      left &&
+      `${quoteCellText(item.name)} has a stock of ${onHand(left)} at ${quoteCellText(left.location)}, which would count twice if that name meant another location. First ${emptyingAdvice(left.location)}. Then repeat this import.`
+    );
   }
 
   find(name: string): LocationDefinition | undefined {

@@ -79,7 +79,7 @@ export class ImportPlan {
   /** How many of the skipped rows match no item, and the first of them. */
   unknownCount = 0;
   readonly unknownItems: Pick<ItemFileRow, "line" | "name" | "sku">[] = [];
-  /** The added locations that may be existing ones under another name. */
+  /** The file's locations that may be other ones under a new name. */
   doubtfulLocations: readonly string[] = [];
   /**
    * The number of rows whose quantity was ignored because their item already exists, and orders may have changed its
@@ -234,11 +234,9 @@ export class ImportPlan {
   }
 
   #detectRenamedLocations(): void {
-    const added = this.#locations.added.flatMap(({ name }) =>
-      this.#locations.isConfirmedNew(name) ? [] : name,
-    );
-    const questions = this.#renamedLocations.questions(added);
-    if (questions.length > 0) this.doubtfulLocations = added;
+    const added = this.#locations.added.map(({ name }) => name);
+    const [names, questions] = this.#renamedLocations.doubts(added, (at) => this.#locations.isAnswered(at));
+    this.doubtfulLocations = names;
     const asWarning = ({ problem, ...where }: FileProblem): FileWarning => ({ ...where, warning: problem });
     this.#reportDoubts(this.#options.asksAboutLocations ? questions : questions.map(asWarning));
   }
@@ -379,6 +377,8 @@ export class ImportPlan {
       const problem = `Line ${earlier} is about the same item. Delete one of them, or give them different names and skus.`;
       return void this.#reportProblem({ line, problem });
     }
+    const uncounted = compared.kind !== "added" && this.#locations.aliasProblem(compared.item);
+    if (uncounted) return void this.#reportProblem({ line, problem: uncounted });
     this[compared.kind]++;
     if (compared.kind === "added") {
       if (rowQuantities(row).length === 0 && !compared.item.hasNoStock) this.addedWithoutQuantity++;

@@ -26,7 +26,7 @@ for (const [format, count] of Object.entries(counts))
     const world = await startWorldForTest(t, asking);
     const total = async (): Promise<unknown> => (await world.get("/stocks/Bag")).body.data.quantity;
     await importSuccessfully(world, bagAt("Shop location"));
-    // An import that changes no stock would still add the location, and the next count would pass unasked.
+    // An import that changes no stock would still add the location, which cannot be removed.
     for (const [units, query] of [
       [23, setStockQuery],
       [0, setStockQuery],
@@ -43,6 +43,42 @@ for (const [format, count] of Object.entries(counts))
     await importSuccessfully(world, count("Mall", 5), setStockQuery);
     assert.equal(await total(), 26);
   });
+
+for (const [format, count] of Object.entries(counts)) {
+  test(`the warning's advice undoes a doubled stock: ${format}`, async (t) => {
+    const world = await startWorldForTest(t);
+    await importSuccessfully(world, bagAt("Shop"));
+    const file = count("Mall", 23);
+    const warning = await importWarnings(world, file, setStockQuery);
+    const [, pair = "", heading] = /--same-location '?(\w+=\w+).* 0 under "(.*?)"/.exec(warning) ?? [];
+    assert.match(
+      await importErrorMessage(world, file, same(pair)),
+      /23 at "Mall".* 0 under "on hand @ Mall"/,
+    );
+    await importSuccessfully(world, `sku,${heading}\nB1,0`, setStockQuery);
+    await importSuccessfully(world, file, same(pair));
+    assert.equal((await world.get("/stocks/Bag")).body.data.quantity, 23);
+    assert.match(await importWarnings(world, file, setStockQuery), /first stock at "Mall".*23 to 46/s);
+  });
+
+  test(`an item's first stock at an existing location needs an answer too: ${format}`, async (t) => {
+    const world = await startWorldForTest(t, asking);
+    await importSuccessfully(world, bagAt("Shop"));
+    await importSuccessfully(world, "name,price,quantity @ Mall\nHat,5,2");
+    assert.match(await importErrorMessage(world, count("Mall", 23), setStockQuery), /first stock at "Mall"/);
+    assert.match(await importErrorMessage(world, "sku,on hand\nB1,23", setStockQuery), /Say where/);
+    for (const [query, total] of [
+      [same("Mall=Shop"), 21],
+      [`${setStockQuery}&newLocation=Mall`, 42],
+    ] as const) {
+      await importSuccessfully(world, count("Mall", 21), query);
+      assert.equal((await world.get("/stocks/Bag")).body.data.quantity, total);
+    }
+    // Restocking a store that has sold out needs no answer.
+    await world.post("/orders", { name: "Bag", quantity: 21, type: "buy", from: ["Mall"] });
+    assert.equal((await importSuccessfully(world, count("Mall", 21), setStockQuery)).changed, 1);
+  });
+}
 
 test("by default such a count is imported, with a warning that has each total", async (t) => {
   const world = await startWorldForTest(t);
