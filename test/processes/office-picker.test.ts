@@ -237,6 +237,12 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
       await open(place);
       await main.getByRole("link", { name: "Boot" }).waitFor();
     }
+    await add("Lace", { sku: "BT-42" });
+    await open("/items?sku=BT-42");
+    await main.getByRole("link", { name: "Lace" }).waitFor();
+    assert.equal(await main.getByRole("link", { name: "Boot" }).count(), 0);
+    assert.equal(await main.getByLabel("Exact SKU or barcode").inputValue(), "BT-42");
+    await main.getByRole("button", { name: "Reset" }).waitFor();
     await open("/holds");
     await box("Item").fill("bt-42-red");
     await page.keyboard.press("Enter");
@@ -261,6 +267,18 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
     await click("Import");
     await told("1 changed");
     assert.equal((await api("GET", "items/Nib")).quantity, 8);
+  });
+
+  await t.test("a count asks about an item's first stock at an existing location", async () => {
+    await api("POST", "locations", { name: "Pier" });
+    await open("/import");
+    const buffer = Buffer.from("name,on hand @ Pier\nNib,2\n");
+    await page.getByLabel("File of items").setInputFiles({ name: "count.csv", mimeType: "text/csv", buffer });
+    await box("Stock of existing items").selectOption("true");
+    await box("The location “Pier” is").selectOption("the same as Pier");
+    await click("Import");
+    await page.waitForURL(/items$/);
+    assert.equal((await api("GET", "items/Nib")).quantity, 10);
   });
 
   assert.deepEqual(wrong, []);

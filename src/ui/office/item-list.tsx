@@ -94,11 +94,11 @@ function ProductTermsOfSale({ name }: { readonly name: string }): JSX.Element {
 
 export function ItemList(): JSX.Element {
   const { query, money, may, request, go, caller } = useOffice();
-  const { sku, q = sku, product, sort, show, after } = Object.fromEntries(query);
+  const { q, sku, product, sort, show, after } = Object.fromEntries(query);
   const shownOnly = { low: { maxQuantity: lowStockThreshold }, retired: { retired: "true" } }[show ?? ""];
   const filters = { q, searchSkus: q && "true", product, sort, ...shownOnly, limit: rowsPerPage };
   const list = useApiList<Item>(
-    (next = after) => withQuery("items", { ...filters, after: next }),
+    (next = after) => withQuery("items", sku ? { sku } : { ...filters, after: next }),
     rowsPerPage,
     refreshMs,
   );
@@ -156,6 +156,7 @@ export function ItemList(): JSX.Element {
             path="/items"
             fields={[
               { label: "Name, title or SKU", name: "q" },
+              { label: "Exact SKU or barcode", name: "sku" },
               {
                 label: "Show",
                 name: "show",
