@@ -15,10 +15,30 @@ test("the pages in docs/reference match what `npm run references` generates", ()
   }
 });
 
-test("every object in the generated API reference has a table of its fields", () => {
+test("every object in the generated API reference lists its fields", () => {
   const [, ...sections] = generateReferences().get("objects.md")?.split("\n## ") ?? [];
   assert.ok(sections.length > 0);
-  for (const section of sections) assert.match(section, /^\| field \|/m);
+  for (const section of sections) assert.match(section, /^(\| field \||As in )/m);
+});
+
+test("every field and parameter has a description, in its row or in the section that it links to", () => {
+  const pages = generateReferences();
+  const text = `${pages.get("objects.md")}${pages.get("requests.md")}`;
+  const rows = text
+    .split("\n\n")
+    .filter((block) => /^\| (field|parameter) /.test(block))
+    .flatMap((table) => table.split("\n").slice(2));
+  assert.ok(rows.length > 0);
+  for (const row of rows) assert.match(row, /^\| `.+` \| \S.* \| \S.* \|$/);
+
+  const sections = text.split(/^#+ /m);
+  const references = [...text.matchAll(/^As in \[(.+?)\]\(.+?\): (.+)$/gm)];
+  assert.ok(references.length > 0);
+  for (const [, heading, names = ""] of references) {
+    const section = sections.find((each) => each.startsWith(`${heading}\n`)) ?? "";
+    for (const [, field] of names.matchAll(/(\w+)\??`/g))
+      assert.match(section, new RegExp(`^\\| \`(\\S+\\.)?${field}\\??\` `, "m"));
+  }
 });
 
 test("the generated command reference has a section for every public subcommand, with all of its flags", () => {
@@ -29,6 +49,6 @@ test("the generated command reference has a section for every public subcommand,
     const isCommon = (name: string): boolean =>
       name === "data" || (name === "json" && new RegExp(`--json.*\`${subcommand}\``).test(sections[0] ?? ""));
     for (const flag of Object.keys(flags).filter((name) => !isCommon(name) && !internal))
-      assert.match(section ?? "", new RegExp(`^\\| \`--${flag}[ \`]`, "m"), subcommand);
+      assert.match(section ?? "", new RegExp(`^(\\||As in .*) \`--${flag}[ \`]`, "m"), subcommand);
   }
 });

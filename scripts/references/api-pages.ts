@@ -2,9 +2,7 @@
  * Generates the reference pages for requests, objects and errors from the OpenAPI description (`GET /openapi.json`).
  */
 
-import { isDeepStrictEqual } from "node:util";
 import { collectErrorKinds } from "../../src/api/http/feature-api.ts";
-import type { AccessRule } from "../../src/api/http/request/caller.ts";
 import { commonErrors } from "../../src/api/http/request/problem.ts";
 import { describeApi } from "../../src/api/openapi/openapi.ts";
 import { featureApis } from "../../src/api/routes/index.ts";
@@ -12,7 +10,9 @@ import { present } from "../../src/lib/assert.ts";
 import { operationalRoutes } from "../../src/processes/frontend/server/operations.ts";
 import { inlineCode, type MarkdownBlocks, markdownTable, toMarkdown } from "./blocks.ts";
 import { exampleBlock } from "./examples.ts";
+import { meaningOf } from "./field-meanings.ts";
 import { describeAlternatives, describeType, fieldRows, type Schema, schemaNameOf } from "./schema-text.ts";
+import { createTableWriter, frequentRows, type Row, type TableWriter } from "./shared-rows.ts";
 
 type Content = Readonly<Record<string, { readonly schema: Schema }>>;
 
@@ -44,35 +44,15 @@ const apis = [...featureApis, { routes: operationalRoutes }];
 const { paths, components } = describeApi(apis, { resource: "stocks" }) as unknown as Api;
 const errorsByReason = collectErrorKinds(apis);
 
-type Rows = readonly (readonly string[])[];
+/** Fills in the meanings that the schema of the object or route `owner` leaves out. */
+const withMeanings = (owner: string, rows: readonly Row[]): readonly Row[] =>
+  rows.map(([path = "", type = "", meaning]) => [path, type, meaning || meaningOf(owner, path)]);
 
-/** The rows that occur at least `times` times, if no other such row has their name. */
-function repeatedRows(times: number, rows: Rows): Rows {
-  const repeated = [...Map.groupBy(rows, (row) => row.join()).values()].flatMap(([row, ...copies]) =>
-    row && copies.length + 1 >= times ? [row] : [],
-  );
-  return repeated.filter((row) => repeated.every((other) => other === row || other[0] !== row[0]));
-}
-
-/** A table of `rows`. Those among `common` are only named, after `link`. */
-function tableWithout(common: Rows, heading: string, rows: Rows, link: string): MarkdownBlocks {
-  const { shared, own = [] } = Object.groupBy(rows, (row) =>
-    common.some((each) => isDeepStrictEqual(each, row)) ? "shared" : "own",
-  );
-  const names = shared?.map(([name]) => name).join(", ");
-  return [markdownTable([heading, "type", "meaning"], own), names ? `${link}: ${names}.` : ""];
-}
-
-/** The rows of the explained fields that many requests share. The page of objects describes them once. */
-const commonFields = repeatedRows(
-  6,
-  Object.entries(components.schemas)
-    .flatMap(([name, schema]) => (name.startsWith("New") ? fieldRows(schema) : []))
-    .filter(([, , meaning]) => meaning !== ""),
-);
-
-const fieldTable = (rows: Rows): MarkdownBlocks =>
-  tableWithout(commonFields, "field", rows, "[Common fields](objects.md#common-fields)");
+const linkToRoute = (route: string): string =>
+  `[${inlineCode(route)}](#${route
+    .toLowerCase()
+    .replace(" ", "-")
+    .replace(/[^\w-]/g, "")})`;
 
 /** Resolves the members of a `oneOf` union to their schemas, keyed by schema name. */
 function resolveUnionMembers(union: Schema | undefined): ReadonlyMap<string, Schema> {
@@ -83,7 +63,12 @@ function resolveUnionMembers(union: Schema | undefined): ReadonlyMap<string, Sch
 const errorSchemas = resolveUnionMembers(components.schemas.Error?.properties?.error);
 const changeSchemas = resolveUnionMembers(components.schemas.Change);
 
-function describeContent(label: string, content: Content): MarkdownBlocks {
+function describeContent(
+  route: string,
+  label: string,
+  content: Content,
+  fieldTable: TableWriter,
+): MarkdownBlocks {
   const { "application/json": json, ...others } = content;
   const types = Object.keys(others).map(inlineCode).join(" or ");
   if (json === undefined)
@@ -93,31 +78,11 @@ function describeContent(label: string, content: Content): MarkdownBlocks {
   const { data, next } = json.schema.properties ?? {};
   const inner = data ?? json.schema;
   if (inner.properties && Object.keys(inner.properties).length === 0) return [];
-  const what = `${describeType(inner)}${data ? " in `data`" : ""}${next ? ", and `next`" : ""}`;
-  return [`**${label}:** ${what}${types && `; or ${types}`}.`, ...fieldTable(fieldRows(inner))];
-}
-
-/** The access rule of each route, keyed by method and path, such as "GET /stocks". */
-const permissionsByRoute = new Map<string, AccessRule>(
-  apis.flatMap(({ routes }) =>
-    routes.map(
-      ({ method, path, allow }) =>
-        [`${method} ${path.replace("{items}", "stocks").replace(/:(\w+)/, "{$1}")}`, allow] as const,
-    ),
-  ),
-);
-
-const strangerAccessTexts = {
-  shop: ["strangers unless the market is private"],
-  open: ["strangers in an open market"],
-  tokenless: ["strangers in an open market without a token"],
-  never: [],
-} as const;
-
-function describeCallers({ keys, buyers, strangers }: AccessRule): string {
-  if (strangers === "private") return "everybody";
-  const scopes = keys === "any" ? "any key" : [...keys, "admin"].map(inlineCode).join(", ");
-  return [scopes, ...(buyers ? ["buyers"] : []), ...strangerAccessTexts[strangers]].join("; ");
+  const what = `${describeType(inner)}${label === "Reply" && !data ? ", without `data`" : ""}${next ? ", and `next`" : ""}`;
+  return [
+    `**${label}:** ${what}${types && `; or ${types}`}.`,
+    ...fieldTable(linkToRoute(route), withMeanings(route, fieldRows(inner))),
+  ];
 }
 
 /** Query parameters that many read routes accept. docs/api.md explains them once, so the routes only link there. */
@@ -134,19 +99,11 @@ const rowOfParameter = ({ name, schema, description = "" }: Parameter): readonly
   toMarkdown(description),
 ];
 
-/** The rows of the query parameters that three or more routes share. The page describes them once. */
-const commonParameters = repeatedRows(
-  3,
-  Object.values(paths)
-    .flatMap((methods) => Object.values(methods))
-    .flatMap(({ parameters }) => parameters)
-    .filter((parameter) => parameter.in === "query" && !freshnessParameters.includes(parameter.name))
-    .map(rowOfParameter),
-);
-
 function describeRequest(
   name: string,
   { summary, parameters, requestBody, responses }: Operation,
+  fieldTable: TableWriter,
+  parameterTable: TableWriter,
 ): MarkdownBlocks {
   const query = parameters.filter((parameter) => parameter.in === "query");
   const own = query.filter((parameter) => !freshnessParameters.includes(parameter.name));
@@ -157,21 +114,16 @@ function describeRequest(
     `### ${inlineCode(name)}`,
     toMarkdown(summary),
     exampleBlock(name),
-    `**Callers:** ${describeCallers(present(permissionsByRoute.get(name), `the route ${name}`))}.`,
     own.length < query.length ? "It takes the [freshness parameters](../api.md#how-fresh-is-a-read)." : "",
-    ...tableWithout(
-      commonParameters,
-      "parameter",
-      own.map(rowOfParameter),
-      "[Common parameters](#common-parameters)",
-    ),
-    ...(requestBody ? describeContent("Body", requestBody.content) : []),
-    ...describeContent("Reply", present(responses[200], `the reply of ${name}`).content),
+    ...parameterTable(linkToRoute(name), own.map(rowOfParameter)),
+    ...(requestBody ? describeContent(name, "Body", requestBody.content, fieldTable) : []),
+    ...describeContent(name, "Reply", present(responses[200], `the reply of ${name}`).content, fieldTable),
     reasons.length === 0 ? "" : `**[Errors](errors.md):** ${reasons.map(inlineCode).join(", ")}.`,
   ];
 }
 
-function requestsPage(): MarkdownBlocks {
+function requestsPage(fieldTable: TableWriter): MarkdownBlocks {
+  const parameterTable = createTableWriter(["parameter", "type", "meaning"]);
   const requests = Object.entries(paths).flatMap(([path, methods]) =>
     Object.entries(methods).map(([method, operation]) => ({
       name: `${method.toUpperCase()} ${path}`,
@@ -180,14 +132,15 @@ function requestsPage(): MarkdownBlocks {
   );
   return [
     "# Requests",
-    "[HTTP API](../api.md) has the rules for all requests. `stocks` stands for the market's word for its items. A field with `?` may be absent. Errors that any request may get, such as `malformed`, are not repeated for each.",
-    "**Callers** begins with the [scopes of keys](../access.md#keys), any one of which suffices. Send bodies with `Content-Type: application/json`. Examples show only the main fields of a reply, and `$HOLD` stands for a hold's `id`.",
+    "[HTTP API](../api.md) has the rules for all requests. `stocks` stands for the market's word for its items. A field with `?` may be absent, and [Objects](objects.md) explains the types. Errors that any request may get, such as `malformed`, are not repeated for each.",
+    "[Access](../access.md#who-may-call-what) says who may make each request.",
+    "A JSON reply has its result in `data`. Send bodies with `Content-Type: application/json`. Examples show only the main fields of a reply, and `$HOLD` stands for a hold's `id`.",
     ...[...Map.groupBy(requests, ({ operation }) => operation["x-topic"])].flatMap(([topic, ofTopic]) => [
       `## ${topic}`,
-      ...ofTopic.flatMap(({ name, operation }) => describeRequest(name, operation)),
+      ...ofTopic.flatMap(({ name, operation }) =>
+        describeRequest(name, operation, fieldTable, parameterTable),
+      ),
     ]),
-    "## Common parameters",
-    markdownTable(["parameter", "type", "meaning"], commonParameters),
     "## Reply headers",
     markdownTable(
       ["header", "meaning"],
@@ -203,87 +156,84 @@ function requestsPage(): MarkdownBlocks {
  * Documents the change feed's entries: first the fields that all kinds of change share, then the extra fields of each
  * kind.
  */
-function describeChanges(): MarkdownBlocks {
+function describeChanges(fieldTable: TableWriter): MarkdownBlocks {
   const all = [...changeSchemas.values()].map((change) => fieldRows(change));
   const isCommon = ([field]: readonly string[]): boolean =>
     all.every((rows) => rows.some(([other]) => other === field));
   const isKind = ([field]: readonly string[]): boolean => field === "`kind`";
   const isNestedInOriginal = ([field = ""]: readonly string[]): boolean => /^`original\.\w+\./.test(field);
-  const ownRows = all.flatMap((rows) => {
-    const [, kind = ""] = rows.find(isKind) ?? [];
-    const [first = ["", "", ""], ...others] = rows.filter(
-      (row) => !isCommon(row) && !isNestedInOriginal(row),
-    );
-    return [[kind, ...first], ...others.map((row) => ["", ...row])];
-  });
+  const ownRows = (rows: readonly Row[]): readonly Row[] =>
+    rows.filter((row) => !isCommon(row) && !isNestedInOriginal(row));
+  const kindsByFields = Map.groupBy(all, (rows) =>
+    ownRows(rows)
+      .map(([field]) => field)
+      .join(", "),
+  );
+  const distinctRows = new Map(all.flatMap(ownRows).map((row) => [row.join(), row]));
+  const table = (rows: readonly Row[]): MarkdownBlocks =>
+    fieldTable(describeType({ $ref: "Change" }), withMeanings("Change", rows));
   return [
     "Every change in [the feed](../api.md#following-changes) has these fields:",
-    markdownTable(
-      ["field", "type", "meaning"],
-      (all[0] ?? []).filter((row) => isCommon(row) && !isKind(row)),
-    ),
+    ...table((all[0] ?? []).filter((row) => isCommon(row) && !isKind(row))),
     "Its `kind` tells which others it has. Later versions may add kinds. The objects in `original` have the same fields as in a change of `original.kind`.",
-    markdownTable(["kind", "field", "type", "meaning"], ownRows),
+    markdownTable(
+      ["kind", "fields"],
+      [...kindsByFields].map(([fields, kinds]) => [
+        kinds.map((rows) => rows.find(isKind)?.[1]).join(", "),
+        fields || "none",
+      ]),
+    ),
+    ...table([...distinctRows.values()]),
   ];
 }
 
-/**
- * Maps an object's schema name to a base object with which it shares many fields. The shared fields are described only
- * in the base's table.
- */
-const baseObjects: Readonly<Record<string, string>> = {
-  Confirmation: "NewOrder",
-  ItemChange: "NewItem",
-  NewExchange: "NewOrder",
-  NewHold: "NewOrder",
-  PlacedOrder: "Order",
-  Product: "Item",
-  ProductChange: "NewItem",
-};
+/** The objects that readers need most. Their tables are complete. */
+const mainObjects = ["Order", "Item", "NewOrder", "NewItem"];
 
-/**
- * Documents the fields of the schema `name`. If `baseObjects` names a similar schema for it, the fields that both share
- * are listed by name only.
- */
-function describeFields(name: string, schema: Schema): MarkdownBlocks {
-  const base = baseObjects[name];
-  if (base === undefined) return fieldTable(fieldRows(schema));
-  const baseFields = rowsByField(present(components.schemas[base], base));
-  const { shared = [], own = [] } = Object.groupBy(rowsByField(schema), ([field, rows]) =>
-    isDeepStrictEqual(rows, baseFields.get(field)) ? "shared" : "own",
+/** The objects that describe a shared field, in order of preference. */
+const baseObjects = [
+  ...mainObjects,
+  "Hold",
+  "OrderRefund",
+  "OrderReturn",
+  "Fulfillment",
+  "NewReturn",
+  "Key",
+  "Location",
+  "Sale",
+];
+
+function objectsPage(fieldTable: TableWriter): MarkdownBlocks {
+  const names = Object.keys(components.schemas)
+    .filter((name) => name !== "Error" && !errorSchemas.has(name) && !changeSchemas.has(name))
+    .sort();
+  const describeObject = (name: string): MarkdownBlocks => {
+    if (name === "Change") return describeChanges(fieldTable);
+    const schema = present(components.schemas[name], name);
+    return [
+      toMarkdown(schema.description ?? ""),
+      describeAlternatives(schema),
+      ...fieldTable(
+        describeType({ $ref: name }),
+        withMeanings(name, fieldRows(schema)),
+        mainObjects.includes(name),
+      ),
+    ];
+  };
+  const allRows = names.flatMap((name) =>
+    withMeanings(name, fieldRows(present(components.schemas[name], name))),
   );
-  const sharedNames = shared.map(([, [firstRow]]) => firstRow?.[0]).join(", ");
-  return [
-    `It has these fields of ${describeType({ $ref: base })}: ${sharedNames}. It also has:`,
-    ...fieldTable(own.flatMap(([, rows]) => rows)),
-  ];
-}
-
-/** Groups a schema's table rows by top-level field, so that nested fields stay with their parent. */
-const rowsByField = (schema: Schema) =>
-  Map.groupBy(fieldRows(schema), ([path = ""]) => /\w+/.exec(path)?.[0]);
-
-function objectsPage(): MarkdownBlocks {
-  const names = Object.keys(components.schemas).filter(
-    (name) => name !== "Error" && !errorSchemas.has(name) && !changeSchemas.has(name),
+  const common = fieldTable("[Common](objects.md#common)", frequentRows(allRows, 5));
+  const sections = new Map(
+    [...new Set([...baseObjects, ...names])].map((name) => [name, describeObject(name)]),
   );
   return [
     "# Objects",
     "The bodies and replies of [the requests](requests.md). A field with `?` may be absent. Later versions may add fields to replies.",
-    "## Common fields",
-    markdownTable(["field", "type", "meaning"], commonFields),
-    ...names.sort().flatMap((name) => {
-      const schema = present(components.schemas[name], name);
-      const blocks =
-        name === "Change"
-          ? describeChanges()
-          : [
-              toMarkdown(schema.description ?? ""),
-              describeAlternatives(schema),
-              ...describeFields(name, schema),
-            ];
-      return [`## ${name}`, ...blocks];
-    }),
+    "The type text(128) has up to 128 characters, and list(100) up to 100 elements. Amounts that end in `Minor` are in the currency's smallest unit. Fields that are described elsewhere follow each table.",
+    "## Common",
+    ...common,
+    ...names.flatMap((name) => [`## ${name}`, ...present(sections.get(name), name)]),
   ];
 }
 
@@ -293,23 +243,23 @@ function errorsPage(): MarkdownBlocks {
   );
   return [
     "# Errors",
-    "Every error has `code`, which is its status, `reason` and `message`. [HTTP API](../api.md#errors) has an example, and says after which errors a request may have taken effect.",
+    "Every error has `code`, which is its status, `reason` and `message`. The table names further fields. [HTTP API](../api.md#errors) has an example, and says after which errors a request may have taken effect.",
     markdownTable(
       ["status", "reason", "meaning"],
       sorted.map(({ status, reason, meaning, facts = {} }) => {
         const fields = Object.keys(facts).map(inlineCode).join(", ");
-        return [
-          String(status),
-          inlineCode(reason),
-          toMarkdown(meaning) + (fields && ` Further fields: ${fields}.`),
-        ];
+        return [String(status), inlineCode(reason), toMarkdown(meaning) + (fields && ` Fields: ${fields}.`)];
       }),
     ),
   ];
 }
 
-export const apiPages = (): Readonly<Record<string, MarkdownBlocks>> => ({
-  "requests.md": requestsPage(),
-  "objects.md": objectsPage(),
-  "errors.md": errorsPage(),
-});
+export function apiPages(): Readonly<Record<string, MarkdownBlocks>> {
+  const fieldTable = createTableWriter(["field", "type", "meaning"]);
+  // The objects come first, so that requests refer to their fields.
+  return {
+    "objects.md": objectsPage(fieldTable),
+    "requests.md": requestsPage(fieldTable),
+    "errors.md": errorsPage(),
+  };
+}

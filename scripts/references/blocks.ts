@@ -30,5 +30,6 @@ export function markdownTable(headings: readonly string[], rows: readonly (reado
     const visibleCells = cells.filter((_, column) => rows.some((row) => row[column] !== ""));
     return `| ${visibleCells.map((cell) => cell.replaceAll("|", "\\|")).join(" | ")} |`;
   };
-  return rows.length === 0 ? "" : [headings, headings.map(() => "---"), ...rows].map(line).join("\n");
+  const rule = line(headings.map(() => "---")).replaceAll(" ", "");
+  return rows.length === 0 ? "" : [line(headings), rule, ...rows.map(line)].join("\n");
 }

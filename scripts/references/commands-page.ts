@@ -4,7 +4,8 @@ import { subcommandGroups } from "../../src/cli/arguments/help-groups.ts";
 import { flagsListedInHelp, publicSubcommands } from "../../src/cli/arguments/parse.ts";
 import type { Flag } from "../../src/lib/command-line/flags.ts";
 import { config, data, json } from "../../src/lib/command-line/subcommand.ts";
-import { formatNumber, inlineCode, type MarkdownBlocks, markdownTable, toMarkdown } from "./blocks.ts";
+import { formatNumber, inlineCode, type MarkdownBlocks, toMarkdown } from "./blocks.ts";
+import { createTableWriter } from "./shared-rows.ts";
 
 /**
  * A flag's maximum is omitted from the docs if it exceeds this value, because such a limit only guards against
@@ -33,9 +34,6 @@ function flagRow([name, flag]: [string, Flag]): readonly string[] {
   ];
 }
 
-const flagTable = (flags: readonly [string, Flag][]): string =>
-  markdownTable(["flag", "meaning", "default"], flags.map(flagRow));
-
 const linkTo = (name: string): string => `[${inlineCode(name)}](#${name})`;
 
 export function commandsPage(): MarkdownBlocks {
@@ -43,6 +41,11 @@ export function commandsPage(): MarkdownBlocks {
     .filter(([, { flags }]) => flags.data === undefined)
     .map(([name]) => inlineCode(name));
   const withJson = publicSubcommands.filter(([, { flags }]) => flags.json === json);
+  const flagTable = createTableWriter(["flag", "meaning", "default"]);
+  const describeNote = (name: string, note: string): string => {
+    const [first = name] = publicSubcommands.find(([, { notes }]) => notes?.includes(note)) ?? [];
+    return first === name ? toMarkdown(note) : `See the note on ${linkTo(first)}.`;
+  };
   return [
     "# Commands and flags",
     "`bazaar --help` and `bazaar COMMAND --help` print the same. [Command line](../command-line.md) says how to run commands, and explains their exit codes and output.",
@@ -50,17 +53,18 @@ export function commandsPage(): MarkdownBlocks {
       .map(([heading, names]) => `- **${heading}:** ${names.split(" ").map(linkTo).join(", ")}`)
       .join("\n"),
     `All commands have these flags, except ${withoutData.join(", ")}:`,
-    flagTable(Object.entries({ data, config })),
+    ...flagTable("[all commands](#commands-and-flags)", Object.entries({ data, config }).map(flagRow)),
     `These print JSON with \`--json\`: ${withJson.map(([name]) => inlineCode(name)).join(", ")}.`,
     ...publicSubcommands.flatMap(([name, { summary, operands = [], notes = [] }]) => [
       `## ${name}`,
       `${inlineCode(["bazaar", name, ...operands].join(" "))}: ${toMarkdown(summary)}.`,
-      flagTable(
-        Object.entries(flagsListedInHelp(name)).filter(
-          ([, flag]) => ![data, config, json].some((common) => common === flag),
-        ),
+      ...flagTable(
+        linkTo(name),
+        Object.entries(flagsListedInHelp(name))
+          .filter(([, flag]) => ![data, config, json].some((common) => common === flag))
+          .map(flagRow),
       ),
-      ...notes.map(toMarkdown),
+      ...notes.map((note) => describeNote(name, note)),
     ]),
   ];
 }

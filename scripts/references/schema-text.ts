@@ -27,8 +27,8 @@ function describePlainType(
   if (type === "null") return "`null`";
   if (format === "date-time") return "time";
   if (items)
-    return `list${maxItems === undefined ? "" : ` (at most ${formatNumber(maxItems)})`} of ${describeType(items)}`;
-  if (maxLength !== undefined) return `text of up to ${formatNumber(maxLength)} characters`;
+    return `list${maxItems === undefined ? "" : `(${formatNumber(maxItems)})`} of ${describeType(items)}`;
+  if (maxLength !== undefined) return `text(${formatNumber(maxLength)})`;
   if (minimum === undefined) return type === "string" ? "text" : type;
   const isOpen = maximum === undefined || maximum === Number.MAX_SAFE_INTEGER;
   return isOpen
