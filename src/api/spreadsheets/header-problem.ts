@@ -12,6 +12,9 @@ import { itemColumns, numberColumns } from "./columns/item-columns.ts";
 import { columnFlag, type UserColumnMapping } from "./columns/user-column-mapping.ts";
 import type { TableHeader } from "./table-header.ts";
 
+/** Currency codes that count only in capitals, because they are also words, as in "price per cup". */
+const ordinaryWordPattern = /^(?:ALL|CUP|GEL|KGS|MOP|PEN|STD|TOP)$/;
+
 export function headerProblem(
   { line, columns, headings, stores, shop }: TableHeader,
   currency: string,
@@ -37,8 +40,10 @@ export function headerProblem(
     const heading = headings[columns.get(column) ?? -1] ?? "";
     const about = `The column ${JSON.stringify(heading)}`;
     const signs = heading.normalize("NFKC").match(/\p{Sc}|\b[A-Z]{3}\b/gu) ?? [];
-    const sign = signs.find((one) => isCurrency(one) || /\p{Sc}/u.test(one));
     const isPrice = column === "price" || column === "priceMinor";
+    const words = isPrice ? heading.toUpperCase().split(/\P{L}/u) : [];
+    const codes = words.filter((word) => !ordinaryWordPattern.test(word));
+    const sign = [...signs, ...codes].find((one) => isCurrency(one) || /\p{Sc}/u.test(one));
     const another = `Choose another with ${columnFlag(column)}, or none with ${columnFlag(column, "")}.`;
     if (sign !== undefined && !isPrice)
       return { line, problem: `${about} has amounts of money, not numbers of units. ${another}` };

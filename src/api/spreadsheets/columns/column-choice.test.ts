@@ -95,6 +95,8 @@ test("a mapping that the user gives with --column overrides the automatic recogn
 const columnErrorCases: readonly (readonly [file: string, named: readonly string[], cause: RegExp])[] = [
   ["Vare,Kr\nA,5\n", [], /No row has column names.* --column name="HEADING"/],
   ["Title,price\nA,5\n", [], /one of "Title", "price" with --column name="HEADING"/],
+  ["name,price (eur)\nA,5\n", [], /is not in USD/],
+  ["name,price_gbp\nA,5\n", ["price=2"], /is not in USD/],
   ["name,PRICE NET €\nA,5\n", ["price=2"], /is not in USD.* --column price=""/],
   ["name,Stock (USD)\nA,5\n", [], /amounts of money.* --column quantity=""/],
   ["name,Price (per bag)\nA,5\n", [], /--column price="Price \(per bag\)".* --column price-cents=/],
