@@ -4,6 +4,9 @@ import { requestLimits } from "../../market/values/request-limits.ts";
 import type { FileProblem } from "./cells/file-problem.ts";
 import type { ItemFileRow } from "./columns/item-row.ts";
 
+/** Bounds the cost of merging. A shop system may have more locations than a market. */
+const notStockedMax = 2_000;
+
 export class LocationRowMerger {
   /** One merged row per item, with the line number of the item's first row. */
   readonly rows: ItemFileRow[] = [];
@@ -42,6 +45,7 @@ function mergeRows(first: ItemFileRow, row: ItemFileRow): ItemFileRow | string {
     quantity,
     stocks = [],
     committed,
+    notStockedAt,
     variant: _variant,
     otherName: _otherName,
     ...values
@@ -59,10 +63,13 @@ function mergeRows(first: ItemFileRow, row: ItemFileRow): ItemFileRow | string {
   if (isRepeated || (quantity !== undefined && first.quantity !== undefined))
     return "has a quantity at the same location";
   if (all.length >= requestLimits.locationsMax) return "has as many locations as a market can have";
+  if ((first.notStockedAt?.length ?? 0) >= notStockedMax)
+    return `is not stocked at ${notStockedMax} locations`;
   return {
     ...row,
     ...first,
     ...(all.length > 0 && { stocks: all }),
+    ...(notStockedAt && { notStockedAt: [...(first.notStockedAt ?? []), ...notStockedAt] }),
     ...(committed && { committed: [...(first.committed ?? []), ...committed] }),
   };
 }

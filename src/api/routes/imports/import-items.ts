@@ -10,6 +10,7 @@ import { foundSource } from "../../../features/imports/sources.ts";
 import type { Codec } from "../../../lib/codec.ts";
 import { readSettingValues } from "../../../lib/command-line/setting.ts";
 import type { Position } from "../../../lib/units.ts";
+import { defaultLocation } from "../../../market/items/item-stock.ts";
 import { itemsTable } from "../../../market/tables/rows.ts";
 import { accessSince, correctionsSince, integritySince, stockSince } from "../../../market/versions.ts";
 import type { Query } from "../../../protocol/reads/read-request.ts";
@@ -165,6 +166,7 @@ export class ItemImporter {
       setStock,
       similar,
       skipUnknown: options.skipUnknown === true,
+      choosesDefault: locations.find(options.location ?? "")?.name === defaultLocation,
       asksAboutLocations: settings.importLocations === "ask",
       requiresLocation:
         (options.requireLocation ?? settings.importLocations === "ask") && options.location === undefined,

@@ -114,7 +114,9 @@ export class ImportLocations {
   }
 
   /** Returns the row with its locations named as in the market, or an error message if one is unusable. */
-  resolveRow(row: ItemFileRow, { addsLocations, columns }: ItemFile): ItemFileRow | string {
+  resolveRow(given: ItemFileRow, { addsLocations, columns }: ItemFile): ItemFileRow | string {
+    const notStockedAt = given.notStockedAt?.flatMap((name) => this.find(name)?.name ?? []);
+    const row = notStockedAt ? { ...given, notStockedAt } : given;
     if (row.stocks === undefined) return row;
     const stocks = new Map<string, ImportedLocationStock>();
     for (const { location: name, quantity } of rowQuantities(row)) {

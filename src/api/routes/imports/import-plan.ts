@@ -14,6 +14,7 @@ import { foldName } from "../../../market/values/names.ts";
 import type { FileProblem } from "../../spreadsheets/cells/file-problem.ts";
 import type { FileWarning } from "../../spreadsheets/cells/warning-collector.ts";
 import type { ItemFileRow, TableVariant } from "../../spreadsheets/columns/item-row.ts";
+import { columnFlag } from "../../spreadsheets/columns/user-column-mapping.ts";
 import { yieldPoint } from "../../spreadsheets/data-records.ts";
 import type { ItemFile } from "../../spreadsheets/item-file.ts";
 import { TitleCorrectionDetector, type TitleCorrections } from "./corrected-titles.ts";
@@ -54,6 +55,8 @@ interface PlanOptions
   extends Pick<ComparisonOptions, "setStock" | "market" | "maxStock" | "decimals" | "skipUnknown"> {
   /** Whether a location that may have been renamed is a problem, instead of a warning. */
   readonly asksAboutLocations?: boolean;
+  /** Whether the user has said that units without a location lie at `default`. */
+  readonly choosesDefault?: boolean;
   readonly similar?: SimilarRowMode | undefined;
   readonly requiresLocation?: boolean;
   readonly recognized?: TitleCorrections["items"] | undefined;
@@ -112,7 +115,7 @@ export class ImportPlan {
   readonly #postponedRows: PlannedRow[] = [];
   readonly #sourceMatcher: SourceMatcher;
   readonly #tableMatcher = new TableMatcher();
-  readonly #renamedLocations = new RenamedLocationDetector();
+  readonly #renamedLocations: RenamedLocationDetector;
   readonly #titleCorrectionDetector: TitleCorrectionDetector;
   #rowsPerComparison: number = importLimits.rowsPerComparison;
   #findSources: FindSources | undefined;
@@ -133,8 +136,7 @@ export class ImportPlan {
     const { shop, columns, hasMereIds, mayHaveTotals, meaningAt } = file;
     this.#file = file;
     const namesInFile = new Map(file.stores.map(({ name }) => [locations.find(name)?.name, name]));
-    // The stores of such a file replace the units at `default`.
-    if (shop?.listsAllStores) this.#renamedLocations.named.add(defaultLocation);
+    this.#renamedLocations = new RenamedLocationDetector(file, locations.added);
     this.#titleCorrectionDetector = new TitleCorrectionDetector(shop?.hasNoIds === true, options.similar);
     this.#sourceMatcher = new SourceMatcher(file);
     this.#options = {
@@ -168,7 +170,6 @@ export class ImportPlan {
     for (const store of this.#file.stores) {
       const location = this.#locations.findOrAdd(store);
       if (typeof location === "string") this.#reportProblem({ problem: location });
-      else this.#renamedLocations.named.add(location.name);
     }
     if (this.problemCount > 0) return true;
     let rows: ItemFileRow[] = [];
@@ -234,8 +235,10 @@ export class ImportPlan {
   }
 
   #detectRenamedLocations(): void {
-    const added = this.#locations.added.map(({ name }) => name);
-    const [names, questions] = this.#renamedLocations.doubts(added, (at) => this.#locations.isAnswered(at));
+    const [names, questions] = this.#renamedLocations.doubts(
+      (at) =>
+        this.#locations.isAnswered(at) || (at === defaultLocation && this.#options.choosesDefault === true),
+    );
     this.doubtfulLocations = names;
     const asWarning = ({ problem, ...where }: FileProblem): FileWarning => ({ ...where, warning: problem });
     this.#reportDoubts(this.#options.asksAboutLocations ? questions : questions.map(asWarning));
@@ -253,7 +256,6 @@ export class ImportPlan {
     const rows = given.flatMap((row) => {
       const resolved = this.#locations.resolveRow(row, this.#file);
       if (typeof resolved === "string") this.#reportProblem({ line: row.line, problem: resolved });
-      else for (const { location } of rowQuantities(resolved)) this.#renamedLocations.named.add(location);
       return typeof resolved === "string" ? [] : resolved;
     });
     for (const location of this.#locations.added.slice(this.#locationsWritten)) {
@@ -300,7 +302,7 @@ export class ImportPlan {
 
   #compareRow(row: ItemFileRow, found: CandidateItems): PlannedRow | undefined {
     const { line } = row;
-    this.hasQuantities ||= rowQuantities(row).length > 0;
+    this.hasQuantities ||= rowQuantities(row).length > 0 || row.notStockedAt !== undefined;
     this.#addWarning(line, scientificNotationSkuWarning(row, found.items));
     const isOwn = row.exported?.isFrom(this.#options.market);
     this.hasForeignRows ||= isOwn === false;
@@ -374,7 +376,13 @@ export class ImportPlan {
     if (compared.kind === "skipped" || compared.kind === "unknown") return void this.skipped++;
     const earlier = this.#findDuplicateLine(line, compared);
     if (earlier !== undefined) {
-      const problem = `Line ${earlier} is about the same item. Delete one of them, or give them different names and skus.`;
+      const store = this.#file.possibleOptions.find((heading) =>
+        /store|shop|warehouse|branch/i.test(heading),
+      );
+      const advice = store
+        ? `If they count different locations, use ${columnFlag("location", store)}. Otherwise delete`
+        : "Delete";
+      const problem = `Line ${earlier} is about the same item. ${advice} one of them, or give them different names and skus.`;
       return void this.#reportProblem({ line, problem });
     }
     const uncounted = compared.kind !== "added" && this.#locations.aliasProblem(compared.item);
@@ -390,7 +398,7 @@ export class ImportPlan {
       });
     } else {
       this.#titleCorrectionDetector.recordMatchedRow(row, compared.item);
-      if (row.stocks) this.#renamedLocations.recordItem(line, compared.item, compared.edit);
+      this.#renamedLocations.recordItem(row, compared.item, compared.edit);
       const unread = ignoredOptionColumnsWarning(row, compared, this.#file.possibleOptions);
       if (unread !== undefined) this.#file.notes.add(line, unread);
       this.#addWarning(line, compared.warning);

@@ -1,8 +1,10 @@
 /** The law: counting the same shelf under another name creates no stock unless the user was told, or has said so. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import fc from "fast-check";
 import { startWorldForTest } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import {
+  allItems,
   importErrorMessage,
   importSuccessfully,
   importWarnings,
@@ -91,7 +93,7 @@ test("by default such a count is imported, with a warning that has each total", 
   assert.equal((await world.get("/stocks/Bag")).body.data.quantity, 46);
 });
 
-test("there is no question if the file names the old location, however late, or its items have no stock there", async (t) => {
+test("there is no question if the file counts the item at its old location, however late, or its items have no stock there", async (t) => {
   const world = await startWorldForTest(t, asking);
   await importSuccessfully(world, `${bagAt("Shop")}\nHat,H1,5,0`);
   const others = Array.from({ length: 300 }, (_, i) => `New ${i},1,Mall,1\n`).join("");
@@ -101,7 +103,8 @@ test("there is no question if the file names the old location, however late, or 
       .doubtfulLocations;
   };
   assert.deepEqual(await doubts(`Bag,,Mall,1\n${others}`), ["Mall"]);
-  assert.equal(await doubts(`Bag,,Mall,1\n${others}Hat,,Shop,1`), undefined);
+  assert.deepEqual(await doubts(`Bag,,Mall,1\n${others}Hat,,Shop,1`), ["Mall"]);
+  assert.equal(await doubts(`Bag,,Mall,1\n${others}Bag,,Shop,1`), undefined);
   assert.equal(await doubts("Hat,,Mall,1"), undefined);
 });
 
@@ -120,6 +123,128 @@ for (const old of ["default", "a=b"])
       assert.equal((await world.get("/stocks/Bag")).body.data.quantity, free);
     }
   });
+
+/** What a file says about an item at a location: a count, nothing, or that the item is not carried there. */
+type Cell = number | "" | "not stocked";
+const squareCells = (cell: Cell): string => (cell === "not stocked" ? "N," : `Y,${cell}`);
+const drawnFormats: readonly [
+  string,
+  string[],
+  string,
+  (sku: string, cells: Cell[], places: string[]) => string[],
+][] = [
+  [
+    "Magento",
+    ["default", "B", "C"],
+    "source_code,sku,status,quantity",
+    (sku, cells, places) =>
+      cells.flatMap((cell, i) => (cell === "" ? [] : `${places[i]},${sku},1,${Number(cell) || 0}`)),
+  ],
+  [
+    "Shopify's rows",
+    ["A", "B", "C"],
+    "Handle,Title,SKU,Location,On hand",
+    (sku, cells, places) => cells.map((cell, i) => `${sku},${sku},${sku},${places[i]},${cell}`),
+  ],
+  [
+    "Shopify's columns",
+    ["A", "B", "C"],
+    "Handle,Title,SKU,HS Code,COO,A,B,C",
+    (sku, cells) => [`${sku},${sku},${sku},,,${cells}`],
+  ],
+  [
+    "Square",
+    ["A", "B", "C"],
+    `Token,Item Name,Variation Name,SKU,${[..."ABC"].map((at) => `Enabled ${at},Current Quantity ${at}`)}`,
+    (sku, cells) => [`${sku},${sku},,${sku},${cells.map(squareCells)}`],
+  ],
+];
+
+for (const [format, places, headings, write] of drawnFormats)
+  test(`exactly the items that gain a location and keep an uncounted one are questioned: ${format}`, async (t) => {
+    const world = await startWorldForTest(t, asking);
+    const shelf = fc.record({
+      had: fc.constantFrom(0, 4),
+      cell: fc.constantFrom<Cell>("", "", "not stocked", 0, 4, 9),
+    });
+    const books = fc.sample(fc.tuple(shelf, shelf, shelf), { numRuns: 60, seed: 1 }).map((shelves, i) => ({
+      sku: `s${i}`,
+      shelves,
+      before: shelves.reduce((sum, { had }) => sum + had, 0),
+      after: shelves.reduce((sum, { had, cell }) => sum + (cell === "" ? had : Number(cell) || 0), 0),
+      isDoubtful:
+        shelves.some(({ had, cell }) => had === 0 && Number(cell) > 0) &&
+        shelves.some(({ had, cell }) => had > 0 && cell === ""),
+    }));
+    const items = books.map(({ sku, shelves }) => `${sku},${sku},1,${shelves.map(({ had }) => had)}`);
+    await importSuccessfully(
+      world,
+      [`name,sku,price,${places.map((at) => `quantity @ ${at}`)}`, ...items].join("\n"),
+    );
+    const file = [
+      headings,
+      ...books.flatMap(({ sku, shelves }) =>
+        write(
+          sku,
+          shelves.map(({ cell }) => cell),
+          places,
+        ),
+      ),
+    ].join("\n");
+    assert.match(await importErrorMessage(world, file, setStockQuery), /count twice/);
+    const { problems, doubtfulLocations = [] } = await importSuccessfully(
+      world,
+      file,
+      `${setStockQuery}&dryRun=true`,
+    );
+    assert.deepEqual(
+      problems.slice(doubtfulLocations.length).map(({ problem }) => problem),
+      books
+        .filter((book) => book.isDoubtful)
+        .map(({ sku, before, after }) => `The total of "${sku}" goes from ${before} to ${after}.`),
+    );
+    await importSuccessfully(world, file, [setStockQuery, ...doubtfulLocations].join("&newLocation="));
+    assert.deepEqual(
+      (await allItems(world)).slice(-books.length).map(({ quantity }) => quantity),
+      books.map(({ after }) => after),
+    );
+  });
+
+test("`not stocked` removes only free units, only in a count, and adds no location", async (t) => {
+  const world = await startWorldForTest(t, asking);
+  await importSuccessfully(world, bagAt("Shop"));
+  await world.post("/holds", { name: "Bag", quantity: 3 });
+  const file =
+    "Handle,Title,SKU,Location,Available\nbag,Bag,B1,shop,Not stocked\nbag,Bag,B1,Mall,not stocked";
+  assert.partialDeepStrictEqual(await importSuccessfully(world, file), { changed: 0, keptStocks: 1 });
+  assert.deepEqual((await importSuccessfully(world, file, setStockQuery)).addedLocations, []);
+  assert.partialDeepStrictEqual((await world.get("/stocks/Bag")).body.data, { quantity: 0, held: 3 });
+});
+
+test("a count without a location is told the total, and to use --location", async (t) => {
+  const [warning, refusing] = [await startWorldForTest(t), await startWorldForTest(t, asking)];
+  for (const world of [warning, refusing]) await importSuccessfully(world, bagAt("Shop"));
+  const file = "sku,quantity\nB1,23";
+  assert.match(await importWarnings(warning, file, setStockQuery), /--location Shop.*from 23 to 46/s);
+  assert.match(await importErrorMessage(refusing, file, setStockQuery), /total of 23.* add 23.*--location/);
+  for (const [at, changed] of [
+    ["Shop", 0],
+    ["default", 1],
+  ])
+    assert.equal(
+      (await importSuccessfully(refusing, file, `${setStockQuery}&location=${at}`)).changed,
+      changed,
+    );
+});
+
+test("rows that differ in an ignored column of stores are told to select it", async (t) => {
+  const world = await startWorldForTest(t, asking);
+  await importSuccessfully(world, bagAt("Shop"));
+  const file = "sku,Store,quantity\nB1,Shop,2\nB1,Mall,3";
+  assert.match(await importErrorMessage(world, file), /--column location="?Store/);
+  await importSuccessfully(world, file, `${setStockQuery}&column=location=Store`);
+  assert.equal((await world.get("/stocks/Bag")).body.data.quantity, 5);
+});
 
 test("an unusable answer is refused", async (t) => {
   const world = await startWorldForTest(t);

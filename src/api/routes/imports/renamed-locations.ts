@@ -3,50 +3,72 @@
  * the new name, and keep those under the old name, so that they could be sold twice.
  */
 import { quoteForShell } from "../../../lib/quote-for-shell.ts";
-import { onHand, stockAt, stockByLocation } from "../../../market/items/item-stock.ts";
+import { defaultLocation, onHand, stockAt, stockByLocation } from "../../../market/items/item-stock.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import type { FileProblem } from "../../spreadsheets/cells/file-problem.ts";
 import { listHeadings } from "../../spreadsheets/columns/column-choice.ts";
+import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
+import type { ItemFile } from "../../spreadsheets/item-file.ts";
 import { quoteCellText } from "./quote-cell-text.ts";
-import type { StockChange } from "./stock-comparison.ts";
+import { rowQuantities, type StockChange } from "./stock-comparison.ts";
 
 export const emptyingAdvice = (location: string): string =>
   `empty it: import a separate count of these items, with 0 under ${JSON.stringify(`on hand @ ${location}`)}`;
 
 export class RenamedLocationDetector {
-  /** The market's locations that the file has named so far. */
-  readonly named = new Set<string>();
-  /** The items with units at other locations. A later row may still name those. */
-  readonly #items: { others: string[]; firstStocked: string[]; total: FileProblem[] }[] = [];
+  readonly #items: { omitted: string[]; doubtful: string[]; total: FileProblem[] }[] = [];
+  readonly #file: ItemFile;
+  readonly #isAdded: (location: string) => boolean;
 
-  recordItem(line: number, item: ItemRow, { delta = 0, stocks = [] }: StockChange): void {
-    const places = stockByLocation(item).filter((place) => onHand(place) > 0);
-    const others = places.map(({ location }) => location).filter((name) => !this.named.has(name));
-    const before = places.reduce((sum, place) => sum + onHand(place), 0);
-    const after = stocks.reduce((sum, stock) => sum + stock.delta, before + delta);
-    if (others.length === 0) return;
-    const firstStocked = stocks
-      .filter(({ location, supplied }) => supplied <= 0 && onHand(stockAt(item, location)) === 0)
-      .map(({ location }) => location);
-    const problem = `The total of ${quoteCellText(item.name)} goes from ${before} to ${after}.`;
-    this.#items.push({ others, firstStocked, total: before === after ? [] : [{ line, problem }] });
+  /** `added`: the locations that the file adds. The list grows while the file is read. */
+  constructor(file: ItemFile, added: readonly { readonly name: string }[]) {
+    this.#file = file;
+    this.#isAdded = (location) => added.some(({ name }) => name === location);
   }
 
   /**
-   * A location is doubtful if the file adds it, or gives an item its first stock there, while the item has stock at a
-   * location that the file omits. Returns their names, and a question for each, followed by the totals that change.
+   * A row's location is doubtful if the file adds it, or gives the item its first stock there, while the item has stock
+   * at a location that the row omits. What the file says about other items does not matter.
    */
-  doubts(added: readonly string[], isAnswered: (name: string) => boolean): [string[], FileProblem[]] {
-    const items = this.#items.filter(({ others }) => others.some((name) => !this.named.has(name)));
-    const candidates = new Set([...added, ...items.flatMap(({ firstStocked }) => firstStocked)]);
-    const names = [...candidates].filter((name) => !isAnswered(name));
-    const omitted = [...new Set(items.flatMap(({ others }) => others))].filter(
-      (name) => !this.named.has(name),
-    );
-    if (omitted.length === 0 || names.length === 0) return [[], []];
-    const question = (name: string): FileProblem => ({
-      problem: `The file ${added.includes(name) ? "adds the location" : "gives items their first stock at"} ${quoteCellText(name)}, and does not name ${listHeadings(omitted)}, where its items have stock. If a location was renamed, its units count twice. Before importing, say --new-location ${quoteForShell(name)}, or which one it is, as in --same-location ${quoteForShell(`${name}=${omitted[0]}`)}. If the units are already at ${quoteCellText(name)} too, first ${emptyingAdvice(name)}.`,
+  recordItem(row: ItemFileRow, item: ItemRow, { delta = 0, stocks = [] }: StockChange): void {
+    const counted = rowQuantities(row).map(({ location }) => location);
+    const named = new Set([...counted, ...(row.notStockedAt ?? [])]);
+    // The stores of such a file replace the units at `default`.
+    if (this.#file.shop?.listsAllStores) named.add(defaultLocation);
+    const places = stockByLocation(item).filter((place) => onHand(place) > 0);
+    const omitted = places.map(({ location }) => location).filter((name) => !named.has(name));
+    if (omitted.length === 0) return;
+    const doubtful = counted.filter((name) => {
+      const [place, isDefault] = [stockAt(item, name), name === defaultLocation];
+      const isChanged = isDefault ? delta > 0 : stocks.some(({ location }) => location === name);
+      // A location that has sold out is not new to the item, provided that the file names it.
+      const isKnown = place.supplied > 0 && (!isDefault || row.namesDefault || this.#file.stores.length > 0);
+      return this.#isAdded(name) || (isChanged && !isKnown && onHand(place) === 0);
     });
+    const before = places.reduce((sum, place) => sum + onHand(place), 0);
+    const after = stocks.reduce((sum, stock) => sum + stock.delta, before + delta);
+    const problem = `The total of ${quoteCellText(item.name)} goes from ${before} to ${after}.`;
+    const total = delta > 0 || stocks.length > 0 ? [{ line: row.line, problem }] : [];
+    if (doubtful.length > 0) this.#items.push({ omitted, doubtful, total });
+  }
+
+  /** Returns the doubtful locations that lack an answer, and a question for each, followed by the items' totals. */
+  doubts(isAnswered: (name: string) => boolean): [string[], FileProblem[]] {
+    const names = [...new Set(this.#items.flatMap(({ doubtful }) => doubtful))].filter(
+      (at) => !isAnswered(at),
+    );
+    const items = this.#items.filter(({ doubtful }) => doubtful.some((name) => names.includes(name)));
+    const question = (name: string): FileProblem => {
+      const omitted = [
+        ...new Set(items.flatMap((item) => (item.doubtful.includes(name) ? item.omitted : []))),
+      ];
+      const alternative =
+        name === defaultLocation
+          ? `where the units are: in the file, or for rows without a location as in --location ${quoteForShell(`${omitted[0]}`)}`
+          : `which one it is, as in --same-location ${quoteForShell(`${name}=${omitted[0]}`)}`;
+      const problem = `The file ${this.#isAdded(name) ? "adds the location" : "gives items their first stock at"} ${quoteCellText(name)}, and does not name ${listHeadings(omitted)} for items that have stock there. If these are the same units, they count twice. Before importing, say --new-location ${quoteForShell(name)}, or ${alternative}. If the units are already at ${quoteCellText(name)} too, first ${emptyingAdvice(name)}.`;
+      return { problem };
+    };
     return [names, [...names.map(question), ...items.flatMap(({ total }) => total)]];
   }
 }

@@ -136,6 +136,15 @@ export function compareStocks(
     changes.push({ location, delta, supplied: place.supplied });
     if (!aside?.has(location)) added += delta;
   }
+  for (const location of new Set(row.notStockedAt)) {
+    const { quantity, supplied } = stockAt(item, location);
+    if (quantity <= 0 || stocks.some((at) => at.location === location)) continue;
+    keptStock ||= !setStock;
+    if (!setStock) continue;
+    note ??= "The item's free units are removed from the locations that no longer stock it.";
+    changes.push({ location, delta: -quantity, supplied });
+    if (!aside?.has(location)) added -= quantity;
+  }
   if (added > 0 && isCount && requiresShipping(item))
     note ??=
       "The count raises the stock. If parcels have left since the count, their units would be sold again.";
@@ -173,7 +182,7 @@ function replacementQuantities(
   const elsewhere = onHand(item) - atDefault;
   const isOnlyElsewhere = atDefault === 0 && item.places !== undefined;
   if (requiresLocation && !row.namesDefault && isOnlyElsewhere && (row.quantity ?? 0) > 0)
-    return `${quoteCellText(item.name)} is stocked only at other locations than "default". Say where its units are, as in --location default.`;
+    return `${quoteCellText(item.name)} is stocked only at other locations than "default", and has a total of ${elsewhere}, to which the file would add ${row.quantity}. Say where its units are, as in --location default.`;
   if (row.stocks === undefined && (elsewhere > 0 || isOnlyElsewhere)) {
     if (mayHaveTotals && elsewhere > 0 && row.quantity !== atDefault)
       return `${quoteCellText(item.name)} has ${elsewhere} units at other locations than "default", and the file's quantity may include them. Say where its units are, as in --location default, or leave them out with ${columnFlag("quantity", "")}.`;

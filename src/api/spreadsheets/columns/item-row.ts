@@ -117,6 +117,8 @@ export interface ItemFileRow extends RowIdentity {
   readonly namesDefault?: true;
   /** The stocks at other locations. */
   readonly stocks?: readonly ImportedLocationStock[];
+  /** The locations that do not carry the item. Unlike a quantity of 0, this adds no location to the market. */
+  readonly notStockedAt?: readonly string[];
   /** The sold but unshipped units, by location, that the exporting shop has already deducted from the quantities. */
   readonly committed?: readonly ImportedLocationStock[];
   readonly product?: string;
@@ -307,16 +309,18 @@ export const untrackedStockWarning =
   "The file does not count this stock: it gives no number of units. An existing item keeps its quantity, and a new one starts with 0.";
 
 const untrackedPattern = /^(?:in[ _]?stock|unlimited|infinite|∞|untracked|not tracked|unbegrenzt|illimité)$/i;
+export const notStockedPattern = /^not stocked$/i;
 const soldOutPattern = /^(?:out[ _]?of[ _]?stock|sold out)$/i;
 
 function readStocks(
   cells: RowCells["stores"],
   format: RowFormat,
   note: AddRowWarning,
-): Pick<ItemFileRow, "quantity" | "stocks"> | string {
+): Pick<ItemFileRow, "quantity" | "stocks" | "notStockedAt"> | string {
   const stocks = new Map<string, ImportedLocationStock>();
+  const notStockedAt = cells.filter(({ cell }) => notStockedPattern.test(cell)).map((at) => at.location);
   for (const { location, cell } of cells) {
-    if (cell === "") continue;
+    if (cell === "" || notStockedPattern.test(cell)) continue;
     if (untrackedPattern.test(cell)) {
       note(untrackedStockWarning);
       continue;
@@ -343,5 +347,6 @@ function readStocks(
   return {
     ...(quantity !== undefined && { quantity }),
     ...(stocks.size > 0 && { stocks: [...stocks.values()] }),
+    ...(notStockedAt.length > 0 && { notStockedAt }),
   };
 }

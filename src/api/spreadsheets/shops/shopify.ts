@@ -6,6 +6,7 @@
 
 import { normalizeHeading } from "../columns/heading-meaning.ts";
 import type { ColumnCells } from "../columns/item-columns.ts";
+import { notStockedPattern } from "../columns/item-row.ts";
 import {
   type CellByHeading,
   parseIntegerCell,
@@ -63,8 +64,6 @@ function createReader(): ShopReader {
 /** Removes the apostrophe that Shopify puts before a numeric sku to stop spreadsheets from converting it. */
 const cleanSku = (cell: string): string => cell.replace(/^'(?=\d)/, "");
 
-const blankIfNotStocked = (cell: string): string => (/^not stocked$/i.test(cell) ? "" : cell);
-
 export const shopifyProducts: ShopFormat = {
   name: "shopify-products",
   signs: ["Handle|URL handle", "Title", "URL handle|Option1 Value|Variant Price|Variant SKU"],
@@ -87,16 +86,16 @@ export const shopifyProducts: ShopFormat = {
  * yet shipped, or otherwise unavailable, so those are subtracted.
  */
 function availableQuantity(cell: string, row: CellByHeading): string {
-  const state = (name: string): string => blankIfNotStocked(row(`${name} (not editable)`, name));
+  const state = (name: string): string => row(`${name} (not editable)`, name).replace(notStockedPattern, "");
   const counted = row("On hand (new)") || row("On hand");
-  if (counted === "") return state("Available") || blankIfNotStocked(cell);
-  const before = row("On hand (current)");
+  if (counted === "") return state("Available") || cell;
+  const before = state("On hand (current)");
   const isDifference = state("Committed") === "" && before !== "" && state("Available") !== "";
   const [first, second] = isDifference
     ? [before, state("Available")]
     : [state("Committed"), state("Unavailable")];
   const unclear = [counted, first, second].find((text) => Number.isNaN(parseIntegerCell(text)));
-  if (unclear !== undefined) return blankIfNotStocked(unclear);
+  if (unclear !== undefined) return unclear;
   const taken =
     parseIntegerCell(first) + (isDifference ? -parseIntegerCell(second) : parseIntegerCell(second));
   return String(parseIntegerCell(counted) - taken);
@@ -137,5 +136,4 @@ export const shopifyInventoryColumns: ShopFormat = {
   values: { sku: cleanSku },
   storeOf: (heading) =>
     nonLocationHeadingPattern.test(normalizeHeading(heading).replaceAll(" ", "")) ? undefined : heading,
-  storeValue: blankIfNotStocked,
 };
