@@ -2,6 +2,7 @@
  * Adds credentials to the requests of simulated clients, and records every attempt, so that the reference models can
  * check it.
  */
+import { dayMs } from "../../../src/lib/iso-time.ts";
 import type { Sender } from "../../sim/market/clients.ts";
 import type { SimulationContext } from "../../sim/market/simulated-feature.ts";
 import { epochMs } from "../../sim/modules/clock.ts";
@@ -110,6 +111,8 @@ export class Callers {
     const hasJumped = cluster.network.machineAt(port).wallShiftedAt >= start;
     const stateAt = (wallMs: number): RecordedCall["token"] => {
       if (expiresMs === undefined) return undefined;
+      // If the clock has jumped back since the token was signed, it may seem to last longer than is allowed.
+      if (expiresMs > wallMs + dayMs) return "doubtful";
       return wallMs < expiresMs ? "valid" : "expired";
     };
     const token = stateAt(startWallMs);
