@@ -8,11 +8,13 @@
  *
  * Machines differ and are noisy, so only ratios within one run are meaningful.
  */
+
 import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { availableParallelism, cpus, totalmem } from "node:os";
 import { parseArgs } from "node:util";
 import { installMissingTools } from "../scripts/debian-tools.ts";
+import { exitWithError } from "./exit-with-error.ts";
 import { allRows, headline } from "./headline.ts";
 import { buildComparisons, headlineTable } from "./headline-table.ts";
 import { requireWrk } from "./load.ts";
@@ -34,11 +36,6 @@ const { values } = parseArgs({
     markdown: { type: "string" },
   },
 });
-
-function exitWithError(message: string): never {
-  console.error(message);
-  process.exit(2);
-}
 
 /**
  * Reads a flag that must be a positive integer. That includes `--seconds`, because `wrk` accepts only whole seconds.

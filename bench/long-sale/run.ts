@@ -8,9 +8,11 @@
  *     npm run bench:long-sale -- --json FILE --plot FILE.svg                    save the results
  *     npm run bench:long-sale -- --from FILE --from FILE --plot FILE.svg        plot saved results, and run nothing
  */
+
 import { readFileSync, writeFileSync } from "node:fs";
 import { basename, resolve } from "node:path";
 import { parseArgs } from "node:util";
+import { exitWithError } from "../exit-with-error.ts";
 import { requireWrk } from "../load.ts";
 import {
   countErrors,
@@ -35,11 +37,6 @@ const { values } = parseArgs({
     plot: { type: "string" },
   },
 });
-
-function exitWithError(message: string): never {
-  console.error(message);
-  process.exit(2);
-}
 
 async function runSales(): Promise<readonly SaleResult[]> {
   const checkouts = Number(values.checkouts ?? (values.plain ? 450_000 : 1_000_000));

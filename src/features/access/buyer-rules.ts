@@ -77,7 +77,7 @@ function allowedHoldTicks(
   if (allowed === 0 || market.ticks + requested + extraTickPerHold <= heldUntil) return requested;
   const kept = holdTimesOf(market, buyer);
   const available = itemsPerBuyerMax - kept.size;
-  if (items.length > available && new Set(items.filter((id) => !kept.has(id))).size > available) {
+  if (new Set(items.filter((id) => !kept.has(id))).size > available) {
     const firstEnd = Math.min(...[...kept.values()].map(({ until }) => until)) + allowed;
     return {
       reason: "buyer-limit",
@@ -107,10 +107,9 @@ function allowedHoldTicks(
  * Returns the ids of a hold's items, including bundle components. All of them count against the buyer's time limit.
  * Otherwise a buyer could hold a component for ever by alternating between two bundles that contain it.
  */
-function heldItemIds({ lines }: HoldRow): readonly ItemId[] {
-  const ids = linePartsOf(lines).map(({ id }) => id);
-  return ids.length === 1 ? ids : [...new Set(ids)];
-}
+const heldItemIds = ({ lines }: HoldRow): readonly ItemId[] => [
+  ...new Set(linePartsOf(lines).map(({ id }) => id)),
+];
 
 const itemAndComponentIds = ({ id, links }: Item): readonly ItemId[] => [
   id,

@@ -7,8 +7,10 @@
  * the buffer, and its nodes in a chained hash table. Removing a row only marks its slot. When the slots or the buffer
  * run out, the remaining rows move to new ones, so adding and removing take constant amortized time.
  */
+
 import { ByteWriter } from "../../lib/bytes.ts";
 import type { Codec } from "../../lib/codec.ts";
+import { fnv1a } from "../../lib/fnv.ts";
 import { customerKey } from "../values/customer-key.ts";
 import type { RowStorage } from "./table.ts";
 
@@ -28,14 +30,9 @@ const free = ({ buffer }: Int32Array | Uint8Array): void => void (buffer as Arra
 
 const hashOfNumber = (value: number | undefined): number => (value === undefined ? 0 : value | 0 || 1);
 
-/** FNV-1a of the normalized name, so that all spellings have the same hash. */
-function hashOfCustomer(customer: string | undefined): number {
-  if (customer === undefined) return 0;
-  const key = customerKey(customer);
-  let hash = 0x811c9dc5;
-  for (let i = 0; i < key.length; i++) hash = Math.imul(hash ^ key.charCodeAt(i), 0x01000193);
-  return hashOfNumber(hash);
-}
+/** All spellings of a name have the same hash. */
+const hashOfCustomer = (customer: string | undefined): number =>
+  customer === undefined ? 0 : hashOfNumber(fnv1a(customerKey(customer)));
 
 export class PackedRows<Row extends { readonly position: number; readonly customer?: string }>
   implements RowStorage<Row>

@@ -11,6 +11,7 @@
 
 import type Database from "better-sqlite3";
 import { firstIndexWhere } from "../../../lib/binary-search.ts";
+import { fnv1a } from "../../../lib/fnv.ts";
 import type { OrderRow } from "../../../market/tables/rows.ts";
 
 export interface IndexRun {
@@ -115,12 +116,8 @@ const hashSeeds = { item: 0x9e3779b9, customer: 0x811c9dc5, reference: 0x5bd1e99
 export const hashOfItem = (id: number): number =>
   finalizeHash(hashSeeds.item ^ id ^ Math.imul(Math.floor(id / 2 ** 32), 0x01000193));
 
-/** FNV-1a over the text's code units. */
-export function hashOfText(kind: "customer" | "reference", text: string): number {
-  let hash: number = hashSeeds[kind];
-  for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193);
-  return finalizeHash(hash);
-}
+export const hashOfText = (kind: "customer" | "reference", text: string): number =>
+  finalizeHash(fnv1a(text, hashSeeds[kind]));
 
 /** The finalizer of MurmurHash3, which makes every bit of the result depend on all input bits. */
 function finalizeHash(hash: number): number {

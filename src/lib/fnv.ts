@@ -1,0 +1,6 @@
+/** FNV-1a over a text's code units. Stored indexes depend on its results, so they must never change. */
+export function fnv1a(text: string, seed = 0x811c9dc5): number {
+  let hash = seed;
+  for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193);
+  return hash;
+}
