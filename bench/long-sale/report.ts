@@ -93,7 +93,7 @@ const seriesCss = `
 .line { fill: none; stroke: currentColor; stroke-width: 2 } .fill { fill: currentColor }`;
 
 const placeSvg = (svg: string, x: number, y: number, width: number, height: number): string =>
-  `<svg x="${x}" y="${y}" width="${width}" height="${height}">${svg}</svg>`;
+  svg.replace("<svg", `<svg x="${x}" y="${y}" width="${width}" height="${height}"`);
 
 /** Draws up to `plottedSalesMax` sales, which must have the same number of checkouts. */
 export function salesPlot(sales: readonly SaleResult[]): string {
