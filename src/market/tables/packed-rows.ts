@@ -30,9 +30,15 @@ const free = ({ buffer }: Int32Array | Uint8Array): void => void (buffer as Arra
 
 const hashOfNumber = (value: number | undefined): number => (value === undefined ? 0 : value | 0 || 1);
 
+/**
+ * Keeps buyers from choosing names that all fall into one bucket. It differs between processes, as the seed of a `Map`
+ * does, and no decision depends on it.
+ */
+const customerSeed = Math.floor(Math.random() * 2 ** 32);
+
 /** All spellings of a name have the same hash. */
 const hashOfCustomer = (customer: string | undefined): number =>
-  customer === undefined ? 0 : hashOfNumber(fnv1a(customerKey(customer)));
+  customer === undefined ? 0 : hashOfNumber(fnv1a(customerKey(customer), customerSeed));
 
 export class PackedRows<Row extends { readonly position: number; readonly customer?: string }>
   implements RowStorage<Row>
