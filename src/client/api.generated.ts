@@ -13,6 +13,8 @@ export interface components {
             readonly held: number;
             /** @description Units that all orders have traded. Absent only if sales figures are hidden from the caller. */
             readonly volume?: number;
+            /** @description The part of `volume` that customers sold to the market. Only in markets that take sell orders, for items first ordered under rules 12 or later. */
+            readonly sellVolume?: number;
             /** @description Units that customers have bought, also through `uses`, less cancellations, returns and units sold to the market. Absent like `volume`. */
             readonly unitsSold?: number;
             readonly title?: string;

@@ -45,6 +45,7 @@ export function parseLocationStock(value: unknown) {
 }
 
 export const optionalOfItem = {
+  sellVolume: f.integer,
   unitsSold: f.integer,
   hidden: f.flag,
   coversBundles: f.flag,

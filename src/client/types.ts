@@ -48,6 +48,7 @@ export interface ReplyFacts {
  */
 type OptionalItemField =
   | "unitsSold"
+  | "sellVolume"
   | "hidden"
   | "requiresShipping"
   | "coversBundles"

@@ -10,6 +10,7 @@
  */
 import { keyLifetimeTicks } from "./values/idempotency-key-lifetime.ts";
 import {
+  allocationsSince,
   balancesSince,
   batchKeysSince,
   correctionsSince,
@@ -88,6 +89,8 @@ export const kernelRules = defineRuleSet(
     showsSharedLimits: false,
     /** Whether items count the units that were written off. */
     countsWriteOffs: false,
+    /** Whether items count the units that customers sold to the market. */
+    countsSellVolume: false,
     /**
      * A product keeps counting each customer's purchases after its `maxPerCustomer` limit is removed. If true, the
      * count also covers variants that are added while the product has no limit.
@@ -105,6 +108,7 @@ export const kernelRules = defineRuleSet(
     [integritySince]: { countsWriteOffs: true, countsAllVariants: true },
     [correctionsSince]: { allowsLateExchanges: true },
     [balancesSince]: { showsSharedLimits: true },
+    [allocationsSince]: { countsSellVolume: true },
   },
 );
 

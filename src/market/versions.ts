@@ -91,6 +91,7 @@ export const balancesSince = 11;
  * From this version:
  * - A refund's allocation to goods, shipping and taxes is stored with it.
  * - A refund can be corrected, and can be marked as paid elsewhere.
+ * - Items count the units that customers sold to the market.
  * - A tax can state its taxable amount.
  * - The database stores the changes and replies of holds in binary.
  * - A webhook's URL can be changed.

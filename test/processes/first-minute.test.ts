@@ -98,12 +98,12 @@ test("a newcomer looks up, buys, kills the leader and finds the order, by keyboa
   await press(`Start ${dead.name} again`);
   await box(dead.name).getByText("your order").waitFor();
 
-  await t.test("an item that was sold back more than bought has no negative figure", async () => {
+  await t.test("the office shows bought and sold units apart", async () => {
     await press("Open the back office");
     await page.setViewportSize({ width: 1_366, height: 768 });
     await page.getByRole("link", { name: "Items", exact: true }).click();
-    await page.getByRole("row", { name: /Traded Net bought Net sold back$/ }).waitFor();
-    await page.getByRole("row", { name: /^FishCo .* 4 0 2$/ }).waitFor();
+    await page.getByRole("row", { name: /Traded Bought Sold back$/ }).waitFor();
+    await page.getByRole("row", { name: /^FishCo .* 4 1 3$/ }).waitFor();
   });
 
   await t.test(

@@ -47,6 +47,7 @@ test("a purchase reduces the item's stock and increases its traded volume, even 
     priceMinor: 500,
     quantity: 7,
     volume: 3,
+    sellVolume: 0,
     supplied: 10,
     changed: 3,
   });
@@ -57,6 +58,23 @@ test("a sell order increases both the item's stock and its trading volume", () =
   assert.equal(shop.runOne(order(requestIdInSession(0), "sell", named("Lamp", 5))).kind, "placed");
   const item = findItem(shop.market, lampId);
   assert.deepEqual([item?.quantity, item?.volume, item?.supplied], [15, 5, 10]);
+});
+
+test("an item has no sell volume if some of its orders were not counted, or if customers cannot sell", () => {
+  const upgraded = openShop(goods, 11);
+  upgraded.runOne(order(requestIdInSession(0), "sell", named("Lamp", 5)));
+  upgraded.runOne({ kind: "adopt-rules", version: 12 });
+  upgraded.runOne(order(requestIdInSession(1), "sell", named("Lamp", 1), named("Rope", 2)));
+  const shop = openShop({ ...goods, sides: ["buy"] });
+  shop.runOne(order(requestIdInSession(0), "buy", named("Lamp", 1)));
+  assert.deepEqual(
+    [...upgraded.lastItems, ...shop.lastItems].map(({ volume, sellVolume }) => [volume, sellVolume]),
+    [
+      [6, undefined],
+      [2, 2],
+      [1, undefined],
+    ],
+  );
 });
 
 test("an order that refers to an item by id stores the item's name in its line", () => {

@@ -184,10 +184,11 @@ function createAudienceRenderer(
       const title = item.title === undefined ? "" : `,"title":${quoteJson(item.title)}`;
       const topic = item.topic === undefined ? "" : `,"topic":${quoteJson(item.topic)}`;
       const sku = item.sku === undefined ? "" : `,"sku":${quoteJson(item.sku)}`;
+      const sellVolume = item.sellVolume === undefined ? "" : `,"sellVolume":${item.sellVolume}`;
       const figures =
         audience === "public-without-figures"
           ? ""
-          : `,"volume":${item.volume},"unitsSold":${unitsSold(item)}`;
+          : `,"volume":${item.volume}${sellVolume},"unitsSold":${unitsSold(item)}`;
       const isPlain = (item.terms ?? item.links ?? item.places ?? item.committed) === undefined;
       const more = isPlain ? "" : trailingJsonFields(itemDetails(item, audience, maxPerOrder));
       return `{"id":${item.id},"name":${quoteJson(item.name)}${title}${topic}${sku},"price":${formatMinorUnits(item.priceMinor, digits)},"priceMinor":${item.priceMinor},"currency":${money}${more},"quantity":${item.quantity},"held":${item.held ?? 0}${figures}}`;

@@ -91,6 +91,10 @@ test("after any commands, each item's free and held units equal its supply minus
         const { net, volume } = traded.get(item.id) ?? { net: 0, volume: 0 };
         assert.equal(item.quantity + (item.held ?? 0), item.supplied + net);
         assert.equal(item.volume, volume);
+        const soldBack = shop.orders
+          .flatMap(({ side, lines }) => (side === "sell" ? lines : []))
+          .reduce((sum, { id, quantity }) => sum + (id === item.id ? quantity : 0), 0);
+        assert.equal(item.sellVolume, volume === 0 ? undefined : soldBack);
         assert.ok(item.quantity >= 0 && item.quantity <= 100);
       }
       assert.deepEqual(

@@ -54,6 +54,7 @@ export interface Item extends NamedItem {
   readonly quantity: number;
   readonly held: number;
   readonly volume: number;
+  readonly sellVolume: number | undefined;
   readonly supplied: number;
   readonly writtenOff: number | undefined;
   readonly committed: number | undefined;
@@ -204,6 +205,7 @@ export function insertItem(market: Market, row: ItemRow): Item {
     quantity: row.quantity,
     held: row.held ?? 0,
     volume: row.volume,
+    sellVolume: row.sellVolume,
     supplied: row.supplied,
     writtenOff: row.writtenOff,
     committed: row.committed,
@@ -239,6 +241,7 @@ export function itemRow(item: Item): ItemRow {
   if (item.places !== undefined) row.places = item.places;
   if (item.writtenOff !== undefined) row.writtenOff = item.writtenOff;
   if (item.committed !== undefined) row.committed = item.committed;
+  if (item.sellVolume !== undefined) row.sellVolume = item.sellVolume;
   item.row = row;
   return row;
 }

@@ -199,7 +199,12 @@ export function moveLineAndAddVolume(
   from: Account,
   to: Account,
 ): void {
-  (itemWithId(transaction.market, line.id) as Mutable<Item>).volume += line.quantity;
+  const { market } = transaction;
+  const item: Mutable<Item> = itemWithId(market, line.id);
+  if (item.volume === 0 && market.rules.countsSellVolume && market.definition?.sides.includes("sell"))
+    item.sellVolume = 0;
+  if (from === "customers" && item.sellVolume !== undefined) item.sellVolume += line.quantity;
+  item.volume += line.quantity;
   moveLine(transaction, line, from, to);
 }
 

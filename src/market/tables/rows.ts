@@ -84,6 +84,11 @@ export const itemsTable = table({
       writtenOff: optional(1, varint()),
       /** Sold units that are not shipped yet, at all locations; absent if there are none. */
       committed: optional(2, integer(1, Number.MAX_SAFE_INTEGER, "a number of committed units")),
+      /**
+       * The part of `volume` that customers sold to the market. In a market that accepts sell orders, it is counted from
+       * the item's first order on. It stays absent if that order came under rules that did not count it.
+       */
+      sellVolume: optional(4, varint()),
     },
   ),
   later: {
@@ -94,6 +99,7 @@ export const itemsTable = table({
     places: ["item_places", "item", "places"],
     writtenOff: ["item_write_offs", "item", "units"],
     committed: ["item_committed", "item", "units"],
+    sellVolume: ["item_sell_volumes", "item", "units"],
   },
 });
 export type ItemRow = RowOf<typeof itemsTable>;

@@ -22,6 +22,7 @@ type NumericFields = Pick<ItemRow, "priceMinor" | "quantity" | "volume" | "suppl
 
 export type CatalogItem = NamedItem & { -readonly [Name in keyof NumericFields]: NumericFields[Name] } & {
   held: number | undefined;
+  sellVolume: number | undefined;
   writtenOff: number | undefined;
   committed: number | undefined;
   places: ItemRow["places"];
@@ -49,6 +50,7 @@ function addRow(table: CatalogItems, row: ItemRow): void {
     quantity: row.quantity,
     held: row.held,
     volume: row.volume,
+    sellVolume: row.sellVolume,
     supplied: row.supplied,
     writtenOff: row.writtenOff,
     committed: row.committed,
@@ -92,6 +94,7 @@ export function upsertRows(table: CatalogItems, rows: readonly ItemRow[]): void 
     existing.quantity = quantity;
     existing.held = held;
     existing.volume = volume;
+    existing.sellVolume = row.sellVolume;
     existing.supplied = supplied;
     existing.writtenOff = row.writtenOff;
     existing.committed = row.committed;

@@ -41,9 +41,11 @@ const problemsMax = 20;
 
 /**
  * Units per item, summed over orders and holds. A cancelled order's units went back into stock, so they count only
- * towards `volume`.
+ * towards the volumes.
  */
-type UnitTotals = Readonly<Record<"bought" | "sold" | "volume" | "held" | "committed", UnitSums>>;
+type UnitTotals = Readonly<
+  Record<"bought" | "sold" | "volume" | "sellVolume" | "held" | "committed", UnitSums>
+>;
 
 export function recomputeStoreDigest(rows: RowSource): Digest {
   const problems: string[] = [];
@@ -57,6 +59,7 @@ export function recomputeStoreDigest(rows: RowSource): Digest {
     bought: new UnitSums(),
     sold: new UnitSums(),
     volume: new UnitSums(),
+    sellVolume: new UnitSums(),
     committed: new UnitSums(),
     held,
   };
@@ -102,6 +105,7 @@ export function recomputeStoreDigest(rows: RowSource): Digest {
 function addOrderToTotals(state: OrderState, traded: UnitTotals, report: (problem: string) => void): void {
   const { order, cancellation } = state;
   traded.volume.add(order.lines);
+  if (order.side === "sell") traded.sellVolume.add(order.lines);
   if (cancellation === undefined)
     (order.side === "buy" ? traded.bought : traded.sold).add(linePartsOf(remainingLines(order, state)));
   if (cancellation === undefined) traded.committed.add(remainingCommittedParts(state));
@@ -143,7 +147,9 @@ function checkItemStock(item: ItemRow, traded: UnitTotals, report: (problem: str
       if (onHand(place) < place.quantity)
         report(`item ${id} has more units for sale at ${place.location} than on its shelf`);
     }
-  const volume = traded.volume.total(id);
-  if (item.volume !== volume)
-    report(`item ${id} has a volume of ${item.volume}, but its orders add up to ${volume}`);
+  for (const figure of ["volume", "sellVolume"] as const) {
+    const total = traded[figure].total(id);
+    if (item[figure] !== undefined && item[figure] !== total)
+      report(`item ${id} has a ${figure} of ${item[figure]}, but its orders add up to ${total}`);
+  }
 }

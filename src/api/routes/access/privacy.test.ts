@@ -163,7 +163,7 @@ describe("hidden items and hidden sales figures", { concurrency: true }, () => {
       dialect: "flask",
     });
     await admin("POST /sales", { name: "drop", items: ["Plain"] });
-    const figures = /volume|unitsSold|admitted|buyers/;
+    const figures = /volume|sellVolume|unitsSold|admitted|buyers/;
     const paths = [
       "/stocks/Plain",
       "/stocks",

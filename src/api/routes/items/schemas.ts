@@ -59,6 +59,10 @@ export const itemReply = namedSchema(
         "Units that all orders have traded. Absent only if sales figures are hidden from the caller.",
         integer,
       ),
+      sellVolume: describe(
+        "The part of `volume` that customers sold to the market. Only in markets that take sell orders, for items first ordered under rules 12 or later.",
+        integer,
+      ),
       unitsSold: describe(
         "Units that customers have bought, also through `uses`, less cancellations, returns and units sold to the market. Absent like `volume`.",
         integer,
