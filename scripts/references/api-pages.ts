@@ -99,17 +99,57 @@ const rowOfParameter = ({ name, schema, description = "" }: Parameter): readonly
   toMarkdown(description),
 ];
 
+const requests = Object.entries(paths).flatMap(([path, methods]) =>
+  Object.entries(methods).map(([method, operation]) => ({
+    name: `${method.toUpperCase()} ${path}`,
+    operation,
+  })),
+);
+
+const reasonsOf = ({ responses }: Operation): readonly string[] =>
+  Object.values(responses)
+    .flatMap((response) => response.description.split(", "))
+    .filter(isRouteSpecificError);
+
+/** A shorter list of errors is easier to read in place than behind a link. */
+const linkedReasonsMin = 9;
+
+/** Lists a request's errors. If they include the whole, long list of an earlier request, it links to that. */
+function describeErrors(operation: Operation): string {
+  const reasons = reasonsOf(operation);
+  const base = requests.find((other) => {
+    const shared = reasonsOf(other.operation);
+    return shared.length >= linkedReasonsMin && shared.every((reason) => reasons.includes(reason));
+  });
+  const parts =
+    base === undefined || base.operation === operation
+      ? reasons.map(inlineCode)
+      : [
+          ...reasons.filter((reason) => !reasonsOf(base.operation).includes(reason)).map(inlineCode),
+          `and those of ${linkToRoute(base.name)}`,
+        ];
+  return parts.length === 0 ? "" : `**[Errors](errors.md):** ${parts.join(", ").replace(/^and /, "")}.`;
+}
+
+/** Equal for requests that differ at most in their path and reply. */
+const behaviourOf = (operation: Operation): string =>
+  JSON.stringify([operation.summary, operation.parameters, operation.requestBody, reasonsOf(operation)]);
+
 function describeRequest(
   name: string,
-  { summary, parameters, requestBody, responses }: Operation,
+  operation: Operation,
   fieldTable: TableWriter,
   parameterTable: TableWriter,
 ): MarkdownBlocks {
+  const { summary, parameters, requestBody, responses } = operation;
+  const describeReply = (): MarkdownBlocks =>
+    describeContent(name, "Reply", present(responses[200], `the reply of ${name}`).content, fieldTable);
+  const first =
+    requests.find((other) => behaviourOf(other.operation) === behaviourOf(operation))?.name ?? name;
+  if (first !== name)
+    return [`### ${inlineCode(name)}`, `Works like ${linkToRoute(first)}.`, ...describeReply()];
   const query = parameters.filter((parameter) => parameter.in === "query");
   const own = query.filter((parameter) => !freshnessParameters.includes(parameter.name));
-  const reasons = Object.values(responses)
-    .flatMap((response) => response.description.split(", "))
-    .filter(isRouteSpecificError);
   return [
     `### ${inlineCode(name)}`,
     toMarkdown(summary),
@@ -117,19 +157,13 @@ function describeRequest(
     own.length < query.length ? "It takes the [freshness parameters](../api.md#how-fresh-is-a-read)." : "",
     ...parameterTable(linkToRoute(name), own.map(rowOfParameter)),
     ...(requestBody ? describeContent(name, "Body", requestBody.content, fieldTable) : []),
-    ...describeContent(name, "Reply", present(responses[200], `the reply of ${name}`).content, fieldTable),
-    reasons.length === 0 ? "" : `**[Errors](errors.md):** ${reasons.map(inlineCode).join(", ")}.`,
+    ...describeReply(),
+    describeErrors(operation),
   ];
 }
 
 function requestsPage(fieldTable: TableWriter): MarkdownBlocks {
   const parameterTable = createTableWriter(["parameter", "type", "meaning"]);
-  const requests = Object.entries(paths).flatMap(([path, methods]) =>
-    Object.entries(methods).map(([method, operation]) => ({
-      name: `${method.toUpperCase()} ${path}`,
-      operation,
-    })),
-  );
   return [
     "# Requests",
     "[HTTP API](../api.md) has the rules for all requests. `stocks` stands for the market's word for its items. A field with `?` may be absent, and [Objects](objects.md) explains the types. Errors that any request may get, such as `malformed`, are not repeated for each.",
@@ -230,7 +264,7 @@ function objectsPage(fieldTable: TableWriter): MarkdownBlocks {
   return [
     "# Objects",
     "The bodies and replies of [the requests](requests.md). A field with `?` may be absent. Later versions may add fields to replies.",
-    "The type text(128) has up to 128 characters, and list(100) up to 100 elements. Amounts that end in `Minor` are in the currency's smallest unit. Fields that are described elsewhere follow each table.",
+    "The type text(128) has up to 128 characters, and list(100) up to 100 elements. Amounts that end in `Minor` are in the currency's smallest unit. Fields that are described elsewhere follow each table, with their type if that differs. Where a request allows `null`, it removes the value.",
     "## Common",
     ...common,
     ...names.flatMap((name) => [`## ${name}`, ...present(sections.get(name), name)]),

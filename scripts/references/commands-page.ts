@@ -34,6 +34,19 @@ function flagRow([name, flag]: [string, Flag]): readonly string[] {
   ];
 }
 
+/** The guides that say all that a subcommand's notes do. The reference links to them instead of repeating the notes. */
+const guides: Readonly<Record<string, string>> = {
+  up: "docs/configuration.md",
+  console: "docs/console.md",
+  sale: "docs/waiting-room.md",
+  rehearse: "docs/rehearsal.md",
+  key: "docs/access.md",
+  access: "docs/access.md",
+  webhook: "docs/webhooks.md",
+  "forget-customer": "docs/backups.md#erase-a-customer",
+  lesson: "docs/course/README.md",
+};
+
 const linkTo = (name: string): string => `[${inlineCode(name)}](#${name})`;
 
 export function commandsPage(): MarkdownBlocks {
@@ -46,9 +59,14 @@ export function commandsPage(): MarkdownBlocks {
     const [first = name] = publicSubcommands.find(([, { notes }]) => notes?.includes(note)) ?? [];
     return first === name ? toMarkdown(note) : `See the note on ${linkTo(first)}.`;
   };
+  const describeNotes = (name: string, summary: string, notes: readonly string[]): MarkdownBlocks => {
+    const guide = guides[name];
+    if (guide === undefined) return notes.map((note) => describeNote(name, note));
+    return summary.includes(guide) ? [] : [toMarkdown(`See ${guide}.`)];
+  };
   return [
     "# Commands and flags",
-    "`bazaar --help` and `bazaar COMMAND --help` print the same. [Command line](../command-line.md) says how to run commands, and explains their exit codes and output.",
+    "`bazaar --help` and `bazaar COMMAND --help` list them too. [Command line](../command-line.md) says how to run commands, and explains their exit codes and output.",
     Object.entries(subcommandGroups)
       .map(([heading, names]) => `- **${heading}:** ${names.split(" ").map(linkTo).join(", ")}`)
       .join("\n"),
@@ -64,7 +82,7 @@ export function commandsPage(): MarkdownBlocks {
           .filter(([, flag]) => ![data, config, json].some((common) => common === flag))
           .map(flagRow),
       ),
-      ...notes.map((note) => describeNote(name, note)),
+      ...describeNotes(name, summary, notes),
     ]),
   ];
 }

@@ -43,7 +43,8 @@ export function metricsPage(): MarkdownBlocks {
           metrics.map(([name, { type, labels, help }]) => [
             inlineCode(labels === undefined ? name : `${name}{${labels.join()}}`),
             type,
-            toMarkdown(help),
+            // The name shows that label already.
+            toMarkdown(help.replace(/,? by outcome\./, ".")),
           ]),
         ),
       ],

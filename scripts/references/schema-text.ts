@@ -65,7 +65,8 @@ export function fieldRows(schema: Schema, prefix = ""): readonly (readonly strin
     const row = [
       inlineCode(prefix + name + mark),
       describeType({ oneOf: variants }),
-      toMarkdown(description),
+      // The top of objects.md says that once.
+      toMarkdown(description.replace(". `null` removes it.", ".")),
     ];
     return [row, ...fieldRows(variants[0] ?? {}, `${prefix}${name}.`)];
   });

@@ -26,24 +26,35 @@ export function frequentRows(rows: readonly Row[], times: number): readonly Row[
 /**
  * Returns a writer that remembers the rows of its earlier tables. Another table refers to a nested field only by its
  * whole path, or readers would take `locations[].name` for `name`.
+ * A field that differs only in its limits shares the description too, and is followed by its own type.
  */
 export function createTableWriter(headings: Row): TableWriter {
   const linksByRow = new Map<string, string>();
+  const linksByMeaning = new Map<string, string>();
+  const typeColumn = headings.indexOf("type");
+  // A type that lists values stays in the key, because they would read as further fields.
+  const meaningKeyOf = (row: Row): string =>
+    keyOf(row.filter((cell, column) => column !== typeColumn || cell.includes("`")));
   return (link, rows, isComplete = false) => {
     const own = new Map<string, Row>();
-    const shared: { readonly source: string; readonly row: Row }[] = [];
+    const shared: { readonly source: string; readonly name: string }[] = [];
     for (const row of rows) {
+      const [name = ""] = row;
       const key = keyOf(withoutParents(row));
       const earlier = linksByRow.get(key) ?? linksByRow.get(keyOf(row));
-      if (own.has(key)) shared.push({ source: "above", row });
-      else if (earlier !== undefined && !isComplete) shared.push({ source: `in ${earlier}`, row });
+      const similar = linksByMeaning.get(meaningKeyOf(withoutParents(row)));
+      if (own.has(key)) shared.push({ source: "above", name });
+      else if (earlier !== undefined && !isComplete) shared.push({ source: `in ${earlier}`, name });
+      else if (similar !== undefined && !isComplete)
+        shared.push({ source: `in ${similar}`, name: `${name} (${row[typeColumn]})` });
       else {
         own.set(key, row);
         linksByRow.set(keyOf(row), earlier ?? link);
+        linksByMeaning.set(meaningKeyOf(row), similar ?? link);
       }
     }
     const references = [...Map.groupBy(shared, ({ source }) => source)].map(
-      ([source, group]) => `As ${source}: ${group.map(({ row }) => row[0]).join(", ")}.`,
+      ([source, group]) => `As ${source}: ${group.map(({ name }) => name).join(", ")}.`,
     );
     return [markdownTable(headings, [...own.values()]), references.join("\n")];
   };
