@@ -30,21 +30,26 @@ const free = ({ buffer }: Int32Array | Uint8Array): void => void (buffer as Arra
 
 const hashOfNumber = (value: number | undefined): number => (value === undefined ? 0 : value | 0 || 1);
 
+let customerSeed = 0;
+
 /**
- * Keeps buyers from choosing names that all fall into one bucket. It differs between processes, as the seed of a `Map`
- * does, and no decision depends on it.
+ * Seeds the hash of names in all queues that are created afterwards, so that buyers cannot choose names that fall into
+ * one bucket. The seed may differ between processes, as that of a `Map` does: no decision depends on it.
  */
-const customerSeed = Math.floor(Math.random() * 2 ** 32);
+export function seedCustomerHashes(seed: number): void {
+  customerSeed = seed | 0;
+}
 
 /** All spellings of a name have the same hash. */
-const hashOfCustomer = (customer: string | undefined): number =>
-  customer === undefined ? 0 : hashOfNumber(fnv1a(customerKey(customer), customerSeed));
+const hashOfCustomer = (customer: string | undefined, seed: number): number =>
+  customer === undefined ? 0 : hashOfNumber(fnv1a(customerKey(customer), seed));
 
 export class PackedRows<Row extends { readonly position: number; readonly customer?: string }>
   implements RowStorage<Row>
 {
   readonly #codec: Codec<Row>;
   readonly #idOf: ((row: Row) => number) | undefined;
+  readonly #seed = customerSeed;
   #bytes = new ByteWriter(0);
   /** The length of `#bytes` at which it is compacted. */
   #bytesMax = 0;
@@ -86,7 +91,9 @@ export class PackedRows<Row extends { readonly position: number; readonly custom
   }
 
   candidatesFor(customer: string): Row[] {
-    return this.#slotsWith(customerNode, hashOfCustomer(customer)).map((slot) => this.#rowAt(slot));
+    return this.#slotsWith(customerNode, hashOfCustomer(customer, this.#seed)).map((slot) =>
+      this.#rowAt(slot),
+    );
   }
 
   /** Yields the rows, oldest first. No row may change meanwhile. */
@@ -106,7 +113,7 @@ export class PackedRows<Row extends { readonly position: number; readonly custom
     slots[slot + 1] = this.#bytes.length;
     this.#liveBytes += this.#lengthAt(slot);
     this.#decoded = undefined;
-    const [customer, id] = [hashOfCustomer(row.customer), hashOfNumber(this.#idOf?.(row))];
+    const [customer, id] = [hashOfCustomer(row.customer, this.#seed), hashOfNumber(this.#idOf?.(row))];
     // A node whose hash becomes 0, as an erased customer's does, can stay in its bucket.
     const changesBucket =
       (customer !== 0 && customer !== slots[slot + customerNode]) || id !== slots[slot + idNode];

@@ -17,6 +17,7 @@ import { type Random, seededRandom } from "../../lib/random.ts";
 import type { LogIndex } from "../../lib/units.ts";
 import { bootstrapCommand } from "../../market/core/bootstrap.ts";
 import type { MarketDefinition } from "../../market/definition/definition.ts";
+import { seedCustomerHashes } from "../../market/tables/packed-rows.ts";
 import type { Crash } from "../../protocol/crash.ts";
 import type { Hello } from "../../protocol/hello.ts";
 import type {
@@ -101,7 +102,9 @@ const peerAddresses = ({ members, config }: ReplicaContext): readonly ServiceAdd
 /** Starts an order replica. Resolves once it listens and takes part in replication. */
 export async function startOrderReplica(config: OrderConfig, host: ProcessHost): Promise<RunningProcess> {
   const { cluster, name, id, directory } = config;
-  const random = seededRandom(randomBytes(6).readUIntLE(0, 6));
+  const seed = randomBytes(6).readUIntLE(0, 6);
+  const random = seededRandom(seed);
+  seedCustomerHashes(seed);
   let archiver: RunningArchiver | undefined;
   const storage = await openStorage(config, host, random, () => archiver?.restorableThrough ?? 0);
   const { store, stored, openedLog } = storage;
