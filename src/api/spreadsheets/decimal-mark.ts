@@ -1,13 +1,13 @@
 /** Finds out whether a comma or a point separates the decimals of a file's numbers. */
 
 import type { FileProblem } from "./cells/file-problem.ts";
-import { homeDecimalMark } from "./cells/home-decimal-mark.ts";
 import {
   type DecimalMark,
   detectCellDecimalMark,
   readNumber,
   stripNumberFormatting,
 } from "./cells/numbers.ts";
+import { priceDecimalMark } from "./cells/price-decimal-mark.ts";
 import type { TableRecord } from "./cells/table-records.ts";
 import { parseExportedCell } from "./columns/exported-item.ts";
 import { numberColumns } from "./columns/item-columns.ts";
@@ -19,8 +19,8 @@ import type { TableHeader } from "./table-header.ts";
  * ambiguous.
  *
  * A number such as `2,5` decides it for the whole file; `1,234` does not. In a file that Bazaar exported, an ambiguous
- * price can decide it too, if one reading equals the price that was exported. If nothing else decides, prices that
- * are all written as in the currency's own country do.
+ * price can decide it too, if one reading equals the price that was exported. If nothing else decides, a price that
+ * has only one reading in its currency does.
  */
 export async function findDecimalMark(
   records: PausableIterable<TableRecord>,
@@ -33,8 +33,8 @@ export async function findDecimalMark(
   let ambiguous: FileProblem | undefined;
   /** The separators (comma or point) that occur in ambiguous prices such as `1,234`. */
   const priceMarks = new Set<string | undefined>();
-  const homeMarks = new Set<DecimalMark | undefined>();
-  let homeMarkOf: ReturnType<typeof homeDecimalMark> | undefined;
+  const impliedMarks = new Set<DecimalMark>();
+  let impliedMarkOf: ReturnType<typeof priceDecimalMark> | undefined;
   const places = [
     ...numberColumns.flatMap((column) => columns.get(column) ?? []),
     ...stores.map(({ place }) => place),
@@ -54,8 +54,9 @@ export async function findDecimalMark(
       };
       if (place !== columns.get("price")) continue;
       priceMarks.add(/[.,]/.exec(number)?.[0]);
-      homeMarkOf ??= homeDecimalMark(currency, decimals);
-      homeMarks.add(homeMarkOf(cell));
+      impliedMarkOf ??= priceDecimalMark(currency, decimals);
+      const implied = impliedMarkOf(cell);
+      if (implied !== undefined) impliedMarks.add(implied);
       const before = parseExportedCell(cells[columns.get("exported") ?? -1] ?? "")?.priceMinor;
       for (const mark of [",", "."] as const)
         if (before && readNumber(cell, { mark, decimals, currency }) === before) exportedMarks.add(mark);
@@ -64,12 +65,11 @@ export async function findDecimalMark(
   if (rows === 0) return { problem: "There are no rows below the column names." };
   const [exportedMark, otherExported] = exportedMarks;
   if (exportedMark !== undefined && otherExported === undefined) return exportedMark;
-  const [homeMark] = homeMarks;
-  if (homeMark && new Set([...homeMarks, ...marks, ...exportedMarks]).size === 1) return homeMark;
-  const [mark = ".", other] = marks;
+  const [mark = ".", other] = marks.size > 0 ? marks : impliedMarks;
   // In a currency with three decimals, the price `1.250` probably does not mean 1250. So it stays ambiguous even if
   // other numbers, such as `2,5`, use a decimal comma.
   const isDoubtful = decimals === 3 && [...priceMarks].some((found) => found !== mark);
-  const isOpen = marks.size === 0 || other !== undefined || otherExported !== undefined || isDoubtful;
+  const isOpen =
+    marks.size + impliedMarks.size === 0 || other !== undefined || otherExported !== undefined || isDoubtful;
   return ambiguous !== undefined && isOpen ? ambiguous : mark;
 }
