@@ -1,6 +1,6 @@
 /** Plays a newcomer's first minute from the address that `up` prints, and tests which markets get the rights for it. */
 import assert from "node:assert/strict";
-import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { call, dataOf } from "../../lab/harness/http.ts";
@@ -129,6 +129,16 @@ test("a sample keeps its rights over restarts, until it has had a token", async 
   await restart(market, { environment: { BAZAAR_TOKEN: "a-secret-of-the-operator" } });
   await assertConsoleAnswers(market, 403);
   await restart(market, { words: ["--no-token"] });
+  await assertConsoleAnswers(market, 403);
+});
+
+test("a sample that requires keys loses its rights even if the file `access` cannot be written", async (t) => {
+  const market = await startMarket(t, { standalone: true });
+  mkdirSync(join(market.data, "access.1.tmp"));
+  await assertConsoleAnswers(market, 200);
+  await runSuccessfully(market, "access", "shop");
+  await eventually("the marker's removal", () => !existsSync(join(market.data, "sample")));
+  assert.ok(!existsSync(join(market.data, "access")));
   await assertConsoleAnswers(market, 403);
 });
 

@@ -2,7 +2,7 @@
  * A *sample* is a market to play with: the console of `up` may change and break it without `--control` and `--lab`.
  * A marker file records that a market was created as one. A market that has once been protected is no sample again.
  */
-import { existsSync, rmSync, writeFileSync } from "node:fs";
+import { accessSync, constants, existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { readTextFile } from "../../lib/files/text-file.ts";
 import { builtinMarkets } from "../../market/definition/builtin-markets.ts";
@@ -12,8 +12,14 @@ import type { FlagsOf } from "../arguments/subcommand-table.ts";
 const markerPath = (data: string): string => join(data, "sample");
 
 /** Whether a running sample still is one. A front-end creates the file `access` when the market first requires keys. */
-export const isStillSample = (data: string): boolean =>
-  existsSync(markerPath(data)) && !existsSync(join(data, "access"));
+export function isStillSample(data: string): boolean {
+  try {
+    accessSync(data, constants.W_OK);
+    return existsSync(markerPath(data)) && !existsSync(join(data, "access"));
+  } catch {
+    return false; // A front-end could neither create that file nor remove the marker.
+  }
+}
 
 /** Creates or removes the marker at a start, and returns whether the market is a sample. `isNew`: this start created it. */
 export function updateSampleMarker(

@@ -164,13 +164,15 @@ export class AccessMaintenance implements BackgroundHooks {
     this.accessCopy.savedLevel = level;
     if (file === undefined) return;
     this.#isWritingAccessFile = true;
-    const { rename, writeFile } = await import("node:fs/promises");
+    const { rename, rm, writeFile } = await import("node:fs/promises");
     const own = `${file}.${this.#context.config.id}.tmp`;
     try {
       await writeFile(own, `${accessKinds[level] ?? "private"}\n`, { mode: 0o600, flush: true });
       await rename(own, file);
     } catch (error) {
       this.#context.emit({ kind: "warning", message: `cannot write ${file}: ${String(error)}` });
+      // Without the file, a sample would keep its rights (sample-market.ts). Removing works on a full disk too.
+      await rm(`${this.#context.config.directory}/sample`).catch(() => {});
     }
     this.#isWritingAccessFile = false;
   }
