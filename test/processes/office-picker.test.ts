@@ -281,5 +281,16 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
     assert.equal((await api("GET", "items/Nib")).quantity, 10);
   });
 
+  await t.test("a count can say that its location is the existing default", async () => {
+    await open("/import");
+    const buffer = Buffer.from("name,on hand @ default\nNib,2\n");
+    await page.getByLabel("File of items").setInputFiles({ name: "count.csv", mimeType: "text/csv", buffer });
+    await box("Stock of existing items").selectOption("true");
+    await box("The location “default” is").selectOption("the existing default");
+    await click("Import");
+    await page.waitForURL(/items$/);
+    assert.equal((await api("GET", "items/Nib")).quantity, 12);
+  });
+
   assert.deepEqual(wrong, []);
 });

@@ -34,6 +34,7 @@ interface ReadContext {
   readonly format: RowFormat;
   readonly reader: Pick<ShopRowConverter, "read" | "columnIndexesRead">;
   readonly notes: WarningCollector;
+  readonly skipUnknown: boolean;
 }
 
 const totalRowNamePattern =
@@ -74,7 +75,7 @@ export function* readRows(
 /** Parses a record, or returns an error message. Returns `undefined` for a row without item data. */
 function readRecord(
   record: TableRecord,
-  { header, format, reader, notes }: ReadContext,
+  { header, format, reader, notes, skipUnknown }: ReadContext,
 ): ItemFileRow | SkippedRow | string | undefined {
   const { line, cells } = record;
   const malformed = recordProblem(record, header);
@@ -88,12 +89,13 @@ function readRecord(
     note(`The row is skipped, because ${own}.`);
     return { line, isSkipped: true };
   }
-  const row = own.problem ?? readItemRow(line, own, format, note);
+  let row = own.problem ?? readItemRow(line, own, format, note);
   if (typeof row === "object")
     for (const place of [...header.columns.values(), ...reader.columnIndexesRead]) {
       const wrong = formulaProblem(header.headings[place] ?? "", cells[place] ?? "");
-      if (wrong !== undefined) return wrong;
+      if (wrong !== undefined) row = { invalid: { line, problem: wrong }, ...row };
     }
+  if (typeof row === "object" && row.invalid && !skipUnknown) return row.invalid.problem;
   const formerSku = header.idPlace === undefined ? "" : withoutNumberMarker(cells[header.idPlace] ?? "");
   if (typeof row === "object" && formerSku !== "" && !exceedsNameLength(formerSku))
     return { ...row, formerSku };

@@ -51,6 +51,8 @@ export interface ItemFileOptions extends TableOptions {
   readonly decimalMark?: DecimalMark;
   readonly location?: string;
   readonly requireLocation?: boolean;
+  /** Yields rows with invalid values too, because only the market knows whether they are skipped. */
+  readonly skipUnknown?: boolean;
   /**
    * Maps the `nameKey` of a title in the file to the market's spelling of that title, where the two differ. The reader
    * uses the market's spelling, so that the rows match the existing items and products.
@@ -116,7 +118,7 @@ export async function openItemFile(
   options: ItemFileOptions,
   pause: () => Promise<void>,
 ): Promise<ItemFile | FileProblem> {
-  const { currency, decimals, namedColumns = new Map(), hasLocations = false } = options;
+  const { currency, decimals, namedColumns = new Map(), hasLocations = false, skipUnknown = false } = options;
   const table = await findTable(file, itemTables(currency, namedColumns), options, pause);
   if ("problem" in table) return table;
   if (options.lacksShipping && table.header.shop && table.header.columns.has("requiresShipping")) {
@@ -167,7 +169,7 @@ export async function openItemFile(
     },
   };
   const notes = new WarningCollector();
-  const read = readRows(records(), { header, format, reader: shopRows ?? plainRows, notes });
+  const read = readRows(records(), { header, format, reader: shopRows ?? plainRows, notes, skipUnknown });
   const rows = header.columns.has("location") ? await mergeLocationRows(read, pause) : read;
   const columns = new Map(Array.from(header.columns, ([column, i]) => [column, headings[i] ?? ""]));
   const used = new Set([

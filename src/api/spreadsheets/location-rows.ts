@@ -41,6 +41,7 @@ export class LocationRowMerger {
 function mergeRows(first: ItemFileRow, row: ItemFileRow): ItemFileRow | string {
   const {
     line: _,
+    invalid: _invalid,
     name,
     quantity,
     stocks = [],

@@ -43,7 +43,7 @@ const withFormLabels = (message: string): string =>
     .replace("say --similar same", "choose “are the same item” above")
     .replace("say --similar new", "choose “are new items” above")
     .replace("say --skip-unknown", "choose “skip them” above")
-    .replace(/say --new-location .*/, "say above whether it is new.")
+    .replace(/say --new-location .*/, "say above which location it is.")
     .replace(/, as in --location default.*/, " under “Units without a location lie at” above.")
     .replace(/"restock": false and "missingAt": "(.*?)"\./, "the choice “no: they are missing at $1”.")
     .replace('units with "restock": false', "units with the choice “no: write them off”")

@@ -112,7 +112,7 @@ function ImportPreview(props: {
         </p>
       )}
       {lacksLocation && <p role="alert">Choose above at which location the file's units lie.</p>}
-      {plan.doubtfulLocations && <p role="alert">Choose above whether each location is new.</p>}
+      {plan.doubtfulLocations && <p role="alert">Choose above what each location is.</p>}
       {keptStocks > 0 && (
         <p>
           The quantities of {plural(keptStocks, "row")} are ignored, because their items exist. To import a
@@ -235,6 +235,8 @@ function FileImport({ file }: { readonly file: File }): JSX.Element {
     !("location" in read) &&
     (added > 0 || Boolean(settings.setStock));
   const existing = (locations ?? []).map(({ name }) => [`=${name}`, `the same as ${name}`] as const);
+  const meanings = (name: string): readonly (readonly [string, string])[] =>
+    name === "default" ? [["=default", "the existing default"]] : [["new", "a new location"], ...existing];
   const format = preview.data?.format ?? "table";
   return (
     <div class="stack">
@@ -261,7 +263,7 @@ function FileImport({ file }: { readonly file: File }): JSX.Element {
               key={name}
               label={`The location “${name}” is`}
               value={answer}
-              options={[["", "Choose …"], ["new", "a new location"], ...existing]}
+              options={[["", "Choose …"], ...meanings(name)]}
               choose={(value) => setAnswers(new Map(answers).set(name, value))}
             />
           ))}

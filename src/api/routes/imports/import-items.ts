@@ -146,6 +146,8 @@ export class ItemImporter {
         ? locations.notFoundMessage(options.location)
         : locations.recordAnswers(options.newLocation, options.sameLocation);
     if (unusable !== undefined) return respondProblem(http, fileRefusedProblem([{ problem: unusable }], 1));
+    if (locations.find(options.location ?? "")?.name === defaultLocation)
+      locations.recordAnswers([defaultLocation]);
     const { rules } = this.#context.replicas;
     const hasIntegrityRules = hasRulesVersion(rules, integritySince);
     const reading = {
@@ -166,10 +168,8 @@ export class ItemImporter {
       setStock,
       similar,
       skipUnknown: options.skipUnknown === true,
-      choosesDefault: locations.find(options.location ?? "")?.name === defaultLocation,
       asksAboutLocations: settings.importLocations === "ask",
-      requiresLocation:
-        (options.requireLocation ?? settings.importLocations === "ask") && options.location === undefined,
+      requiresLocation: options.requireLocation === true && options.location === undefined,
       recognized: new Map(earlier.flatMap(({ items }) => [...items])),
       market: this.#context.config.cluster,
       maxStock: this.#context.maxQuantity,

@@ -53,7 +53,7 @@ export class ImportLocations {
         return `--same-location must be NAME=EXISTING, such as "Mall=default"; got ${quoteCellText(pair)}.`;
       const [name, location] = [pair.slice(0, at), after(at)];
       if (location === undefined) return this.notFoundMessage(pair.slice(at + 1));
-      if (nameKey(name) === defaultLocation)
+      if (nameKey(name) === defaultLocation && location.name !== defaultLocation)
         return `"default" cannot mean another location. Use --location instead.`;
       if (this.isConfirmedNew(name) || this.#aliases.has(nameKey(name)))
         return `There are two answers for the location ${quoteCellText(name)}. Give only one.`;

@@ -7,7 +7,7 @@ import type { SimilarRowMode } from "../../../features/imports/operation.ts";
 import type { ItemSource } from "../../../features/imports/sources.ts";
 import { ByteWriter } from "../../../lib/bytes.ts";
 import type { ItemId } from "../../../lib/units.ts";
-import { defaultLocation, stockAt } from "../../../market/items/item-stock.ts";
+import { stockAt } from "../../../market/items/item-stock.ts";
 import { isRetired } from "../../../market/items/item-table.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { foldName } from "../../../market/values/names.ts";
@@ -55,8 +55,6 @@ interface PlanOptions
   extends Pick<ComparisonOptions, "setStock" | "market" | "maxStock" | "decimals" | "skipUnknown"> {
   /** Whether a location that may have been renamed is a problem, instead of a warning. */
   readonly asksAboutLocations?: boolean;
-  /** Whether the user has said that units without a location lie at `default`. */
-  readonly choosesDefault?: boolean;
   readonly similar?: SimilarRowMode | undefined;
   readonly requiresLocation?: boolean;
   readonly recognized?: TitleCorrections["items"] | undefined;
@@ -235,10 +233,7 @@ export class ImportPlan {
   }
 
   #detectRenamedLocations(): void {
-    const [names, questions] = this.#renamedLocations.doubts(
-      (at) =>
-        this.#locations.isAnswered(at) || (at === defaultLocation && this.#options.choosesDefault === true),
-    );
+    const [names, questions] = this.#renamedLocations.doubts((at) => this.#locations.isAnswered(at));
     this.doubtfulLocations = names;
     const asWarning = ({ problem, ...where }: FileProblem): FileWarning => ({ ...where, warning: problem });
     this.#reportDoubts(this.#options.asksAboutLocations ? questions : questions.map(asWarning));
@@ -368,7 +363,8 @@ export class ImportPlan {
    * Records a row's outcome in the plan's counts, warnings and problems. Returns the change to write, if there is one.
    */
   #recordOutcome(row: ItemFileRow, compared: RowComparison, source?: ItemSource): PlannedRow | undefined {
-    const { line, name, sku } = row;
+    const { line, name, sku, invalid } = row;
+    if (invalid && compared.kind !== "unknown") return void this.#reportProblem(invalid);
     if (compared.kind === "impossible") return void this.#reportProblem({ line, problem: compared.problem });
     if ("note" in compared) this.#file.notes.add(line, compared.note);
     if (compared.kind === "unknown" && ++this.unknownCount <= importLimits.listedUnknown)

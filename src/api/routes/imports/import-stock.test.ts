@@ -324,3 +324,24 @@ test("with `skipUnknown`, a count adds no items, and lists every row that it ski
   // A damaged code may be that of a known item.
   assert.match(await importErrorMessage(world, "sku,quantity\n4.00638E+12,1", skipping), /was shortened/);
 });
+
+test("with `skipUnknown`, a bad value refuses the file only in the row of a known item", async (t) => {
+  const world = await startWorldForTest(t);
+  await importSuccessfully(world, "name,sku,price\nB1,B1,5");
+  const skipping = "?setStock=true&skipUnknown=true";
+  for (const [file, cause] of [
+    ["sku,quantity\n@,2.5", /Line 2: .*not an integer/],
+    ["sku,quantity\n@,#N/A", /Line 2: .*#N\/A/],
+    ["sku,price\n@,ask us", /not a number/],
+    ["sku,price,currency\n@,5,CHF", /market's currency/],
+    ["sku,price,available from,available until\n@,5,2031-01-01T00:00Z,2030-01-01T00:00Z", /Line 2/],
+    [
+      "Handle,Title,SKU,Location,On hand\n@,@,@,default,1\n@,@,@,A,0.5\n@,@,@,B,x",
+      /Line 3: .*not an integer/,
+    ],
+  ] as const) {
+    const result = await importSuccessfully(world, file.replaceAll("@", "X1"), skipping);
+    assert.partialDeepStrictEqual(result, { added: 0, changed: 0, unknownItems: [{ line: 2, sku: "X1" }] });
+    assert.match(await importErrorMessage(world, file.replaceAll("@", "B1"), skipping), cause);
+  }
+});

@@ -118,8 +118,9 @@ export function compareRow(
     !exported && bySku?.name.endsWith(")") && isSameName(bySku.name, appendCodeToName(name ?? "", sku ?? ""));
   const byName = name === undefined ? undefined : isCoded ? bySku : found.withName(name);
   const before = exported?.isFrom(options.market) === true ? found.withId(exported.id) : undefined;
-  const wrong = saleDatesProblem(row, (before ?? bySku ?? byName)?.terms);
-  if (wrong !== undefined) return refuseRow(wrong);
+  const known = before ?? bySku ?? byName;
+  const wrong = saleDatesProblem(row, known?.terms);
+  if (wrong !== undefined && (known || !options.skipUnknown)) return refuseRow(wrong);
   if (exported !== undefined && before !== undefined) {
     const isExported =
       byName === before ||
@@ -164,7 +165,7 @@ export function compareMatchedRow(
   options: ComparisonOptions,
 ): RowComparison {
   const wrong = saleDatesProblem(row, item?.terms);
-  if (wrong !== undefined) return refuseRow(wrong);
+  if (wrong !== undefined && (item || !options.skipUnknown)) return refuseRow(wrong);
   return item === undefined ? planNewItem(row, options) : compareItem(row, item, options);
 }
 

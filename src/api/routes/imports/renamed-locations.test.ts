@@ -68,7 +68,7 @@ for (const [format, count] of Object.entries(counts)) {
     await importSuccessfully(world, bagAt("Shop"));
     await importSuccessfully(world, "name,price,quantity @ Mall\nHat,5,2");
     assert.match(await importErrorMessage(world, count("Mall", 23), setStockQuery), /first stock at "Mall"/);
-    assert.match(await importErrorMessage(world, "sku,on hand\nB1,23", setStockQuery), /Say where/);
+    assert.match(await importErrorMessage(world, "sku,on hand\nB1,23", setStockQuery), /--location Shop/);
     for (const [query, total] of [
       [same("Mall=Shop"), 21],
       [`${setStockQuery}&newLocation=Mall`, 42],
@@ -126,7 +126,8 @@ for (const old of ["default", "a=b"])
 
 /** What a file says about an item at a location: a count, nothing, or that the item is not carried there. */
 type Cell = number | "" | "not stocked";
-const squareCells = (cell: Cell): string => (cell === "not stocked" ? "N," : `Y,${cell}`);
+/** A store at which the item is not enabled is not counted, whatever its quantity. */
+const squareCells = (cell: Cell): string => (cell === "" ? "N,7" : `Y,${Number(cell) || 0}`);
 const drawnFormats: readonly [
   string,
   string[],
@@ -226,7 +227,9 @@ test("a count without a location is told the total, and to use --location", asyn
   for (const world of [warning, refusing]) await importSuccessfully(world, bagAt("Shop"));
   const file = "sku,quantity\nB1,23";
   assert.match(await importWarnings(warning, file, setStockQuery), /--location Shop.*from 23 to 46/s);
-  assert.match(await importErrorMessage(refusing, file, setStockQuery), /total of 23.* add 23.*--location/);
+  assert.match(await importErrorMessage(refusing, file, setStockQuery), /--location Shop/);
+  const confirmed = await importSuccessfully(refusing, file, `${same("default=default")}&dryRun=true`);
+  assert.partialDeepStrictEqual(confirmed, { changed: 1, problemCount: 0 });
   for (const [at, changed] of [
     ["Shop", 0],
     ["default", 1],

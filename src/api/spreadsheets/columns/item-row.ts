@@ -4,6 +4,7 @@ import type { ItemSource } from "../../../features/imports/sources.ts";
 import { defaultLocation } from "../../../market/items/item-stock.ts";
 import { cleanName, foldName } from "../../../market/values/names.ts";
 import { cellText, corruptedTextPattern, formulaProblem } from "../cells/cell-text.ts";
+import type { FileProblem } from "../cells/file-problem.ts";
 import { shortenText, toSingleLine } from "../cells/fitted-text.ts";
 import { restoreFormulas } from "../cells/formula-text.ts";
 import { type DecimalMark, mayMeanCurrency, readNumber } from "../cells/numbers.ts";
@@ -101,6 +102,8 @@ export interface ImportedLocationStock {
 /** One parsed row. Empty cells are absent. Texts are unchanged, except for line breaks and surrounding white space. */
 export interface ItemFileRow extends RowIdentity {
   readonly line: number;
+  /** The first value that could not be read. Such a row may be skipped, but never imported. */
+  readonly invalid?: FileProblem;
   readonly name?: string;
   readonly sku?: string;
   /**
@@ -225,21 +228,23 @@ export function readItemRow(
   const isVariant = product !== undefined && (texts.name !== undefined || pairs.length > 0);
   if (product !== undefined) texts.name ??= variantName(product, optionsLabel(pairs));
   if (texts.name === undefined && texts.sku === undefined) return undefined;
+  let problem: string | undefined;
   if (cells.currency && cells.currency.toUpperCase() !== format.currency)
-    return `The currency ${JSON.stringify(cells.currency.slice(0, 20))} is not ${format.currency}, the market's currency.`;
+    problem = `The currency ${JSON.stringify(cells.currency.slice(0, 20))} is not ${format.currency}, the market's currency.`;
   const numbers: Partial<Record<"price" | "priceMinor" | "maxPerOrder" | "maxPerCustomer", number>> = {};
   for (const column of ["price", "priceMinor", "maxPerOrder", "maxPerCustomer"] as const) {
     const cell = cells[column];
     if (!cell) continue;
     const value = column === "price" ? readPrice(cell, format, note) : readNumberCell(cell, format, 0);
-    if (typeof value === "string") return invalidNumberMessage(itemColumns[column][0], cell, value);
-    numbers[column] = value;
+    if (typeof value === "string") problem ??= invalidNumberMessage(itemColumns[column][0], cell, value);
+    else numbers[column] = value;
   }
-  const stocks = readStocks([{ location, cell: cells.quantity ?? "" }, ...row.stores], format, note);
-  if (typeof stocks === "string") return stocks;
+  const counted = readStocks([{ location, cell: cells.quantity ?? "" }, ...row.stores], format, note);
+  if (typeof counted === "string") problem ??= counted;
+  const stocks = typeof counted === "string" ? {} : counted;
   const { price, priceMinor = price } = numbers;
   if (price !== undefined && price !== priceMinor)
-    return `The row has two different prices. Leave one column out with ${columnFlag("price", "")} or ${columnFlag("priceMinor", "")}, or delete it.`;
+    problem ??= `The row has two different prices. Leave one column out with ${columnFlag("price", "")} or ${columnFlag("priceMinor", "")}, or delete it.`;
   const terms: Partial<Record<SaleTermColumn, string>> = {};
   for (const column of saleTermColumns) {
     const cell = column in numbers ? String(numbers[column as keyof typeof numbers]) : cells[column];
@@ -252,6 +257,7 @@ export function readItemRow(
     line,
     ...texts,
     ...row.identity,
+    ...(problem !== undefined && { invalid: { line, problem } }),
     ...(priceMinor !== undefined && { priceMinor }),
     ...stocks,
     ...(stocks.quantity !== undefined && read.location !== undefined && { namesDefault: true }),

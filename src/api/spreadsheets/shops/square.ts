@@ -67,7 +67,7 @@ export const square: ShopFormat = {
     if (row(`Price ${store}`) !== row("Price")) warnAboutIgnoredPrice(row, note, `Price ${store}`);
     if (!/^n/i.test(row(`Enabled ${store}`))) return quantity;
     if (/[1-9]/.test(quantity)) note("A quantity is left out, because the item is not enabled at its store.");
-    return "not stocked";
+    return "";
   },
   open: createReader,
 };
