@@ -72,8 +72,8 @@ export const examples: readonly Example[] = [
   },
   {
     request: "POST /orders/0/refunds",
-    body: { refundMinor: 500, reference: "refund-4" },
-    reply: { data: { number: 0, refunds: [{ refundId: 2, refundMinor: 500, reference: "refund-4" }] } },
+    body: { refundMinor: 500 },
+    reply: { data: { number: 0, refunds: [{ refundId: 2, refundMinor: 500 }] } },
   },
   {
     request: "GET /changes?after=0&limit=1",
