@@ -91,6 +91,9 @@ const ownProcessPattern = /process\.env\.\w+ = |"node:v8"|\/hooks\.ts"|^\/\/ Nee
  */
 const filesPerProcess = 5;
 
+/** Its tests get their own process. Otherwise the process for `src/api` would run long after all others. */
+const ordersFolder = "src/api/routes/orders/";
+
 /**
  * Divides a group's test files among processes. The unit tests of one folder, such as `src/market`, share a process.
  */
@@ -102,6 +105,7 @@ export function assignFilesToProcesses(
   let shorter = 0;
   const keyOf = (file: string): string | number => {
     if (ownProcessPattern.test(readFileSync(resolve(root, file), "utf8"))) return file;
+    if (file.startsWith(ordersFolder)) return ordersFolder;
     if (isByFolder) return dirname(file).split("/", 2).join("/");
     return group === "processes" && !slowestFiles.includes(file)
       ? Math.floor(shorter++ / filesPerProcess)
@@ -158,6 +162,7 @@ export function proveProgramsByGroup(tortureMinutes: number): Readonly<Record<st
  * alternate with CPU-heavy ones.
  */
 export const slowestFiles: readonly string[] = [
+  "src/api/routes/access/permissions.test.ts",
   "test/cluster/cluster.test.ts",
   "src/storage/sqlite/sqlite.test.ts",
   "test/processes/readme.test.ts",
@@ -189,4 +194,6 @@ export const slowestFiles: readonly string[] = [
   "test/processes/links.test.ts",
   "test/processes/proxies.test.ts",
   "test/processes/torture.test.ts",
+  "test/operators/histories.test.ts",
+  "test/processes/refusals.test.ts",
 ];

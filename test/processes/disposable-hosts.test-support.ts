@@ -29,7 +29,7 @@ import { withEngine } from "../../src/processes/supervisor/hosts/shared-market.t
 import { EtcdCluster } from "../../src/replication/external/etcd/etcd-cluster.test-support.ts";
 import type { LogRecord } from "../../src/replication/external/port/engine.ts";
 import { PostgresCluster } from "../../src/replication/external/postgres/postgres-cluster.test-support.ts";
-import { registerCleanup, temporaryDirectory } from "./market.test-support.ts";
+import { isFullDepth, registerCleanup, temporaryDirectory } from "./market.test-support.ts";
 
 export const operatorToken = "the-operator's-token";
 const hostEnvironment = { BAZAAR_SECRET: "ab".repeat(32), BAZAAR_TOKEN: operatorToken };
@@ -264,6 +264,8 @@ export class Shop {
       isOpen = answer === undefined || answer.status >= 500;
       if (answer === undefined || isOpen) await sleep(50);
       else this.#ledger.set(`${buyer}-${turn++}`, dataOf(answer).number);
+      // Without a pause, buyers use a whole core, and `verify` must wait for the delivery of all their orders.
+      if (!isFullDepth) await sleep(100);
     }
   }
 }

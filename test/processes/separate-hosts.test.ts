@@ -44,7 +44,13 @@ test("a drill on copies of the database and the archive places no order in produ
     );
   const original = await production.start(["a"]);
   await order(production, "before");
-  await production.untilTrimmed();
+  // Refused orders fill the log. Ticks alone would take a minute to make it long enough for trimming.
+  const isTrimmed = async (): Promise<boolean> => {
+    const body = { name: "FishCo", quantity: 1_000 };
+    for (let i = 0; i < 4; i++) assert.equal((await production.ask("/orders", { body })).status, 409);
+    return (await production.logRecord()).base.index > 0;
+  };
+  await eventually("a trimmed log", isTrimmed, recoveryTimeoutMs);
 
   const drillUrl = url.replace("/postgres?", "/drill?");
   const run = (program: string, address: string, input = ""): string =>
