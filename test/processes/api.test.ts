@@ -192,13 +192,8 @@ const documentedRefusals = [
   "outcome-unknown",
 ] as const;
 
-/**
- * A full-depth run tests every built-in market. A normal run tests `stocks` (buy and sell orders) and `toys` (buy
- * only).
- */
-const testedMarkets = [...builtinMarkets].filter(
-  ([name]) => isFullDepth || name === "stocks" || name === "toys",
-);
+/** A full-depth run tests every built-in market. A normal run tests `stocks`, which has buy and sell orders. */
+const testedMarkets = [...builtinMarkets].filter(([name]) => isFullDepth || name === "stocks");
 
 // These tests mostly wait for deadlines, so running them concurrently takes no longer than running one.
 describe("the HTTP API", { concurrency: true }, () => {

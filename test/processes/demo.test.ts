@@ -129,11 +129,14 @@ const courseBugs: readonly (readonly [
   ],
 ];
 
-for (const [protocol, bug, what, shown] of courseBugs)
-  longTest(`the demo of the protocol ${protocol} fails if ${what}`, async (t) => {
+for (const [protocol, bug, what, shown] of courseBugs) {
+  // The run without a bug has already played flask's scenes.
+  const register = protocol === "flask" ? fullTest : longTest;
+  register(`the demo of the protocol ${protocol} fails if ${what}`, async (t) => {
     const output = await runDemo(t, course(protocol), bug);
     assert.match(output, new RegExp(shown.map(({ source }) => source).join("[^]*")));
   });
+}
 
 fullTest(
   "the toy store's demo still shows its 500 if a stall lets a heartbeat come before the order",

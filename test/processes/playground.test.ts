@@ -99,7 +99,8 @@ test("the playground works offline from a single HTML file", { skip: skipWithout
     assert(gzipSync(readFileSync(file)).length < 1_000_000),
   );
 
-  for (const name of storyNames)
+  // All stories share the page's code, and lab/playground/engine/views.test.ts plays each of them.
+  for (const name of isFullDepth ? storyNames : (["order-lost", "sold-twice"] as const))
     await t.test(
       `each sentence of the story ${name} has the right picture, and fits the screen`,
       async () => {

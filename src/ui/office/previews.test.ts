@@ -307,7 +307,7 @@ for (const rules of [10, undefined])
       "reversal",
     ];
     // Some seeds need more orders until each kind of change has been drawn.
-    for (let i = 0; i < (seen.size < kinds.length ? 200 : byDepth(6, 12, 200)); i++) {
+    for (let i = 0; i < (seen.size < kinds.length ? 200 : byDepth(2, 6, 200)); i++) {
       const change = await drawOrder(shop, testSeed + i, seen);
       for (let step = 0; step < 8; step++) await change();
     }

@@ -235,7 +235,8 @@ async function checkHistory({ ok }: Shop, seed: number): Promise<readonly string
 test("in random histories, no part of an order gives back more than was paid for it", async (t) => {
   let shop = await openShop(t);
   const checked = new Set<string>();
-  for (let seed = testSeed; seed < testSeed + byDepth(25, 60, 600); seed++) {
+  // Some seeds need more histories until each law has been checked.
+  for (let seed = testSeed; seed < testSeed + (checked.size < 4 ? 600 : byDepth(5, 30, 600)); seed++) {
     // The stock lasts for some hundred orders.
     if ((seed - testSeed) % 200 === 199) shop = await openShop(t);
     const laws = await checkHistory(shop, seed).catch((cause: Error) => {

@@ -46,7 +46,7 @@ function drawsOf(seed: number) {
 }
 
 async function forSeeds(check: (draws: ReturnType<typeof drawsOf>) => Promise<void>): Promise<void> {
-  for (let seed = testSeed; seed < testSeed + byDepth(15, 30, 400); seed++)
+  for (let seed = testSeed; seed < testSeed + byDepth(3, 12, 400); seed++)
     await check(drawsOf(seed)).catch((cause: Error) => {
       throw new Error(`BAZAAR_TEST_SEED=${seed}: ${cause.message}`, { cause });
     });

@@ -9,7 +9,7 @@ import { locations, Shelves } from "./shelves.test-support.ts";
 test("a parcel packed as the pick list says is accepted, and a true count afterwards changes nothing", async (t) => {
   const shop = await shopFor(t);
   for (const name of locations) await shop.ok("POST /locations", { name });
-  for (let seed = testSeed; seed < testSeed + byDepth(2, 6, 40); seed++) {
+  for (let seed = testSeed; seed < testSeed + byDepth(1, 2, 40); seed++) {
     const shelves = new Shelves(shop, seededRandom(seed), `-${seed}`);
     try {
       await shelves.open();

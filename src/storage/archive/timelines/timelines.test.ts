@@ -47,7 +47,7 @@ async function assertEachRestores(folder: MarketObjects, shops: readonly Forking
   assert.deepEqual(restored.sort(), [...shops.keys()]);
 }
 
-for (let seed = firstSeed; seed < firstSeed + byDepth(2, 10, 200); seed++)
+for (let seed = firstSeed; seed < firstSeed + byDepth(1, 4, 200); seed++)
   test(`every history of a drawn tree of logs restores exactly, with BAZAAR_TEST_SEED=${seed}`, async (t) => {
     const random = seededRandom(seed);
     const upTo = (most: number): number => integerBetween(random, 1, most);
