@@ -41,6 +41,7 @@ const pathsSince = {
     "/to-ship?limit=100",
   ],
   11: ["/to-ship?limit=100&location=north"],
+  12: ["/orders?limit=1000&owed=true", "/orders/10/purchase"],
 };
 
 /** Returns all recordings, oldest first. */
