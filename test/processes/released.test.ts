@@ -8,10 +8,11 @@ import { readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { gunzipSync } from "node:zlib";
+import Database from "better-sqlite3";
 import { call } from "../../lab/harness/http.ts";
-import type { Market } from "../../lab/harness/market.ts";
 import { bazaar } from "../../lab/harness/processes.ts";
 import { featureMetrics } from "../../src/api/routes/index.ts";
+import { latestRules } from "../../src/app/schema.ts";
 import { acceptedFlags } from "../../src/cli/arguments/parse.ts";
 import * as client from "../../src/client/index.ts";
 import { metricFamilies } from "../../src/protocol/metrics.ts";
@@ -27,48 +28,105 @@ import {
   waitForNewestRules,
 } from "./released.test-support.ts";
 
-async function restoreAndStartMarket(t: TestContext, backup: string): Promise<Market> {
-  const { code, stderr } = await bazaar("restore", backup, "--data", `${backup}.restored`, "--orders", "1");
-  assert.equal(code, 0, stderr);
-  return await startMarket(t, {
-    standalone: true,
-    prepare: (data) => renameSync(`${backup}.restored`, data),
-  });
+interface Release {
+  readonly format: ReleasedFormat;
+  readonly rules: number;
+  readonly hasArchive?: true;
+  /** If histories have parted in the archive: the path of the timeline that gave the recorded replies. */
+  readonly timeline?: string;
 }
 
-async function testReleasedDataDirectory(
-  t: TestContext,
-  format: ReleasedFormat,
-  rules: number,
-): Promise<void> {
+const partedArchive = {
+  kept: "798dd49fa4ff80c6594381ef25f42b6f/70d25f2c141a2c74451ff00000000041",
+  abandoned: "798dd49fa4ff80c6594381ef25f42b6f/cb9dc1ce641a2c74479f600000000043",
+};
+
+const allReleases: readonly Release[] = [
+  { format: 2, rules: 4 },
+  { format: 3, rules: 5 },
+  { format: 4, rules: 6 },
+  { format: 5, rules: 7 },
+  { format: 6, rules: 8, hasArchive: true },
+  { format: 7, rules: 9, hasArchive: true },
+  { format: "7-stocks", rules: 9, hasArchive: true },
+  { format: 8, rules: 10, hasArchive: true },
+  { format: "8-stocks", rules: 10, hasArchive: true },
+  { format: 9, rules: 11, hasArchive: true },
+  { format: "9-stocks", rules: 11, hasArchive: true },
+  { format: 10, rules: 12, hasArchive: true, timeline: partedArchive.kept },
+];
+
+/** A format's second folder needs the full depth. */
+const releases = allReleases.filter(({ format }) => isFullDepth || typeof format === "number");
+
+/** Restores a backup or an archive, which verifies its state hash. Returns the new data directory. */
+async function restore(t: TestContext, source: string): Promise<string> {
+  const data = join(temporaryDirectory(t), "restored");
+  const { code, stderr } = await bazaar("restore", source, "--data", data, "--orders", "1");
+  assert.equal(code, 0, stderr);
+  return data;
+}
+
+function unpack(t: TestContext, format: ReleasedFormat, name: "data" | "archive"): string {
+  const directory = join(temporaryDirectory(t), name);
+  unpackReleasedData(format, directory, `${name}.tar.gz`);
+  return directory;
+}
+
+function readOrderRows(data: string): readonly Readonly<Record<string, unknown>>[] {
+  const database = new Database(join(data, "order-1", "orders.sqlite"));
+  try {
+    return database.prepare<[], Record<string, unknown>>("SELECT * FROM orders ORDER BY number").all();
+  } finally {
+    database.close();
+  }
+}
+
+/** Compares a restore with the release's own database. Starts are costly, so older formats answer only at the full depth. */
+async function assertRestores(t: TestContext, source: string, format: ReleasedFormat): Promise<void> {
+  const restored = await restore(t, source);
+  const [rows, releasedRows] = [readOrderRows(restored), readOrderRows(unpack(t, format, "data"))];
+  assert.equal(rows.length, releasedRows.length);
+  for (const [i, row] of rows.entries()) assert.partialDeepStrictEqual(row, releasedRows[i]);
+  if (!isFullDepth && format !== releases.at(-1)?.format) return;
+  const market = await startMarket(t, { standalone: true, prepare: (data) => renameSync(restored, data) });
+  await assertRecordedReplies(market, format);
+  if (isFullDepth) await assertReplicasAgree(market);
+}
+
+async function testReleasedDataDirectory(t: TestContext, { format, rules }: Release): Promise<void> {
   const held = { release: (): void => undefined };
+  const delaysUpgrade = isFullDepth || rules === latestRules - 1;
   const market = await startMarket(t, {
     // Start a catalog process only in the full test run. released-1.test.ts covers catalogs in every run.
     catalogs: isFullDepth ? 1 : 0,
     prepare: (data) => {
       unpackReleasedData(format, data);
+      rmSync(join(data, "order-1", "orders.sqlite"));
       // Lock one replica's directory so that it cannot start. The market then does not know which rules versions that
       // replica supports, and cannot upgrade.
-      Object.assign(held, lockDirectory(join(data, "order-1")));
+      if (delaysUpgrade) Object.assign(held, lockDirectory(join(data, "order-1")));
     },
   });
 
-  await t.test(
-    "a market with data from a released version still gives the recorded replies under its original rules version",
-    async () => {
-      await assertRecordedReplies(market, format);
-      assert.deepEqual(await replicaRulesVersions(market), [rules, rules]);
-    },
-  );
+  if (delaysUpgrade)
+    await t.test(
+      "a market with data from a released version still gives the recorded replies under its original rules version",
+      async () => {
+        await assertRecordedReplies(market, format);
+        assert.deepEqual(await replicaRulesVersions(market), [rules, rules]);
+        held.release();
+        await market.start("order-1");
+      },
+    );
 
   await t.test(
     "a market with data from an earlier release gives the same replies as that release, even after a replica loses its database",
     async () => {
-      rmSync(join(market.replicaDirectory("order-1"), "orders.sqlite"));
-      held.release();
-      await market.start("order-1");
       await waitForNewestRules(market);
       await assertRecordedReplies(market, format);
+      await market.untilHealthy();
+      if (!isFullDepth && rules < latestRules - 1) return;
       await assertReplicasAgree(market);
       assert.equal((await market.run("log", "show", "order-1", "--last", "1")).code, 0);
     },
@@ -93,7 +151,7 @@ async function testReleasedDataDirectory(
     });
 
   // These formats lie between two releases, so they have no interface of their own.
-  if (format === 3 || format === 4 || format === 5) return;
+  if (formatsBetweenReleases.includes(format)) return;
 
   await t.test(
     "all routes, subcommands, flags, metrics and client methods of a released version still exist",
@@ -121,65 +179,40 @@ async function testReleasedDataDirectory(
   );
 }
 
-for (const { format, rules } of [
-  { format: 2, rules: 4 },
-  { format: 3, rules: 5 },
-  { format: 4, rules: 6 },
-  { format: 5, rules: 7 },
-  { format: 6, rules: 8 },
-  { format: 7, rules: 9 },
-  { format: "7-stocks", rules: 9 },
-  { format: 8, rules: 10 },
-  { format: "8-stocks", rules: 10 },
-  { format: 9, rules: 11 },
-  { format: "9-stocks", rules: 11 },
-] as const) {
-  // These directories need the full depth. The standard depth restores the same markets from a replica or an archive.
-  if ([3, 4, 5, "7-stocks", "8-stocks", "9-stocks"].includes(format) && !isFullDepth) continue;
-  test(`a data directory written in the released format ${format} can still be opened, and answers requests as that release did`, (t) =>
-    testReleasedDataDirectory(t, format, rules));
-}
+/** Below the full depth, the directories of these formats are opened only by backing up a stopped replica. */
+const formatsBetweenReleases: readonly ReleasedFormat[] = [3, 4, 5];
 
-// Unless the tests run at full depth, restore only the backup of format 2. The tests below restore the later
-// formats from an archive, which begins with a backup, or from a replica.
-for (const format of isFullDepth
-  ? ([2, 3, 4, 5, 6, 7, "7-stocks", 8, "8-stocks", 9, "9-stocks"] as const)
-  : [2]) {
-  test(`a market restored from a backup in the released format ${format} answers requests as that release did`, async (t) => {
+for (const release of releases) {
+  const { format, hasArchive, timeline = "" } = release;
+
+  if (isFullDepth || !formatsBetweenReleases.includes(format))
+    test(`a data directory written in the released format ${format} can still be opened, and answers requests as that release did`, (t) =>
+      testReleasedDataDirectory(t, release));
+
+  test(`a backup in the released format ${format} restores that release's market`, async (t) => {
     const backup = join(temporaryDirectory(t), "market.backup");
     writeFileSync(backup, gunzipSync(readFileSync(releasedFile(format, "market.backup.gz"))));
-    const market = await restoreAndStartMarket(t, backup);
-    await assertRecordedReplies(market, format);
-    await assertReplicasAgree(market);
+    await assertRestores(t, backup, format);
   });
+
+  if (hasArchive)
+    test(`an archive in the released format ${format} restores that release's market`, (t) =>
+      assertRestores(t, join(unpack(t, format, "archive"), timeline), format));
 }
 
-for (const format of isFullDepth
-  ? ([6, 7, "7-stocks", 8, "8-stocks", 9, "9-stocks"] as const)
-  : ([6, "7-stocks", 8, "8-stocks", 9, "9-stocks"] as const)) {
-  test(`a market restored from an archive in the released format ${format} answers requests as that release did`, async (t) => {
-    const archive = join(temporaryDirectory(t), "archive");
-    unpackReleasedData(format, archive, "archive.tar.gz");
-    const market = await restoreAndStartMarket(t, archive);
-    await assertRecordedReplies(market, format);
-    await assertReplicasAgree(market);
-  });
-}
+test("the abandoned history in an archive of the released format 10 can be restored too", async (t) => {
+  const restored = await restore(t, join(unpack(t, 10, "archive"), partedArchive.abandoned));
+  assert.equal(readOrderRows(restored).at(-1)?.reference, "abandoned");
+});
 
-for (const format of isFullDepth
-  ? ([1, 2, 3, 4, 5, 6, 7, "7-stocks", 8, "8-stocks", 9, "9-stocks"] as const)
-  : [1, 3, 4, 5]) {
+for (const format of [1, ...(isFullDepth ? releases.map((each) => each.format) : formatsBetweenReleases)]) {
   test(`backing up a stopped replica of the released format ${format} leaves its database unchanged, and the backup can be restored`, async (t) => {
-    const [data, backup] = ["data", "backup"].map((name) => join(temporaryDirectory(t), name)) as [
-      string,
-      string,
-    ];
-    unpackReleasedData(format, data);
+    const [data, backup] = [unpack(t, format, "data"), join(temporaryDirectory(t), "backup")];
     const database = () => readFileSync(join(data, "order-2", "orders.sqlite"));
     const before = database();
     const { code, stderr } = await bazaar("backup", backup, "--from", "order-2", "--data", data);
     assert.equal(code, 0, stderr);
     assert.ok(database().equals(before));
-    await assertRecordedReplies(await restoreAndStartMarket(t, backup), format);
+    await assertRestores(t, backup, format);
   });
 }
