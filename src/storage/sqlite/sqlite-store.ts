@@ -60,10 +60,10 @@ import type { CopyStep, WriterCalls } from "./writer-worker.ts";
  */
 const transactionPauseMs = 400;
 /**
- * The longer pause that follows a write transaction with at least `orderBytes` of orders. Under load, each transaction
- * mostly rewrites the same items and index pages, so fewer transactions save a quarter of the writer's work.
+ * The longer pause that follows a write transaction with at least `bytes` of orders and holds. Under load, each
+ * transaction mostly rewrites the same items and index pages, so fewer transactions save a quarter of the writer's work.
  */
-const pauseUnderLoad = { orderBytes: 32 * 1024, pauseMs: 2_000 } as const;
+const pauseUnderLoad = { bytes: 32 * 1024, pauseMs: 2_000 } as const;
 
 /**
  * Log entries that change only the counters, such as most ticks, do not trigger a write until this many entries have
@@ -240,8 +240,8 @@ export class SqliteStore implements Store {
     this.#pauseTimer = undefined;
     this.#writing = true;
     const group = this.#buffer.sealOldest();
-    const nextPauseMs =
-      group.orders.length < pauseUnderLoad.orderBytes ? transactionPauseMs : pauseUnderLoad.pauseMs;
+    const isUnderLoad = group.orders.length + group.rowBytes.length >= pauseUnderLoad.bytes;
+    const nextPauseMs = isUnderLoad ? pauseUnderLoad.pauseMs : transactionPauseMs;
     this.#writer.call("write", group).then(
       () => this.#onTransactionDone(nextPauseMs),
       (failure) => this.fail(failure),
