@@ -11,7 +11,7 @@ export interface components {
             readonly quantity: number;
             /** @description Units reserved by holds. */
             readonly held: number;
-            /** @description Units that all orders have traded. Absent only if sales figures are hidden from the caller. */
+            /** @description Units that all orders have traded, including cancelled ones. Absent only if sales figures are hidden from the caller. */
             readonly volume?: number;
             /** @description The part of `volume` that customers sold to the market. Only in markets that take sell orders, for items first ordered under rules 12 or later. */
             readonly sellVolume?: number;

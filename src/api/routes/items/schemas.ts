@@ -56,7 +56,7 @@ export const itemReply = namedSchema(
     },
     {
       volume: describe(
-        "Units that all orders have traded. Absent only if sales figures are hidden from the caller.",
+        "Units that all orders have traded, including cancelled ones. Absent only if sales figures are hidden from the caller.",
         integer,
       ),
       sellVolume: describe(
