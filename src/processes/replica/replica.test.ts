@@ -44,7 +44,8 @@ const openSessionCommand: Command = { kind: "open-session" };
  * frozen until the test calls `pass`, so that no lease expires because the machine is busy.
  */
 function createReplicaGroup(t: TestContext, definition: MarketDefinition = goods) {
-  let clockMs = performance.now();
+  // With a fraction, rounding can make 1,000 ms that have passed measure as slightly less.
+  let clockMs = Math.ceil(performance.now());
   const { mock: clock } = t.mock.method(performance, "now", () => clockMs);
   const pass = (ms: number): void => {
     clockMs += ms;

@@ -112,7 +112,7 @@ test("a new host claims the lead from an unreachable one once, and names it unti
   const { claim, sync } = startNewcomer();
   assert.equal(await sync(), "claim");
   assert.equal(await sync([isolatedLeader], {}, { leader: 1 }), "fit");
-  let nowMs = performance.now() + 600_000;
+  let nowMs = Math.ceil(performance.now()) + 600_000;
   t.mock.method(performance, "now", () => nowMs);
   assert.equal(await sync(), "fit", "it has lost the lead again");
   await sync([]);
