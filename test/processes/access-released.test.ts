@@ -71,7 +71,10 @@ test("once a market requires API keys for orders, replicas and catalogs refuse a
   skip,
 }, async (t) => {
   const script = extractOldRelease(t);
-  const market = await startMarket(t, { orders: 1, catalogs: 1 });
+  // The old front-end cannot decode the item rows of a market that accepts sell orders, which count both sides.
+  const items = [{ name: "FishCo", price: 10, quantity: 1_000 }];
+  const definition = { name: "shop", resource: "stocks", sides: ["buy"], items };
+  const market = await startMarket(t, { orders: 1, catalogs: 1, definition });
   const order = { body: { name: "FishCo", quantity: 1 } };
   const statuses = (url: string): Promise<number[]> => {
     const reads = ["stocks/FishCo", "stocks/FishCo?consistency=stale", "stocks", "orders/0", "orders"];
