@@ -22,7 +22,7 @@ import { itemId, logIndex, term } from "../src/lib/units.ts";
 import { StoredRowCache } from "../src/market/state/stored-rows.ts";
 import type { OrderRow } from "../src/market/tables/rows.ts";
 import { openForReading, openForWriting } from "../src/storage/sqlite/file/database.ts";
-import { orderIndexWriter } from "../src/storage/sqlite/indexes/order-index-writer.ts";
+import { indexWriter } from "../src/storage/sqlite/indexes/index-writer.ts";
 import { revenueQuery } from "../src/storage/sqlite/revenue/revenue-query.ts";
 import { revenueWriter } from "../src/storage/sqlite/revenue/revenue-writer.ts";
 import { EntryGroup } from "../src/storage/sqlite/tables/entry-group.ts";
@@ -64,7 +64,7 @@ function applyOrders(): void {
     });
   };
   const collector = { add: (order: OrderRow) => unsummed.push(order), step: sumGroup, isBehind: false };
-  const write = groupWriter(database, orderIndexWriter(database), collector);
+  const write = groupWriter(database, indexWriter(database), collector);
   const run = (commands: readonly Command[]): void => {
     const group = new EntryGroup();
     const { rows } = apply(market, { at: firstDay * dayMs, commands }, stored);

@@ -13,6 +13,7 @@ import { marketState } from "../../src/market/state/market.ts";
 import { encodeState } from "../../src/market/state/state-codec.ts";
 import { StoredRowCache } from "../../src/market/state/stored-rows.ts";
 import { openSqliteStore } from "../../src/storage/sqlite/open-sqlite-store.ts";
+import { hasFormat } from "../../src/storage/sqlite/tables/file-upgrades.ts";
 
 export interface ReplaySummary {
   /** The state hash after every hundredth entry, and after the last. */
@@ -24,7 +25,9 @@ export interface ReplaySummary {
 /**
  * Tables whose rows are not compared, because they depend on how log entries were grouped into database transactions.
  */
-const uncomparedTablesPattern = /^(order_runs|order_blocks|item_orders)$/;
+const uncomparedTablesPattern = /^((order|answer|journal)_(runs|blocks)|item_orders)$/;
+/** The same holds for these tables once the file has runs of keys: they end with the transaction before its upgrade. */
+const legacyKeyTablesPattern = /^(answer|journal)_keys$/;
 
 const digest = (parts: Iterable<Uint8Array | string>): string => {
   const hash = createHash("sha256");
@@ -55,7 +58,10 @@ function tableDigests(file: string): Record<string, string> {
     .all() as string[];
   const digests = names.map((name) => {
     const columns = [database.pragma(`table_info(${name})`), database.pragma(`table_list(${name})`)];
-    const rows = uncomparedTablesPattern.test(name) ? [] : database.prepare(`SELECT * FROM ${name}`).all();
+    const isUncompared =
+      uncomparedTablesPattern.test(name) ||
+      (legacyKeyTablesPattern.test(name) && hasFormat(database, "keyRuns"));
+    const rows = isUncompared ? [] : database.prepare(`SELECT * FROM ${name}`).all();
     return [`table ${name}`, digest([JSON.stringify([columns, rows], canonicalJsonReplacer)])];
   });
   database.close();

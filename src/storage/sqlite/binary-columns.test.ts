@@ -9,7 +9,7 @@ import { counters } from "../../market/state/market.ts";
 import { allocationsSince } from "../../market/versions.ts";
 import { copyWholeSnapshot } from "../store/copying.test-support.ts";
 import { Scratch } from "./scratch.test-support.ts";
-import { allowBinaryColumns, hasBinaryColumns } from "./tables/binary-columns.ts";
+import { hasFormat, upgradeFile } from "./tables/file-upgrades.ts";
 import { allTablesSql } from "./tables/sql-schema.ts";
 
 async function openStore(t: TestContext) {
@@ -78,12 +78,12 @@ test("a transaction that fails, as on a full disk, leaves the columns to be rede
   t.after(() => database.close());
   const insert = database.prepare("INSERT INTO journal VALUES (1, 1, zeroblob(?))");
   const write = database.transaction((bytes: number) => {
-    allowBinaryColumns(database, allocationsSince);
+    upgradeFile(database, "keyRuns");
     insert.run(bytes);
   });
   database.pragma("max_page_count = 1000");
   assert.throws(() => write(10_000_000), { code: "SQLITE_FULL" });
-  assert.equal(hasBinaryColumns(database), false);
+  assert.equal(hasFormat(database, "keyRuns"), false);
   write(1);
   assert.match(
     String(database.prepare("SELECT sql FROM sqlite_schema WHERE name = 'journal'").pluck().get()),

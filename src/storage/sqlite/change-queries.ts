@@ -15,6 +15,7 @@ import {
   changeSourcesForOrder,
 } from "../../market/state/changes-page.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
+import { keyFinder } from "./indexes/key-finder.ts";
 import { orderFinder } from "./indexes/order-finder.ts";
 import { customerJournalFinder } from "./search/search-finder.ts";
 import { type JournalColumns, journalFromColumns } from "./tables/columns.ts";
@@ -45,6 +46,7 @@ export function prepareChangeQuery(
     .prepare("SELECT position FROM journal WHERE position > +? ORDER BY position LIMIT 1")
     .pluck();
   const { ofCustomer } = orderFinder(database);
+  const openKeyFinder = keyFinder(database, "journal");
   const journalOf = customerJournalFinder(database);
   const nextOrderNumber = (): number => (orderCount.get() as number | undefined) ?? 0;
 
@@ -59,16 +61,13 @@ export function prepareChangeQuery(
       (number) => present(positionOf.get(number) as number | undefined, `order ${number}`) > position,
     );
 
-  const withKey = ([word]: Hash128, after: number): readonly JournalRow[] => {
-    const select =
-      "SELECT journal.* FROM journal_keys JOIN journal USING (position) WHERE word = +? AND position > +? ORDER BY position";
-    return (database.prepare(select).all(word | 0, after) as JournalColumns[]).map(journalFromColumns);
-  };
-
   const journalAt = (position: number): JournalRow | undefined => {
     const row = journalRow.get(position) as JournalColumns | undefined;
     return row && journalFromColumns(row);
   };
+
+  const withKey = (key: Hash128, after: number): readonly JournalRow[] =>
+    [...openKeyFinder()(key, after)].reverse().flatMap((position) => journalAt(position) ?? []);
 
   const stateOf = (order: number): OrderState => present(orderNumbered(order), `order ${order}`);
 

@@ -98,7 +98,7 @@ export function customerEraser(
 
 /**
  * Returns a function that removes an order from the legacy index tables, which hold customers and references as plain
- * text. Those tables cover the orders placed before the database's format was upgraded (newest-format.ts).
+ * text. Those tables cover the orders placed before the database's format was upgraded (file-upgrades.ts).
  */
 function legacyIndexEraser(database: Database.Database): (order: OrderColumns) => void {
   const isTable = database.prepare(

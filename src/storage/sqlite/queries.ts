@@ -11,11 +11,13 @@ import type { Digest } from "../store/port.ts";
 import { recomputeStoreDigest } from "../store/recompute.ts";
 import { type AppendOnlyTable, encodeRange, rowFormats } from "../store/row-ranges.ts";
 import { prepareChangeQuery } from "./change-queries.ts";
+import { keyFinder } from "./indexes/key-finder.ts";
 import type { StoredKeys } from "./indexes/known-keys.ts";
 import { loadState, loadWithoutItems, readItemsAfter } from "./load-state.ts";
 import { prepareOrderQueries } from "./order-queries.ts";
 import { revenueQuery } from "./revenue/revenue-query.ts";
 import {
+  hashFromBlob,
   type JournalColumns,
   journalFromColumns,
   type KeyAnswerColumns,
@@ -128,22 +130,27 @@ function noStateFailure(copying: boolean): OperatingFailure {
  * bytes each. Most keys are new, so the result lists only those that were found, each with its index in `keys`.
  */
 function storedRepliesQuery(database: Database.Database) {
-  // The condition on the key's first four bytes uses the index. The condition on the whole key separates keys that
-  // share those bytes.
   const select = database.prepare(
-    "SELECT * FROM answers LEFT JOIN batches USING (position) " +
-      "WHERE substr(key, 1, 4) = +? AND key = +? ORDER BY position DESC LIMIT 1",
+    "SELECT * FROM answers LEFT JOIN batches USING (position) WHERE position = +? AND key = +?",
   );
-  return (keys: Uint8Array): readonly (readonly [place: number, answer: StoredReply])[] => {
-    const bytes = Buffer.from(keys.buffer, keys.byteOffset, keys.byteLength);
-    const found: [number, StoredReply][] = [];
-    for (let place = 0; place * 16 < bytes.length; place++) {
-      const key = bytes.subarray(place * 16, place * 16 + 16);
-      const row = select.get(key.subarray(0, 4), key) as KeyAnswerColumns | undefined;
-      if (row !== undefined) found.push([place, keyAnswerFromColumns(row)]);
-    }
-    return found;
-  };
+  const openFinder = keyFinder(database, "answer");
+  return database.transaction(
+    (keys: Uint8Array): readonly (readonly [place: number, answer: StoredReply])[] => {
+      const bytes = Buffer.from(keys.buffer, keys.byteOffset, keys.byteLength);
+      const positionsOf = openFinder();
+      const found: [number, StoredReply][] = [];
+      for (let place = 0; place * 16 < bytes.length; place++) {
+        const key = bytes.subarray(place * 16, place * 16 + 16);
+        for (const position of positionsOf(hashFromBlob(key))) {
+          const row = select.get(position, key) as KeyAnswerColumns | undefined;
+          if (row === undefined) continue;
+          found.push([place, keyAnswerFromColumns(row)]);
+          break;
+        }
+      }
+      return found;
+    },
+  );
 }
 
 /**

@@ -75,7 +75,7 @@ describe("the SQLite store's file", () => {
       database.close();
       await assert.rejects(
         scratch.open(),
-        failsWithWrongData(/has format 99, but this program reads and writes formats 3 to 5/),
+        failsWithWrongData(/has format 99, but this program reads and writes formats 3 to 6/),
       );
     },
   );

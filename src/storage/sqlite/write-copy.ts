@@ -18,16 +18,16 @@ import { equalHash, formatHash, type Hash128, HashSum } from "../../lib/hash128.
 import type { LogIndex, Term } from "../../lib/units.ts";
 import type { MarketState } from "../../market/state/state.ts";
 import type { Table } from "../../market/tables/table.ts";
+import { allocationsSince } from "../../market/versions.ts";
 import type { CopyProgress } from "../store/port.ts";
 import { type AppendOnlyTable, decodeRange, readRange, rowFormats } from "../store/row-ranges.ts";
 import { customerEraser } from "./erase.ts";
 import { trimFulfillments } from "./indexes/fulfillment-index.ts";
+import type { IndexWriter } from "./indexes/index-writer.ts";
 import { itemOrdersTrimmer } from "./indexes/item-orders.ts";
-import type { OrderIndexWriter } from "./indexes/order-index-writer.ts";
-import { trimRuns } from "./indexes/order-runs.ts";
-import { allowBinaryColumns } from "./tables/binary-columns.ts";
+import { trimRuns } from "./indexes/sorted-runs.ts";
 import { readTable, tableWriter } from "./tables/described-tables.ts";
-import { isNewestFormat } from "./tables/newest-format.ts";
+import { hasFormat } from "./tables/file-upgrades.ts";
 import { answersByKeySql } from "./tables/sql-schema.ts";
 import {
   countersFromColumns,
@@ -72,24 +72,24 @@ export interface CopyWriter {
 }
 
 /** Creates the writer for state copies, and prepares all its statements once. */
-export function copyWriter(database: Database.Database, orderIndex: OrderIndexWriter): CopyWriter {
-  const tables = appendOnlyWriters(database, orderIndex);
+export function copyWriter(database: Database.Database, indexes: IndexWriter): CopyWriter {
+  const tables = appendOnlyWriters(database, indexes);
   const inTransaction = <Args extends unknown[]>(step: (...args: Args) => void) =>
     database.transaction(step).immediate;
-  const installState = inTransaction(stateInstaller(database, orderIndex));
+  const installState = inTransaction(stateInstaller(database, indexes));
   const discardCopied = inTransaction(() => {
     removeRowsBeyond(database, readOwnStateBounds(database));
     dropAnswersIndex(database);
   });
   return {
     begin: inTransaction((rules: number = 1) => {
-      allowBinaryColumns(database, rules);
+      if (rules >= allocationsSince) indexes.upgradeFile("keyRuns");
       if (readUnfinishedCopyHash(database) !== undefined) return;
       writeUnfinishedCopyHash(database, appendOnlyHashBeforeCopy(database));
       // Upgrade the file format before copying, so that the copied orders do not go into the old format's indexes. If
       // the copy fails, they then need not be removed from those indexes.
       const state = readState(database);
-      if (state === undefined || state.rules !== undefined) orderIndex.upgradeFile();
+      if (state === undefined || state.rules !== undefined) indexes.upgradeFile("orderRuns");
       dropAnswersIndex(database);
     }),
     add: inTransaction(<Table extends AppendOnlyTable>(table: Table, range: Uint8Array) => {
@@ -104,7 +104,7 @@ export function copyWriter(database: Database.Database, orderIndex: OrderIndexWr
       writeUnfinishedCopyHash(database, sum.value());
     }),
     install(installed) {
-      buildAnswersIndex(database);
+      if (!hasFormat(database, "keyRuns")) buildAnswersIndex(database);
       try {
         installState(installed);
       } catch (error) {
@@ -123,7 +123,7 @@ export function copyWriter(database: Database.Database, orderIndex: OrderIndexWr
  * copy, is faster: the keys are random, so each insert would write to a random page of the growing index.
  */
 function dropAnswersIndex(database: Database.Database): void {
-  if (isNewestFormat(database) && readLastPosition(database, "answers") === 0)
+  if (hasFormat(database, "orderRuns") && readLastPosition(database, "answers") === 0)
     database.exec("DROP INDEX IF EXISTS answers_by_key");
 }
 
@@ -189,9 +189,9 @@ const unfinishedCopyHashSum = (database: Database.Database): HashSum =>
 
 function stateInstaller(
   database: Database.Database,
-  orderIndex: OrderIndexWriter,
+  indexes: IndexWriter,
 ): (installed: StateToInstall) => void {
-  const writeState = stateWriter(database, orderIndex);
+  const writeState = stateWriter(database, indexes);
   const described = schema.tables.map((table) => [table, tableWriter(database, table)] as const);
   const sessionAnswers = sessionAnswersWriter(database);
   const erase = customerEraser(database);
@@ -287,7 +287,8 @@ function removeRowsBeyond(database: Database.Database, { nextOrder: orders, posi
     database.prepare(`DELETE FROM ${table} WHERE position > +?`).run(position);
   }
   trimFulfillments(database, { nextOrder: orders, position });
-  if (isNewestFormat(database)) trimRuns(database, orders);
+  for (const index of ["answer", "journal"] as const) trimRuns(database, index, position + 1);
+  if (hasFormat(database, "orderRuns")) trimRuns(database, "order", orders);
   else itemOrdersTrimmer(database)(orders);
   writeUnfinishedCopyHash(database, sum.value());
 }

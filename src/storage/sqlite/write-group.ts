@@ -11,23 +11,19 @@ import { orderEventsIn } from "../../market/changes/event-changes.ts";
 import { returnsIn } from "../../market/changes/order-changes.ts";
 import type { StoredReply } from "../../market/state/reply.ts";
 import { orderRow } from "../../market/tables/rows.ts";
+import { allocationsSince } from "../../market/versions.ts";
 import type { AppendOnlyRows, AppendOnlyTable } from "../store/row-ranges.ts";
 import { customerEraser } from "./erase.ts";
 import { fulfillmentWriter } from "./indexes/fulfillment-index.ts";
-import type { OrderIndexWriter } from "./indexes/order-index-writer.ts";
+import type { IndexWriter } from "./indexes/index-writer.ts";
 import type { RevenueWriter } from "./revenue/revenue-writer.ts";
 import { type SearchWriter, searchWriter } from "./search/search-writer.ts";
-import {
-  allowBinaryColumns,
-  hasBinaryColumns,
-  isAboutHold,
-  journalEntries,
-  toColumn,
-} from "./tables/binary-columns.ts";
+import { isAboutHold, journalEntries, toColumn } from "./tables/binary-columns.ts";
 import { bulkInsert, type RowWriter } from "./tables/bulk-insert.ts";
 import { hashToBlob } from "./tables/columns.ts";
 import { tableWriter } from "./tables/described-tables.ts";
 import { changedRowsOf, journalOf, type SealedGroup, type StateAfterEntry } from "./tables/entry-group.ts";
+import { hasFormat } from "./tables/file-upgrades.ts";
 import { linesToJson } from "./tables/order-lines-json.ts";
 
 /**
@@ -36,20 +32,20 @@ import { linesToJson } from "./tables/order-lines-json.ts";
  */
 export function groupWriter(
   database: Database.Database,
-  orderIndex: OrderIndexWriter,
+  indexes: IndexWriter,
   revenue: RevenueWriter,
   search: SearchWriter = searchWriter(database),
 ): (group: SealedGroup) => void {
-  const tables = appendOnlyWriters(database, orderIndex);
+  const tables = appendOnlyWriters(database, indexes);
   const sessionAnswers = sessionAnswersWriter(database);
   const described = new Map(schema.tables.map((table) => [table.name, tableWriter(database, table)]));
-  const writeState = stateWriter(database, orderIndex);
+  const writeState = stateWriter(database, indexes);
   const forget = database.prepare(
     "DELETE FROM session_answers WHERE session = +? AND sequence BETWEEN +? AND +?",
   );
   const erase = customerEraser(database);
   return database.transaction((group: SealedGroup) => {
-    allowBinaryColumns(database, group.state.counters.rules);
+    if (group.state.counters.rules >= allocationsSince) indexes.upgradeFile("keyRuns");
     search.step();
     for (let orders = new ByteReader(group.orders); orders.remaining > 0; ) {
       const order = orderRow.read(orders);
@@ -88,7 +84,7 @@ export function groupWriter(
  */
 export function appendOnlyWriters(
   database: Database.Database,
-  orderIndex: OrderIndexWriter,
+  indexes: IndexWriter,
 ): { readonly [Table in AppendOnlyTable]: RowWriter<AppendOnlyRows[Table]> } {
   // `side` and `shape` each have two possible texts. Bind a flag and let SQL choose the text, because a number is
   // cheaper to bind than a string. For the common text the flag is null, which `bulkInsert` need not bind at all.
@@ -102,7 +98,7 @@ export function appendOnlyWriters(
   let takesBinary: boolean | undefined;
   const isBinary = (value: object): boolean => {
     if (!isAboutHold(value)) return false;
-    takesBinary ??= hasBinaryColumns(database);
+    takesBinary ??= hasFormat(database, "keyRuns");
     return takesBinary;
   };
   /**
@@ -111,7 +107,6 @@ export function appendOnlyWriters(
    */
   let last: { readonly entries: JournalRow["entries"]; readonly column: string | Buffer } | undefined;
   const addErasure = database.prepare("INSERT INTO erasures VALUES (?)");
-  const keys = bulkInsert(database, "journal_keys", ["?", "?"], "REPLACE");
   const addDetails = database.prepare("INSERT INTO order_details VALUES (?, ?)");
   const addEvent = database.prepare("INSERT INTO order_events VALUES (?, ?)");
   const addReturnDetails = database.prepare("INSERT INTO return_details VALUES (?, ?, ?)");
@@ -127,12 +122,12 @@ export function appendOnlyWriters(
         const lines = linesToJson(order.lines);
         orders.add([number, position, isSale, hasLines, lines, totalMinor, reference, customer, at]);
         if (order.details !== undefined) addDetails.run(number, JSON.stringify(order.details));
-        orderIndex.add(order);
+        indexes.orders.add(order);
         fulfillments.add(order);
       },
       end() {
         orders.end();
-        orderIndex.end();
+        indexes.orders.end();
         fulfillments.end();
       },
     },
@@ -155,7 +150,7 @@ export function appendOnlyWriters(
         if (row.entries.some(({ kind }) => kind === customerErased.name)) addErasure.run(row.position);
         for (const change of row.entries) {
           const key = schema.kindOfChange(change).key?.(change);
-          if (key !== undefined) keys.add([key[0] | 0, row.position]);
+          if (key !== undefined) indexes.journalKeys.add([key, row.position]);
         }
         for (const {
           position,
@@ -188,7 +183,7 @@ export function appendOnlyWriters(
       },
       end() {
         record.end();
-        keys.end();
+        indexes.journalKeys.end();
         takesBinary = undefined;
         fulfillments.end();
       },
@@ -198,10 +193,12 @@ export function appendOnlyWriters(
         const { id, position } = answer;
         if (id.kind !== "key") return;
         answers.add([position, hashToBlob(id.key), ...answerColumns(answer, isBinary)]);
+        indexes.answerKeys.add([id.key, position]);
         if (id.place !== undefined) batch.run(position, id.place);
       },
       end() {
         answers.end();
+        indexes.answerKeys.end();
         takesBinary = undefined;
       },
     },
@@ -236,11 +233,11 @@ export function sessionAnswersWriter(database: Database.Database): RowWriter<Sto
 
 /**
  * Returns a function that writes the state's log index and counters. If the market has adopted a rules version above 1,
- * it also upgrades the file to the newest format, in the same transaction.
+ * it also upgrades the file to the format `orderRuns`, in the same transaction.
  */
 export function stateWriter(
   database: Database.Database,
-  orderIndex: OrderIndexWriter,
+  indexes: IndexWriter,
 ): (state: StateAfterEntry) => void {
   const define = database.prepare("UPDATE market SET definition = ?");
   const upsert = database.prepare("INSERT OR REPLACE INTO state VALUES (1, ?, ?, ?, ?, ?, ?, ?, ?)");
@@ -254,6 +251,6 @@ export function stateWriter(
     if (counters.time > 0) setClock.run(counters.time);
     if (rules === 1) return;
     upsertRules.run(rules, earlierKeysUntil);
-    orderIndex.upgradeFile();
+    indexes.upgradeFile("orderRuns");
   };
 }

@@ -20,7 +20,7 @@ import type { AppendOnlyTable } from "../store/row-ranges.ts";
 import { type DatabaseOptions, openForWriting } from "./file/database.ts";
 import { isDiskFull, threadFailureReport, toStoreFailure } from "./file/file-failure.ts";
 import type { StateSize, ThreadCall, ThreadReport } from "./file/thread-messages.ts";
-import { orderIndexWriter } from "./indexes/order-index-writer.ts";
+import { indexWriter } from "./indexes/index-writer.ts";
 import { type RevenueWriter, revenueWriter } from "./revenue/revenue-writer.ts";
 import { type SearchWriter, searchWriter } from "./search/search-writer.ts";
 import type { SealedGroup } from "./tables/entry-group.ts";
@@ -151,11 +151,11 @@ function runCopyStep(step: () => void): CopyStep {
 function createWriters(opened: Database.Database): void {
   // The writers of new log entries and of state copies must share one index writer, because it keeps the progress of
   // index merges in memory.
-  const orderIndex = orderIndexWriter(opened);
+  const indexes = indexWriter(opened);
   revenue = revenueWriter(opened);
   search = searchWriter(opened);
-  writeGroup = groupWriter(opened, orderIndex, revenue, search);
-  stateCopyWriter = copyWriter(opened, orderIndex);
+  writeGroup = groupWriter(opened, indexes, revenue, search);
+  stateCopyWriter = copyWriter(opened, indexes);
 }
 
 storePort.on("message", (message: ThreadCall | "close") => {

@@ -194,7 +194,7 @@ describe("a damaged SQLite store", () => {
         },
       ],
       [
-        "answers_by_key",
+        "answers",
         (store) => {
           const entries = sampleRows();
           for (let i = 0; i < 400; i++) entries.next();

@@ -163,7 +163,7 @@ function checkHeader(database: Database.Database, file: string): boolean {
       `${file} is an SQLite database, but not a replica's database. Use another data directory.`,
     );
   }
-  const { firstRules, newest } = fileFormats;
+  const { firstRules, keyRuns: newest } = fileFormats;
   if (version < firstRules || version > newest) {
     throw wrongDataFailure(
       `${file} has format ${version}, but this program reads and writes formats ${firstRules} to ${newest}. ` +

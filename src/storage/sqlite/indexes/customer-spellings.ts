@@ -5,7 +5,7 @@
  */
 import type Database from "better-sqlite3";
 import { customerKey } from "../../../market/values/customer-key.ts";
-import { hashOfText } from "./order-runs.ts";
+import { hashOfText } from "./order-hashes.ts";
 
 const insertSpellingSql = "INSERT OR IGNORE INTO customer_spellings";
 

@@ -1,13 +1,14 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import Database from "better-sqlite3";
+import fc from "fast-check";
 import { itemId, orderNumber, position } from "../../../lib/units.ts";
 import type { OrderRow } from "../../../market/tables/rows.ts";
-import { upgradeToNewestFormat } from "../tables/newest-format.ts";
 import { allTablesSql } from "../tables/sql-schema.ts";
 import { orderFinder } from "./order-finder.ts";
-import { trimRuns } from "./order-runs.ts";
+import { forEachIndexHash } from "./order-hashes.ts";
 import { runWriter } from "./run-writer.ts";
+import { liveRunsReader, runSearcher, trimRuns } from "./sorted-runs.ts";
 
 const customerCount = 5;
 
@@ -39,24 +40,24 @@ class TestOrderIndex {
 
   constructor() {
     this.database.exec(allTablesSql);
-    this.database.transaction(() => upgradeToNewestFormat(this.database))();
-    this.#writer = runWriter(this.database, slowMergeLimits);
+    this.#writer = runWriter(this.database, "order", slowMergeLimits);
   }
 
   /** Replaces the index writer, which loses its merges in progress, as a restart or a failed transaction does. */
   resetWriter(): void {
-    this.#writer = runWriter(this.database, slowMergeLimits);
+    this.#writer = runWriter(this.database, "order", slowMergeLimits);
   }
 
   addOrders(count: number): void {
     this.database.transaction(() => {
-      for (let i = 0; i < count; i++) this.#writer.add(sampleOrder(this.nextOrder++));
+      for (const end = this.nextOrder + count; this.nextOrder < end; this.nextOrder++)
+        forEachIndexHash(sampleOrder(this.nextOrder), (hash) => this.#writer.put(hash, this.nextOrder));
       this.#writer.end();
     })();
   }
 
   trim(from: number): void {
-    trimRuns(this.database, from);
+    trimRuns(this.database, "order", from);
     this.nextOrder = from;
   }
 
@@ -119,5 +120,56 @@ describe("merging the sorted runs of the order index", () => {
     }
     for (let group = 0; group < 60; group++) runs.addOrders(11);
     runs.assertFindsAllOrders();
+  });
+});
+
+describe("an index of positions, which jump at a restore", () => {
+  const steps = fc.array(
+    fc.oneof(
+      { weight: 30, arbitrary: fc.record({ hashes: fc.array(fc.constantFrom(0, 7, 2 ** 31, 2 ** 32 - 1)) }) },
+      { weight: 2, arbitrary: fc.record({ skip: fc.constantFrom(2 ** 21, 2 ** 31 - 40, 2 ** 32, 3e12) }) },
+      { weight: 1, arbitrary: fc.record({ remove: fc.nat(60) }) },
+      { weight: 1, arbitrary: fc.constant({ restart: true }) },
+    ),
+    { minLength: 40, maxLength: 120 },
+  );
+
+  it("finds what a list finds after any writes, jumps, removals and restarts, and keeps one run for each older span", () => {
+    const property = fc.property(steps, (drawn) => {
+      const database = new Database(":memory:").exec(allTablesSql);
+      const [live, search] = [liveRunsReader(database, "answer"), runSearcher(database, "answer")];
+      let writer = runWriter(database, "answer", slowMergeLimits);
+      const rows: { hash: number; at: number }[] = [];
+      let next = 1;
+      const assertFindsAll = () => {
+        for (const hash of [0, 1, 7, 2 ** 31, 2 ** 32 - 1])
+          assert.deepEqual(
+            [...search(live(), hash, -1, Number.MAX_SAFE_INTEGER)].reverse(),
+            rows.filter((row) => row.hash === hash).map(({ at }) => at),
+          );
+      };
+      for (const step of drawn) {
+        if ("hashes" in step) {
+          for (const hash of step.hashes) {
+            rows.push({ hash, at: next });
+            writer.put(hash, next++);
+          }
+          writer.end();
+        } else if ("skip" in step) next += step.skip;
+        else if ("restart" in step) writer = runWriter(database, "answer", slowMergeLimits);
+        else {
+          next = rows.splice(Math.max(0, rows.length - step.remove))[0]?.at ?? next;
+          trimRuns(database, "answer", next);
+        }
+        assertFindsAll();
+      }
+      writer = runWriter(database, "answer");
+      writer.put(9, next + 2 ** 32);
+      for (let i = 0; i < 20; i++) writer.end();
+      assertFindsAll();
+      assert.equal(new Set(live().map(({ first }) => Math.floor(first / 2 ** 31))).size, live().length);
+      database.close();
+    });
+    fc.assert(property);
   });
 });

@@ -1,5 +1,5 @@
 /**
- * Merges the sorted runs of the order index (order-runs.ts), as in a log-structured merge tree, so that their number
+ * Merges the sorted runs of an index (sorted-runs.ts), as in a log-structured merge tree, so that their number
  * stays small.
  *
  * Each write transaction adds one run at level 0. When a level has eight runs, they are merged into one run of the next
@@ -7,7 +7,7 @@
  * A search reads every run. At five million orders there are about twenty runs, or fifty if each order had its own
  * transaction.
  *
- * Each transaction that adds orders also does a bounded share of the merging. So there is no background work, and no
+ * Each transaction that adds entries also does a bounded share of the merging. So there is no background work, and no
  * transaction takes much longer than the others. During a merge, searches still use the input runs. One transaction
  * then replaces them by the merged run, and their blocks are deleted gradually.
  *
@@ -16,16 +16,17 @@
  */
 import type Database from "better-sqlite3";
 import { assert } from "../../../lib/assert.ts";
+import type { RunIndex } from "../tables/sql-schema.ts";
 import {
   blockView,
   blockWriter,
   entriesPerBlock,
   entryBytes,
   entryHashAt,
-  entryOrderOffsetAt,
+  entryPlaceAt,
   type IndexRun,
   liveRunsReader,
-} from "./order-runs.ts";
+} from "./sorted-runs.ts";
 
 export interface MergeLimits {
   /** The number of runs of one level that are merged into a run of the next. */
@@ -49,7 +50,7 @@ const deletedBlocksMin = 40;
 
 /**
  * Reads the next block of a sorted index run: the first block that begins after the index entry `after`. An entry is
- * the hash of an indexed value, and the offset (`place`) of its order within the run.
+ * the hash of an indexed value, and the offset (`place`) of its row within the run.
  */
 type ReadNextBlock = (after: readonly [hash: number, place: number]) => Uint8Array | undefined;
 
@@ -58,7 +59,7 @@ class RunCursor {
   readonly run: IndexRun;
   readonly #nextBlock: ReadNextBlock;
   /**
-   * Index entries store an order's number as an offset from the first order of their run. Adding this value converts an
+   * Index entries store a row's number as an offset from the first row of their run. Adding this value converts an
    * offset in the input run to an offset in the merged run.
    */
   readonly #placeOffset: number;
@@ -66,7 +67,7 @@ class RunCursor {
   #nextEntryIndex = 0;
   /**
    * The current index entry. `hash` is the hash of the indexed value, or infinity after the last entry. `place` is the
-   * order's number, as an offset from the first order of the merged run.
+   * row's number, as an offset from the first row of the merged run.
    */
   hash = -1;
   place = -1;
@@ -82,16 +83,16 @@ class RunCursor {
     do {
       if (this.#nextEntryIndex * entryBytes === this.#block.byteLength && !this.#readNextBlock()) return;
       this.hash = entryHashAt(this.#block, this.#nextEntryIndex);
-      this.place = entryOrderOffsetAt(this.#block, this.#nextEntryIndex) + this.#placeOffset;
+      this.place = entryPlaceAt(this.#block, this.#nextEntryIndex) + this.#placeOffset;
       this.#nextEntryIndex++;
-      // Skip the entries of orders that were removed while copying another replica's state (see `trimRuns`).
+      // Skip the entries of rows that were removed while copying another replica's state (see `trimRuns`).
     } while (this.place - this.#placeOffset >= this.run.next - this.run.first);
   }
 
   #readNextBlock(): boolean {
     const begun = this.#block.byteLength > 0;
     const block = this.#nextBlock(
-      begun ? [entryHashAt(this.#block, 0), entryOrderOffsetAt(this.#block, 0)] : [-1, -1],
+      begun ? [entryHashAt(this.#block, 0), entryPlaceAt(this.#block, 0)] : [-1, -1],
     );
     if (block === undefined) {
       this.hash = Number.POSITIVE_INFINITY;
@@ -101,6 +102,22 @@ class RunCursor {
     this.#nextEntryIndex = 0;
     return true;
   }
+}
+
+/**
+ * Only runs that begin in the same *span* of 2^31 numbers are merged. A restore skips trillions of positions, and a run
+ * across that gap would need places of more than 32 bits.
+ */
+const spanOf = ({ first }: IndexRun): number => Math.floor(first / 2 ** 31);
+const levelsMax = 64;
+
+/**
+ * Groups the runs into *tiers*, whose runs are merged with each other, lowest tier first. In the newest span, each level
+ * is a tier. An older span gets no more runs, so it is one tier, from `levelsMax` on, and ends as one run.
+ */
+function groupIntoTiers(runs: readonly IndexRun[]): ReadonlyMap<number, readonly IndexRun[]> {
+  const newest = runs.map(spanOf).at(-1);
+  return Map.groupBy(runs, (run) => (spanOf(run) === newest ? run.level : levelsMax + spanOf(run)));
 }
 
 interface RunMerge {
@@ -115,24 +132,25 @@ interface RunMerge {
  */
 export function runMerger(
   database: Database.Database,
+  index: RunIndex,
   { fanIn, movedPerEntry, movedMin } = mergeLimits,
 ): (brought: number) => void {
-  const live = liveRunsReader(database);
-  const begin = database.prepare("INSERT INTO order_runs (level, live, first, next) VALUES (?, 0, ?, ?)");
-  const setLive = database.prepare("UPDATE order_runs SET live = ? WHERE id = +?");
+  const live = liveRunsReader(database, index);
+  const begin = database.prepare(`INSERT INTO ${index}_runs (level, live, first, next) VALUES (?, 0, ?, ?)`);
+  const setLive = database.prepare(`UPDATE ${index}_runs SET live = ? WHERE id = +?`);
   const blockAfter = database
     .prepare(
-      "SELECT entries FROM order_blocks WHERE run = +? AND (hash, place) > (+?, +?) ORDER BY hash, place LIMIT 1",
+      `SELECT entries FROM ${index}_blocks WHERE run = +? AND (hash, place) > (+?, +?) ORDER BY hash, place LIMIT 1`,
     )
     .pluck();
-  const blocks = blockWriter(database);
-  const remove = obsoleteBlockRemover(database);
-  /** Merges in progress, keyed by the level of their inputs. */
+  const blocks = blockWriter(database, index);
+  const remove = obsoleteBlockRemover(database, index);
+  /** Merges in progress, keyed by the tier of their inputs. */
   const merges = new Map<number, RunMerge>();
 
-  const start = (level: number, runs: readonly IndexRun[]): RunMerge => {
-    const [first, next] = [runs[0]?.first ?? 0, runs.at(-1)?.next ?? 0];
-    assert(next - first < 2 ** 32, "an order's offset in a run must fit into 32 bits");
+  const start = (runs: readonly IndexRun[]): RunMerge => {
+    const [level, first, next] = [runs[0]?.level ?? 0, runs[0]?.first ?? 0, runs.at(-1)?.next ?? 0];
+    assert(next - first < 2 ** 32, "a row's offset in a run must fit into 32 bits");
     const id = Number(begin.run(level + 1, first, next).lastInsertRowid);
     const inputs = runs.map(
       (run) =>
@@ -145,30 +163,30 @@ export function runMerger(
     return { id, inputs };
   };
 
-  const finish = (level: number, { id, inputs }: RunMerge): void => {
+  const finish = (tier: number, { id, inputs }: RunMerge): void => {
     for (const { run } of inputs) setLive.run(0, run.id);
     setLive.run(1, id);
-    merges.delete(level);
+    merges.delete(tier);
   };
 
   return (addedEntries) => {
     let left = Math.max(movedMin, addedEntries * movedPerEntry);
-    const byLevel = Map.groupBy(live(), ({ level }) => level);
-    for (const level of [...byLevel.keys()].sort((a, b) => a - b)) {
-      const runs = (byLevel.get(level) ?? []).slice(0, fanIn);
-      let merge = merges.get(level);
+    const byTier = groupIntoTiers(live());
+    for (const tier of [...byTier.keys()].sort((a, b) => a - b)) {
+      const runs = (byTier.get(tier) ?? []).slice(0, fanIn);
+      let merge = merges.get(tier);
       // Abandon the merge if its input runs have changed. That happens when copying another replica's state into this
-      // store removes orders.
-      if (merge !== undefined && !hasSameInputs(merge, runs)) merges.delete(level);
-      merge = merges.get(level);
-      if (left <= 0 || runs.length < fanIn) continue;
+      // store removes rows.
+      if (merge !== undefined && !hasSameInputs(merge, runs)) merges.delete(tier);
+      merge = merges.get(tier);
+      if (left <= 0 || runs.length < (tier < levelsMax ? fanIn : 2)) continue;
       if (merge === undefined) {
-        merge = start(level, runs);
-        merges.set(level, merge);
+        merge = start(runs);
+        merges.set(tier, merge);
       }
       const moved = mergeNextEntries(merge, left, blocks.put);
       blocks.end();
-      if (moved < left) finish(level, merge);
+      if (moved < left) finish(tier, merge);
       left -= moved;
     }
     remove(
@@ -193,7 +211,7 @@ function mergeNextEntries(
 ): number {
   for (let moved = 0; moved < count; ) {
     let least: RunCursor | undefined;
-    // Among equal hashes, take the entry of the oldest run first, so that order numbers ascend in the merged run.
+    // Among equal hashes, take the entry of the oldest run first, so that numbers ascend in the merged run.
     for (const input of inputs) if (input.hash < (least?.hash ?? Number.POSITIVE_INFINITY)) least = input;
     if (least === undefined) return moved;
     const { hash } = least;
@@ -211,12 +229,13 @@ function mergeNextEntries(
  */
 function obsoleteBlockRemover(
   database: Database.Database,
+  index: RunIndex,
 ): (blocks: number, written: ReadonlySet<number>) => void {
-  const dead = database.prepare("SELECT id FROM order_runs WHERE live = 0 ORDER BY id").pluck();
+  const dead = database.prepare(`SELECT id FROM ${index}_runs WHERE live = 0 ORDER BY id`).pluck();
   const removeBlocks = database.prepare(
-    "DELETE FROM order_blocks WHERE id IN (SELECT id FROM order_blocks WHERE run = +? ORDER BY hash, place LIMIT +?)",
+    `DELETE FROM ${index}_blocks WHERE id IN (SELECT id FROM ${index}_blocks WHERE run = +? ORDER BY hash, place LIMIT +?)`,
   );
-  const removeRun = database.prepare("DELETE FROM order_runs WHERE id = +?");
+  const removeRun = database.prepare(`DELETE FROM ${index}_runs WHERE id = +?`);
   return (blocks, written) => {
     let left = blocks;
     for (const run of dead.all() as number[]) {

@@ -90,7 +90,7 @@ describe("the order finder", () => {
       for (let from = 100; from < 300; from += 50) {
         appendEntryRange(entries, from, from + 50, [store, model]);
         await store.flush();
-        assert.equal(formatOf(), 5);
+        assert.equal(formatOf(), 6);
         await assertIndexesMatchModel(model);
         for (const filter of [{ customer: "customer 1" }, { reference: "reference 2" }, { item: 2 }]) {
           const limited = { ...filter, limit: 1_000 };
@@ -101,7 +101,7 @@ describe("the order finder", () => {
   );
 
   longTest(
-    "orders are found in a database of format 4, both before and after it is upgraded to format 5",
+    "orders are found in a database of format 4, both before and after it is upgraded to the newest format",
     async () => {
       const model = openMemoryStore();
       const entries = sampleRows();
@@ -119,7 +119,7 @@ describe("the order finder", () => {
       await assertIndexesMatchModel(model);
       appendEntryRange(entries, 100, 200, [store, model]);
       await store.flush();
-      assert.equal(formatOf(), 5);
+      assert.equal(formatOf(), 6);
       await assertIndexesMatchModel(model);
       assert.deepEqual((await store.digest()).problems, []);
     },

@@ -3,22 +3,14 @@
  * (hash collisions), so the caller must check each order.
  *
  * No statement or transaction stays open while the caller handles a number. So the caller may stop anywhere, and later
- * resume below the last number. Resuming costs one look-up in each sorted run of the index (order-runs.ts).
+ * resume below the last number. Resuming costs one look-up in each sorted run of the index (sorted-runs.ts).
  */
 import type Database from "better-sqlite3";
 import type { OrderNumber } from "../../../lib/units.ts";
 import { customerKey } from "../../../market/values/customer-key.ts";
 import { itemOrdersReader } from "./item-orders.ts";
-import {
-  blockView,
-  entryHashAt,
-  entryOrderOffsetAt,
-  hashOfItem,
-  hashOfText,
-  type IndexRun,
-  lastEntryUpTo,
-  liveRunsReader,
-} from "./order-runs.ts";
+import { hashOfItem, hashOfText } from "./order-hashes.ts";
+import { liveRunsReader, runSearcher } from "./sorted-runs.ts";
 
 /** Finds the orders that match `value` and have numbers between `after` and `before` (both exclusive), newest first. */
 export type FindOrders<Value> = (value: Value, after: number, before: number) => Iterable<OrderNumber>;
@@ -119,48 +111,16 @@ export function* mergeDescending(a: Iterable<OrderNumber>, b: Iterable<OrderNumb
 
 /**
  * Returns a function that reads one chunk of the order numbers that are indexed under a hash. The index consists of
- * sorted runs, as in an LSM tree (order-runs.ts). Each chunk is read in its own transaction, because runs may be merged
+ * sorted runs, as in an LSM tree (sorted-runs.ts). Each chunk is read in its own transaction, because runs may be merged
  * between chunks.
  */
 function indexRunsReader(database: Database.Database): ReadChunk<number> {
-  const live = liveRunsReader(database);
-  const walk = indexRunScanner(database);
+  const live = liveRunsReader(database, "order");
+  const search = runSearcher(database, "order");
   return database.transaction((hash: number, after: number, before: number) => {
     const found: OrderNumber[] = [];
-    for (const run of live().toReversed()) {
-      if (run.first >= before) continue;
-      if (run.next <= after + 1 || found.length === numbersPerChunk) break;
-      walk(run, hash, after, before, found);
-    }
+    for (const number of search(live(), hash, after, before))
+      if (found.push(number as OrderNumber) === numbersPerChunk) break;
     return found;
   });
-}
-
-type ScanIndexRun = (
-  run: IndexRun,
-  hash: number,
-  after: number,
-  before: number,
-  found: OrderNumber[],
-) => void;
-
-function indexRunScanner(database: Database.Database): ScanIndexRun {
-  const blockUpTo = database
-    .prepare(
-      "SELECT entries FROM order_blocks WHERE run = +? AND (hash, place) <= (+?, +?) ORDER BY hash DESC, place DESC LIMIT 1",
-    )
-    .pluck();
-  return (run, hash, after, before, found) => {
-    for (let upTo = Math.min(before, run.next) - 1 - run.first; upTo >= 0; ) {
-      const bytes = blockUpTo.get(run.id, hash, upTo) as Uint8Array | undefined;
-      if (bytes === undefined) return;
-      const block = blockView(bytes);
-      for (let at = lastEntryUpTo(block, hash, upTo); at >= 0; at--) {
-        const number = run.first + entryOrderOffsetAt(block, at);
-        if (entryHashAt(block, at) !== hash || number <= after || found.length === numbersPerChunk) return;
-        found.push(number as OrderNumber);
-      }
-      upTo = entryOrderOffsetAt(block, 0) - 1;
-    }
-  };
 }

@@ -1,41 +1,32 @@
-/**
- * Writes the search index's entries for new orders. The entries from one transaction form one sorted segment of the
- * index, called a run.
- */
+/** Writes the new entries of an index (sorted-runs.ts). The entries from one transaction form one run. */
 
 import type Database from "better-sqlite3";
-import type { OrderRow } from "../../../market/tables/rows.ts";
-import type { RowWriter } from "../tables/bulk-insert.ts";
+import type { RunIndex } from "../tables/sql-schema.ts";
 import { type MergeLimits, runMerger } from "./merge-runs.ts";
-import { blockWriter, forEachIndexHash } from "./order-runs.ts";
+import { blockWriter } from "./sorted-runs.ts";
 
 /**
- * The most order numbers that a new run (a sorted segment of the order index) can span. To sort the run quickly, each
- * index entry is packed into one double: its hash, and 21 bits for its order's offset in the run.
+ * The most numbers that a new run can span. To sort the run quickly, each entry is packed into one double: its hash, and
+ * 21 bits for its place.
  */
-const ordersPerNewRunMax = 2 ** 21;
+const numbersPerNewRunMax = 2 ** 21;
 
-/**
- * Returns a writer that indexes each transaction's orders as one run (a sorted segment of the index). Order numbers
- * must ascend. The writer's `end` also merges older runs, a little in each transaction. Tests can override the merge
- * `limits`.
- */
-export function runWriter(database: Database.Database, limits?: MergeLimits): RowWriter<OrderRow> {
-  const insert = database.prepare("INSERT INTO order_runs (level, live, first, next) VALUES (0, 1, ?, ?)");
-  const blocks = blockWriter(database);
-  const merge = runMerger(database, limits);
+export interface RunWriter {
+  /** Adds an entry. `hash` is unsigned, and `number` must not be lower than the one before. */
+  put(hash: number, number: number): void;
+  /** Writes the transaction's run, and does a share of merging older runs. */
+  end(): void;
+}
+
+/** Tests can override the merge `limits`. */
+export function runWriter(database: Database.Database, index: RunIndex, limits?: MergeLimits): RunWriter {
+  const insert = database.prepare(`INSERT INTO ${index}_runs (level, live, first, next) VALUES (0, 1, ?, ?)`);
+  const blocks = blockWriter(database, index);
+  const merge = runMerger(database, index, limits);
   let entries = new Float64Array(16_384);
   let length = 0;
   let first = 0;
   let place = 0;
-  const put = (hash: number): void => {
-    if (length === entries.length) {
-      const larger = new Float64Array(2 * length);
-      larger.set(entries);
-      entries = larger;
-    }
-    entries[length++] = hash * ordersPerNewRunMax + place;
-  };
   const write = (): void => {
     if (length === 0) return;
     const run = Number(insert.run(first, first + place + 1).lastInsertRowid);
@@ -46,18 +37,23 @@ export function runWriter(database: Database.Database, limits?: MergeLimits): Ro
       const entry = entries[i] as number;
       if (entry === last) continue;
       last = entry;
-      const hash = Math.floor(entry / ordersPerNewRunMax);
-      blocks.put(run, hash, entry - hash * ordersPerNewRunMax);
+      const hash = Math.floor(entry / numbersPerNewRunMax);
+      blocks.put(run, hash, entry - hash * numbersPerNewRunMax);
     }
     blocks.end();
     length = 0;
   };
   return {
-    add(order) {
-      if (length > 0 && order.number - first >= ordersPerNewRunMax) write();
-      if (length === 0) first = order.number;
-      place = order.number - first;
-      forEachIndexHash(order, put);
+    put(hash, number) {
+      if (length > 0 && number - first >= numbersPerNewRunMax) write();
+      if (length === 0) first = number;
+      place = number - first;
+      if (length === entries.length) {
+        const larger = new Float64Array(2 * length);
+        larger.set(entries);
+        entries = larger;
+      }
+      entries[length++] = hash * numbersPerNewRunMax + place;
     },
     end() {
       const addedEntries = length;

@@ -18,7 +18,7 @@ import { findAllChanges } from "../../store/all-pages.test-support.ts";
 import { copyWholeSnapshot } from "../../store/copying.test-support.ts";
 import { openMemoryStore } from "../../store/memory-store.ts";
 import { sampleKey } from "../../store/sample-entries.test-support.ts";
-import { orderIndexWriter } from "../indexes/order-index-writer.ts";
+import { indexWriter } from "../indexes/index-writer.ts";
 import { failsWith, Scratch } from "../scratch.test-support.ts";
 import { EntryGroup } from "../tables/entry-group.ts";
 import { allTablesSql } from "../tables/sql-schema.ts";
@@ -196,7 +196,7 @@ test("a revenue report equals a plain sum over all orders, despite clock jumps, 
     };
     const start = (revenue: RevenueWriter) => ({
       revenue,
-      write: groupWriter(database, orderIndexWriter(database), revenue),
+      write: groupWriter(database, indexWriter(database), revenue),
     });
     const restart = () =>
       start(random() < 0.3 ? noOpRevenueWriter : revenueWriter(database, { stored, step: 2 * stored }));
@@ -217,7 +217,7 @@ test("a revenue report equals a plain sum over all orders, despite clock jumps, 
       if (random() < 0.15) checkThrough(i + 1);
     }
     // Write the last ten entries as rows of an unfinished state copy. Reports must ignore them.
-    const tables = appendOnlyWriters(database, orderIndexWriter(database));
+    const tables = appendOnlyWriters(database, indexWriter(database));
     for (const { orders, cancellations, journal } of entries.slice(own)) {
       for (const row of orders) tables.orders.add(row);
       for (const row of cancellations) tables.cancellations.add(row);
@@ -243,7 +243,7 @@ test("the revenue report's tax totals are correct even after an older Bazaar, wh
   const bounds = [0, firstQuarter + 3, firstQuarter + 9, 2 * firstQuarter];
   const [model, database] = [openMemoryStore(), new Database(":memory:").exec(allTablesSql)];
   const [write, report] = [
-    groupWriter(database, orderIndexWriter(database), noOpRevenueWriter),
+    groupWriter(database, indexWriter(database), noOpRevenueWriter),
     revenueQuery(database),
   ];
   for (const [i, rows] of entries.entries()) {

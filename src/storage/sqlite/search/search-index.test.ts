@@ -14,7 +14,7 @@ import { copyWholeSnapshot } from "../../store/copying.test-support.ts";
 import { openMemoryStore } from "../../store/memory-store.ts";
 import type { OrderFilter, Store } from "../../store/port.ts";
 import { prepareChangeQuery } from "../change-queries.ts";
-import { orderIndexWriter } from "../indexes/order-index-writer.ts";
+import { indexWriter } from "../indexes/index-writer.ts";
 import { prepareOrderQueries } from "../order-queries.ts";
 import { revenueWriter } from "../revenue/revenue-writer.ts";
 import { Scratch } from "../scratch.test-support.ts";
@@ -155,7 +155,7 @@ function openDatabase(t: TestContext) {
   const write = (from: number, to: number) => {
     const [group, index] = [new EntryGroup(), searchWriter(database)];
     appendEntries({ append: (...entry: Parameters<Store["append"]>) => group.add(...entry) }, from, to);
-    groupWriter(database, orderIndexWriter(database), revenueWriter(database), index)(group.seal());
+    groupWriter(database, indexWriter(database), revenueWriter(database), index)(group.seal());
     return index;
   };
   return { database, store, write };

@@ -20,7 +20,7 @@ import type { OrderEvent } from "../../../market/tables/order-events.ts";
 import type { OrderRow } from "../../../market/tables/rows.ts";
 import { customerKey } from "../../../market/values/customer-key.ts";
 import type { Metadata } from "../../../market/values/metadata.ts";
-import { hashOfText } from "../indexes/order-runs.ts";
+import { hashOfText } from "../indexes/order-hashes.ts";
 
 /** Replaces line breaks and NUL characters with spaces. */
 const toSingleLine = (text: string): string => text.replace(/[\n\0]/g, " ");

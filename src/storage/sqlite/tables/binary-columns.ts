@@ -3,17 +3,14 @@
  * are most of what a sale writes. For other commands, `journal.entries` and `answers.reply` stay JSON, for people
  * to query.
  *
- * Older programs read only JSON. So both columns are declared as `TEXT` until the market has rules that those programs
- * refuse, and as `ANY` afterwards. Existing rows are not rewritten.
+ * Older programs read only JSON. So both columns are declared as `TEXT` until the file has the format `keyRuns`, which
+ * those programs refuse.
  */
-import type Database from "better-sqlite3";
 import { schema } from "../../../app/schema.ts";
 import { present } from "../../../lib/assert.ts";
 import { ByteReader, ByteWriter } from "../../../lib/bytes.ts";
 import type { Codec } from "../../../lib/codec.ts";
 import type { JournalRow } from "../../../market/changes/change.ts";
-import { allocationsSince } from "../../../market/versions.ts";
-import { editSchema } from "./edit-schema.ts";
 
 export const journalEntries = present(schema.journalRow.fields?.entries, "a journal row's entries") as Codec<
   JournalRow["entries"]
@@ -21,20 +18,6 @@ export const journalEntries = present(schema.journalRow.fields?.entries, "a jour
 
 /** Whether a change or a reply is worth storing in binary. */
 export const isAboutHold = (value: object): boolean => "hold" in value;
-
-export function hasBinaryColumns(database: Database.Database): boolean {
-  const type = database.prepare("SELECT type FROM pragma_table_info('journal') WHERE name = 'entries'");
-  return type.pluck().get() === "ANY";
-}
-
-/** Redeclares the columns if the market's `rules` permit it. Call it in a transaction. */
-export function allowBinaryColumns(database: Database.Database, rules: number): void {
-  if (rules < allocationsSince || hasBinaryColumns(database)) return;
-  editSchema(database, () =>
-    database.exec(`UPDATE sqlite_schema SET sql = replace(replace(sql, 'entries TEXT', 'entries ANY'), 'reply TEXT', 'reply ANY')
-      WHERE name IN ('journal', 'answers')`),
-  );
-}
 
 const scratchWriter = new ByteWriter();
 

@@ -3,12 +3,10 @@
  * Lists are JSON. Hashes and idempotency keys are hexadecimal text, or 16-byte blobs for which `hex()` returns the same
  * text. The tables that features declare are generated in described-tables.ts. Four choices are for speed:
  *
- * - The index from items, customers and references to orders consists of sorted runs, which are written sequentially
- *   (`order-runs.ts`). For queries by hand there is the view `order_items`; customers can be found by a scan of the
- *   orders.
- * - Idempotency keys are random, so each insert changes a random page of their index. A smaller index has fewer pages,
- *   so it contains only the first four bytes of each key. A key may be used again after it has expired; the newest
- *   stored reply then counts.
+ * - The indexes of items, customers, references and keys consist of sorted runs, which are written sequentially
+ *   (`sorted-runs.ts`). For queries by hand there is the view `order_items`; the others can be found by a scan.
+ * - The indexes of keys contain only four bytes of each. An idempotency key may be used again after it has expired; the
+ *   newest stored reply then counts.
  * - A cancellation is a separate row, so that orders are never rewritten. The view `order_states` joins orders with
  *   their cancellations, and shows the status.
  * - `market` is separate from `state`, because every transaction rewrites `state`, and the market's definition may be
@@ -32,40 +30,47 @@ import { createTableSql } from "./described-tables.ts";
 export const applicationId = 0x42415a41;
 
 /**
- * The versions of the database's file format. While the market uses rules version 1, the file has the first format,
- * which older programs can read. So an upgrade of Bazaar can be reverted until the market adopts newer rules. Then the
- * file gets the newest format, which older programs refuse. A file that starts as a copy of another replica gets the
- * newest format at once. Files of the intermediate format are upgraded by the next transaction (`newest-format.ts`).
+ * The versions of the database's file format. A file is upgraded only when the market has rules that older programs
+ * refuse anyway (`file-upgrades.ts`). So an upgrade of Bazaar can be reverted until the market adopts newer rules.
+ * - `firstRules` is for rules version 1, and has SQL indexes. So has `indexed`, which the next transaction upgrades.
+ * - `orderRuns` finds orders through sorted runs. A file that starts as a copy of another replica gets it at once.
+ * - `keyRuns` is for rules version 12. It also finds keys through sorted runs, and stores holds in binary.
  */
-export const fileFormats = { firstRules: 3, indexed: 4, newest: 5 } as const;
+export const fileFormats = { firstRules: 3, indexed: 4, orderRuns: 5, keyRuns: 6 } as const;
 
 /**
- * The legacy lookups of orders by customer and by reference. In the first file format, they are views over all orders.
- * The upgrade to the newest format turns them into tables, which cover only the orders from before the upgrade.
+ * The legacy lookups of orders by customer and by reference, and of replies by idempotency key. At first they are views
+ * over all rows. An upgrade of the file turns them into tables, which cover only the rows from before the upgrade.
  */
-const legacyOrderIndexesSql = `
+const legacyIndexesSql = `
 CREATE VIEW IF NOT EXISTS customer_orders AS
   SELECT customer, number FROM orders WHERE customer IS NOT NULL;
 CREATE VIEW IF NOT EXISTS reference_orders AS
   SELECT reference, number FROM orders WHERE reference IS NOT NULL;
+CREATE VIEW IF NOT EXISTS answer_keys AS
+  SELECT substr(key, 1, 4) AS prefix, position FROM answers;
 `;
 
-const orderIndexRunTablesSql = `
-CREATE TABLE IF NOT EXISTS order_runs (
+/** The indexes that consist of sorted runs, named after the rows that they find. */
+const runIndexes = ["order", "answer", "journal"] as const;
+export type RunIndex = (typeof runIndexes)[number];
+
+const runTablesSql = (index: RunIndex): string => `
+CREATE TABLE IF NOT EXISTS ${index}_runs (
   id INTEGER PRIMARY KEY,
   level INTEGER NOT NULL,
   live INTEGER NOT NULL,
   first INTEGER NOT NULL,
   next INTEGER NOT NULL
 ) STRICT;
-CREATE TABLE IF NOT EXISTS order_blocks (
+CREATE TABLE IF NOT EXISTS ${index}_blocks (
   id INTEGER PRIMARY KEY,
   run INTEGER NOT NULL,
   hash INTEGER NOT NULL,
   place INTEGER NOT NULL,
   entries BLOB NOT NULL
 ) STRICT;
-CREATE UNIQUE INDEX IF NOT EXISTS order_blocks_by_place ON order_blocks (run, hash, place);
+CREATE UNIQUE INDEX IF NOT EXISTS ${index}_blocks_by_place ON ${index}_blocks (run, hash, place);
 `;
 
 /**
@@ -126,8 +131,8 @@ CREATE TABLE IF NOT EXISTS order_events (
 `;
 
 /**
- * An index of the journal by the `key` that some changes have, such as a hold's id. It stores only the key's first 32
- * bits. Rows written before rules version 8 may be missing from it.
+ * The legacy index of the journal by the `key` that some changes have, such as a hold's id. It ends where the file got
+ * the format `keyRuns`. Rows written before rules version 8 may be missing from it.
  */
 const journalKeysSql = `
 CREATE TABLE IF NOT EXISTS journal_keys (
@@ -271,11 +276,11 @@ CREATE TABLE IF NOT EXISTS batches (
   position INTEGER PRIMARY KEY,
   place INTEGER NOT NULL
 ) STRICT;
-${orderIndexRunTablesSql}${legacyOrderIndexesSql}${clockAndJournalTablesSql}${detailTablesSql}${journalKeysSql}${orderIndexesSql}${searchIndexSql}${revenueSumsSql}${schema.tables.map(createTableSql).join("")}`;
+${runIndexes.map(runTablesSql).join("")}${legacyIndexesSql}${clockAndJournalTablesSql}${detailTablesSql}${journalKeysSql}${orderIndexesSql}${searchIndexSql}${revenueSumsSql}${schema.tables.map(createTableSql).join("")}`;
 
 /**
- * The index of stored replies by idempotency key. It is dropped while a state is copied into an empty database, and
- * rebuilt afterwards.
+ * The index of stored replies by idempotency key, in files without runs of keys. It is dropped while a state is copied
+ * into an empty database, and rebuilt afterwards.
  */
 export const answersByKeySql = "CREATE INDEX IF NOT EXISTS answers_by_key ON answers (substr(key, 1, 4))";
 

@@ -1,0 +1,106 @@
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import Database from "better-sqlite3";
+import { goods, named, Shop } from "../../../app/fixture.test-support.ts";
+import type { Command } from "../../../app/schema.ts";
+import type { Hash128 } from "../../../lib/hash128.ts";
+import { logIndex, position, term } from "../../../lib/units.ts";
+import type { RowChanges } from "../../../market/state/state.ts";
+import { allocationsSince } from "../../../market/versions.ts";
+import { copyNextRange, copyWholeSnapshot } from "../../store/copying.test-support.ts";
+import { openMemoryStore } from "../../store/memory-store.ts";
+import type { Store } from "../../store/port.ts";
+import { Scratch } from "../scratch.test-support.ts";
+
+/** Many keys share the words that the indexes store, and half of those words are negative as signed integers. */
+const keyOf = (n: number): Hash128 => [((n % 7) * 0x2468_ace1) >>> 0, n, 0, ((n % 5) * 0x3579_bdf1) >>> 0];
+
+/** Entries that each hold and release a unit. The market adopts the rules with runs of keys halfway. */
+function sampleHistory(count: number): readonly RowChanges[] {
+  const shop = new Shop();
+  const id = (n: number) => ({ kind: "client", key: keyOf(n), earlier: [] }) as const;
+  const cart = { shape: "single", lines: [named("Lamp", 1)], ticks: 9, ticksMax: 9, unitsMax: 1 } as const;
+  return Array.from({ length: count }, (_, i) => {
+    const commands: Command[] = [
+      { kind: "hold", ...cart, id: id(2 * i), hold: keyOf(i) },
+      { kind: "release-hold", id: id(2 * i + 1), hold: keyOf(i) },
+    ];
+    if (i === 0) commands.unshift({ kind: "found", rules: allocationsSince - 1, definition: goods });
+    if (i === count / 2) commands.unshift({ kind: "adopt-rules", version: allocationsSince });
+    return shop.run(commands).rows;
+  });
+}
+
+const history = sampleHistory(60);
+
+async function append(store: Store, from: number, to: number): Promise<Store> {
+  for (let i = from; i < to; i++) {
+    store.append(logIndex(i + 1), term(1), history[i] as RowChanges);
+    await store.flush();
+  }
+  return store;
+}
+
+const modelAfter = (entries: number): Promise<Store> => append(openMemoryStore(), 0, entries);
+
+async function assertFindsSameKeys(store: Store, entries: number): Promise<void> {
+  const keys = Array.from({ length: 2 * history.length }, (_, n) => keyOf(n));
+  const model = await modelAfter(entries);
+  const expected = await model.answers(keys);
+  assert.equal(expected.filter(Boolean).length, 2 * entries);
+  assert.deepEqual(await store.answers(keys), expected);
+  const through = (history[entries - 1] as RowChanges).counters.position;
+  for (const [n, key] of keys.slice(0, history.length).entries()) {
+    const filter = { key, after: position(n % 2 === 0 ? 0 : 2 * n + 2), through, limit: 10 };
+    assert.deepEqual(await store.changes(filter), await model.changes(filter), `hold ${n}`);
+  }
+}
+
+function openScratch(t: TestContext): Scratch {
+  const scratch = new Scratch();
+  scratch.begin();
+  t.after(() => scratch.end());
+  return scratch;
+}
+
+test("keys are found before, across and after the upgrade to runs of keys, which stops writing the SQL indexes", async (t) => {
+  const scratch = openScratch(t);
+  const store = await scratch.open();
+  const inspect = () => {
+    const database = new Database(scratch.file, { readonly: true });
+    const count = (table: string) => database.prepare(`SELECT count(*) FROM ${table}`).pluck().get();
+    assert.equal(database.pragma("integrity_check", { simple: true }), "ok");
+    const found = [
+      database.pragma("user_version", { simple: true }),
+      count("answer_keys"),
+      count("journal_keys"),
+    ];
+    database.close();
+    return found;
+  };
+  await assertFindsSameKeys(await append(store, 0, 30), 30);
+  assert.deepEqual(inspect(), [5, 60, 30]);
+  await assertFindsSameKeys(await append(store, 30, 45), 45);
+  await store.close();
+  await assertFindsSameKeys(await append(await scratch.open(), 45, 60), 60);
+  assert.deepEqual(inspect(), [6, 60, 30]);
+});
+
+for (const [own, interrupted, installed] of [
+  [0, 25, 40],
+  [10, 28, 50],
+  [10, 55, 35],
+  [33, 58, 40],
+] as const)
+  test(`keys are found after a store with ${own} entries began to copy ${interrupted}, and then installed ${installed}`, async (t) => {
+    const store = await append(await openScratch(t).open(), 0, own);
+    const begin = async (entries: number) => {
+      const snapshot = await (await modelAfter(entries)).openSnapshot();
+      return [snapshot, await store.beginCopy(snapshot.state.counters.rules)] as const;
+    };
+    const first = await begin(interrupted);
+    while (await copyNextRange(...first, 300));
+    await copyWholeSnapshot(...(await begin(installed)), 300);
+    await assertFindsSameKeys(store, installed);
+    await assertFindsSameKeys(await append(store, installed, 60), 60);
+  });
