@@ -82,13 +82,13 @@ function readOrderRows(data: string): readonly Readonly<Record<string, unknown>>
   }
 }
 
-/** Compares a restore with the release's own database. Starts are costly, so older formats answer only at the full depth. */
+/** Compares a restore with the release's own database. Starts are costly, so formats before the last two answer only at the full depth. */
 async function assertRestores(t: TestContext, source: string, format: ReleasedFormat): Promise<void> {
   const restored = await restore(t, source);
   const [rows, releasedRows] = [readOrderRows(restored), readOrderRows(unpack(t, format, "data"))];
   assert.equal(rows.length, releasedRows.length);
   for (const [i, row] of rows.entries()) assert.partialDeepStrictEqual(row, releasedRows[i]);
-  if (!isFullDepth && format !== releases.at(-1)?.format) return;
+  if (!isFullDepth && !releases.slice(-2).some((each) => each.format === format)) return;
   const market = await startMarket(t, { standalone: true, prepare: (data) => renameSync(restored, data) });
   await assertRecordedReplies(market, format);
   if (isFullDepth) await assertReplicasAgree(market);

@@ -81,17 +81,22 @@ export function copyWriter(database: Database.Database, indexes: IndexWriter): C
     removeRowsBeyond(database, readOwnStateBounds(database));
     dropAnswersIndex(database);
   });
+  const beginCopy = inTransaction((rules: number) => {
+    if (rules >= allocationsSince) indexes.upgradeFile("keyRuns");
+    if (readUnfinishedCopyHash(database) !== undefined) return;
+    writeUnfinishedCopyHash(database, appendOnlyHashBeforeCopy(database));
+    // Upgrade the file format before copying, so that the copied orders do not go into the old format's indexes. If
+    // the copy fails, they then need not be removed from those indexes.
+    const state = readState(database);
+    if (state === undefined || state.rules !== undefined) indexes.upgradeFile("orderRuns");
+    dropAnswersIndex(database);
+  });
   return {
-    begin: inTransaction((rules: number = 1) => {
-      if (rules >= allocationsSince) indexes.upgradeFile("keyRuns");
-      if (readUnfinishedCopyHash(database) !== undefined) return;
-      writeUnfinishedCopyHash(database, appendOnlyHashBeforeCopy(database));
-      // Upgrade the file format before copying, so that the copied orders do not go into the old format's indexes. If
-      // the copy fails, they then need not be removed from those indexes.
-      const state = readState(database);
-      if (state === undefined || state.rules !== undefined) indexes.upgradeFile("orderRuns");
-      dropAnswersIndex(database);
-    }),
+    begin(rules = 1) {
+      // The upgrade keeps the index of idempotency keys, which an interrupted copy may have dropped.
+      if (rules >= allocationsSince) buildAnswersIndex(database);
+      beginCopy(rules);
+    },
     add: inTransaction(<Table extends AppendOnlyTable>(table: Table, range: Uint8Array) => {
       const { hash } = rowFormats[table];
       const sum = unfinishedCopyHashSum(database);
@@ -104,7 +109,7 @@ export function copyWriter(database: Database.Database, indexes: IndexWriter): C
       writeUnfinishedCopyHash(database, sum.value());
     }),
     install(installed) {
-      if (!hasFormat(database, "keyRuns")) buildAnswersIndex(database);
+      buildAnswersIndex(database);
       try {
         installState(installed);
       } catch (error) {
@@ -128,10 +133,11 @@ function dropAnswersIndex(database: Database.Database): void {
 }
 
 /**
- * Builds the index of idempotency keys, if it is missing. Call it outside any transaction, because it switches SQLite
- * to sorting in a temporary file, which takes fifty megabytes for a million keys.
+ * Builds the SQL index of idempotency keys, if the file's format has one and it is missing. Call it outside any
+ * transaction, because it switches SQLite to sorting in a temporary file, which takes fifty megabytes for a million keys.
  */
 export function buildAnswersIndex(database: Database.Database): void {
+  if (hasFormat(database, "keyRuns")) return;
   database.pragma("temp_store = FILE");
   try {
     database.exec(answersByKeySql);

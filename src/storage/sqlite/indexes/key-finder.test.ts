@@ -56,6 +56,11 @@ async function assertFindsSameKeys(store: Store, entries: number): Promise<void>
   }
 }
 
+async function beginCopy(store: Store, entries: number) {
+  const snapshot = await (await modelAfter(entries)).openSnapshot();
+  return [snapshot, await store.beginCopy(snapshot.state.counters.rules)] as const;
+}
+
 function openScratch(t: TestContext): Scratch {
   const scratch = new Scratch();
   scratch.begin();
@@ -86,6 +91,30 @@ test("keys are found before, across and after the upgrade to runs of keys, which
   assert.deepEqual(inspect(), [6, 60, 30]);
 });
 
+test("an expired key that is used again after the upgrade gets its newer reply", async (t) => {
+  const store = await append(await openScratch(t).open(), 0, 31);
+  const [old] = await store.answers([keyOf(3)]);
+  assert.ok(old !== undefined);
+  const rows = history[31] as RowChanges;
+  const again = { ...old, position: rows.counters.position };
+  store.append(logIndex(32), term(1), { ...rows, answers: [again] });
+  await store.flush();
+  assert.deepEqual(await store.answers([keyOf(3)]), [again]);
+});
+
+test("keys of a copy that was discarded after the upgrade are not found, and those of the next copy are", async (t) => {
+  const store = await append(await openScratch(t).open(), 0, 10);
+  const first = await beginCopy(store, 28);
+  while (await copyNextRange(...first, 300));
+  const [snapshot, copy] = await beginCopy(store, 50);
+  while (await copyNextRange(snapshot, copy, 300));
+  const counters = { ...snapshot.state.counters, hash: keyOf(1) };
+  await assert.rejects(copy.install(snapshot.index, snapshot.term, { ...snapshot.state, counters }), /hash/);
+  assert.deepEqual(await store.answers([keyOf(30), keyOf(90)]), [undefined, undefined]);
+  await copyWholeSnapshot(...(await beginCopy(store, 40)), 300);
+  await assertFindsSameKeys(store, 40);
+});
+
 for (const [own, interrupted, installed] of [
   [0, 25, 40],
   [10, 28, 50],
@@ -94,13 +123,9 @@ for (const [own, interrupted, installed] of [
 ] as const)
   test(`keys are found after a store with ${own} entries began to copy ${interrupted}, and then installed ${installed}`, async (t) => {
     const store = await append(await openScratch(t).open(), 0, own);
-    const begin = async (entries: number) => {
-      const snapshot = await (await modelAfter(entries)).openSnapshot();
-      return [snapshot, await store.beginCopy(snapshot.state.counters.rules)] as const;
-    };
-    const first = await begin(interrupted);
+    const first = await beginCopy(store, interrupted);
     while (await copyNextRange(...first, 300));
-    await copyWholeSnapshot(...(await begin(installed)), 300);
+    await copyWholeSnapshot(...(await beginCopy(store, installed)), 300);
     await assertFindsSameKeys(store, installed);
     await assertFindsSameKeys(await append(store, installed, 60), 60);
   });

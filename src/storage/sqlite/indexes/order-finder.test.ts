@@ -77,7 +77,7 @@ describe("the order finder", () => {
   });
 
   longTest(
-    "orders are found in a database of format 3, both before and after it is upgraded to the newest format",
+    "orders are found in a database of format 3, both before and after it is upgraded to format 6",
     async () => {
       const [store, model] = [await scratch.open(), openMemoryStore()];
       const entries = sampleRows();
@@ -101,7 +101,7 @@ describe("the order finder", () => {
   );
 
   longTest(
-    "orders are found in a database of format 4, both before and after it is upgraded to the newest format",
+    "orders are found in a database of format 4, both before and after it is upgraded to format 6",
     async () => {
       const model = openMemoryStore();
       const entries = sampleRows();

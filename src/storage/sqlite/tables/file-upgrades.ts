@@ -10,7 +10,7 @@
 import type Database from "better-sqlite3";
 import { assert } from "../../../lib/assert.ts";
 import { editSchema } from "./edit-schema.ts";
-import { answersByKeySql, fileFormats } from "./sql-schema.ts";
+import { fileFormats } from "./sql-schema.ts";
 
 /**
  * Redefines the view `order_items` to read from the orders themselves. It lists an item once per order, even if several
@@ -40,8 +40,6 @@ export function upgradeFile(database: Database.Database, format: "orderRuns" | "
       freezeIndex(database, `orders_by_${column}`, `${column}_orders`, [column, "TEXT"], "number");
   }
   if (format === "keyRuns") {
-    // An interrupted state copy may have dropped the index.
-    database.exec(answersByKeySql);
     freezeIndex(database, "answers_by_key", "answer_keys", ["prefix", "BLOB"], "position");
     editSchema(database, () => database.exec(binaryColumnsSql));
   }
