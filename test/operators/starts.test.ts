@@ -10,6 +10,7 @@ import { basename, join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { idempotencyKeyId, named } from "../../src/app/fixture.test-support.ts";
 import type { Command } from "../../src/app/schema.ts";
+import { stoppedMarketAdvice } from "../../src/cli/diagnosis/stopped-market.ts";
 import { autoRestore } from "../../src/cli/recovery/auto-restore.ts";
 import type { Choice } from "../../src/cli/recovery-plan/plan.ts";
 import { present } from "../../src/lib/assert.ts";
@@ -217,6 +218,14 @@ test("`up` refuses to start from an outdated data directory, even if the only ev
   assert.match(await up(snapshot), /1 order and 1 shipment, refund or cancellation/);
   assert.equal(await up(market), "started");
   assert.match(await readWarningTitles(market), /has a newer restore/);
+});
+
+test("`status` of a stopped market names its newer restore, also before that has sold", async (t) => {
+  const { world, market, folder, up } = await setUpArchivedMarket(t);
+  assert.equal(await up(market), "started");
+  assert.match(`${await stoppedMarketAdvice(market.path, [])}`, /^Start the market again/);
+  await world.run(await world.restore(folder, folder.moments[0]), ["archive"]);
+  assert.match(`${await stoppedMarketAdvice(market.path, [])}`, /has a newer restore.*BAZAAR_DATA/);
 });
 
 test("`bazaar up` refuses to start a restored copy of a market if the original has taken another order since the restore", async (t) => {

@@ -84,9 +84,15 @@ async function planAdvice(data: string, settings: Settings): Promise<string | un
     const start = { ignored: [], ...(flags && startContextOf(flags)), ...lastStart, data, name };
     const evidence = await gatherFacts(start, { by: "status", cluster, say: () => {} });
     const { step, reason } = planRecovery(evidence.facts);
-    return reason && (step === "refuse" || (flags && reason === "log-lost"))
-      ? [...explainReason(evidence, reason), recoverAdvice].join("\n")
-      : undefined;
+    if (reason && (step === "refuse" || (flags && reason === "log-lost")))
+      return [...explainReason(evidence, reason), recoverAdvice].join("\n");
+    const restore = evidence.findings.find(({ verdict }) => verdict.kind === "clear" && verdict.isSuccessor);
+    const up = upCommand({ data, archive: lastStart?.location, isStandalone: wasStandalone(data) });
+    return (
+      restore &&
+      `${restore.location} has a newer restore of this market. If that replaces it, name the restored directory with --data, BAZAAR_DATA or bazaar.json.\n` +
+        `To go on with this directory instead, stop the restored market, and run \`${up}\`, with its other flags as before.`
+    );
   } catch (error) {
     // The plan needs readable files, and settings that this user may lack: an engine's address, or a bucket's credentials.
     if (error instanceof CommandFailure || error instanceof OperatingFailure) return undefined;
