@@ -124,3 +124,9 @@ test("a minimum is not advised to become a maximum", () => {
     "it takes only maxQuantity, limit",
   );
 });
+
+test("an unknown path is repeated in its error, also if it has a hold's id", async (t) => {
+  const path = `/holds/${"0".repeat(32)}/capture`;
+  const { body } = await (await startWorldForTest(t)).post(path, {});
+  assert.ok(body.error?.message.includes(`"${path}"`), body.error?.message);
+});

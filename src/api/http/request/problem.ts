@@ -123,10 +123,10 @@ export function renderProblem({ status, reason, message, facts }: Problem): stri
 }
 
 /** Describes a client's value briefly, for use in an error message. The contents of arrays and objects are not read. */
-export function describeValue(value: unknown): string {
+export function describeValue(value: unknown, quotedMax = 40): string {
   switch (typeof value) {
     case "string":
-      return value.length > 40
+      return value.length > quotedMax
         ? `a text of ${value.length} characters`
         : JSON.stringify(value.isWellFormed() ? value : value.toWellFormed());
     case "number":

@@ -233,7 +233,9 @@ function itemChangeSchema({ other }: TextSchemas): Reader<ItemChange & WithNote>
       return invalid("a change can have either delta or onHand, not both; leave one of them out");
     if (onHand === undefined) return missingField("onHand", fields.onHand);
     return expected === undefined
-      ? missingField("expected", fields.expected)
+      ? invalid(
+          'onHand needs "expected", so that a sale during the count is not lost; add what the market had when you began: quantity + held + committed',
+        )
       : { ...edit, count: { onHand, expected } };
   };
   return convert(object("a change", { ...fields, ...noteField }), ({ note, ...body }) => {

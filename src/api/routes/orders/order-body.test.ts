@@ -182,7 +182,7 @@ test("a malformed request to change an item is refused with a reason, and a vali
     assert.deepEqual(readItemChange(body), { kind: "change-item", ...body });
   assert.deepEqual(readItemChange({ title: "A\u00a0red  fox" }), { kind: "change-item", title: "A red fox" });
   assertRefused(readItemChange, [
-    [{ onHand: 5 }, /expected must be an integer/],
+    [{ onHand: 5 }, /onHand needs "expected"/],
     [{ onHand: 5, expected: 6, delta: 1 }, /either delta or onHand/],
     [{ retired: "yes" }, /retired must be true or false; got "yes"/],
     [{ availableFrom: "2027-03-01 09:00" }, /availableFrom must be a time with its offset from UTC/],

@@ -69,7 +69,7 @@ export const api = featureApi({
       meaning: "The buyer has fewer units of this line. `available` says how many.",
       facts: { line: integer, ...quantityErrorFields },
       message: ({ line, requested, available }) =>
-        `Line ${line} has ${unitsText(available)} that can still be returned, not ${requested}.`,
+        `Line ${line} has ${unitsText(available)} that can still be returned, not ${requested}. Lines are numbered from 0.`,
     },
     "write-off-too-large": {
       status: 409,

@@ -261,6 +261,9 @@ function unknownPathAdvice(path: string, resource: string, ofDialect: string | u
   return ofDialect && sampleResources.includes(resource) ? `${advice} ${ofDialect}` : advice;
 }
 
+/** An error repeats a path up to this length, which leaves room for a hold's id. */
+const quotedPathMax = 200;
+
 /**
  * Answers a request that matches no route. A browser gets an HTML page if one exists at that path. All other requests
  * get 404.
@@ -273,7 +276,10 @@ export function answerUnknownPath(
 ): void {
   const { method, url = "" } = http.request;
   const advice = unknownPathAdvice(path, resource, dialectAdvice(method, url));
-  const notFound = problem("not-found", `There is nothing at ${describeValue(path)}. ${advice}`);
+  const notFound = problem(
+    "not-found",
+    `There is nothing at ${describeValue(path, quotedPathMax)}. ${advice}`,
+  );
   const isRead = method === "GET" || method === "HEAD";
   if (!isRead || !isBrowser(http)) return respondProblem(http, notFound);
   return void htmlPages()

@@ -151,7 +151,7 @@ export function TryScreen({ state, actions }: ScreenProps): JSX.Element {
         </Step>
         <Step
           title="Kill the leader"
-          hint="A real process, and a real kill -9."
+          hint={dead ? `${dead.name} is down.` : "A real process, and a real kill -9."}
           result={killedIn && electionResult(killedIn, cluster)}
         >
           <ActionButton
