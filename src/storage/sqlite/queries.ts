@@ -11,7 +11,7 @@ import type { Digest } from "../store/port.ts";
 import { recomputeStoreDigest } from "../store/recompute.ts";
 import { type AppendOnlyTable, encodeRange, rowFormats } from "../store/row-ranges.ts";
 import { prepareChangeQuery } from "./change-queries.ts";
-import { keyFinder } from "./indexes/key-finder.ts";
+import { firstUnindexedReply, keyFinder } from "./indexes/key-finder.ts";
 import type { StoredKeys } from "./indexes/known-keys.ts";
 import { loadState, loadWithoutItems, readItemsAfter } from "./load-state.ts";
 import { prepareOrderQueries } from "./order-queries.ts";
@@ -74,7 +74,13 @@ export function prepareQueries(database: Database.Database) {
       }),
     answers: storedRepliesQuery(database),
     keysAfter: idempotencyKeysQuery(database),
-    digest: () => computeDigest(database),
+    digest(): Digest {
+      const digest = computeDigest(database);
+      const lost = firstUnindexedReply(database, digest.position);
+      if (lost === undefined) return digest;
+      const problem = `the index of idempotency keys lacks the request at position ${lost}`;
+      return { ...digest, problems: [...digest.problems, problem] };
+    },
 
     /**
      * Opens a snapshot of the current state. It must be the first call to a dedicated thread, which afterwards runs

@@ -49,6 +49,7 @@ async function assertFindsSameKeys(store: Store, entries: number): Promise<void>
   const expected = await model.answers(keys);
   assert.equal(expected.filter(Boolean).length, 2 * entries);
   assert.deepEqual(await store.answers(keys), expected);
+  assert.deepEqual((await store.digest()).problems, []);
   const through = (history[entries - 1] as RowChanges).counters.position;
   for (const [n, key] of keys.slice(0, history.length).entries()) {
     const filter = { key, after: position(n % 2 === 0 ? 0 : 2 * n + 2), through, limit: 10 };
@@ -90,6 +91,24 @@ test("keys are found before, across and after the upgrade to runs of keys, which
   await assertFindsSameKeys(await append(await scratch.open(), 45, 60), 60);
   assert.deepEqual(inspect(), [6, 60, 30]);
 });
+
+for (const [what, damage] of [
+  ["a run's entries are altered", "UPDATE answer_blocks SET entries = zeroblob(length(entries))"],
+  ["the newest run is lost", "DELETE FROM answer_runs WHERE first = (SELECT max(first) FROM answer_runs)"],
+  ["the frozen index lacks a key", "DELETE FROM answer_keys WHERE position = 7"],
+] as const)
+  test(`the digest names the first reply that its key no longer finds if ${what}`, async (t) => {
+    const scratch = openScratch(t);
+    await (await append(await scratch.open(), 0, 40)).close();
+    new Database(scratch.file).exec(damage).close();
+    const store = await scratch.open();
+    const keys = Array.from({ length: 80 }, (_, n) => keyOf(n));
+    const found = await store.answers(keys);
+    const lost = (await (await modelAfter(40)).answers(keys))[found.indexOf(undefined)];
+    assert.deepEqual((await store.digest()).problems, [
+      `the index of idempotency keys lacks the request at position ${lost?.position}`,
+    ]);
+  });
 
 test("an expired key that is used again after the upgrade gets its newer reply", async (t) => {
   const store = await append(await openScratch(t).open(), 0, 31);
