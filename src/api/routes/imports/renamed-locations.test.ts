@@ -240,6 +240,17 @@ test("a count without a location is told the total, and to use --location", asyn
     );
 });
 
+test("a count without a location is asked about a store that has sold out, whose next count would double it", async (t) => {
+  const world = await startWorldForTest(t, asking);
+  await importSuccessfully(world, bagAt("Shop"));
+  await world.post("/orders", { name: "Bag", quantity: 23, type: "buy" });
+  const file = "sku,quantity\nB1,20";
+  assert.match(await importErrorMessage(world, file, setStockQuery), /--location Shop/);
+  await importSuccessfully(world, file, `${setStockQuery}&location=Shop`);
+  await importSuccessfully(world, counts["a table"]("Shop", 20), setStockQuery);
+  assert.equal((await world.get("/stocks/Bag")).body.data.quantity, 20);
+});
+
 test("rows that differ in an ignored column of stores are told to select it", async (t) => {
   const world = await startWorldForTest(t, asking);
   await importSuccessfully(world, bagAt("Shop"));

@@ -28,21 +28,23 @@ export class RenamedLocationDetector {
 
   /**
    * A row's location is doubtful if the file adds it, or gives the item its first stock there, while the item has stock
-   * at a location that the row omits. What the file says about other items does not matter.
+   * at a location that the row omits. A row that names no location may also mean one that has sold out. What the file
+   * says about other items does not matter.
    */
   recordItem(row: ItemFileRow, item: ItemRow, { delta = 0, stocks = [] }: StockChange): void {
     const counted = rowQuantities(row).map(({ location }) => location);
     const named = new Set([...counted, ...(row.notStockedAt ?? [])]);
     // The stores of such a file replace the units at `default`.
     if (this.#file.shop?.listsAllStores) named.add(defaultLocation);
-    const places = stockByLocation(item).filter((place) => onHand(place) > 0);
+    const lacksLocation = row.quantity !== undefined && !row.namesDefault && this.#file.stores.length === 0;
+    const places = stockByLocation(item).filter((at) => onHand(at) > 0 || (lacksLocation && at.supplied > 0));
     const omitted = places.map(({ location }) => location).filter((name) => !named.has(name));
     if (omitted.length === 0) return;
     const doubtful = counted.filter((name) => {
       const [place, isDefault] = [stockAt(item, name), name === defaultLocation];
       const isChanged = isDefault ? delta > 0 : stocks.some(({ location }) => location === name);
       // A location that has sold out is not new to the item, provided that the file names it.
-      const isKnown = place.supplied > 0 && (!isDefault || row.namesDefault || this.#file.stores.length > 0);
+      const isKnown = place.supplied > 0 && !(isDefault && lacksLocation);
       return this.#isAdded(name) || (isChanged && !isKnown && onHand(place) === 0);
     });
     const before = places.reduce((sum, place) => sum + onHand(place), 0);
@@ -66,7 +68,7 @@ export class RenamedLocationDetector {
         name === defaultLocation
           ? `where the units are: in the file, or for rows without a location as in --location ${quoteForShell(`${omitted[0]}`)}`
           : `which one it is, as in --same-location ${quoteForShell(`${name}=${omitted[0]}`)}`;
-      const problem = `The file ${this.#isAdded(name) ? "adds the location" : "gives items their first stock at"} ${quoteCellText(name)}, and does not name ${listHeadings(omitted)} for items that have stock there. If these are the same units, they count twice. Before importing, say --new-location ${quoteForShell(name)}, or ${alternative}. If the units are already at ${quoteCellText(name)} too, first ${emptyingAdvice(name)}.`;
+      const problem = `The file ${this.#isAdded(name) ? "adds the location" : "gives items their first stock at"} ${quoteCellText(name)}, and does not name ${listHeadings(omitted)} for items that are stocked there. If these are the same units, they count twice. Before importing, say --new-location ${quoteForShell(name)}, or ${alternative}. If the units are already at ${quoteCellText(name)} too, first ${emptyingAdvice(name)}.`;
       return { problem };
     };
     return [names, [...names.map(question), ...items.flatMap(({ total }) => total)]];

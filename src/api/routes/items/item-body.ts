@@ -234,7 +234,7 @@ function itemChangeSchema({ other }: TextSchemas): Reader<ItemChange & WithNote>
     if (onHand === undefined) return missingField("onHand", fields.onHand);
     return expected === undefined
       ? invalid(
-          'onHand needs "expected", so that a sale during the count is not lost; add what the market had when you began: quantity + held + committed',
+          'onHand needs "expected", so that a sale during the count is not lost; add what the location had when you began: quantity (or ownQuantity) + held + committed',
         )
       : { ...edit, count: { onHand, expected } };
   };
