@@ -168,10 +168,13 @@ test("reads are repeated after a lost connection and after 503", async (t) => {
 });
 
 test("an order that gets only 503 replies until its deadline fails as unreachable, and certainly had no effect", async (t) => {
-  // Each reply asks for a 1 s delay. The second delay would end after the 1.5 s deadline, so the call fails without
-  // waiting for it. No request is in flight then, so the outcome is certain.
-  const fault = { kind: "status", status: 503, headers: { "retry-after": "1" } } as const;
-  const { client } = await startClientAndService(t, { fault: () => fault }, { deadlineMs: 1_500 });
+  // The second reply asks for a delay that would end after the deadline, so the call fails without waiting for it. No
+  // request is in flight then, so the outcome is certain.
+  const faults: Fault[] = [
+    { kind: "status", status: 503 },
+    { kind: "status", status: 503, headers: { "retry-after": "30" } },
+  ];
+  const { client } = await startClientAndService(t, { fault: () => faults.shift() }, { deadlineMs: 30_000 });
   await assert.rejects(client.order(sampleOrder), (failure) => {
     assert(failure instanceof ClientFailure);
     assert.equal(failure.code, "unreachable");
@@ -182,11 +185,13 @@ test("an order that gets only 503 replies until its deadline fails as unreachabl
 });
 
 test("an order whose replies are all lost fails at its deadline with `outcome-unknown`, and the error includes its idempotency key", async (t) => {
+  // Only requests advance the client's clock, so the deadline cannot pass before the order has arrived.
   const { client, service } = await startClientAndService(
     t,
     { fault: () => ({ kind: "drop-after" }) },
-    { deadlineMs: 400 },
+    { deadlineMs: 30_000 },
   );
+  t.mock.method(process.hrtime, "bigint", () => BigInt(service.requests.length * 10e9));
   await assert.rejects(client.order(sampleOrder), (failure) => {
     assert(failure instanceof ClientFailure);
     assert.equal(failure.code, "outcome-unknown");
