@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { type TestContext, test } from "node:test";
+import { httpLimits } from "../../../api/http/request/limits.ts";
 import { longTest } from "../../../lib/depth.test-support.ts";
 import { sendRaw, until } from "../testing/fake-world.test-support.ts";
 import { openTestListener, type TestListener } from "../testing/listener.test-support.ts";
@@ -367,4 +368,14 @@ test("an idle HTTP connection is closed on client disconnect, timeout or shutdow
   await once(idle.socket, "end");
   assert.ok([...served.log, ...impatient.log].every((line) => line.startsWith("direct ")));
   for (const { text } of [silent, ending, idle]) assert.doesNotMatch(text(), / 408 /);
+});
+
+test("requests that follow a closing reply cause no reset, which could destroy that reply", async (t) => {
+  t.mock.property(httpLimits as { lingerMs: number }, "lingerMs", 60_000);
+  const served = await startServer(t);
+  const { socket } = await connectClient(served, "/last");
+  await until("the server's half-close", () => socket.readableEnded);
+  // `once` rejects if a write fails. This one is too large to end before a reset arrives.
+  await once(socket.end(rawPost("/pipelined", largeText)), "close");
+  assert.deepEqual(served.log, ["node /last"]);
 });

@@ -299,12 +299,12 @@ export class HttpConnection implements Peer {
       : `keep-alive\r\nKeep-Alive: timeout=${this.#owner.keepAliveMs / 1_000}`;
     socket.write(`${head}${dateHeaderLine()}Connection: ${connection}\r\n\r\n${body}`, encoding);
     if (socket.isPaused()) socket.resume();
-    if (closesConnection) this.#endConnection();
+    if (closesConnection) this.#endConnection({ lingers: false });
     else this.#finishIfAnswered();
   };
 
   #attachToServer(): Duplex {
-    const stream = createSocketStream(this.#socket, this, () => this.#endConnection());
+    const stream = createSocketStream(this.#socket, this, () => this.#endConnection({ lingers: true }));
     this.#stream = stream;
     // Add this listener before attaching the stream, so that it sees each chunk before Node's HTTP parser does.
     stream.on("data", (chunk: Buffer) => this.#beforeParsing(chunk));
@@ -340,7 +340,7 @@ export class HttpConnection implements Peer {
     )
       return;
     const stream = state.kind === "rejected" ? (this.#stream ?? this.#attachToServer()) : this.#stream;
-    if (stream === undefined) this.#endConnection();
+    if (stream === undefined) this.#endConnection({ lingers: false });
     else if (!stream.writable) return;
     else if (state.kind === "rejected") stream.end(state.reply);
     else if (stream.readableLength === 0) stream.push(null);
@@ -348,12 +348,11 @@ export class HttpConnection implements Peer {
 
   /**
    * Closes the connection. Closing a socket while its client still writes causes a TCP reset, which may destroy replies
-   * that the client has not read. So in that case only the sending side is closed first, and the socket lingers (RFC
-   * 9112, section 9.6).
+   * that the client has not read. So with `lingers`, only the sending side is closed first (RFC 9112, section 9.6).
+   * Any reply of Node's server needs that: even after a complete request, a pipelined one may be on its way.
    */
-  #endConnection(): void {
+  #endConnection({ lingers }: { readonly lingers: boolean }): void {
     const socket = this.#socket;
-    const lingers = this.#state.kind === "rejected" || this.#incompleteRequest !== undefined;
     this.#state = { kind: "ended" };
     if (!lingers) {
       // Skip the half-close to save a system call. This matters in a crowded sale, where the server closes the
