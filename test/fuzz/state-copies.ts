@@ -12,7 +12,7 @@ import { OperatingFailure } from "../../src/lib/failure.ts";
 import { equalHash } from "../../src/lib/hash128.ts";
 import { logIndex, term } from "../../src/lib/units.ts";
 import type { RowChanges } from "../../src/market/state/state.ts";
-import { encodeState, readState } from "../../src/market/state/state-codec.ts";
+import { readState } from "../../src/market/state/state-codec.ts";
 import { Scratch } from "../../src/storage/sqlite/scratch.test-support.ts";
 import { openMemoryStore } from "../../src/storage/store/memory-store.ts";
 import type { Store } from "../../src/storage/store/port.ts";
@@ -39,7 +39,7 @@ async function buildSampleSnapshot(): Promise<EncodedSnapshot> {
     orders: await frozen.rows("orders", 0, 1_000_000),
     cancellations: await frozen.rows("cancellations", 0, 1_000_000),
     answers: await frozen.rows("answers", 0, 1_000_000),
-    state: Buffer.concat([...encodeState(schema, frozen.state, 100_000)]),
+    state: Buffer.concat(frozen.stateParts),
   };
 }
 

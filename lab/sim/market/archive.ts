@@ -20,6 +20,7 @@ import { decodeLogEntry, loadRowsForEntries } from "../../../src/storage/store/e
 import { MemoryStore } from "../../../src/storage/store/memory-store.ts";
 import type { Snapshot } from "../../../src/storage/store/port.ts";
 import { type AppendOnlyTable, rowFormats } from "../../../src/storage/store/row-ranges.ts";
+import { snapshotState } from "../../../src/storage/store/snapshot-state.ts";
 import { setArchiverStart } from "../modules/archive.ts";
 import * as clock from "../modules/clock.ts";
 import { setTimeout as sleep } from "../modules/timers-promises.ts";
@@ -87,8 +88,9 @@ export class SimArchive {
     const incoming = await store.beginCopy();
     for (const table of Object.keys(rowFormats) as AppendOnlyTable[])
       await incoming.add(table, await copy.rows(table, 0, Number.POSITIVE_INFINITY));
-    await incoming.install(copy.index, copy.term, copy.state);
-    const market = restoreMarket(copy.state);
+    const state = snapshotState(copy);
+    await incoming.install(copy.index, copy.term, state);
+    const market = restoreMarket(state);
     for (const segment of this.#segmentsAfter(copy)) {
       const { entries } = await decodeSegment(segment, present(this.#stored.get(segment.key), segment.key));
       for (const { index, term, payload } of entries) {

@@ -18,6 +18,7 @@ const {
 const { copyNextRange: copyRange, describeCopying } = await import(
   "../../../src/storage/store/copying.test-support.ts"
 );
+const { snapshotState } = await import("../../../src/storage/store/snapshot-state.ts");
 const { openMemoryStore } = await import("../../../src/storage/store/memory-store.ts");
 const { appendEntryRange: appendRange, sampleRows } = await import(
   "../../../src/storage/store/sample-entries.test-support.ts"
@@ -123,7 +124,7 @@ describe("a store on a simulated disk", () => {
         while (await copyRange(snapshot, copy, 3_000)) {
           resolved = copy.progress;
         }
-        await copy.install(snapshot.index, snapshot.term, snapshot.state);
+        await copy.install(snapshot.index, snapshot.term, snapshotState(snapshot));
         isDone = true;
       })();
       await Promise.race([copying, machine.advanceTime(2 + 2 * boot)]);

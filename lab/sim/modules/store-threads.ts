@@ -15,9 +15,8 @@ import type { OrderNumber, Position } from "../../../src/lib/units.ts";
 import type { RowChanges } from "../../../src/market/state/state.ts";
 import { buildTableFields } from "../../../src/market/state/state.ts";
 import { itemsTable, orderRow } from "../../../src/market/tables/rows.ts";
-import { rowsIn } from "../../../src/market/tables/table.ts";
 import type { ThreadCall, ThreadReport } from "../../../src/storage/sqlite/file/thread-messages.ts";
-import type { ReaderQueries, SnapshotPart } from "../../../src/storage/sqlite/queries.ts";
+import type { ReaderQueries } from "../../../src/storage/sqlite/queries.ts";
 import type { ReaderOptions } from "../../../src/storage/sqlite/reader-worker.ts";
 import { hashToBlob } from "../../../src/storage/sqlite/tables/columns.ts";
 import {
@@ -214,7 +213,7 @@ function decodeAll<Row>(bytes: Uint8Array, read: (reader: ByteReader) => Row): R
 
 function readerCalls(rows: MemoryStore): MaybeAsyncCalls<ReaderQueries> {
   let snapshot: Snapshot | undefined;
-  let unsent: SnapshotPart[] = [];
+  let unsent: Uint8Array[] = [];
   return {
     load: () => rows.load(),
     loadWithoutItems: async () => {
@@ -243,14 +242,12 @@ function readerCalls(rows: MemoryStore): MaybeAsyncCalls<ReaderQueries> {
       return last === undefined ? undefined : { keys, last };
     },
     digest: () => rows.digest(),
-    openSnapshot: async () => {
-      snapshot = await rows.openSnapshot();
-      const { index, term, state } = snapshot;
-      const { definition, counters, sessionAnswers } = state;
-      unsent = schema.tables.map((table) => [table.name, rowsIn(state, table)]);
-      return { index, term, state: { definition, counters, sessionAnswers } };
+    openSnapshot: async (partBytes) => {
+      snapshot = await rows.openSnapshot(partBytes);
+      unsent = [...snapshot.stateParts];
+      return { index: snapshot.index, term: snapshot.term, partCount: unsent.length };
     },
-    snapshotPart: () => unsent.shift(),
+    snapshotPart: () => present(unsent.shift(), "a part of the snapshot"),
     snapshotRows: (table, cursor, maxBytes) =>
       present(snapshot, "an open snapshot").rows(table, cursor, maxBytes),
   };

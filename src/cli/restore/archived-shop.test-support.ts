@@ -23,6 +23,7 @@ import { sampleOrigin as firstOrigin } from "../../storage/backup/backup.test-su
 import { BackupWriter } from "../../storage/backup/backup-writer.ts";
 import type { MarketOrigin } from "../../storage/backup/metadata.ts";
 import { openMemoryStore } from "../../storage/store/memory-store.ts";
+import { snapshotState } from "../../storage/store/snapshot-state.ts";
 import { RestoreProgressReporter } from "./restore-progress.ts";
 import { openSource } from "./restore-source.ts";
 
@@ -87,7 +88,7 @@ export class ArchivedShop {
     await writer.begin();
     for (const table of ["orders", "cancellations", "journal", "answers"] as const)
       await writer.add(table, await snapshot.rows(table, 0, 1e6));
-    await writer.install(snapshot.index, snapshot.term, snapshot.state);
+    await writer.install(snapshot.index, snapshot.term, snapshotState(snapshot));
     await output.finish(snapshot.index);
   }
 

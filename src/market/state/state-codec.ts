@@ -56,14 +56,18 @@ function encodedTablesOf(
   return [itemsTable, sessionsTable, { name: "sessionAnswers", row: answer }, ...known];
 }
 
+export type CountedRows = Iterable<unknown> & { readonly length: number };
+
 /**
  * Encodes a state in chunks of about `partBytes`, whose concatenation is the input of `readState`. The chunks are
- * generated on demand, because encoding a hundred thousand items at once would block the event loop.
+ * generated on demand, because encoding a hundred thousand items at once would block the event loop. With
+ * `rowsOf`, the rows need not be in `state`, nor in memory at once.
  */
 export function* encodeState(
   schema: StateSchema,
   state: MarketState,
   partBytes: number,
+  rowsOf = (table: Pick<Table, "name" | "row">): CountedRows => rowsIn(state, table),
 ): Generator<Uint8Array, void> {
   const writer = new ByteWriter(partBytes + 1_024);
   const { counters } = state;
@@ -75,7 +79,7 @@ export function* encodeState(
   marketDefinition.write(writer, state.definition);
   countersCodec.write(writer, counters);
   for (const table of encodedTablesOf(schema, counters.rules)) {
-    const rows = rowsIn(state, table);
+    const rows = rowsOf(table);
     writer.varint(rows.length);
     for (const row of rows) {
       if (writer.length >= partBytes) yield writer.finish();

@@ -4,8 +4,7 @@ import { present } from "../../lib/assert.ts";
 import { CommandFailure, exitCodes } from "../../lib/command-line/command-failure.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
 import type { ReplicaIdentity } from "../sqlite/file/database.ts";
-import { openFileSnapshot } from "../sqlite/file-snapshot.ts";
-import type { Snapshot } from "../store/port.ts";
+import { type FileSnapshot, openFileSnapshot } from "../sqlite/file-snapshot.ts";
 import { type BackupOutput, BackupWriter } from "./backup-writer.ts";
 import type { BackupContents, MarketOrigin } from "./metadata.ts";
 
@@ -21,9 +20,9 @@ export async function backUpFiles(
   output: BackupOutput,
   signal: AbortSignal,
 ): Promise<BackupContents> {
-  let snapshot: Snapshot | undefined;
+  let snapshot: FileSnapshot | undefined;
   try {
-    snapshot = await openFileSnapshot(directory, identity);
+    snapshot = openFileSnapshot(directory, identity);
     const writer = new BackupWriter(output, origin);
     await writer.begin();
     for (const table of ["orders", "cancellations", "journal", "answers"] as const) {

@@ -3,9 +3,11 @@
 import assert from "node:assert/strict";
 import { open } from "node:fs/promises";
 import { type TestContext, test } from "node:test";
+import { schema } from "../../app/schema.ts";
 import { webhooksTable } from "../../features/webhooks/tables.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
 import { logIndex } from "../../lib/units.ts";
+import { encodeState } from "../../market/state/state-codec.ts";
 import { orderRow } from "../../market/tables/rows.ts";
 import { rowsIn } from "../../market/tables/table.ts";
 import {
@@ -18,6 +20,7 @@ import {
 import { openMemoryStore } from "../store/memory-store.ts";
 import type { Snapshot, Store } from "../store/port.ts";
 import { encodeRange } from "../store/row-ranges.ts";
+import { snapshotState } from "../store/snapshot-state.ts";
 import { backUp, MemoryOutput, sampleOrigin, writeTempBackup } from "./backup.test-support.ts";
 import { fillStore } from "./restore.ts";
 
@@ -95,9 +98,9 @@ function snapshotFailingAfter(frozen: Snapshot, ranges: number): Snapshot {
 
 test("a backup is refused while a new market is still loading its initial items", async (t) => {
   const duringBootstrap = (frozen: Snapshot): Snapshot => {
-    const { definition, ...rest } = frozen.state;
+    const { definition, ...rest } = snapshotState(frozen);
     const state = { ...rest, definition: { ...definition, itemCount: 5_000 } };
-    return { ...frozen, state };
+    return { ...frozen, stateParts: [...encodeState(schema, state, 100)] };
   };
   const sources = [await openSource(t, 1, withAlteredSnapshots(sampleStoreWith(3), duringBootstrap))];
   await assert.rejects(backUp(new MemoryOutput(), sources), /still being created: \d+ of its 5000 items/);

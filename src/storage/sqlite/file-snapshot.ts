@@ -5,18 +5,21 @@
 
 import { existsSync } from "node:fs";
 import { OperatingFailure } from "../../lib/failure.ts";
+import type { MarketState } from "../../market/state/state.ts";
 import type { Snapshot } from "../store/port.ts";
+import { snapshotState, statePartBytes } from "../store/snapshot-state.ts";
 import { storeFile } from "./file/damage.ts";
 import { openFromOtherProcess, type ReplicaIdentity } from "./file/database.ts";
 import { toReadFailure } from "./file/file-failure.ts";
 import { prepareQueries } from "./queries.ts";
-import { assembleSnapshotState } from "./snapshots.ts";
+
+export type FileSnapshot = Omit<Snapshot, "stateParts"> & { readonly state: MarketState };
 
 /**
- * Opens a snapshot of the database in `dir`. Rejects with `OperatingFailure` if the file is missing, is damaged,
+ * Opens a snapshot of the database in `dir`. Throws `OperatingFailure` if the file is missing, is damaged,
  * belongs to another replica, or has no complete state.
  */
-export async function openFileSnapshot(dir: string, identity: ReplicaIdentity): Promise<Snapshot> {
+export function openFileSnapshot(dir: string, identity: ReplicaIdentity): FileSnapshot {
   const file = storeFile(dir);
   if (!existsSync(file)) throw new OperatingFailure("unavailable", `${file} does not exist`);
   const reading = <T>(read: () => T): T => {
@@ -29,8 +32,11 @@ export async function openFileSnapshot(dir: string, identity: ReplicaIdentity): 
   const database = reading(() => openFromOtherProcess(file, identity));
   try {
     const queries = reading(() => prepareQueries(database));
+    const { partCount, ...entry } = reading(() => queries.openSnapshot(statePartBytes));
+    const stateParts = Array.from({ length: partCount }, queries.snapshotPart);
     return {
-      ...(await assembleSnapshotState(reading(queries.openSnapshot), queries.snapshotPart)),
+      ...entry,
+      state: reading(() => snapshotState({ stateParts })),
       rows: async (table, cursor, maxBytes) => reading(() => queries.snapshotRows(table, cursor, maxBytes)),
       close: async () => void database.close(),
     };

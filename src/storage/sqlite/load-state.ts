@@ -43,7 +43,7 @@ export function loadState(database: Database.Database): LoadedState {
  * `restoreMarket`.
  */
 export const loadWithoutItems = (database: Database.Database): LoadedState =>
-  readLoadedState(database, itemsTable);
+  readLoadedState(database, [itemsTable]);
 
 /**
  * Reads the next batch of items with ids above `after`. They are returned encoded (row-ranges.ts), because bytes pass
@@ -54,7 +54,8 @@ export function readItemsAfter(database: Database.Database, after: number): Uint
   return encodeRange(rows, itemsTable.row.write, Number.POSITIVE_INFINITY);
 }
 
-function readLoadedState(database: Database.Database, leftEmpty?: Table): LoadedState {
+/** Reads the state without the rows of the tables in `leftEmpty`, and checks only its counters. */
+export function readLoadedState(database: Database.Database, leftEmpty: readonly Table[] = []): LoadedState {
   const copying = readUnfinishedCopyHash(database) !== undefined;
   const row = readState(database);
   const definition = database.prepare("SELECT definition FROM market").pluck().get() as string | null;
@@ -73,7 +74,7 @@ function readMarketState(
   row: StateColumns,
   definition: string,
   copying: boolean,
-  leftEmpty: Table | undefined,
+  leftEmpty: readonly Table[],
 ): MarketState {
   const state: MarketState = {
     definition: JSON.parse(definition) as MarketDefinition,

@@ -9,6 +9,7 @@ import { itemsTable } from "../../market/tables/rows.ts";
 import { copyWholeSnapshot } from "../store/copying.test-support.ts";
 import { openMemoryStore } from "../store/memory-store.ts";
 import { sampleRows } from "../store/sample-entries.test-support.ts";
+import { snapshotState } from "../store/snapshot-state.ts";
 import { Scratch } from "./scratch.test-support.ts";
 import { threadLimits } from "./store-thread.ts";
 
@@ -58,7 +59,7 @@ describe("a store with very many items", () => {
     assert.equal(market.items.length, itemCount);
     const digest = await store.digest();
     assert.deepEqual([digest.computed, digest.problems], [digest.stored, []]);
-    const { state } = await store.openSnapshot();
+    const state = snapshotState(await store.openSnapshot());
     assert.equal(state.items.length, itemCount);
     assert.deepEqual(state.items.at(-1), (await source.load()).state?.items.at(-1));
     assert.deepEqual(scratch.failures, []);

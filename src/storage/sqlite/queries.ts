@@ -5,15 +5,14 @@ import { schema } from "../../app/schema.ts";
 import { assert, present } from "../../lib/assert.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
 import type { StoredReply } from "../../market/state/reply.ts";
-import type { MarketState } from "../../market/state/state.ts";
-import { rowsIn } from "../../market/tables/table.ts";
+import { encodeState } from "../../market/state/state-codec.ts";
 import type { Digest } from "../store/port.ts";
 import { recomputeStoreDigest } from "../store/recompute.ts";
 import { type AppendOnlyTable, encodeRange, rowFormats } from "../store/row-ranges.ts";
 import { prepareChangeQuery } from "./change-queries.ts";
 import { firstUnindexedReply, keyFinder } from "./indexes/key-finder.ts";
 import type { StoredKeys } from "./indexes/known-keys.ts";
-import { loadState, loadWithoutItems, readItemsAfter } from "./load-state.ts";
+import { loadState, loadWithoutItems, readItemsAfter, readLoadedState } from "./load-state.ts";
 import { prepareOrderQueries } from "./order-queries.ts";
 import { revenueQuery } from "./revenue/revenue-query.ts";
 import {
@@ -23,6 +22,7 @@ import {
   type KeyAnswerColumns,
   keyAnswerFromColumns,
 } from "./tables/columns.ts";
+import { streamTable } from "./tables/described-tables.ts";
 import {
   allOrderStates,
   countersFromColumns,
@@ -35,32 +35,15 @@ import {
 
 export type ReaderQueries = ReturnType<typeof prepareQueries>;
 
-/**
- * How many rows of a snapshot are sent between threads in one message. Receiving that many takes a few milliseconds.
- */
-const rowsPerMessage = 2_000;
-
-/** The part of a snapshot that is sent in one message: a batch of rows from a single table, such as the items. */
-export type SnapshotPart = readonly [table: string, rows: readonly unknown[]];
-
-function* splitStateIntoParts(state: MarketState): Generator<SnapshotPart, undefined> {
-  for (const table of schema.tables) {
-    const rows = rowsIn(state, table);
-    for (let from = 0; from < rows.length; from += rowsPerMessage)
-      yield [table.name, rows.slice(from, from + rowsPerMessage)];
-  }
-}
-
 export function prepareQueries(database: Database.Database) {
   const orders = prepareOrderQueries(database);
-  const load = database.transaction(() => loadState(database));
   let snapshot: StateBounds | undefined;
   const journalRow = database.prepare("SELECT * FROM journal WHERE position = +?");
   const countErasures = database.prepare("SELECT count(*) FROM erasures").pluck();
   let erasures: unknown;
-  let unsent: Generator<SnapshotPart, undefined> | undefined;
+  let unsent: Uint8Array[] = [];
   return {
-    load,
+    load: database.transaction(() => loadState(database)),
     loadWithoutItems: database.transaction(() => loadWithoutItems(database)),
     itemsAfter: (after: number) => readItemsAfter(database, after),
     orders: orders.byFilter,
@@ -86,8 +69,8 @@ export function prepareQueries(database: Database.Database) {
      * Opens a snapshot of the current state. It must be the first call to a dedicated thread, which afterwards runs
      * only `snapshotPart` and `snapshotRows`.
      *
-     * Ordinary tables, such as the items, are read now. They are left out of the result, and `snapshotPart` returns
-     * them in batches, because receiving a million items at once would block the caller's event loop for seconds.
+     * Ordinary tables, such as the items, are encoded now. They are left out of the result, and `snapshotPart` returns
+     * them in parts, because receiving a million items at once would block the caller's event loop.
      *
      * Append-only tables, such as the orders, are read later by `snapshotRows`. The state's counters tell which of
      * their rows belong to the snapshot. Reading them later is safe:
@@ -95,21 +78,20 @@ export function prepareQueries(database: Database.Database) {
      * - Copying another replica's state into this store removes only rows that the copy itself added.
      * - If the file is quarantined, this connection keeps the old file open.
      */
-    openSnapshot() {
+    openSnapshot: database.transaction((partBytes: number) => {
       erasures = countErasures.get();
-      const { index, term, state, copying } = load();
+      const { index, term, state, copying } = readLoadedState(database, schema.tables);
       if (copying || state === undefined) throw noStateFailure(copying);
-      const { definition, counters, sessionAnswers } = state;
-      snapshot = counters;
-      unsent = splitStateIntoParts(state);
-      return { index, term, state: { definition, counters, sessionAnswers } };
-    },
+      snapshot = state.counters;
+      const parts = encodeState(schema, state, partBytes, ({ name }) =>
+        name === "sessionAnswers" ? state.sessionAnswers : streamTable(database, schema.tableNamed(name)),
+      );
+      unsent = [...parts];
+      return { index, term, partCount: unsent.length };
+    }),
 
-    /**
-     * Returns the next batch of the snapshot's rows, or `undefined` after the last. Append-only tables, such as the
-     * orders, are not included: `snapshotRows` reads those.
-     */
-    snapshotPart: (): SnapshotPart | undefined => unsent?.next().value,
+    /** Returns the next of the snapshot's `stateParts`. */
+    snapshotPart: (): Uint8Array => present(unsent.shift(), "a part of the snapshot"),
 
     /** Reads a range of the snapshot's rows (see `Snapshot` in port.ts). */
     snapshotRows<Table extends AppendOnlyTable>(table: Table, cursor: number, maxBytes: number): Uint8Array {

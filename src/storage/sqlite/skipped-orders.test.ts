@@ -9,6 +9,7 @@ import { itemId, logIndex, orderNumber, position, term } from "../../lib/units.t
 import { findAllChanges, findAllOrders } from "../store/all-pages.test-support.ts";
 import { openMemoryStore } from "../store/memory-store.ts";
 import type { Store } from "../store/port.ts";
+import { snapshotState } from "../store/snapshot-state.ts";
 import { openSqliteStore } from "./open-sqlite-store.ts";
 
 test("a gap in the order numbers does not disturb look-ups, lists, reports or copying the store", async (t) => {
@@ -75,7 +76,7 @@ test("a gap in the order numbers does not disturb look-ups, lists, reports or co
   for (const _ of rows.orders)
     await copy.add("orders", await snapshot.rows("orders", copy.progress.orders, 1));
   await copy.add("answers", await snapshot.rows("answers", 0, 1e6));
-  await copy.install(snapshot.index, snapshot.term, snapshot.state);
+  await copy.install(snapshot.index, snapshot.term, snapshotState(snapshot));
   await snapshot.close();
   await check(copied);
 });

@@ -4,8 +4,9 @@ import { afterEach, beforeEach, describe, it } from "node:test";
 import Database from "better-sqlite3";
 import { openMemoryStore } from "../store/memory-store.ts";
 import { appendEntryRange, sampleRows } from "../store/sample-entries.test-support.ts";
-import { prepareQueries } from "./queries.ts";
-import { createFilledDatabase, failsWith, Scratch } from "./scratch.test-support.ts";
+import { snapshotState } from "../store/snapshot-state.ts";
+import { openFileSnapshot } from "./file-snapshot.ts";
+import { createFilledDatabase, failsWith, Scratch, sampleIdentity } from "./scratch.test-support.ts";
 
 describe("snapshots of the SQLite store", () => {
   const scratch = new Scratch();
@@ -75,7 +76,7 @@ describe("snapshots of the SQLite store", () => {
     assert.deepEqual(await snapshot.rows("answers", 0, all), await expected.rows("answers", 0, all));
   });
 
-  it("a snapshot's items are sent between threads in parts of 2,000, so that the event loop is not blocked", async () => {
+  it("a snapshot's items are sent between threads in parts of limited size, so that the event loop is not blocked", async () => {
     await createFilledDatabase(scratch, 20);
     const count = 5_000;
     const database = new Database(scratch.file);
@@ -85,18 +86,23 @@ describe("snapshots of the SQLite store", () => {
       INSERT INTO items SELECT id, 'Item ' || id, 'Title ' || id, NULL, 1, 1, 0, 1, 1 FROM ids;
       UPDATE state SET next_item = ${count + 1}`,
     );
-    const queries = prepareQueries(database);
-    assert.ok(!("items" in queries.openSnapshot().state));
-    const parts = Array.from({ length: 4 }, () => queries.snapshotPart()).map((part) =>
-      part?.[0] === "items" ? part[1].length : 0,
-    );
-    assert.deepEqual(parts, [2_000, 2_000, 1_000, 0]);
     database.close();
-    const { state } = await (await scratch.open()).openSnapshot();
+    const snapshot = await (await scratch.open()).openSnapshot(10_000);
+    assert.ok(snapshot.stateParts.every(({ length }) => length < 10_500));
+    const state = snapshotState(snapshot);
     assert.deepEqual(
       state.items.map(({ id }) => id),
       Array.from({ length: count }, (_, i) => i + 1),
     );
+  });
+
+  it("whoever decodes a snapshot refuses tables that contradict each other", async () => {
+    await createFilledDatabase(scratch, 20);
+    const store = await scratch.open();
+    new Database(scratch.file).exec("UPDATE items SET name = 'Lamp'").close();
+    const snapshot = await store.openSnapshot();
+    assert.throws(() => snapshotState(snapshot), /two items have the same name/);
+    assert.throws(() => openFileSnapshot(scratch.dir, sampleIdentity), /is damaged.*the same name/);
   });
 
   it("closing the store closes its open snapshots", async () => {

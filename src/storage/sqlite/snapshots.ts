@@ -7,12 +7,8 @@
  * tell whether its reader is slow or gone.
  */
 
-import { schema } from "../../app/schema.ts";
 import { unavailableFailure } from "../../lib/failure.ts";
-import type { MarketState } from "../../market/state/state.ts";
-import { rowsByTableName } from "../../market/tables/table.ts";
 import type { Snapshot } from "../store/port.ts";
-import type { ReaderQueries, SnapshotPart } from "./queries.ts";
 import type { ReadThread } from "./store-thread.ts";
 
 /**
@@ -42,7 +38,7 @@ export class SnapshotPool {
   }
 
   /** Opens a snapshot of the database, after waiting for `flushed()` to write the buffered rows. */
-  async open(flushed: () => Promise<void>): Promise<Snapshot> {
+  async open(flushed: () => Promise<void>, partBytes: number): Promise<Snapshot> {
     if (this.#openCount >= snapshotsMax) await this.#closeLongestIdle();
     if (this.#openCount >= snapshotsMax)
       throw unavailableFailure(`${snapshotsMax} snapshots are open already; try again later`);
@@ -52,12 +48,11 @@ export class SnapshotPool {
       await flushed();
       if (this.#closed) throw unavailableFailure("the store is closed");
       thread = this.#startThread();
-      const reader = thread;
-      const state = await assembleSnapshotState(await reader.call("openSnapshot"), () =>
-        reader.call("snapshotPart"),
-      );
+      const { partCount, ...entry } = await thread.call("openSnapshot", partBytes);
+      const stateParts: Uint8Array[] = [];
+      while (stateParts.length < partCount) stateParts.push(await thread.call("snapshotPart"));
       if (this.#closed) throw unavailableFailure("the store is closed");
-      return this.#registerSnapshot(thread, state);
+      return this.#registerSnapshot(thread, { ...entry, stateParts });
     } catch (error) {
       await thread?.close();
       this.#openCount--;
@@ -65,7 +60,7 @@ export class SnapshotPool {
     }
   }
 
-  #registerSnapshot(thread: ReadThread, state: Pick<Snapshot, "index" | "term" | "state">): Snapshot {
+  #registerSnapshot(thread: ReadThread, state: Pick<Snapshot, "index" | "term" | "stateParts">): Snapshot {
     let closeReason = "";
     let closing: Promise<void> | undefined;
     const snapshot: PooledSnapshot = {
@@ -110,18 +105,4 @@ export class SnapshotPool {
     this.#closed = true;
     await Promise.all([...this.#snapshots].map((snapshot) => snapshot.close("the snapshot is closed")));
   }
-}
-
-/**
- * Assembles a snapshot's complete state from the result of `openSnapshot` and all the parts that `nextPart` returns
- * (see queries.ts).
- */
-export async function assembleSnapshotState(
-  { index, term, state }: ReturnType<ReaderQueries["openSnapshot"]>,
-  nextPart: () => SnapshotPart | undefined | Promise<SnapshotPart | undefined>,
-): Promise<Pick<Snapshot, "index" | "term" | "state">> {
-  const tables = rowsByTableName(schema.tables, () => []) as Readonly<Record<string, unknown[]>>;
-  for (let part = await nextPart(); part !== undefined; part = await nextPart())
-    tables[part[0]]?.push(...part[1]);
-  return { index, term, state: { ...tables, ...state } as MarketState };
 }

@@ -41,6 +41,7 @@ import type {
   Store,
 } from "../store/port.ts";
 import { encodeRange } from "../store/row-ranges.ts";
+import { statePartBytes } from "../store/snapshot-state.ts";
 import { AsyncMutex } from "./async-mutex.ts";
 import { markDamaged, StoreDamage, storeFile } from "./file/damage.ts";
 import type { DirectoryLock } from "./file/directory-lock.ts";
@@ -435,9 +436,9 @@ export class SqliteStore implements Store {
    * Opens a snapshot. At most two can be open, and an idle one may be closed to make room (see `snapshots.ts`). Rejects
    * with `OperatingFailure("unavailable")` at that limit, or while the disk is full.
    */
-  async openSnapshot(): Promise<Snapshot> {
+  async openSnapshot(partBytes = statePartBytes): Promise<Snapshot> {
     if (this.#isDiskFull) throw unavailableFailure("the disk is full");
-    return this.#snapshots.open(() => this.flush());
+    return this.#snapshots.open(() => this.flush(), partBytes);
   }
 
   /**

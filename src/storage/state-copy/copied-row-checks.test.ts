@@ -11,11 +11,12 @@ import {
   encodeRange,
   rowFormats,
 } from "../store/row-ranges.ts";
+import { snapshotState } from "../store/snapshot-state.ts";
 import { checkRange } from "./copied-row-checks.ts";
 import { sampleStoreWith } from "./copy.test-support.ts";
 
 const sampleSnapshot = await sampleStoreWith(40).openSnapshot();
-const { state } = sampleSnapshot;
+const state = snapshotState(sampleSnapshot);
 const { counters } = state;
 
 async function readSnapshotRows<Table extends AppendOnlyTable>(

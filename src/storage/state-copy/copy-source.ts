@@ -2,11 +2,10 @@
  * The server side of a state copy. It sends a snapshot of this replica's store, at one log index, to a *copier*
  * (another replica, or a backup), while this replica keeps working.
  *
- * Only items and sessions are encoded here. The store reads and encodes the append-only rows, without delaying answers
- * to clients. Each part is produced on request, so a slow copier costs only the snapshot that stays open for it.
+ * The store reads and encodes all rows, without delaying answers to clients. Each part is sent on request, so a slow
+ * copier costs only the snapshot that stays open for it.
  */
 
-import { schema } from "../../app/schema.ts";
 import { present, unreachable } from "../../lib/assert.ts";
 import { type ByteReader, DecodeError } from "../../lib/bytes.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
@@ -14,19 +13,15 @@ import type { Connection } from "../../lib/net/connection.ts";
 import { readMessage } from "../../lib/net/frame.ts";
 import type { ConnectionHandler } from "../../lib/net/listener.ts";
 import type { LogIndex } from "../../lib/units.ts";
-import { encodeState } from "../../market/state/state-codec.ts";
 import { type CopyReply, type CopyRequest, copyReplies, copyRequests } from "../../protocol/copy.ts";
 import type { Snapshot, Store } from "../store/port.ts";
 import type { AppendOnlyTable } from "../store/row-ranges.ts";
+import { statePartBytes } from "../store/snapshot-state.ts";
 
 export const copySourceLimits = {
   /** The maximum number of concurrent copies from one replica. Further ones are refused. */
   copies: 2,
-  /**
-   * The approximate size of one part of the state as it is sent. The market's definition is always sent in one part,
-   * however large it is.
-   */
-  partBytes: 1024 * 1024,
+  partBytes: statePartBytes,
   /**
    * The approximate size of one reply with rows of an append-only table. A reply has at least one row, if any is left.
    */
@@ -92,9 +87,8 @@ class CopyClientHandler implements ConnectionHandler {
   #answering = false;
   #closed = false;
   #snapshot: Snapshot | undefined;
-  #stateParts: Generator<Uint8Array, void> | undefined;
-  /** The next part of the state to send; `undefined` once all are sent. */
-  #nextPart: Uint8Array | undefined;
+  /** The parts of the snapshot's state that are still to be sent. */
+  #unsentParts: Uint8Array[] = [];
 
   constructor(connection: Connection, options: Required<CopySourceOptions>, admit: () => boolean) {
     this.#connection = connection;
@@ -145,8 +139,8 @@ class CopyClientHandler implements ConnectionHandler {
   #isExpected(request: CopyRequest): boolean {
     if (request.kind === "rules" || request.kind === "archived") return true;
     if (request.kind === "begin") return this.#phase === "new";
-    if (request.kind === "more") return this.#nextPart !== undefined;
-    return this.#phase === "copying" && this.#nextPart === undefined;
+    if (request.kind === "more") return this.#unsentParts.length > 0;
+    return this.#phase === "copying" && this.#unsentParts.length === 0;
   }
 
   async #computeAnswer(request: CopyRequest): Promise<CopyReply> {
@@ -178,9 +172,8 @@ class CopyClientHandler implements ConnectionHandler {
     await store.flush();
     if (store.flushed < atLeast) return refused;
     // This call rejects if the store is empty, or is itself receiving a copy from another replica.
-    this.#snapshot = await store.openSnapshot();
-    this.#stateParts = encodeState(schema, this.#snapshot.state, this.#options.partBytes);
-    this.#nextPart = this.#stateParts.next().value ?? undefined;
+    this.#snapshot = await store.openSnapshot(this.#options.partBytes);
+    this.#unsentParts = [...this.#snapshot.stateParts];
     this.#phase = "copying";
     return this.#nextStateReply();
   }
@@ -194,9 +187,8 @@ class CopyClientHandler implements ConnectionHandler {
 
   #nextStateReply(): CopyReply {
     const { index, term } = this.#requireSnapshot();
-    const bytes = present(this.#nextPart, "a part of the state");
-    this.#nextPart = this.#stateParts?.next().value ?? undefined;
-    return { kind: "state", index, term, more: this.#nextPart !== undefined, bytes };
+    const bytes = present(this.#unsentParts.shift(), "a part of the state");
+    return { kind: "state", index, term, more: this.#unsentParts.length > 0, bytes };
   }
 
   #requireSnapshot(): Snapshot {
@@ -220,8 +212,7 @@ class CopyClientHandler implements ConnectionHandler {
     this.#phase = "over";
     const closing = this.#snapshot === undefined ? Promise.resolve() : this.#snapshot.close();
     this.#snapshot = undefined;
-    this.#stateParts = undefined;
-    this.#nextPart = undefined;
+    this.#unsentParts = [];
     void closing.then(this.#released.resolve);
   }
 }

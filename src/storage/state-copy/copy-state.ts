@@ -7,20 +7,20 @@
  */
 
 import { setTimeout } from "node:timers/promises";
-import { rulesOf, schema } from "../../app/schema.ts";
-import { ByteReader, DecodeError } from "../../lib/bytes.ts";
+import { rulesOf } from "../../app/schema.ts";
+import { DecodeError } from "../../lib/bytes.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
 import type { ServiceAddress } from "../../lib/net/address.ts";
 import { integerBetween, type Random } from "../../lib/random.ts";
 import { type LogIndex, logIndex, type Term } from "../../lib/units.ts";
 import type { MarketState } from "../../market/state/state.ts";
-import { readState } from "../../market/state/state-codec.ts";
 import { skippedOrdersTable } from "../../market/tables/skipped-orders.ts";
 import { rowsIn } from "../../market/tables/table.ts";
 import type { Hello } from "../../protocol/hello.ts";
 import type { ProcessEvent } from "../../protocol/process.ts";
 import type { IncomingCopy, Store } from "../store/port.ts";
 import type { AppendOnlyTable } from "../store/row-ranges.ts";
+import { snapshotState } from "../store/snapshot-state.ts";
 import { checkRange } from "./copied-row-checks.ts";
 import { type Answer, answerTimeoutMs, CopyClient, SourceFailed } from "./copy-client.ts";
 
@@ -203,12 +203,7 @@ async function fetchState(link: CopyClient, first: Answer<"state">): Promise<Cop
       );
     more = part.more;
   }
-  const state = decodeFromSource(() => {
-    const reader = new ByteReader(Buffer.concat(parts, bytes));
-    const read = readState(schema, reader);
-    reader.end();
-    return read;
-  });
+  const state = decodeFromSource(() => snapshotState({ stateParts: parts }));
   return { index: first.index, term: first.term, state };
 }
 

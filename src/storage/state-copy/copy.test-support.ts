@@ -67,7 +67,7 @@ export function withAlteredSnapshots(
     get flushed() {
       return store.flushed;
     },
-    openSnapshot: async () => change(await store.openSnapshot()),
+    openSnapshot: async (partBytes) => change(await store.openSnapshot(partBytes)),
   };
 }
 

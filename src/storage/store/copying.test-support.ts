@@ -26,6 +26,7 @@ import {
   readRange,
 } from "./row-ranges.ts";
 import { sampleEntries, sampleKey } from "./sample-entries.test-support.ts";
+import { snapshotState } from "./snapshot-state.ts";
 
 /** The size of one range of copied rows. It is small in these tests, so that copying a state takes many ranges. */
 const rangeBytes = 2_000;
@@ -68,7 +69,7 @@ export async function copyWholeSnapshot(
 ): Promise<number> {
   let ranges = 0;
   while (await copyNextRange(snapshot, copy, bytes)) ranges++;
-  await copy.install(snapshot.index, snapshot.term, snapshot.state);
+  await copy.install(snapshot.index, snapshot.term, snapshotState(snapshot));
   return ranges;
 }
 
@@ -108,7 +109,7 @@ export function describeCopying(name: string, subject: StoreUnderTest): void {
       appendSampleEntries(entries, logIndex(120), 100, [store]);
       await store.flush();
       assert.deepEqual([snapshot.index, snapshot.term], [120, 4]);
-      assert.deepEqual(sortedState(snapshot.state), sortedState(expected.state));
+      assert.deepEqual(sortedState(snapshotState(snapshot)), sortedState(snapshotState(expected)));
       for (const [table, least] of [
         ["orders", 300],
         ["cancellations", 30],
@@ -124,7 +125,7 @@ export function describeCopying(name: string, subject: StoreUnderTest): void {
     it("a read from a snapshot returns at least one row however small the byte limit, and none after the last row", async () => {
       appendSampleEntries(entries, logIndex(0), 50, [store]);
       const snapshot = await store.openSnapshot();
-      const { nextOrder, position: last } = snapshot.state.counters;
+      const { nextOrder, position: last } = snapshotState(snapshot).counters;
       for (const table of appendOnlyTables) {
         assert.equal((await snapshot.rows(table, 3, 1))[0], 1);
         const end = table === "orders" ? nextOrder : last;
@@ -218,7 +219,7 @@ export function describeCopying(name: string, subject: StoreUnderTest): void {
         if (table === "cancellations")
           await assert.rejects(copy.add(table, duplicateCancellation(range)), wrong);
       }
-      await assert.rejects(copy.install(snapshot.index, snapshot.term, snapshot.state), wrong);
+      await assert.rejects(copy.install(snapshot.index, snapshot.term, snapshotState(snapshot)), wrong);
       await copyWholeSnapshot(snapshot, copy);
       await assertSame();
     });
@@ -230,7 +231,7 @@ export function describeCopying(name: string, subject: StoreUnderTest): void {
       const copy = await store.beginCopy();
       const before = copy.progress;
       while (await copyNextRange(snapshot, copy));
-      const { state } = snapshot;
+      const state = snapshotState(snapshot);
       const items = state.items.map((item, i) => (i === 0 ? { ...item, title: "another" } : item));
       await assert.rejects(
         copy.install(snapshot.index, snapshot.term, { ...state, items }),
@@ -253,7 +254,7 @@ export function describeCopying(name: string, subject: StoreUnderTest): void {
       const copy = await store.beginCopy();
       while (await copyNextRange(newer, copy));
       await assert.rejects(
-        copy.install(older.index, older.term, older.state),
+        copy.install(older.index, older.term, snapshotState(older)),
         failsWith("wrong-data", /the copied market state was rejected/),
       );
       await copyWholeSnapshot(wanted, copy);
@@ -279,7 +280,7 @@ export function describeCopying(name: string, subject: StoreUnderTest): void {
         let more = true;
         for (let range = 0; range <= round && more; range++) more = await copyNextRange(snapshot, copy);
         if (!more) {
-          await copy.install(snapshot.index, snapshot.term, snapshot.state);
+          await copy.install(snapshot.index, snapshot.term, snapshotState(snapshot));
           assert.ok(round > 3, "the copy broke off several times");
           break;
         }

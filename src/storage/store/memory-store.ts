@@ -40,6 +40,7 @@ import { findOrder, orderIndex } from "../../market/state/order-numbers.ts";
 import type { StoredReply } from "../../market/state/reply.ts";
 import type { MarketState, RowChanges } from "../../market/state/state.ts";
 import { buildTableFields } from "../../market/state/state.ts";
+import { encodeState } from "../../market/state/state-codec.ts";
 import { KeyedRows } from "../../market/tables/keyed-rows.ts";
 import type { CancellationRow, OrderRow, OrderState, ReturnRow } from "../../market/tables/rows.ts";
 import { itemsTable } from "../../market/tables/rows.ts";
@@ -67,6 +68,7 @@ import {
   readRange,
   rowFormats,
 } from "./row-ranges.ts";
+import { statePartBytes } from "./snapshot-state.ts";
 
 /**
  * The most orders that are examined for one page of results. It is small, so that lists in the simulator take several
@@ -286,7 +288,7 @@ export class MemoryStore implements Store {
     return this.#rows.answers.filter((answer) => answer.position > position);
   }
 
-  async openSnapshot(): Promise<Snapshot> {
+  async openSnapshot(partBytes = statePartBytes): Promise<Snapshot> {
     this.#assertHasState();
     const { orders, cancellations, journal, answers } = this.#rows;
     const tables: AppendOnlyTableRows = {
@@ -304,7 +306,7 @@ export class MemoryStore implements Store {
     return {
       index: this.#index,
       term: this.#term,
-      state: present(this.#currentState(), "the state"),
+      stateParts: [...encodeState(schema, present(this.#currentState(), "the state"), partBytes)],
       rows: async (table, cursor, maxBytes) => range(table, cursor, maxBytes),
       close: async () => {},
     };

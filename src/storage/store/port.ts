@@ -41,12 +41,16 @@ export interface LoadedState {
 
 /**
  * A view of the whole state at one log index. Another replica or a backup can copy it while this store keeps accepting
- * writes. `state` has the small tables. The large, append-only tables are read in ranges (row-ranges.ts).
+ * writes. The large, append-only tables are read in ranges (row-ranges.ts).
  */
 export interface Snapshot {
   readonly index: LogIndex;
   readonly term: Term;
-  readonly state: MarketState;
+  /**
+   * The other tables, encoded and not yet validated (snapshot-state.ts). After a long sale they have a million rows,
+   * which as objects would double the replica's memory.
+   */
+  readonly stateParts: readonly Uint8Array[];
   /**
    * Reads the next rows of an append-only table, starting at `cursor` (see row-ranges.ts). The encoded result has about
    * `maxBytes` bytes, but always at least one row, unless no rows are left.
@@ -224,9 +228,9 @@ export interface Store {
    * Open a snapshot that includes everything appended before the call. The caller must close it. Rejects with
    * `OperatingFailure("unavailable")` if the store is empty, is itself being copied into, or has too many open
    * snapshots. A snapshot that has been idle for long may be closed to make room for another; its methods then
-   * reject with `unavailable`.
+   * reject with `unavailable`. `partBytes` is the approximate size of each of its `stateParts`.
    */
-  openSnapshot(): Promise<Snapshot>;
+  openSnapshot(partBytes?: number): Promise<Snapshot>;
 
   /**
    * Begin copying another replica's state, or resume an interrupted copy. Nothing may be appended until it is

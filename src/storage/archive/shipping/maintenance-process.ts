@@ -11,6 +11,9 @@ import type { ArchiveConfig, ArchiveSurvey } from "../../../protocol/archive.ts"
 import { ArchiveFailure } from "../objects/objects.ts";
 import type { MaintenanceRun } from "./maintenance-schedule.ts";
 
+/** By default V8 lets garbage grow to several times the decoded state, while the replicas need that memory. */
+const nodeFlags = ["--no-warnings", "--max-semi-space-size=16", "--heap-growing-percent=50"];
+
 /**
  * Runs maintenance in a child process. The child exits when its standard input closes: when `stopped` is aborted, or
  * this process is killed.
@@ -24,7 +27,7 @@ export async function runMaintenanceProcess(
   const flags = { archive: location, "archive-keep": keepDays, through, surveyor, data };
   const words = Object.entries(flags).flatMap(([name, value]) => [`--${name}`, `${value}`]);
   const env = { ...process.env, ARCHIVE_LAST_SEGMENT: lastSegment?.key ?? "" };
-  const child = spawn(process.execPath, ["--no-warnings", entry, "archive-upkeep", ...words], { env });
+  const child = spawn(process.execPath, [...nodeFlags, entry, "archive-upkeep", ...words], { env });
   const stop = (): unknown => child.stdin?.end();
   const reported = (line: string): void => {
     try {

@@ -21,6 +21,7 @@ import { type BackupOutput, BackupWriter } from "../../backup/backup-writer.ts";
 import type { MarketOrigin } from "../../backup/metadata.ts";
 import { openMemoryStore } from "../../store/memory-store.ts";
 import { sampleDefinition, sampleKey } from "../../store/sample-entries.test-support.ts";
+import { snapshotState } from "../../store/snapshot-state.ts";
 import type { ReadStoredLog } from "../comparison/compare-log.ts";
 import { maintainArchive } from "../maintenance/maintain-archive.ts";
 import { MemoryObjects } from "../objects/objects.test-support.ts";
@@ -117,7 +118,7 @@ export class ForkingShop {
     await writer.begin();
     for (const table of ["orders", "cancellations", "journal", "answers"] as const)
       await writer.add(table, await snapshot.rows(table, 0, 1e6));
-    await writer.install(snapshot.index, snapshot.term, snapshot.state);
+    await writer.install(snapshot.index, snapshot.term, snapshotState(snapshot));
     return snapshot;
   };
 

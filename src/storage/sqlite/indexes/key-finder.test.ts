@@ -10,6 +10,7 @@ import { allocationsSince } from "../../../market/versions.ts";
 import { copyNextRange, copyWholeSnapshot } from "../../store/copying.test-support.ts";
 import { openMemoryStore } from "../../store/memory-store.ts";
 import type { Store } from "../../store/port.ts";
+import { snapshotState } from "../../store/snapshot-state.ts";
 import { Scratch } from "../scratch.test-support.ts";
 
 /** Many keys share the words that the indexes store, and half of those words are negative as signed integers. */
@@ -59,7 +60,7 @@ async function assertFindsSameKeys(store: Store, entries: number): Promise<void>
 
 async function beginCopy(store: Store, entries: number) {
   const snapshot = await (await modelAfter(entries)).openSnapshot();
-  return [snapshot, await store.beginCopy(snapshot.state.counters.rules)] as const;
+  return [snapshot, await store.beginCopy(snapshotState(snapshot).counters.rules)] as const;
 }
 
 function openScratch(t: TestContext): Scratch {
@@ -127,8 +128,11 @@ test("keys of a copy that was discarded after the upgrade are not found, and tho
   while (await copyNextRange(...first, 300));
   const [snapshot, copy] = await beginCopy(store, 50);
   while (await copyNextRange(snapshot, copy, 300));
-  const counters = { ...snapshot.state.counters, hash: keyOf(1) };
-  await assert.rejects(copy.install(snapshot.index, snapshot.term, { ...snapshot.state, counters }), /hash/);
+  const counters = { ...snapshotState(snapshot).counters, hash: keyOf(1) };
+  await assert.rejects(
+    copy.install(snapshot.index, snapshot.term, { ...snapshotState(snapshot), counters }),
+    /hash/,
+  );
   assert.deepEqual(await store.answers([keyOf(30), keyOf(90)]), [undefined, undefined]);
   await copyWholeSnapshot(...(await beginCopy(store, 40)), 300);
   await assertFindsSameKeys(store, 40);

@@ -76,7 +76,7 @@ const items = [
   { name: "Ticket", priceMinor: 5, quantity: 9_000 },
   { name: "Set", priceMinor: 5, quantity: 9_000 },
 ];
-applyEntry({ kind: "found", rules: integritySince, definition: { ...goods, items } });
+applyEntry({ kind: "found", rules: integritySince, definition: { ...goods, maxQuantity: 1_000_000, items } });
 applyEntry({
   kind: "edit-item",
   id: nextRequestId(),
@@ -216,7 +216,7 @@ test("a search for a customer's changes skips over the unused log positions that
   const lines = [named("Ticket", 1)];
   const hold = { kind: "hold", shape: "single", lines, ticks: 9, ticksMax: 9, unitsMax: 9 } as const;
   const commands: Command[] = [
-    { kind: "found", rules: correctionsSince, definition: { ...goods, items } },
+    { kind: "found", rules: correctionsSince, definition: { ...goods, maxQuantity: 1_000_000, items } },
     { ...order(nextRequestId(), "buy", ...lines), customer: "Bob" } as Command,
     { ...hold, id: nextRequestId(), hold: [1, 0, 0, 1], customer: "Bob" },
     { kind: "open-session" },

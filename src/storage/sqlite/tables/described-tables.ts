@@ -6,6 +6,7 @@
 import type Database from "better-sqlite3";
 import { assert, present } from "../../../lib/assert.ts";
 import type { AnyFields, Codec } from "../../../lib/codec.ts";
+import type { CountedRows } from "../../../market/state/state-codec.ts";
 import type { KeyPrefix } from "../../../market/tables/keyed-rows.ts";
 import type { KeyPart, Table } from "../../../market/tables/table.ts";
 import { keyOf } from "../../../market/tables/table.ts";
@@ -207,6 +208,12 @@ export function tableWriter(database: Database.Database, table: Table): TableWri
 interface KeyRange {
   readonly after: number;
   readonly limit: number;
+}
+
+/** Counts a table's rows, and reads them only when they are iterated. Do both in one transaction. */
+export function streamTable(database: Database.Database, table: Table): CountedRows {
+  const count = database.prepare(`SELECT count(*) FROM ${quoteIdentifier(table.name)}`).pluck();
+  return Object.assign(readTable(database, table), { length: Number(count.get()) });
 }
 
 /**

@@ -119,13 +119,15 @@ export function countersFromColumns(row: StateColumns): Counters {
 
 /**
  * Reads the mutable part of the market's state: the tables that features declare, and the stored replies of front-end
- * sessions. If `leftEmpty` is given, that table is not read, and is returned without rows.
+ * sessions. The tables in `leftEmpty` are not read, and are returned without rows.
  */
 export function readStateRows(
   database: Database.Database,
-  leftEmpty?: Table,
+  leftEmpty: readonly Table[] = [],
 ): Omit<MarketState, "definition" | "counters"> {
-  const tables = buildTableFields(schema, (table) => (table === leftEmpty ? [] : readTable(database, table)));
+  const tables = buildTableFields(schema, (table) =>
+    leftEmpty.includes(table) ? [] : readTable(database, table),
+  );
   return { ...tables, sessionAnswers: [...readSessionAnswers(database)] };
 }
 
