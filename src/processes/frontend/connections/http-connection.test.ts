@@ -379,3 +379,19 @@ test("requests that follow a closing reply cause no reset, which could destroy t
   await once(socket.end(rawPost("/pipelined", largeText)), "close");
   assert.deepEqual(served.log, ["node /last"]);
 });
+
+test("connections that time out together are rejected over several turns of the event loop", async (t) => {
+  let [nowMs, turn] = [0, 0];
+  const handlers = { answer: () => assert.fail(), now: () => nowMs };
+  const { port, requests } = await openTestListener(t, handlers, { headersTimeoutMs: 500 });
+  const sockets = Array.from({ length: 100 }, () => connect(port, "127.0.0.1"));
+  for (const socket of sockets) socket.write("GET /");
+  await until("all requests to begin", () => requests() === sockets.length);
+  const turns = sockets.map(async (socket) => {
+    assert.match(String(await once(socket, "data")), /^HTTP\/1.1 408/);
+    setImmediate(() => turn++);
+    return turn;
+  });
+  nowMs = 501;
+  assert.ok(new Set(await Promise.all(turns)).size > 2);
+});

@@ -6,6 +6,7 @@
 import { createServer as createHttpServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { createServer, type Server, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
+import { setTimeout as sleep } from "node:timers/promises";
 import { announcesBody } from "../../../api/http/request/http-context.ts";
 import { httpLimits } from "../../../api/http/request/limits.ts";
 import { type Problem, problem } from "../../../api/http/request/problem.ts";
@@ -53,6 +54,9 @@ export interface ListenerOptions {
   refuse(request: IncomingMessage, response: ServerResponse, why: Problem): void;
   now(): number;
 }
+
+/** Rejecting thousands of overdue connections in one turn of the event loop would stop orders for 200 ms. */
+const timeoutsPerTurn = 8;
 
 const tooManyConnections = problem(
   "unavailable",
@@ -167,10 +171,15 @@ export async function openHttpListener(options: ListenerOptions): Promise<HttpLi
   const port = await listen(server, options.address);
   // Enforce the request timeouts here: Node's server checks its own `headersTimeout` and `requestTimeout` only if it
   // listens on a port itself.
-  const timer = setInterval(() => {
-    for (const connection of open)
-      if (connection.isOverdue(headersTimeoutMs, requestTimeoutMs)) connection.reject(timeoutReply);
-  }, headersTimeoutMs / 5).unref();
+  const rejectOverdue = async (): Promise<void> => {
+    let rejected = 0;
+    for (const connection of open) {
+      if (!connection.isOverdue(headersTimeoutMs, requestTimeoutMs)) continue;
+      connection.reject(timeoutReply);
+      if (++rejected % timeoutsPerTurn === 0) await sleep(1);
+    }
+  };
+  const timer = setInterval(() => void rejectOverdue(), headersTimeoutMs / 5).unref();
   return {
     port,
     adopt: accept,
