@@ -91,7 +91,11 @@ export const processSubcommands = {
   }),
   check: subcommand({
     summary: "compare the states of the order replicas; exit code 3 if they differ",
-    flags: { deep: toggle("recompute each replica's state hash from its database"), data, json },
+    flags: {
+      deep: toggle("recompute each replica's state hash from its database, and verify its index of keys"),
+      data,
+      json,
+    },
   }),
   process: subcommand({
     summary: "run one process under its supervisor",

@@ -12,6 +12,7 @@
  */
 
 import type Database from "better-sqlite3";
+import { assert } from "../../../lib/assert.ts";
 import { firstIndexWhere } from "../../../lib/binary-search.ts";
 import type { RunIndex } from "../tables/sql-schema.ts";
 
@@ -86,6 +87,11 @@ export function runSearcher(database: Database.Database, index: RunIndex): Searc
       const bytes = blockUpTo.get(run.id, hash, upTo) as Uint8Array | undefined;
       if (bytes === undefined) return;
       const block = blockView(bytes);
+      // The loop would otherwise select a damaged block for ever.
+      assert(
+        (entryHashAt(block, 0) - hash || entryPlaceAt(block, 0) - upTo) <= 0,
+        "an index block is out of order",
+      );
       for (let at = lastEntryUpTo(block, hash, upTo); at >= 0; at--) {
         const number = run.first + entryPlaceAt(block, at);
         if (entryHashAt(block, at) !== hash || number <= after) return;
