@@ -251,6 +251,20 @@ test("a count without a location is asked about a store that has sold out, whose
   assert.equal((await world.get("/stocks/Bag")).body.data.quantity, 20);
 });
 
+test("a sold-out store is not advised while another has stock, nor asked about if the item has lain at default", async (t) => {
+  const world = await startWorldForTest(t, asking);
+  const headings = "name,price,quantity @ default,quantity @ Fair,quantity @ Shop";
+  await importSuccessfully(world, `${headings}\nHat,5,,2,\nBag,5,,2,20\nCap,5,1,2,`);
+  for (const name of ["Hat", "Bag", "Cap"])
+    await world.post("/orders", { name, quantity: 2, type: "buy", from: ["Fair"] });
+  await world.post("/orders", { name: "Cap", quantity: 1, type: "buy" });
+  assert.match(
+    await importErrorMessage(world, "name,quantity\nHat,1\nBag,20", setStockQuery),
+    /--location Shop/,
+  );
+  assert.equal((await importSuccessfully(world, "name,quantity\nCap,9", setStockQuery)).changed, 1);
+});
+
 test("rows that differ in an ignored column of stores are told to select it", async (t) => {
   const world = await startWorldForTest(t, asking);
   await importSuccessfully(world, bagAt("Shop"));

@@ -16,7 +16,7 @@ export const emptyingAdvice = (location: string): string =>
   `empty it: import a separate count of these items, with 0 under ${JSON.stringify(`on hand @ ${location}`)}`;
 
 export class RenamedLocationDetector {
-  readonly #items: { omitted: string[]; doubtful: string[]; total: FileProblem[] }[] = [];
+  readonly #items: { omitted: string[]; doubtful: string[]; before: number; total: FileProblem[] }[] = [];
   readonly #file: ItemFile;
   readonly #isAdded: (location: string) => boolean;
 
@@ -28,8 +28,7 @@ export class RenamedLocationDetector {
 
   /**
    * A row's location is doubtful if the file adds it, or gives the item its first stock there, while the item has stock
-   * at a location that the row omits. A row that names no location may also mean one that has sold out. What the file
-   * says about other items does not matter.
+   * at a location that the row omits. What the file says about other items does not matter.
    */
   recordItem(row: ItemFileRow, item: ItemRow, { delta = 0, stocks = [] }: StockChange): void {
     const counted = rowQuantities(row).map(({ location }) => location);
@@ -37,7 +36,10 @@ export class RenamedLocationDetector {
     // The stores of such a file replace the units at `default`.
     if (this.#file.shop?.listsAllStores) named.add(defaultLocation);
     const lacksLocation = row.quantity !== undefined && !row.namesDefault && this.#file.stores.length === 0;
-    const places = stockByLocation(item).filter((at) => onHand(at) > 0 || (lacksLocation && at.supplied > 0));
+    const stocked = stockByLocation(item).filter((place) => onHand(place) > 0);
+    // The count of a sold-out item that never lay at `default` may mean any location that it had.
+    const mayMeanAny = lacksLocation && stocked.length === 0 && stockAt(item).supplied === 0;
+    const places = mayMeanAny ? stockByLocation(item) : stocked;
     const omitted = places.map(({ location }) => location).filter((name) => !named.has(name));
     if (omitted.length === 0) return;
     const doubtful = counted.filter((name) => {
@@ -51,7 +53,7 @@ export class RenamedLocationDetector {
     const after = stocks.reduce((sum, stock) => sum + stock.delta, before + delta);
     const problem = `The total of ${quoteCellText(item.name)} goes from ${before} to ${after}.`;
     const total = delta > 0 || stocks.length > 0 ? [{ line: row.line, problem }] : [];
-    if (doubtful.length > 0) this.#items.push({ omitted, doubtful, total });
+    if (doubtful.length > 0) this.#items.push({ omitted, doubtful, before, total });
   }
 
   /** Returns the doubtful locations that lack an answer, and a question for each, followed by the items' totals. */
@@ -60,9 +62,11 @@ export class RenamedLocationDetector {
       (at) => !isAnswered(at),
     );
     const items = this.#items.filter(({ doubtful }) => doubtful.some((name) => names.includes(name)));
+    // The advice names the first omitted location, which should be one with stock.
+    const byStock = items.toSorted((a, b) => Math.sign(b.before) - Math.sign(a.before));
     const question = (name: string): FileProblem => {
       const omitted = [
-        ...new Set(items.flatMap((item) => (item.doubtful.includes(name) ? item.omitted : []))),
+        ...new Set(byStock.flatMap((item) => (item.doubtful.includes(name) ? item.omitted : []))),
       ];
       const alternative =
         name === defaultLocation
