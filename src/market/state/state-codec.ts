@@ -56,12 +56,13 @@ function encodedTablesOf(
   return [itemsTable, sessionsTable, { name: "sessionAnswers", row: answer }, ...known];
 }
 
+/** Exactly `length` rows, which may be iterable only once. */
 export type CountedRows = Iterable<unknown> & { readonly length: number };
 
 /**
  * Encodes a state in chunks of about `partBytes`, whose concatenation is the input of `readState`. The chunks are
- * generated on demand, because encoding a hundred thousand items at once would block the event loop. With
- * `rowsOf`, the rows need not be in `state`, nor in memory at once.
+ * generated on demand, so that a caller can write each before the next. With `rowsOf`, the rows need not be in
+ * `state`, nor in memory at once.
  */
 export function* encodeState(
   schema: StateSchema,

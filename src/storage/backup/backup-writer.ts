@@ -15,11 +15,9 @@ import { encodeState } from "../../market/state/state-codec.ts";
 import type { Counters } from "../../market/values/counters.ts";
 import type { CopyProgress, IncomingCopy } from "../store/port.ts";
 import { type AppendOnlyTable, readRange, rowFormats } from "../store/row-ranges.ts";
+import { statePartBytes } from "../store/snapshot-state.ts";
 import { ChunkEncoder, type ChunkKind } from "./chunks.ts";
 import { type BackupContents, encodeMetadata, type MarketOrigin } from "./metadata.ts";
-
-/** Approximate size of one chunk of the state. */
-const statePartBytes = 1024 * 1024;
 
 /** Receives the bytes of a backup, in order. */
 export interface BackupOutput {

@@ -96,6 +96,16 @@ function snapshotFailingAfter(frozen: Snapshot, ranges: number): Snapshot {
   };
 }
 
+test("a backup whose only source has an invalid state fails at once, and says how to rebuild it", async (t) => {
+  const truncated = (frozen: Snapshot): Snapshot => ({
+    ...frozen,
+    stateParts: frozen.stateParts.slice(0, -1),
+  });
+  const leader = (await openSource(t, 1, withAlteredSnapshots(sampleStoreWith(3), truncated))).address;
+  const sources = async () => ({ atLeast: logIndex(0), followers: [], leader });
+  await assert.rejects(backUp(new MemoryOutput(), [], { sources }), /is damaged.*check --deep/);
+});
+
 test("a backup is refused while a new market is still loading its initial items", async (t) => {
   const duringBootstrap = (frozen: Snapshot): Snapshot => {
     const { definition, ...rest } = snapshotState(frozen);

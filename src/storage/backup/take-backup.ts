@@ -111,11 +111,11 @@ async function copyFromPeers(
   { origin, signal, random, onEvent }: TakeBackupOptions,
   leftMs: () => number,
 ): Promise<void> {
-  const stalled = new AbortController();
+  const attempt = new AbortController();
   let timer: NodeJS.Timeout | undefined;
   const checkTime = (): void => {
     const left = leftMs();
-    if (left <= 0) stalled.abort(new SourcesStalled());
+    if (left <= 0) attempt.abort(new SourcesStalled());
     else timer = setTimeout(checkTime, left);
   };
   checkTime();
@@ -134,7 +134,8 @@ async function copyFromPeers(
       },
       atLeast,
       onEvent,
-      signal: AbortSignal.any([signal, stalled.signal]),
+      onAllDamaged: () => attempt.abort(new OperatingFailure("wrong-data", "every source sent invalid data")),
+      signal: AbortSignal.any([signal, attempt.signal]),
       random,
     });
   } catch (error) {

@@ -52,6 +52,8 @@ export interface CopyStateOptions {
   /** The lowest log index that the copied state must include. */
   readonly atLeast: LogIndex;
   readonly onEvent: (event: CopyEvent) => void;
+  /** Called when every source has sent invalid data. The copy goes on trying, unless `signal` is aborted. */
+  readonly onAllDamaged?: () => void;
   readonly signal: AbortSignal;
   readonly random: Random;
 }
@@ -111,7 +113,7 @@ class StateCopy {
 
   /** Copies from one source. Returns `undefined` if this source cannot complete the copy. */
   async tryCopyFrom(source: ServiceAddress): Promise<CopiedState | undefined> {
-    const { hello, signal, onEvent } = this.#options;
+    const { hello, signal, peers, onEvent, onAllDamaged } = this.#options;
     signal.throwIfAborted();
     if (performance.now() < (this.#damagedUntil.get(source.name) ?? 0)) return undefined;
     const link = new CopyClient(source, hello, signal);
@@ -126,6 +128,7 @@ class StateCopy {
           kind: "warning",
           message: `the state of ${source.name} cannot be copied: ${error.message}`,
         });
+        if (peers().every(({ name }) => this.#damagedUntil.has(name))) onAllDamaged?.();
       }
       return undefined;
     } finally {
