@@ -269,8 +269,8 @@ export const httpLimits = {
   /** A connection is closed if its client reads nothing of a large reply for this long. */
   unreadReplyMs: 10_000,
   /**
-   * After a connection's last reply, the front-end lets the client go on sending for this long, so that the client gets
-   * to read that reply.
+   * After a closing reply of Node's server, the front-end lets the client go on sending for this long, so that the
+   * client gets to read that reply.
    */
   lingerMs: 2_000,
   /** Maximum body size for buyers, who are untrusted. It is enough for a hold of a hundred lines. */

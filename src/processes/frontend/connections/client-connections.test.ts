@@ -129,3 +129,17 @@ test("requests for holds still get a connection while waiting-room polls and liv
   );
   assert.equal(connections.refusals, 0);
 });
+
+test("refused clients that are slow to close do not keep the next ones from getting their 503", async (t) => {
+  const { port, requests } = await openTestListener(t, { answer: () => {} }, { connections: 1 });
+  const send = (): Socket => {
+    const socket = connect({ port, host: "127.0.0.1", allowHalfOpen: true });
+    t.after(() => socket.destroy());
+    socket.write(rawGet("/"));
+    return socket;
+  };
+  send();
+  await until("the only connection to be busy", () => requests() === 1);
+  for (let i = 0; i < 100; i++)
+    assert.match(await text(send().iterator({ destroyOnReturn: false })), /^HTTP\/1.1 503/);
+});

@@ -64,8 +64,8 @@ export class ClientConnections {
   #evictions = 0;
   #refusals = 0;
   #lastWarningMs = Number.NEGATIVE_INFINITY;
-  /** The number of refused connections that are still open so that they can receive their 503. */
-  #pendingRefusals = 0;
+  /** The refused connections that are still open so that they can receive their 503, oldest first. */
+  readonly #refused = new Set<Socket>();
 
   /** `warn` is called when connections are refused, at most once per `httpLimits.refusalWarningEveryMs`. */
   constructor(openFilesMax: number | undefined, now: () => number, warn: (message: string) => void) {
@@ -187,13 +187,19 @@ export class ClientConnections {
     return true;
   }
 
+  /** Closes a refused connection that only lingers after its 503, and returns whether there was one. */
+  #evictAnsweredRefusal(): boolean {
+    const answered = [...this.#refused].find(({ writableFinished }) => writableFinished);
+    return answered !== undefined && this.#refused.delete(answered.destroy());
+  }
+
   #refuse(socket: Socket): void {
     this.#refusals++;
-    if (this.#pendingRefusals < httpLimits.connectionsRefusedAtOnce) {
-      this.#pendingRefusals++;
+    if (this.#refused.size < httpLimits.connectionsRefusedAtOnce || this.#evictAnsweredRefusal()) {
+      this.#refused.add(socket);
       const timer = setTimeout(() => socket.destroy(), httpLimits.refusedConnectionMs);
       socket.once("close", () => {
-        this.#pendingRefusals--;
+        this.#refused.delete(socket);
         clearTimeout(timer);
       });
     } else {

@@ -140,8 +140,8 @@ export class HttpConnection implements Peer {
   }
 
   /**
-   * Whether a request is in progress. This differs from `!isIdle` in one case: it is false for a connection that has
-   * never sent a byte.
+   * Whether a request is in progress, or its closing reply may still be unread. This differs from `!isIdle` in one
+   * case: it is false for a connection that has never sent a byte.
    */
   get hasRequest(): boolean {
     return !this.isIdle && this.#socket.bytesRead > 0;
