@@ -17,6 +17,8 @@ import { hasRedis, hasWrk } from "./programs.ts";
 
 const hasPostgres = findPostgresPrograms() !== undefined;
 const secret = "bzk_1_of-the-test";
+/** The item that one test sells out. The load generator never picks it, because a refusal would count as an error. */
+const soldOutItem = shopItemCount + 1;
 
 interface Answer {
   readonly status: number;
@@ -30,7 +32,7 @@ interface Answer {
 function setUpPeerServer(name: string, words: readonly string[]) {
   let server: Server;
   before(async () => {
-    server = await startForkedServer(`./peers/${name}.ts`, ["--items", `${shopItemCount}`, ...words]);
+    server = await startForkedServer(`./peers/${name}.ts`, ["--items", `${soldOutItem}`, ...words]);
   });
   after(() => server.close());
   const post = async (path: string, key: string, body: object, token = ""): Promise<Answer> => {
@@ -154,17 +156,20 @@ function testHoldsAndCopies(peer: ReturnType<typeof setUpPeerServer>): void {
   test("concurrent holds take exactly the last units of an item", async () => {
     const token = await tokenOf("ann");
     const holdUnits = async (quantity: number): Promise<number> =>
-      (await post("/holds", randomUUID(), hold(11, 600, quantity), token)).status;
-    assert.equal((await post("/orders", "o", orderBody(11, "ann", unitsPerItem - 1_050))).status, 200);
+      (await post("/holds", randomUUID(), hold(soldOutItem, 600, quantity), token)).status;
+    assert.equal(
+      (await post("/orders", "o", orderBody(soldOutItem, "ann", unitsPerItem - 1_050))).status,
+      200,
+    );
     // PostgreSQL has rows for 1,000 of these units, so one hold takes both rows and some of the remainder.
     assert.equal(await holdUnits(990), 200);
     const statuses = await Promise.all(Array.from({ length: 30 }, () => holdUnits(3)));
     const held = 3 * statuses.filter((status) => status === 200).length;
-    assert.equal(await taken(11), unitsPerItem - 60 + held);
+    assert.equal(await taken(soldOutItem), unitsPerItem - 60 + held);
     // A hold is refused if the units that it needs are locked by another hold, even one that is then refused too.
     assert(held > 0 && held <= 60);
     if (held < 60) assert.equal(await holdUnits(60 - held), 200);
-    assert.deepEqual([await holdUnits(1), await taken(11)], [409, unitsPerItem]);
+    assert.deepEqual([await holdUnits(1), await taken(soldOutItem)], [409, unitsPerItem]);
   });
 
   test("neither an order nor its repetition is answered while the other copies are paused", async () => {
