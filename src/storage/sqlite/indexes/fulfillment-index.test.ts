@@ -42,7 +42,8 @@ function randomCommand(key: number): Command {
 
 const items = [{ name: "Lamp", priceMinor: 500, quantity: 1_000, terms: { requiresShipping: true } }];
 const entries = [
-  shop.run([{ kind: "found", rules: integritySince, definition: { ...goods, items } }]).rows,
+  shop.run([{ kind: "found", rules: integritySince, definition: { ...goods, maxQuantity: 1_000, items } }])
+    .rows,
   ...Array.from({ length: 599 }, (_, i) => shop.run([randomCommand(i + 1)]).rows),
 ];
 
