@@ -345,9 +345,16 @@ export function headerValue(request: HttpContext["request"], name: string): stri
   return value;
 }
 
-/** The request's idempotency key. Other APIs call the header `X-Idempotency-Key`; if both are sent, that one is ignored. */
-export const sentIdempotencyKey = (request: HttpContext["request"]): string | undefined =>
-  headerValue(request, "idempotency-key") ?? (headerValue(request, "x-idempotency-key") || undefined);
+/** Matches `Idempotency-Key` and its other spellings, such as `X-Idempotency-Key`. Ignoring one would let a retry order twice. */
+export const idempotencyHeaderPattern = /^(?:x[-_])?idempoten(?:cy|ce|t)[-_]?key$/i;
+
+/** The request's idempotency key. Another spelling of the header counts only if the standard one is absent. */
+export function sentIdempotencyKey(request: HttpContext["request"]): string | undefined {
+  const standard = headerValue(request, "idempotency-key");
+  if (standard !== undefined) return standard;
+  const name = request.rawHeaders.find((text, i) => i % 2 === 0 && idempotencyHeaderPattern.test(text));
+  return (name && headerValue(request, name.toLowerCase())) || undefined;
+}
 
 /** Whether the request's headers say that a body follows. */
 export const announcesBody = (request: HttpContext["request"]): boolean =>

@@ -141,7 +141,7 @@ function identityFromKey(
   const key = idempotencyKeys.read(text, content);
   switch (key.kind) {
     case "malformed":
-      // Earlier versions ignored `X-Idempotency-Key`, so any text in it must stay acceptable.
+      // Earlier versions ignored the header's other spellings, so any text in them must stay acceptable.
       return headerValue(http.request, "idempotency-key") === undefined
         ? identityFromKey(context, hash("sha256", text), shape, http)
         : malformed(key.problem);

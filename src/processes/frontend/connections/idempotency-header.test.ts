@@ -5,7 +5,7 @@ import { readRequestHead } from "./request-head.ts";
 
 const fish = { name: "FishCo", quantity: 1 };
 
-test("a retry with X-Idempotency-Key changes nothing, in the API and in a dialect", async (t) => {
+test("a retry with any spelling of Idempotency-Key changes nothing, in the API and in a dialect", async (t) => {
   const world = await startWorldForTest(t, { dialect: "flask" });
   const requests = {
     "/api/orders": fish,
@@ -14,7 +14,14 @@ test("a retry with X-Idempotency-Key changes nothing, in the API and in a dialec
     "/orders": { stock_name: "FishCo", trade_type: "buy", quantity: 1 },
   };
   for (const [path, sent] of Object.entries(requests)) {
-    for (const name of ["X-Idempotency-Key", "x-idempotency-key", "Idempotency-Key"]) {
+    for (const name of [
+      "X-Idempotency-Key",
+      "x-idempotency-key",
+      "Idempotency-Key",
+      "Idempotency_Key",
+      "Idempotence-Key",
+      "idempotencyKey",
+    ]) {
       const body = JSON.stringify(sent);
       const head = `POST ${path} HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: close\r\nContent-Type: application/json\r\n${name}: ${path}\r\n`;
       // The fast path leaves chunked requests to Node's parser.

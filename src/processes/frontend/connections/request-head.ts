@@ -4,6 +4,7 @@
  * passed on to Node's parser.
  */
 
+import { idempotencyHeaderPattern } from "../../../api/http/request/http-context.ts";
 import { requestIdHeader, usableRequestId } from "../../../api/http/request/request-id.ts";
 
 /** The parsed header fields of a request. */
@@ -100,7 +101,7 @@ function parseHeaderFields(text: string): HeaderFields | undefined {
       closesConnection = true;
     } else if (folded === "connection" || folded === "proxy-connection") {
       isPlain &&= value.toLowerCase() === "keep-alive";
-    } else if (folded.endsWith("idempotency-key") || (folded === "authorization" && value.includes("."))) {
+    } else if (idempotencyHeaderPattern.test(folded) || (folded === "authorization" && value.includes("."))) {
       isLikelyToRecur = false;
     } else if (folded === requestIdHeader) {
       isLikelyToRecur = false;
