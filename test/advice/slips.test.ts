@@ -130,3 +130,37 @@ test("an unknown path is repeated in its error, also if it has a hold's id", asy
   const { body } = await (await startWorldForTest(t)).post(path, {});
   assert.ok(body.error?.message.includes(`"${path}"`), body.error?.message);
 });
+
+test("a time's offset may stand unescaped in a query, as it does in the error's example", async (t) => {
+  const timeParameters = routes.flatMap(({ query = {} }) =>
+    Object.entries(query).filter(([, schema]) => convertToJsonSchema(schema).format === "date-time"),
+  );
+  assert.notEqual(timeParameters.length, 0);
+  for (const [, at] of timeParameters) {
+    const read = (text: string): Json => createQueryParser({ at })(`at=${text}`);
+    for (const clock of [
+      "T10:00+01:00",
+      "T10:00:00.000+0100",
+      "+10:00:00++01",
+      "T10:00%2B01:00",
+      "T08:00-01:00",
+    ])
+      assert.equal(read(`2027-03-01${clock}`).value.at, Date.UTC(2027, 2, 1, 9), clock);
+    assert.match(read("2027-03-01+10:00").message, /must be a time with its offset/);
+  }
+  assert.equal((await (await startWorldForTest(t)).get("/orders?since=2027-03-01T10:00+01:00")).status, 200);
+});
+
+test("other services' ways to page, retry and cancel are pointed to ours", async (t) => {
+  const a = new Attempt(await startWorldForTest(t), "", "malformed");
+  for (const name of ["page", "since_id", "starting_after"])
+    assert.match((await a.send(`GET /orders?${name}=2`)).error.message, /follow the reply's Link header/);
+  const order = { name: "FishCo", quantity: 1 };
+  assert.match(
+    (await a.send("POST /orders", { ...order, idempotency_key: "k" })).error.message,
+    /header Idempotency-Key/,
+  );
+  await a.send("POST /orders", order);
+  assert.match((await a.send("DELETE /orders/0")).error.message, /POST to this path .*\/cancel\b/);
+  assert.equal((await a.send("POST /orders/0/cancel", {})).data.status, "cancelled");
+});

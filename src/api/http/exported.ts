@@ -7,7 +7,7 @@ import { allowOperators } from "./request/caller.ts";
 import { rejectRequest, respondProblem } from "./request/http-context.ts";
 import { malformed, type Problem } from "./request/problem.ts";
 import { type Route, replySchemasByMediaType } from "./route.ts";
-import { oneOfWords, time, timeZone } from "./schemas/fields.ts";
+import { oneOfWords, queryTime, timeZone } from "./schemas/fields.ts";
 import type { Entries, ValuesOf } from "./schemas/reader.ts";
 import { string } from "./schemas/replies.ts";
 import { createQueryParser, parameter, queryBoolean } from "./schemas/url.ts";
@@ -18,8 +18,8 @@ const formatParameter = parameter(
 );
 
 export const periodParameters = {
-  since: parameter("Only what happened at this time or later.", time),
-  until: parameter("Only what happened before this time.", time),
+  since: parameter("Only what happened at this time or later.", queryTime),
+  until: parameter("Only what happened before this time.", queryTime),
 };
 
 export const csvStyleParameters = {

@@ -130,11 +130,17 @@ export function oneOfWords<const Word extends string>(...words: readonly Word[])
   );
 }
 
+const timeField = (parse: typeof parseIsoTime): Reader<number> =>
+  field({ type: "string", format: "date-time" }, (value) => {
+    const ms = typeof value === "string" ? parse(value) : undefined;
+    return ms ?? invalid(`${isoTimeAdvice}; got ${describeValue(value)}`);
+  });
+
 /** A time in ISO 8601, read as Unix milliseconds. */
-export const time = field({ type: "string", format: "date-time" }, (value) => {
-  const ms = typeof value === "string" ? parseIsoTime(value) : undefined;
-  return ms ?? invalid(`${isoTimeAdvice}; got ${describeValue(value)}`);
-});
+export const time = timeField(parseIsoTime);
+
+/** A `time` in a query string, where the unescaped plus sign of an offset arrives as a space. */
+export const queryTime = timeField((text) => parseIsoTime(text.replace(/ (?=[\d:]{2,5}$)/, "+")));
 
 /** The schema of a string without restrictions, such as a cursor. */
 export const anyText = field({ type: "string" }, (value) =>

@@ -19,9 +19,15 @@ const fold = (name: string): string => name.toLowerCase().replace(/[-_ ]/g, "");
 const areOpposites = (a: string, b: string): boolean =>
   /^(minmax|maxmin)$/.test(a.slice(0, 3) + b.slice(0, 3));
 
+/** Other services' parameters for the next page, as `fold` writes them. */
+const pagingNames = /^(?:page(?:token|info)?|offset|skip|cursor|next|sinceid|startingafter)$/;
+
 /** Suggests the accepted name that is closest to `given`, or all that are equally close. Otherwise lists `known`. */
 export function unknownNameAdvice(given: string, known: readonly string[], other?: NamesElsewhere): string {
   const word = given.length > nameLengthMax ? "" : fold(given);
+  if (word === "idempotencykey") return "send it as the header Idempotency-Key";
+  if (known.includes("after") && pagingNames.test(word))
+    return `for the next page, follow the reply's Link header. The call takes ${known.join(", ")}`;
   const similar = [...new Set([...known, ...(other?.names ?? [])])].filter(
     (name) => nearest(word, [fold(name)]) && !areOpposites(word, name),
   );

@@ -128,7 +128,9 @@ function createRouteDispatcher(
         path.replace(/^\/api(?=\/)/, ""),
         http.caller.lacks(clusterStatusPermission) === undefined,
       );
-    const refusal = problem("method-not-allowed", `${method} is not allowed here; use ${allow}.`);
+    const actions = router.actionsAt(path).join(", /");
+    const orAct = actions && ` Or POST to this path followed by one of /${actions}.`;
+    const refusal = problem("method-not-allowed", `${method} is not allowed here; use ${allow}.${orAct}`);
     return respondProblem(http, refusal, ["allow", allow]);
   };
   return (http, method, url) => {

@@ -137,6 +137,15 @@ export class Router {
     return found;
   }
 
+  /** The actions below this path, such as `cancel` below `/orders/5`. */
+  actionsAt(path: string): readonly string[] {
+    const actions = this.#routeTable.flatMap(({ route, pattern, parameterAt }) => {
+      const action = segmentFromEnd(route.path, -1);
+      return route.method === "POST" && parameterAt === -2 && pattern.test(`${path}/${action}`) ? action : [];
+    });
+    return [...new Set(actions)];
+  }
+
   /** The methods of all routes with this path, in alphabetical order. */
   methodsAt(path: string): readonly string[] {
     const methods = this.#routeTable
