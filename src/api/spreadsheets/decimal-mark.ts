@@ -50,7 +50,7 @@ export async function findDecimalMark(
       const { number } = stripNumberFormatting(cell);
       ambiguous ??= {
         line,
-        problem: `${JSON.stringify(cell)} may be ${number.replace(/[.,]/, "")} or ${number.replace(",", ".")}, and the file's other numbers do not show which. Say whether its decimal mark is a comma or a point.`,
+        problem: `${JSON.stringify(cell)} may be ${number.replace(/[.,]/, "")} or ${number.replace(",", ".")}, and the file's other numbers do not show which. Say whether its decimal mark is a comma or a point. Use --decimal comma or --decimal point.`,
       };
       if (place !== columns.get("price")) continue;
       priceMarks.add(/[.,]/.exec(number)?.[0]);

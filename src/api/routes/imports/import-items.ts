@@ -142,9 +142,10 @@ export class ItemImporter {
     const reads = await TableReads.open(this.#context);
     const locations = new ImportLocations(await reads.locations());
     const unusable =
-      options.location !== undefined && locations.find(options.location) === undefined
+      locations.recordAnswers(options.newLocation, options.sameLocation) ??
+      (options.location !== undefined && locations.find(options.location) === undefined
         ? locations.notFoundMessage(options.location)
-        : locations.recordAnswers(options.newLocation, options.sameLocation);
+        : undefined);
     if (unusable !== undefined) return respondProblem(http, fileRefusedProblem([{ problem: unusable }], 1));
     if (locations.find(options.location ?? "")?.name === defaultLocation)
       locations.recordAnswers([defaultLocation]);
@@ -261,6 +262,7 @@ function takeHalfOfKeys(keys: LookupKeys, half: number): LookupKeys {
 const parametersByFlag = {
   ...{ column: "column=NAME=HEADING", sheet: "sheet", location: "location", similar: "similar" },
   ...{ "skip-unknown": "skipUnknown=true", "new-location": "newLocation", "same-location": "sameLocation" },
+  decimal: "decimal",
 };
 
 export function fileRefusedProblem(problems: readonly FileProblem[], problemCount: number): Problem {

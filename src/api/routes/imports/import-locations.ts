@@ -124,7 +124,7 @@ export class ImportLocations {
         addsLocations || this.isConfirmedNew(name)
           ? this.findOrAdd({ name })
           : (this.find(name) ??
-            `${this.notFoundMessage(name)} To add all that the file names, use ${columnFlag("location", columns.get("location"))}. If they are shelves, leave them out with ${columnFlag("location", "")}.`);
+            `${this.notFoundMessage(name)} To add all that the file names, use ${columnFlag("location", columns.get("location"))}. If they are shelves, leave them out with ${columnFlag("location", "")}. For a renamed location, use --same-location NAME=EXISTING.`);
       if (typeof location === "string") return location;
       if (stocks.has(location.name))
         return `The item has two quantities for ${quoteCellText(location.name)}, under different names. Delete one, or say that the location is new.`;

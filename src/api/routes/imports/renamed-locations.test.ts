@@ -286,3 +286,17 @@ test("an unusable answer is refused", async (t) => {
   ] as const)
     assert.match(await importErrorMessage(world, "sku,on hand @ Mall,on hand @ Shop\nB1,1,2", query), cause);
 });
+
+test("a store's new name may stand in a column, or in the parameter `location`", async (t) => {
+  const world = await startWorldForTest(t, asking);
+  await importSuccessfully(world, bagAt("Shop"));
+  const withColumn = "sku,location,counted\nB1,Mall,19";
+  assert.match(await importErrorMessage(world, withColumn, setStockQuery), /--same-location/);
+  for (const [file, query, total] of [
+    [withColumn, "", 19],
+    ["sku,counted\nB1,17", "&location=Mall", 17],
+  ] as const) {
+    await importSuccessfully(world, file, same("Mall=Shop") + query);
+    assert.equal((await world.get("/stocks/Bag")).body.data.quantity, total);
+  }
+});
