@@ -59,8 +59,11 @@ export class DroppedHistoryWriter implements DroppedHistorySink {
     const ifAny = (file: RecordFile, contents: string): string =>
       file.count === 0 ? "" : `            ${file.finish(contents)}`;
     return (
-      `dropped     ${orders.finish(`${orders.count} later orders`)}` +
-      ifAny(returns, `${returns.count} earlier orders with later changes, whether carried over or not`) +
+      `dropped     ${orders.finish(`${orders.count} later order${orders.count === 1 ? "" : "s"}`)}` +
+      ifAny(
+        returns,
+        `${returns.count} earlier order${returns.count === 1 ? "" : "s"} with later changes, whether carried over or not`,
+      ) +
       ifAny(changes, `all later changes (${kinds.join(", ")})`) +
       ifAny(commands, `other requests (${commands.count})`) +
       (shipped.length === 0

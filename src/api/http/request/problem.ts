@@ -257,6 +257,6 @@ export function rulesVersionProblem(
 ): Problem | undefined {
   if (hasRulesVersion(rules, version)) return undefined;
   if (rules === undefined) return stillStartingProblem;
-  const message = `The market does not support ${what} yet. It will when all of its processes run this version. Nothing happened; try again then.`;
+  const message = `The market does not support ${what} yet. It will once all of its processes have run this version for a moment. Nothing happened; try again then.`;
   return problem("unavailable", message);
 }
