@@ -153,8 +153,10 @@ test("a time's offset may stand unescaped in a query, as it does in the error's 
 
 test("other services' ways to page, retry and cancel are pointed to ours", async (t) => {
   const a = new Attempt(await startWorldForTest(t), "", "malformed");
-  for (const name of ["page", "since_id", "starting_after"])
+  for (const name of ["page", "starting_after"])
     assert.match((await a.send(`GET /orders?${name}=2`)).error.message, /follow the reply's Link header/);
+  assertSuggests((await a.send("GET /orders?since_id=2")).error.message, '"after"');
+  assert.match((await a.send("DELETE /orders/batch")).error.message, /^[^/]*$/);
   const order = { name: "FishCo", quantity: 1 };
   assert.match(
     (await a.send("POST /orders", { ...order, idempotency_key: "k" })).error.message,

@@ -73,7 +73,10 @@ for (const [how, file] of Object.entries(sameItemsByFileFormat))
 
 test("a price such as 1,234 gives an error that asks for the decimal mark, and is parsed once the user names it", async () => {
   const file = "name;price\nA;1,234\nB;2\n";
-  assert.match(await firstProblem(file), /^2: "1,234" may be 1234 or 1\.234, .* comma or a point\.$/);
+  assert.match(
+    await firstProblem(file),
+    /^2: "1,234" may be 1234 or 1\.234, .* --decimal comma or --decimal point\.$/,
+  );
   assert.deepEqual(withoutLines(await readFileRows(file, { decimalMark: "." }))[0], {
     name: "A",
     priceMinor: 123_400,

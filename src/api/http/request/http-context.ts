@@ -352,8 +352,10 @@ export const idempotencyHeaderPattern = /^(?:x[-_])?idempoten(?:cy|ce|t)[-_]?key
 export function sentIdempotencyKey(request: HttpContext["request"]): string | undefined {
   const standard = headerValue(request, "idempotency-key");
   if (standard !== undefined) return standard;
-  const name = request.rawHeaders.find((text, i) => i % 2 === 0 && idempotencyHeaderPattern.test(text));
-  return (name && headerValue(request, name.toLowerCase())) || undefined;
+  const name = request.rawHeaders.find(
+    (text, i, raw) => i % 2 === 0 && raw[i + 1] !== "" && idempotencyHeaderPattern.test(text),
+  );
+  return name && headerValue(request, name.toLowerCase());
 }
 
 /** Whether the request's headers say that a body follows. */

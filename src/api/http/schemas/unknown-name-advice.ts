@@ -19,15 +19,27 @@ const fold = (name: string): string => name.toLowerCase().replace(/[-_ ]/g, "");
 const areOpposites = (a: string, b: string): boolean =>
   /^(minmax|maxmin)$/.test(a.slice(0, 3) + b.slice(0, 3));
 
-/** Other services' parameters for the next page, as `fold` writes them. */
-const pagingNames = /^(?:page(?:token|info)?|offset|skip|cursor|next|sinceid|startingafter)$/;
+/** Advice for names that other services use, as `fold` writes them. Each applies to calls that take `needs`. */
+const foreignNames: readonly { pattern: RegExp; needs?: string; advice: string }[] = [
+  {
+    pattern: /^idempotencykey$/,
+    advice: "send one key for the whole request, as the header Idempotency-Key",
+  },
+  { pattern: /^sinceid$/, needs: "after", advice: 'did you mean "after"?' },
+  {
+    pattern: /^(?:page(?:token|info)?|offset|skip|cursor|next|startingafter)$/,
+    needs: "after",
+    advice: "for the next page, follow the reply's Link header",
+  },
+];
 
 /** Suggests the accepted name that is closest to `given`, or all that are equally close. Otherwise lists `known`. */
 export function unknownNameAdvice(given: string, known: readonly string[], other?: NamesElsewhere): string {
   const word = given.length > nameLengthMax ? "" : fold(given);
-  if (word === "idempotencykey") return "send it as the header Idempotency-Key";
-  if (known.includes("after") && pagingNames.test(word))
-    return `for the next page, follow the reply's Link header. The call takes ${known.join(", ")}`;
+  const foreign = foreignNames.find(
+    ({ pattern, needs }) => pattern.test(word) && (!needs || known.includes(needs)),
+  );
+  if (foreign !== undefined) return foreign.advice;
   const similar = [...new Set([...known, ...(other?.names ?? [])])].filter(
     (name) => nearest(word, [fold(name)]) && !areOpposites(word, name),
   );

@@ -37,7 +37,7 @@ import type { FileProblem } from "../../spreadsheets/cells/file-problem.ts";
 import { parseUserColumnMapping } from "../../spreadsheets/columns/user-column-mapping.ts";
 import { openItemFile } from "../../spreadsheets/item-file.ts";
 import type { TitleCorrections } from "./corrected-titles.ts";
-import { ImportLocations } from "./import-locations.ts";
+import { ImportLocations, renamingAdvice } from "./import-locations.ts";
 import { ImportPlan } from "./import-plan.ts";
 import { ImportSlot } from "./import-slot.ts";
 import { notImportedProblem, submitImport } from "./import-submission.ts";
@@ -144,7 +144,7 @@ export class ItemImporter {
     const unusable =
       locations.recordAnswers(options.newLocation, options.sameLocation) ??
       (options.location !== undefined && locations.find(options.location) === undefined
-        ? locations.notFoundMessage(options.location)
+        ? `${locations.notFoundMessage(options.location)} ${renamingAdvice}`
         : undefined);
     if (unusable !== undefined) return respondProblem(http, fileRefusedProblem([{ problem: unusable }], 1));
     if (locations.find(options.location ?? "")?.name === defaultLocation)

@@ -17,6 +17,8 @@ import { quoteCellText } from "./quote-cell-text.ts";
 import { emptyingAdvice } from "./renamed-locations.ts";
 import { rowQuantities } from "./stock-comparison.ts";
 
+export const renamingAdvice = "For a renamed location, use --same-location NAME=EXISTING.";
+
 /** An error message lists the locations only if their names fit into this many characters. */
 const listedNamesLengthMax = 120;
 
@@ -124,7 +126,7 @@ export class ImportLocations {
         addsLocations || this.isConfirmedNew(name)
           ? this.findOrAdd({ name })
           : (this.find(name) ??
-            `${this.notFoundMessage(name)} To add all that the file names, use ${columnFlag("location", columns.get("location"))}. If they are shelves, leave them out with ${columnFlag("location", "")}. For a renamed location, use --same-location NAME=EXISTING.`);
+            `${this.notFoundMessage(name)} To add all that the file names, use ${columnFlag("location", columns.get("location"))}. If they are shelves, leave them out with ${columnFlag("location", "")}. ${renamingAdvice}`);
       if (typeof location === "string") return location;
       if (stocks.has(location.name))
         return `The item has two quantities for ${quoteCellText(location.name)}, under different names. Delete one, or say that the location is new.`;

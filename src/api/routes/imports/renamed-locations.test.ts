@@ -290,12 +290,11 @@ test("an unusable answer is refused", async (t) => {
 test("a store's new name may stand in a column, or in the parameter `location`", async (t) => {
   const world = await startWorldForTest(t, asking);
   await importSuccessfully(world, bagAt("Shop"));
-  const withColumn = "sku,location,counted\nB1,Mall,19";
-  assert.match(await importErrorMessage(world, withColumn, setStockQuery), /--same-location/);
   for (const [file, query, total] of [
-    [withColumn, "", 19],
+    ["sku,location,counted\nB1,Mall,19", "", 19],
     ["sku,counted\nB1,17", "&location=Mall", 17],
   ] as const) {
+    assert.match(await importErrorMessage(world, file, setStockQuery + query), /--same-location/);
     await importSuccessfully(world, file, same("Mall=Shop") + query);
     assert.equal((await world.get("/stocks/Bag")).body.data.quantity, total);
   }

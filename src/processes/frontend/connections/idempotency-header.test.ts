@@ -39,6 +39,7 @@ test("a retry with any spelling of Idempotency-Key changes nothing, in the API a
   const both = await buy({ "x-idempotency-key": "/api/orders", "idempotency-key": "new" });
   assert.deepEqual([both.body.data.number, both.headers.get("idempotency-key")], [4, "new"]);
   assert.equal((await buy({ "x-idempotency-key": "new", "idempotency-key": "new" })).body.data.number, 4);
+  assert.equal((await buy({ "idempotence-key": "", "x-idempotency-key": "new" })).body.data.number, 4);
   assert.equal((await buy({ "x-idempotency-key": "" })).body.data.number, 5);
   for (const [i, odd] of ["a b", "bz-1", "é", "k".repeat(999)].entries()) {
     for (const attempt of ["first", "retry"])

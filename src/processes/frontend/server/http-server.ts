@@ -128,8 +128,8 @@ function createRouteDispatcher(
         path.replace(/^\/api(?=\/)/, ""),
         http.caller.lacks(clusterStatusPermission) === undefined,
       );
-    const actions = router.actionsAt(path).join(", /");
-    const orAct = actions && ` Or POST to this path followed by one of /${actions}.`;
+    const actions = router.actionsAt(path).join(" or /");
+    const orAct = actions && ` Or POST to this path followed by /${actions}.`;
     const refusal = problem("method-not-allowed", `${method} is not allowed here; use ${allow}.${orAct}`);
     return respondProblem(http, refusal, ["allow", allow]);
   };

@@ -139,6 +139,9 @@ export class Router {
 
   /** The actions below this path, such as `cancel` below `/orders/5`. */
   actionsAt(path: string): readonly string[] {
+    // In `/orders/batch`, the last segment is not an order's number.
+    if (this.#routeTable.some(({ pattern, parameterAt }) => parameterAt === 0 && pattern.test(path)))
+      return [];
     const actions = this.#routeTable.flatMap(({ route, pattern, parameterAt }) => {
       const action = segmentFromEnd(route.path, -1);
       return route.method === "POST" && parameterAt === -2 && pattern.test(`${path}/${action}`) ? action : [];
