@@ -14,6 +14,12 @@ import type { Call, CallOf, FeedChange, HoldOrOrder, RequestKinds, UnitsRequest 
 export const operatorToken = "the-sellers-token";
 
 const retryMs = 300;
+/**
+ * At the end of a run, retries back off up to this delay. While no ended hold is in memory, a late payment's search of
+ * the journal is valid for `endedHoldTicks` commands: 86,400 in a real market, but 1 here. Without a back-off, a
+ * backlog of payments would outdate each other's searches forever.
+ */
+const retryMsMax = 10_000;
 const pauseAfterStopMs = 500;
 
 export const withOperatorToken = (request: Request): Request => ({
@@ -75,11 +81,13 @@ export class Storefront {
     const { schedule, ports } = clients;
     const key = request.method === "GET" || kind === "queue" ? undefined : clients.newIdempotencyKey();
     const start = schedule.now;
+    let delayMs = retryMs;
     for (let to = port ?? schedule.pick(ports); ; to = schedule.pick(ports)) {
       const outcome = await clients.send(to, request, key);
       if (outcome.kind === "reply" && ![429, 503, 504].includes(outcome.status))
         return this.#record(kind, asked, start, outcome);
-      await clients.waitToRetry(schedule.random() * retryMs);
+      await clients.waitToRetry(schedule.random() * delayMs);
+      if (clients.isStopped) delayMs = Math.min(2 * delayMs, retryMsMax);
     }
   }
 
