@@ -5,6 +5,7 @@
 
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { pipeline } from "node:stream/promises";
+import { idempotencyHeaderPattern } from "../../api/http/request/http-context.ts";
 import type { TimedOrder } from "../../ui/model/frames.ts";
 import type { OperatorClient } from "../supervisor/control/running-market.ts";
 
@@ -12,7 +13,8 @@ import type { OperatorClient } from "../supervisor/control/running-market.ts";
 const bodyBytesMax = 64 * 1024 * 1024;
 /** The timeout for reads. A paused front-end accepts requests but never answers them. */
 const readTimeoutMs = 5_000;
-const forwardedRequestHeaders = ["content-type", "idempotency-key", "x-idempotency-key"] as const;
+const isForwardedRequestHeader = (name: string): boolean =>
+  name === "content-type" || idempotencyHeaderPattern.test(name);
 const forwardedResponseHeaders = [
   "content-type",
   "bazaar-position",
@@ -114,7 +116,7 @@ export async function proxyToMarket(
   const { method = "GET" } = request;
   const body = method === "GET" ? undefined : await readBody(request);
   const headers = new Headers();
-  for (const name of forwardedRequestHeaders) {
+  for (const name of Object.keys(request.headers).filter(isForwardedRequestHeader)) {
     const value = request.headers[name];
     if (typeof value === "string") headers.set(name, value);
   }

@@ -346,7 +346,7 @@ export function headerValue(request: HttpContext["request"], name: string): stri
 }
 
 /** Matches `Idempotency-Key` and its other spellings, such as `X-Idempotency-Key`. Ignoring one would let a retry order twice. */
-export const idempotencyHeaderPattern = /^(?:x[-_])?idempoten(?:cy|ce|t)[-_]?key$/i;
+export const idempotencyHeaderPattern = /^(?:x[-_]?)?idempoten(?:cy|ce|t)[-_]?key$/i;
 
 /** The request's idempotency key. Another spelling of the header counts only if the standard one is absent. */
 export function sentIdempotencyKey(request: HttpContext["request"]): string | undefined {

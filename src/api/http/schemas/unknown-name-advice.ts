@@ -3,6 +3,7 @@
  * `dryRun` or `maxPriceMinor`, the request would succeed and do what its sender wanted to prevent.
  */
 import { editDistance, nearest } from "../../../lib/nearest.ts";
+import { idempotencyHeaderPattern } from "../request/http-context.ts";
 
 /** Names that the route accepts in another `place`, such as "the query string". */
 export interface NamesElsewhere {
@@ -22,7 +23,7 @@ const areOpposites = (a: string, b: string): boolean =>
 /** Advice for names that other services use, as `fold` writes them. Each applies to calls that take `needs`. */
 const foreignNames: readonly { pattern: RegExp; needs?: string; advice: string }[] = [
   {
-    pattern: /^idempotencykey$/,
+    pattern: idempotencyHeaderPattern,
     advice: "send one key for the whole request, as the header Idempotency-Key",
   },
   { pattern: /^sinceid$/, needs: "after", advice: 'did you mean "after"?' },

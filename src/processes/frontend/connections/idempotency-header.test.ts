@@ -56,3 +56,15 @@ test("request heads with an idempotency key stay out of the parser's cache", () 
   };
   assert.deepEqual(["Accept", "Idempotency-Key", "X-Idempotency-Key"].map(isCached), [true, false, false]);
 });
+
+test("every combination of prefix, word and separator names the same key, and is redirected from a body", async (t) => {
+  const world = await startWorldForTest(t);
+  for (const prefix of [[], ["X"]])
+    for (const word of ["Idempotency", "Idempotence", "Idempotent"])
+      for (const separator of ["-", "_", ""]) {
+        const name = [...prefix, word, "Key"].join(separator);
+        assert.equal((await world.post("/orders", fish, { [name]: "k" })).body.data.number, 0, name);
+        const { error } = (await world.post("/orders", { ...fish, [name]: "k" })).body;
+        assert.match(`${error?.message}`, /as the header Idempotency-Key/, name);
+      }
+});
