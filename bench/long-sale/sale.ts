@@ -15,6 +15,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join, resolve } from "node:path";
 import { call, dataOf } from "../../lab/harness/http.ts";
+import { eventually } from "../../lab/harness/wait.ts";
 import { present } from "../../src/lib/assert.ts";
 import { mainThreadSeconds, memoryMiB, processorSeconds, processTree } from "../processes.ts";
 import { bazaarWithApiKeys, type Server } from "../servers.ts";
@@ -139,6 +140,10 @@ async function measureSale(
     const secondsPerItem = options.isPlain ? undefined : secondsPerItemAfter[ended.tenth];
     if (secondsPerItem !== undefined) await send("PATCH", "/access", { secondsPerItem });
   }).finally(() => clearInterval(sampler));
+  // Abandoned holds go on expiring after the load. Until they have, the databases are all complete only by chance.
+  const hasNoHolds = async (): Promise<boolean> =>
+    dataOf(await call(`${url}/holds?limit=1`, { token })).length === 0;
+  if (!options.isPlain) await eventually("the abandoned holds to expire", hasNoHolds, 60_000);
   await waitUntilStored(server);
   // A stopped replica has merged SQLite's write-ahead log into its database.
   await market.stop();
