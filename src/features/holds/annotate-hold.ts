@@ -18,7 +18,7 @@ import {
   holdRevisedChange,
   inactiveHoldRefusals,
 } from "./replies.ts";
-import { findActiveHold } from "./rules.ts";
+import { estimateCostOfHeldComponents, findActiveHold } from "./rules.ts";
 import { holdsTable, withMetadata } from "./tables.ts";
 
 export const annotateHold = command({
@@ -30,6 +30,7 @@ export const annotateHold = command({
   loads: loadsNothing,
   affects: affectsNoItems,
   work: unknownLinesWork,
+  workIn: estimateCostOfHeldComponents,
   replies: [holdReply],
   refusals: [...inactiveHoldRefusals, holdLimitRefusals[0], metadataTooLarge],
   changes: [holdRevisedChange],

@@ -10,7 +10,7 @@ import { affectsNoItems, command, loadsNothing } from "../../market/core/command
 import type { Feature } from "../../market/core/feature.ts";
 import { query } from "../../market/core/query.ts";
 import type { WriteSet } from "../../market/core/write-set.ts";
-import { type Market, tableIndexOf } from "../../market/state/market.ts";
+import { tableIndexOf } from "../../market/state/market.ts";
 import { unknownItem } from "../../market/stock/stock-refusals.ts";
 import { linePartsOf } from "../../market/tables/order-line.ts";
 import { hash } from "../../market/values/field-codecs.ts";
@@ -54,6 +54,7 @@ import {
 import {
   confirmHold,
   currentHold,
+  estimateCostOfHeldComponents,
   expiredHolds,
   expireHolds,
   extendHold,
@@ -65,7 +66,7 @@ import {
 import { holdFilter, selectHolds } from "./select-holds.ts";
 import { holdSettings } from "./settings.ts";
 import { checkShippedBeforeRestore } from "./shipped-orders.ts";
-import { holdRow, holdSizeInLines, holdsTable } from "./tables.ts";
+import { holdRow, holdsTable } from "./tables.ts";
 
 const commandDefaults = {
   since: journalSince,
@@ -87,11 +88,6 @@ export function affectsHeldItems({ hold }: { readonly hold: Hash128 }, writeSet:
   if (found === undefined && writeSet.shortestTimer < Number.POSITIVE_INFINITY) writeSet.all = true;
   if (writeSet.mayHoldBeChanged(hold[0])) writeSet.all = true;
   for (const { id } of linePartsOf(found?.lines ?? [])) writeSet.items.add(id);
-}
-
-export function estimateCostOfHeldComponents(market: Market, { hold }: { readonly hold: Hash128 }): number {
-  const found = tableIndexOf(market, holdsTable).find(hold);
-  return found === undefined ? 0 : 2 * (holdSizeInLines(found) - found.lines.length);
 }
 
 function affectsExpiredHolds(writeSet: WriteSet): void {
@@ -234,6 +230,7 @@ const extendCommand = command({
   since: minRulesForDuration,
   body: extensionBody,
   affects: affectsNoItems,
+  workIn: estimateCostOfHeldComponents,
   replies: [holdReply],
   refusals: [...inactiveHoldRefusals, holdTooLong],
   changes: [holdExtended],

@@ -23,7 +23,7 @@ import { countPurchases } from "../customers/purchases.ts";
 import { checkAndAllocateLines } from "../orders/place-order.ts";
 import { invalidAdjustments, placedReply, shippedBeforeRestore } from "../orders/replies.ts";
 import { addOrderFromHold, checkConfirmation, holdChangedRefusal } from "./confirmation.ts";
-import { affectsHeldItems, estimateCostOfHeldComponents } from "./feature.ts";
+import { affectsHeldItems } from "./feature.ts";
 import {
   hasFinalOutcome,
   paymentDigest,
@@ -51,7 +51,7 @@ import {
   refundRefusal,
 } from "./replies.ts";
 import { confirmationBody, holdRules, minRulesForConfirmation } from "./requests.ts";
-import { convertHoldToOrder, expireHold, storeEndedHold } from "./rules.ts";
+import { convertHoldToOrder, estimateCostOfHeldComponents, expireHold, storeEndedHold } from "./rules.ts";
 import {
   checkShippedBeforeRestore,
   recordShippedHold,

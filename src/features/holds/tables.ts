@@ -151,7 +151,7 @@ export function holdSizeInLines({
 
 /** In `active` and `ended`, `lines` is the sum of `holdSizeInLines`. Lines take most of a hold's memory. */
 class HoldStorage implements RowStorage<HoldRow> {
-  /** The active holds by their ids as text, and by position, in the order of their creation. */
+  /** The active holds by their ids as text, and by position, in no particular order. */
   readonly active = { byId: new Map<string, HoldRow>(), byPosition: new Map<number, HoldRow>(), lines: 0 };
   /** The ended holds, in the order in which they last ended. */
   readonly ended = { rows: new PackedRows(holdRow, ({ hold }) => hold[0]), lines: 0 };

@@ -91,12 +91,19 @@ interface EncodedRow {
   readonly offset: number;
 }
 
+/**
+ * An encoded row of more than `bytesMin` weighs one more for every `bytesPerUnit` beyond that. A hold can have thousands
+ * of parts of a few bytes each, and is encoded again at every change. The writer thread decodes a group's whole journal
+ * at once, and it must fit into that thread's heap.
+ */
+const largeRow = { bytesMin: 256, bytesPerUnit: 64 } as const;
+
 export class EntryGroup {
   /** The log index, term and counters after the group's last entry. Undefined while the group is empty. */
   state: StateAfterEntry | undefined;
   /**
-   * The group's size, as an approximate number of rows to write. The lines and details of orders count too, because
-   * they take memory and time.
+   * The group's size, as an approximate number of rows to write. The lines and details of orders, and the bytes of
+   * large rows, count too, because they take memory and time.
    */
   weight = 0;
   /** The numbers of the group's orders, in ascending order. */
@@ -143,8 +150,7 @@ export class EntryGroup {
     }
     for (const order of rows.orders) {
       this.orderNumbers.push(order.number);
-      this.#orderOffsets.push(this.#orderBytes.length);
-      orderRow.write(this.#orderBytes, order);
+      this.#orderOffsets.push(this.#encode(orderRow, order, this.#orderBytes));
       this.weight += 1 + countParts(order.lines);
       const { details } = order;
       if (details !== undefined)
@@ -184,10 +190,12 @@ export class EntryGroup {
     this.weight++;
   }
 
-  /** Returns the row's offset. */
-  #encode<Row>(codec: Codec<Row>, row: Row): number {
-    const offset = this.#rowBytes.length;
-    codec.write(this.#rowBytes, row);
+  /** Appends a row to `bytes`, adds the extra weight of a large row, and returns the row's offset. */
+  #encode<Row>(codec: Codec<Row>, row: Row, bytes: ByteWriter = this.#rowBytes): number {
+    const offset = bytes.length;
+    codec.write(bytes, row);
+    const excess = bytes.length - offset - largeRow.bytesMin;
+    if (excess > 0) this.weight += Math.floor(excess / largeRow.bytesPerUnit);
     return offset;
   }
 
@@ -209,8 +217,7 @@ export class EntryGroup {
       answers.set(id.sequence, answer);
       return;
     }
-    const [word, offset] = [first32BitsOfKey(id.key), this.#answerBytes.length];
-    schema.answer.write(this.#answerBytes, answer);
+    const [word, offset] = [first32BitsOfKey(id.key), this.#encode(schema.answer, answer, this.#answerBytes)];
     const others = this.#replyOffsetsByKeyWord.get(word);
     if (others === undefined) this.#replyOffsetsByKeyWord.set(word, offset);
     else if (Array.isArray(others)) others.push(offset);

@@ -1,0 +1,53 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { goods, idempotencyKeyId, named, Shop } from "../../app/fixture.test-support.ts";
+import { type Command, estimateCommandWork } from "../../app/schema.ts";
+import { logIndex, term } from "../../lib/units.ts";
+import { allocationsSince } from "../../market/versions.ts";
+import { WriteBuffer } from "./write-buffer.ts";
+
+const hold = [1, 2, 3, 4] as const;
+const namesOf = (count: number, prefix: string) => Array.from({ length: count }, (_, i) => prefix + i);
+
+function shopWithHold(bundles: number, components: number, prefix: string) {
+  const shop = new Shop();
+  let keys = 0;
+  const command = (body: object) => ({ id: idempotencyKeyId(++keys), ...body }) as Command;
+  const items = namesOf(components, prefix).map((name) => ({ name, priceMinor: 5, quantity: 100 }));
+  shop.run([{ kind: "found", rules: allocationsSince, definition: { ...goods, items } }]);
+  const uses = items.map(({ name }) => ({ item: named(name, 1).item, units: 1 }));
+  const lines = namesOf(bundles, "b").map((name) => {
+    shop.run([command({ kind: "add-item", item: { name, priceMinor: 5, quantity: 1, uses } })]);
+    return named(name, 1);
+  });
+  shop.run([command({ kind: "hold", hold, shape: "lines", lines, ticks: 9, ticksMax: 9, unitsMax: 100 })]);
+  return { shop, command, lines };
+}
+
+const changes = {
+  annotated: () => ({ kind: "annotate-hold", metadata: [{ key: "note", value: "gift" }] }),
+  extended: () => ({ kind: "extend-hold", ticks: 20, ticksMax: 20 }),
+  "extended without effect": () => ({ kind: "extend-hold", ticks: 1, ticksMax: 20 }),
+  changed: (lines: unknown[]) => ({ kind: "change-hold", lines: lines.slice(1), unitsMax: 100 }),
+};
+
+for (const [what, change] of Object.entries(changes))
+  test(`a hold that is ${what} counts with its size towards the limits of log entries and transactions`, () => {
+    for (const [bundles, components] of [
+      [10, 3],
+      [100, 1],
+      [45, 20],
+    ] as const)
+      for (const prefix of ["c", "Organic cotton shirt, navy, size "]) {
+        const { shop, command, lines } = shopWithHold(bundles, components, prefix);
+        const request = command({ hold, ...change(lines) });
+        assert.ok(estimateCommandWork(request, shop.market) >= bundles * components);
+        const { rows, replies } = shop.run([request]);
+        assert.equal(replies[0]?.kind, "hold");
+        const buffer = new WriteBuffer();
+        for (let index = 1; !buffer.isGroupFull; index++) buffer.add(logIndex(index), term(1), rows);
+        const { rowBytes, answers } = buffer.sealOldest();
+        const bytes = rowBytes.length + answers.length;
+        assert.ok(bytes < 8 * 2 ** 20, `${bundles} bundles of ${components}: ${bytes} bytes`);
+      }
+  });
