@@ -4,6 +4,8 @@ import Database from "better-sqlite3";
 import fc from "fast-check";
 import { itemId, orderNumber, position } from "../../../lib/units.ts";
 import type { OrderRow } from "../../../market/tables/rows.ts";
+import { StoreDamage } from "../file/damage.ts";
+import { toStoreFailure } from "../file/file-failure.ts";
 import { allTablesSql } from "../tables/sql-schema.ts";
 import { orderFinder } from "./order-finder.ts";
 import { forEachIndexHash } from "./order-hashes.ts";
@@ -172,4 +174,35 @@ describe("an index of positions, which jump at a restore", () => {
     });
     fc.assert(property);
   });
+});
+
+it("a merge over a flipped bit reports damage, or loses at most the entry with that bit", () => {
+  const database = new Database(":memory:").exec(allTablesSql);
+  const [live, search] = [liveRunsReader(database, "answer"), runSearcher(database, "answer")];
+  const hashes = Array.from({ length: 520 }, (_, n) => Math.imul(n + 1, 0x9e37_79b1) >>> 0);
+  const writeRun = (from: number, to: number) => {
+    const writer = runWriter(database, "answer", { fanIn: 2, movedPerEntry: 1, movedMin: 2_000 });
+    for (let n = from; n < to; n++) writer.put(hashes[n] as number, n);
+    writer.end();
+  };
+  writeRun(0, 501);
+  const blocks = database.prepare("SELECT id, entries FROM answer_blocks").raw().all() as [number, Buffer][];
+  assert.equal(blocks.length, 2);
+  for (const [id, block] of blocks)
+    for (const entry of new Set([0, block.length >> 4, block.length / 8 - 1]))
+      for (let bit = 64 * entry; bit < 64 * (entry + 1); bit++) {
+        database.exec("BEGIN");
+        const flipped = block.map((byte, i) => (i === bit >> 3 ? byte ^ (1 << (bit & 7)) : byte));
+        database.prepare("UPDATE answer_blocks SET entries = ? WHERE id = ?").run(flipped, id);
+        try {
+          writeRun(501, hashes.length);
+          const runs = live();
+          const lost = hashes.filter((hash, n) => ![...search(runs, hash, -1, hashes.length)].includes(n));
+          assert.ok(runs.length === 1 && lost.length <= 1, `block ${id}, bit ${bit}: ${lost.length} lost`);
+        } catch (error) {
+          if (!(toStoreFailure("orders.sqlite", error, false) instanceof StoreDamage)) throw error;
+        }
+        database.exec("ROLLBACK");
+      }
+  database.close();
 });

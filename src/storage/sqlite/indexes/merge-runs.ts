@@ -14,7 +14,7 @@
  * The progress of a merge is kept only in memory. After a restart or a failed transaction, the unfinished run is
  * deleted.
  */
-import type Database from "better-sqlite3";
+import Database from "better-sqlite3";
 import { assert } from "../../../lib/assert.ts";
 import type { RunIndex } from "../tables/sql-schema.ts";
 import {
@@ -82,9 +82,14 @@ class RunCursor {
   advance(): void {
     do {
       if (this.#nextEntryIndex * entryBytes === this.#block.byteLength && !this.#readNextBlock()) return;
+      const { hash, place } = this;
       this.hash = entryHashAt(this.#block, this.#nextEntryIndex);
       this.place = entryPlaceAt(this.#block, this.#nextEntryIndex) + this.#placeOffset;
       this.#nextEntryIndex++;
+      // In the merged run, one entry out of order would hide all entries behind it from searches. Fail as SQLite does
+      // for its own indexes, so that the file is quarantined.
+      if ((this.hash - hash || this.place - place) <= 0)
+        throw new Database.SqliteError("an index block is out of order", "SQLITE_CORRUPT_INDEX");
       // Skip the entries of rows that were removed while copying another replica's state (see `trimRuns`).
     } while (this.place - this.#placeOffset >= this.run.next - this.run.first);
   }
