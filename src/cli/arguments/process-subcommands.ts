@@ -92,7 +92,9 @@ export const processSubcommands = {
   check: subcommand({
     summary: "compare the states of the order replicas; exit code 3 if they differ",
     flags: {
-      deep: toggle("recompute each replica's state hash from its database, and verify its index of keys"),
+      deep: toggle(
+        "recompute each replica's state hash from its database, and verify its indexes of keys and holds",
+      ),
       data,
       json,
     },

@@ -10,7 +10,8 @@ import type { Digest } from "../store/port.ts";
 import { recomputeStoreDigest } from "../store/recompute.ts";
 import { type AppendOnlyTable, encodeRange, rowFormats } from "../store/row-ranges.ts";
 import { prepareChangeQuery } from "./change-queries.ts";
-import { firstUnindexedReply, keyFinder } from "./indexes/key-finder.ts";
+import { keyFinder } from "./indexes/key-finder.ts";
+import { keyIndexProblems } from "./indexes/key-index-problems.ts";
 import type { StoredKeys } from "./indexes/known-keys.ts";
 import { loadState, loadWithoutItems, readItemsAfter, readLoadedState } from "./load-state.ts";
 import { prepareOrderQueries } from "./order-queries.ts";
@@ -59,10 +60,7 @@ export function prepareQueries(database: Database.Database) {
     keysAfter: idempotencyKeysQuery(database),
     digest(): Digest {
       const digest = computeDigest(database);
-      const lost = firstUnindexedReply(database, digest.position);
-      if (lost === undefined) return digest;
-      const problem = `the index of idempotency keys lacks the request at position ${lost}`;
-      return { ...digest, problems: [...digest.problems, problem] };
+      return { ...digest, problems: [...digest.problems, ...keyIndexProblems(database, digest.position)] };
     },
 
     /**

@@ -239,7 +239,7 @@ export interface Store {
   beginCopy(rules?: number): Promise<IncomingCopy>;
 
   /**
-   * Reads all durable rows, and verifies the state hash, the stock totals and the index of idempotency keys against
+   * Reads all durable rows, and verifies the state hash, the stock totals and the indexes of keys and holds against
    * them. This is slow, and is used by `check --deep`. Rejects with `OperatingFailure("unavailable")` if the store is
    * empty or is receiving a state copy.
    */

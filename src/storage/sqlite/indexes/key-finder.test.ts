@@ -12,7 +12,7 @@ import { openMemoryStore } from "../../store/memory-store.ts";
 import type { Store } from "../../store/port.ts";
 import { snapshotState } from "../../store/snapshot-state.ts";
 import { Scratch } from "../scratch.test-support.ts";
-import { firstUnindexedReply } from "./key-finder.ts";
+import { keyIndexProblems } from "./key-index-problems.ts";
 
 /** Many keys share the words that the indexes store, and half of those words are negative as signed integers. */
 const keyOf = (n: number): Hash128 => [((n % 7) * 0x2468_ace1) >>> 0, n, 0, ((n % 5) * 0x3579_bdf1) >>> 0];
@@ -112,22 +112,23 @@ for (const [what, damage] of [
     ]);
   });
 
-test("every flipped bit of an index block is noticed, and none makes the search endless", async (t) => {
-  const scratch = openScratch(t);
-  await (await append(await scratch.open(), 0, 32)).close();
-  const database = new Database(scratch.file);
-  const newest = "WHERE id = (SELECT max(id) FROM answer_blocks)";
-  const block = database.prepare(`SELECT entries FROM answer_blocks ${newest}`).pluck().get() as Buffer;
-  const check = () => assert.equal(firstUnindexedReply(database, 1_000), undefined, "a key is lost");
-  check();
-  database.exec("BEGIN");
-  for (let bit = 0; bit < 8 * block.length; bit++) {
-    const flipped = block.map((byte, i) => (i === bit >> 3 ? byte ^ (1 << (bit & 7)) : byte));
-    database.prepare(`UPDATE answer_blocks SET entries = ? ${newest}`).run(flipped);
-    assert.throws(check, /a key is lost|out of order/, `bit ${bit}`);
-  }
-  database.close();
-});
+for (const blocks of ["answer_blocks", "journal_blocks"])
+  test(`every flipped bit in ${blocks} is noticed, and none makes the search endless`, async (t) => {
+    const scratch = openScratch(t);
+    await (await append(await scratch.open(), 0, 32)).close();
+    const database = new Database(scratch.file);
+    const newest = `WHERE id = (SELECT max(id) FROM ${blocks})`;
+    const block = database.prepare(`SELECT entries FROM ${blocks} ${newest}`).pluck().get() as Buffer;
+    const check = () => assert.deepEqual(keyIndexProblems(database, 1_000), [], "a key is lost");
+    check();
+    database.exec("BEGIN");
+    for (let bit = 0; bit < 8 * block.length; bit++) {
+      const flipped = block.map((byte, i) => (i === bit >> 3 ? byte ^ (1 << (bit & 7)) : byte));
+      database.prepare(`UPDATE ${blocks} SET entries = ? ${newest}`).run(flipped);
+      assert.throws(check, /a key is lost|out of order/, `bit ${bit}`);
+    }
+    database.close();
+  });
 
 test("an expired key that is used again after the upgrade gets its newer reply", async (t) => {
   const store = await append(await openScratch(t).open(), 0, 31);

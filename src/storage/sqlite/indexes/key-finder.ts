@@ -4,7 +4,7 @@
  */
 import type Database from "better-sqlite3";
 import type { Hash128 } from "../../../lib/hash128.ts";
-import { hashFromBlob, hashToBlob } from "../tables/columns.ts";
+import { hashToBlob } from "../tables/columns.ts";
 import { liveRunsReader, runSearcher } from "./sorted-runs.ts";
 
 /** Yields the positions between `after` and `before` (both exclusive) that may have the key, newest first. */
@@ -38,26 +38,4 @@ export function keyFinder(database: Database.Database, index: "answer" | "journa
         yield at;
     };
   };
-}
-
-/**
- * Returns the position of the first stored reply up to `through` that its key does not find. A retry of that request
- * would be carried out again. Neither the state hash nor SQLite notices a damaged entry in a run.
- */
-export function firstUnindexedReply(database: Database.Database, through: number): number | undefined {
-  const select = database.prepare<[number, number], { key: Buffer; position: number }>(
-    "SELECT key, position FROM answers WHERE position > +? AND position <= +? ORDER BY position LIMIT 1000",
-  );
-  const openFinder = keyFinder(database, "answer");
-  const checkRange = database.transaction((after: number) => {
-    const [rows, positionsOf] = [select.all(after, through), openFinder()];
-    const lost = rows.find(({ key, position }) => {
-      const [found] = positionsOf(hashFromBlob(key), position - 1, position + 1);
-      return found !== position;
-    });
-    return { lost: lost?.position, last: rows.at(-1)?.position };
-  });
-  let range = checkRange(-1);
-  while (range.lost === undefined && range.last !== undefined) range = checkRange(range.last);
-  return range.lost;
 }

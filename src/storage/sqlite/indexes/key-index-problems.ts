@@ -1,0 +1,70 @@
+/**
+ * Verifies that the indexes of keys (key-finder.ts) find every row. Neither the state hash nor SQLite notices a damaged
+ * entry in a run. With a lost entry, a repeated request or late payment would be carried out again.
+ */
+import type Database from "better-sqlite3";
+import { schema } from "../../../app/schema.ts";
+import type { Hash128 } from "../../../lib/hash128.ts";
+import { fromColumn, journalEntries } from "../tables/binary-columns.ts";
+import { hashFromBlob } from "../tables/columns.ts";
+import { keyFinder } from "./key-finder.ts";
+
+interface KeyIndex {
+  readonly name: Parameters<typeof keyFinder>[1];
+  readonly table: string;
+  /** An SQL expression for the bytes that hold a row's keys, or NULL to skip the row. */
+  readonly column: string;
+  readonly keysIn: (bytes: Buffer) => readonly (Hash128 | undefined)[];
+  readonly problem: string;
+}
+
+const keyIndexes: readonly KeyIndex[] = [
+  {
+    name: "answer",
+    table: "answers",
+    column: "key",
+    keysIn: (bytes) => [hashFromBlob(bytes)],
+    problem: "the index of idempotency keys lacks the request",
+  },
+  {
+    name: "journal",
+    table: "journal",
+    // A hold's change that is stored as text is older than the runs, and the legacy index may rightly lack it.
+    column: "iif(typeof(entries) = 'blob', entries, NULL)",
+    keysIn: (bytes) =>
+      fromColumn(journalEntries, bytes).map((change) => schema.kindOfChange(change).key?.(change)),
+    problem: "the index of holds lacks the change",
+  },
+];
+
+/** For each index, describes the first row up to position `through` that one of its keys does not find. */
+export const keyIndexProblems = (database: Database.Database, through: number): readonly string[] =>
+  keyIndexes.flatMap((index) => {
+    const lost = firstUnindexedRow(database, index, through);
+    return lost === undefined ? [] : [`${index.problem} at position ${lost}`];
+  });
+
+function firstUnindexedRow(
+  database: Database.Database,
+  { name, table, column, keysIn }: KeyIndex,
+  through: number,
+): number | undefined {
+  const select = database.prepare<[number, number], { bytes: Buffer | null; position: number }>(
+    `SELECT ${column} AS bytes, position FROM ${table} WHERE position > +? AND position <= +? ORDER BY position LIMIT 1000`,
+  );
+  const openFinder = keyFinder(database, name);
+  const checkRange = database.transaction((after: number): { lost?: number; last?: number | undefined } => {
+    const positionsOf = openFinder();
+    let last: number | undefined;
+    for (const { bytes, position } of select.iterate(after, through)) {
+      for (const key of bytes === null ? [] : keysIn(bytes))
+        if (key && ![...positionsOf(key, position - 1, position + 1)].includes(position))
+          return { lost: position };
+      last = position;
+    }
+    return { last };
+  });
+  let range = checkRange(-1);
+  while (range.last !== undefined) range = checkRange(range.last);
+  return range.lost;
+}
