@@ -57,10 +57,10 @@ export const buyerHoldsTable = table({
   weight: ({ items }) => 1 + items.length / 4,
 });
 
-const rowOfBuyer = (market: Market, customer: string): BuyerRow | undefined =>
-  tableIndexOf(market, buyerHoldsTable)
-    .candidatesFor(customer)
-    .find((row) => row.customer === customer);
+function rowOfBuyer(market: Market, customer: string): BuyerRow | undefined {
+  const buyers = tableIndexOf(market, buyerHoldsTable);
+  return buyers.withId(buyers.idOfSpelling(customer)).find((row) => row.customer === customer);
+}
 
 function isUnexpired(market: Market, { until }: ItemHoldTime): boolean {
   return market.ticks < until + accessSettingsOf(market).secondsPerItem;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { type CodecValue, optional, record, string, varint } from "../../lib/codec.ts";
-import { PackedRows } from "./packed-rows.ts";
+import { PackedRows, seedCustomerHashes } from "./packed-rows.ts";
 
 const codec = record("a row", {
   position: varint(),
@@ -74,4 +74,22 @@ test("a full queue decodes one row for each that it evicts, however many went be
     if (packed.size > 1_000) packed.delete(packed.oldest?.position ?? assert.fail());
   }
   assert.deepEqual([decoded, packed.oldest?.position], [19_000, 19_001]);
+});
+
+test("each spelling of a name finds only its own row until it is erased, also after the seed has changed", (t) => {
+  t.after(() => seedCustomerHashes(0));
+  const packed = new PackedRows(codec);
+  const rows = Array.from({ length: 512 }, (_, n) => {
+    const letters = [..."annabelle"].map((letter, i) => (n & (1 << i) ? letter.toUpperCase() : letter));
+    return { position: n + 1, id: 0, text: "", customer: `${letters.join("")}@shop.example` };
+  });
+  for (const row of rows) packed.set(row.position, row);
+  seedCustomerHashes(7);
+  assert.notEqual(new PackedRows(codec).idOfSpelling("bob"), packed.idOfSpelling("bob"));
+  assert.equal(packed.candidatesFor("annabelle@shop.example").length, rows.length);
+  for (const { customer, ...erased } of rows) {
+    assert.deepEqual(packed.withId(packed.idOfSpelling(customer)), [{ ...erased, customer }]);
+    packed.set(erased.position, erased);
+    assert.deepEqual(packed.withId(packed.idOfSpelling(customer)), []);
+  }
 });

@@ -48,7 +48,7 @@ export class PackedRows<Row extends { readonly position: number; readonly custom
   implements RowStorage<Row>
 {
   readonly #codec: Codec<Row>;
-  readonly #idOf: ((row: Row) => number) | undefined;
+  readonly #idOf: (row: Row) => number | undefined;
   readonly #seed = customerSeed;
   #bytes = new ByteWriter(0);
   /** The length of `#bytes` at which it is compacted. */
@@ -64,10 +64,11 @@ export class PackedRows<Row extends { readonly position: number; readonly custom
   /** The row that was decoded last. A command reads the same row several times. */
   #decoded: { readonly slot: number; readonly row: Row } | undefined;
 
-  /** `idOf` returns 32 bits of a row's id, for `withId`. */
+  /** `idOf` returns 32 bits of a row's id, for `withId`. Without it, the id is the customer's exact spelling. */
   constructor(codec: Codec<Row>, idOf?: (row: Row) => number) {
     this.#codec = codec;
-    this.#idOf = idOf;
+    this.#idOf =
+      idOf ?? (({ customer }) => (customer === undefined ? undefined : this.idOfSpelling(customer)));
   }
 
   get size(): number {
@@ -83,6 +84,11 @@ export class PackedRows<Row extends { readonly position: number; readonly custom
   get(position: number): Row | undefined {
     const slot = this.#slotOf(position);
     return slot === undefined ? undefined : this.#rowAt(slot);
+  }
+
+  /** The inverted seed keeps this hash out of the bucket that all spellings of the name share. */
+  idOfSpelling(customer: string): number {
+    return fnv1a(customer, ~this.#seed);
   }
 
   /** Returns the rows whose id may have these bits. */
@@ -102,7 +108,10 @@ export class PackedRows<Row extends { readonly position: number; readonly custom
       if (this.#slots[slot + 1] !== removed) yield this.#rowAt(slot);
   }
 
-  /** A new row becomes the newest. A replaced row keeps its place, as in a `Map`. */
+  /**
+   * A new row becomes the newest. A replaced row keeps its place, as in a `Map`. Giving it another customer or id takes
+   * time in proportion to the whole table.
+   */
   set(position: number, row: Row): void {
     if (this.#nextSlot === this.#slots.length || this.#bytes.length > this.#bytesMax) this.#compact();
     const slot = this.#slotOf(position) ?? this.#nextSlot;
@@ -113,10 +122,11 @@ export class PackedRows<Row extends { readonly position: number; readonly custom
     slots[slot + 1] = this.#bytes.length;
     this.#liveBytes += this.#lengthAt(slot);
     this.#decoded = undefined;
-    const [customer, id] = [hashOfCustomer(row.customer, this.#seed), hashOfNumber(this.#idOf?.(row))];
+    const [customer, id] = [hashOfCustomer(row.customer, this.#seed), hashOfNumber(this.#idOf(row))];
     // A node whose hash becomes 0, as an erased customer's does, can stay in its bucket.
     const changesBucket =
-      (customer !== 0 && customer !== slots[slot + customerNode]) || id !== slots[slot + idNode];
+      (customer !== 0 && customer !== slots[slot + customerNode]) ||
+      (id !== 0 && id !== slots[slot + idNode]);
     slots[slot + positionNode] = hashOfNumber(position);
     slots[slot + customerNode] = customer;
     slots[slot + idNode] = id;
