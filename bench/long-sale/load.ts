@@ -4,6 +4,7 @@
  * customer.
  */
 import { spawn } from "node:child_process";
+import { hash } from "node:crypto";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -18,6 +19,8 @@ export interface SaleLoad {
   readonly checkouts: number;
   /** The number of buyers. They take turns. */
   readonly buyers: number;
+  /** Whether buyers are named by e-mail addresses in no order, a fifth of them with a capital letter. */
+  readonly hasEmails: boolean;
   /** The body of a hold. Each `#` stands for the buyer's number. */
   readonly hold: object;
   readonly confirmation: object;
@@ -39,6 +42,9 @@ const tokenLifetimeMs = 23 * 3_600_000;
 const errorsShownPerTenth = 5;
 /** The load is given up after this many errors in a tenth, or if it averages less than this rate. */
 const giveUp = { errors: 10_000, checkoutsPerSecond: 100 } as const;
+
+const emailOf = (buyer: number): string =>
+  `${buyer % 5 === 0 ? "A" : "a"}${hash("sha256", String(buyer)).slice(0, 6)}.customer-${buyer}@shop.example`;
 
 const saleScript = (load: SaleLoad, secret: string, tokenFile: string): string => `${luaPreamble()}
 local ffi = require("ffi")
@@ -87,7 +93,7 @@ response = function(status, headers, body)
     if errors == ${giveUp.errors} then os.exit(1) end
     return
   end
-  local customer = tonumber(string.match(body, '"customer%-(%d+)"'))
+  local customer = tonumber(string.match(body, 'customer%-(%d+)'))
   local bucket = math.ceil((nowMs() - sentAtMs[customer]) * 10)
   histogram[bucket], timed, sentAtMs[customer] = (histogram[bucket] or 0) + 1, timed + 1, nil
   local id = string.match(body, '^{"data":{"id":"(%x+)"')
@@ -117,7 +123,11 @@ export async function sendSaleLoad(
 ): Promise<number> {
   const [tokenFile, scriptFile] = [join(directory.path, "tokens"), join(directory.path, "load.lua")];
   const tokenOf = (_: unknown, i: number): string =>
-    createBuyerToken(secret, `customer-${i + 1}`, Date.now() + tokenLifetimeMs);
+    createBuyerToken(
+      secret,
+      load.hasEmails ? emailOf(i + 1) : `customer-${i + 1}`,
+      Date.now() + tokenLifetimeMs,
+    );
   writeFileSync(tokenFile, Array.from({ length: load.buyers }, tokenOf).join("\n"));
   writeFileSync(scriptFile, saleScript(load, secret, tokenFile));
   const secondsMax = 60 + Math.ceil(load.checkouts / giveUp.checkoutsPerSecond);

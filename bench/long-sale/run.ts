@@ -3,6 +3,7 @@
  *
  *     npm run bench:long-sale                           a million checkouts; then the same on BAZAAR_BENCH_BASE, if set
  *     npm run bench:long-sale -- --plain                450,000 holds and confirmations, and nothing else
+ *     npm run bench:long-sale -- --emails               name the buyers by e-mail addresses instead of numbers
  *     npm run bench:long-sale -- --entry DIR --name 0.6 --checkouts 100000      only another built checkout
  *     npm run bench:long-sale -- --archive-keep 0.005   let the archive expire after this many days
  *     npm run bench:long-sale -- --json FILE --plot FILE.svg                    save the results
@@ -29,6 +30,7 @@ const { values } = parseArgs({
   options: {
     checkouts: { type: "string" },
     plain: { type: "boolean", default: false },
+    emails: { type: "boolean", default: false },
     entry: { type: "string" },
     name: { type: "string" },
     "archive-keep": { type: "string", default: "7" },
@@ -52,6 +54,7 @@ async function runSales(): Promise<readonly SaleResult[]> {
       ...version,
       checkouts,
       isPlain: values.plain,
+      hasEmails: values.emails,
       archiveKeepDays: values["archive-keep"],
       onTenth: (tenth) => console.log(formatTenth(tenth)),
     });

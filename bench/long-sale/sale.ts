@@ -31,6 +31,7 @@ export interface SaleOptions {
   readonly checkouts: number;
   /** Only holds and their confirmations: no address, tax, abandoned hold, purchase limit, webhook or archive. */
   readonly isPlain: boolean;
+  readonly hasEmails: boolean;
   readonly archiveKeepDays: string;
   readonly onTenth: (tenth: Tenth) => void;
 }
@@ -39,12 +40,19 @@ const memorySampleEveryMs = 5_000;
 /** The market's `secondsPerItem`, keyed by the tenth after which it is set. */
 const secondsPerItemAfter: Readonly<Record<number, number>> = { 4: 30, 6: 1_800 };
 
-function describeLoad({ checkouts, isPlain }: SaleOptions): SaleLoad {
+function describeLoad({ checkouts, isPlain, hasEmails }: SaleOptions): SaleLoad {
   const lines = [{ id: 1, quantity: 1 }];
   // A short run does not sign tokens that it would never use.
   const buyers = Math.min(isPlain ? 200_000 : 500_000, 2 * checkouts);
   if (isPlain)
-    return { checkouts, buyers, hold: { lines, expiresIn: 60 }, confirmation: {}, abandonEvery: 0 };
+    return {
+      checkouts,
+      buyers,
+      hasEmails,
+      hold: { lines, expiresIn: 60 },
+      confirmation: {},
+      abandonEvery: 0,
+    };
   const metadata = {
     name: "Buyer #",
     email: "buyer-#@shop.example",
@@ -59,6 +67,7 @@ function describeLoad({ checkouts, isPlain }: SaleOptions): SaleLoad {
   return {
     checkouts,
     buyers,
+    hasEmails,
     hold: { lines, expiresIn: 20, metadata },
     confirmation: { adjustments },
     abandonEvery: 3,
