@@ -21,6 +21,7 @@ import { allowOperators, allowScopesOrOpenMarket, callerAudience } from "../../h
 import { hasRulesVersion } from "../../http/request/has-rules.ts";
 import {
   addPositionHeader,
+  readDeadlineMs,
   rejectRequest,
   respondData,
   respondProblem,
@@ -84,7 +85,7 @@ function lookUpHold({ context, http, parameter: hold, consistency }: Call<Hash12
         hasRulesVersion(context.replicas.rules, salesSince) &&
         http.caller.lacks(allowOperators("read", "checkout")) === undefined;
       if (!isSearched) return show(row);
-      return findHoldInJournal(context, http, hold, position, (found) =>
+      return findHoldInJournal(context, readDeadlineMs(http), hold, position, (found) =>
         found ? show(found.hold) : failRead(http, consistency),
       );
     },
@@ -268,7 +269,8 @@ export const api = featureApi({
     "hold-not-found": {
       status: 404,
       meaning: "There is no such hold, or it ended too long ago to be remembered: after up to a day.",
-      message: "There is no such hold. It never existed, or it ended a while ago.",
+      message:
+        "There is no such hold. The id is wrong, or the hold ended too long ago for this request. With an API key, GET /holds/<id> shows how an old hold ended.",
     },
     "hold-expired": {
       ...endedHoldRefusal,

@@ -274,3 +274,53 @@ test("the reply to a repeated hold request includes the hold's customer until th
     first.map(({ customer: _, reference: __, ...rest }) => rest),
   );
 });
+
+test("hold requests since the last change of metadata get their first replies again, whatever becomes of the hold", async (t) => {
+  const world = await startWorldForTest(t);
+  const repeats: (() => Promise<void>)[] = [];
+  const send = async (method: string, path: string, body?: unknown) => {
+    const key = withIdempotencyKey(`key-${repeats.length}`);
+    const first = await sendRequest(world, method, path, body, key);
+    assert.equal(first.status, 200);
+    repeats.push(async () =>
+      assert.deepEqual((await sendRequest(world, method, path, body, key)).body, first.body),
+    );
+    return first;
+  };
+  const paths: string[] = [];
+  for (const name of ["FishCo", "BoarCo"])
+    for (const isAnnotated of [false, true])
+      for (const end of ["release", "confirm", "expire"]) {
+        const basket = {
+          name,
+          quantity: 1,
+          customer: "Ada",
+          reference: `basket ${paths.length}`,
+          metadata: { to: "Leeds" },
+        };
+        const made = await (isAnnotated ? world.post("/holds", basket) : send("POST", "/holds", basket));
+        const path = `/holds/${made.body.data.id}`;
+        paths.push(path);
+        await world.post(`${path}/confirm`, { ifExpired: "retake", reference: "too little", totalMinor: 1 });
+        if (isAnnotated) await send("PATCH", path, { metadata: { to: "York" } });
+        for (const expiresIn of [700, 1]) await send("PATCH", path, { expiresIn });
+        if (end === "release") await send("DELETE", path);
+        if (end === "confirm")
+          await world.post(`${path}/confirm`, { reference: "paid", metadata: { to: "Hull" } });
+      }
+  advanceClock(world, 702);
+  await sendRequest(world, "PATCH", "/stocks/BoarCo", { retired: true });
+  let refunds = 0;
+  for (const path of paths) {
+    const late = await world.post(`${path}/confirm`, { ifExpired: "retake", reference: "late" });
+    if (statusAndReason(late)[1] === "refund-due") refunds++;
+  }
+  assert.equal(refunds, 4);
+  for (const repeat of repeats) await repeat();
+  advanceClock(world, 24 * 60 * 60 + 1);
+  for (const repeat of repeats) await repeat();
+  const forgotten = await world.post(`${paths[0]}/confirm`, {}, withIdempotencyKey("forgotten"));
+  assert.deepEqual(statusAndReason(forgotten), [404, "hold-not-found"]);
+  assert.match(JSON.stringify(forgotten.body), /GET \/holds\/<id> shows/);
+  assert.equal((await world.get(`${paths[0]}`)).body.data.status, "confirmed");
+});

@@ -9,7 +9,6 @@ import type { Position } from "../../../lib/units.ts";
 import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
 import { freshnessAt, type ReadServices } from "../../http/reads/read-services.ts";
-import { type HttpContext, readDeadlineMs } from "../../http/request/http-context.ts";
 
 export interface JournalHoldSearch {
   /** The journal was searched up to this position. */
@@ -17,6 +16,8 @@ export interface JournalHoldSearch {
   /** The position of the newest journal row about the hold, or 0 if none was found. */
   readonly recorded: number;
   readonly hold: HoldRow | undefined;
+  /** The hold as it ended, before any late payment changed it. */
+  readonly ended: HoldRow | undefined;
 }
 
 /**
@@ -30,20 +31,24 @@ const rowsPerPage = 10;
  */
 export function findHoldInJournal(
   services: Pick<ReadServices, "replicas">,
-  http: HttpContext,
+  deadlineMs: number,
   key: Hash128,
   through: Position,
   then: (search: JournalHoldSearch | undefined) => void,
-  before: JournalHoldSearch = { searched: 0, recorded: 0, hold: undefined },
+  before: JournalHoldSearch = { searched: 0, recorded: 0, hold: undefined, ended: undefined },
 ): void {
   const withinMs = requestTimeouts.readDeadlineMs;
   const query = { kind: "changes", key, after: before.searched, limit: rowsPerPage, withinMs } as const;
-  services.replicas.askList(query, freshnessAt(through), readDeadlineMs(http), (page) => {
+  services.replicas.askList(query, freshnessAt(through), deadlineMs, (page) => {
     const rows = page.kind === "rows" ? tryReadRows(page.rows, { read: readChangeRow }) : undefined;
     if (page.kind !== "rows" || rows === undefined || page.next === undefined) return then(undefined);
     const { position: recorded = before.recorded, changes = [] } = rows.at(-1) ?? {};
     const hold = changes.flatMap((change) => ("hold" in change ? [change.hold] : [])).at(-1) ?? before.hold;
-    const search = { searched: page.next, recorded, hold };
-    return page.next < through ? findHoldInJournal(services, http, key, through, then, search) : then(search);
+    const ended =
+      before.ended ?? rows.flatMap((row) => row.changes).find((change) => change.kind === "hold-ended")?.hold;
+    const search = { searched: page.next, recorded, hold, ended };
+    return page.next < through
+      ? findHoldInJournal(services, deadlineMs, key, through, then, search)
+      : then(search);
   });
 }

@@ -1,6 +1,8 @@
 /**
  * Adds the customer, reference and metadata to the stored reply of a repeated hold request. Stored replies omit these,
- * so that erasing a customer need not search them. They are read from the hold itself, unless they were erased.
+ * so that erasing a customer need not search them. Unless they were erased, they are read from the hold as it is while
+ * active, or as it ended. Memory is asked first, because a change of leader repeats more requests than the journal's
+ * reader queues.
  */
 
 import { readChangeRow, schema } from "../../../app/schema.ts";
@@ -13,6 +15,7 @@ import type { Freshness } from "../../../protocol/reads/read-request.ts";
 import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
 import type { ChangeContext } from "../../http/writes/change-context.ts";
+import { findHoldInJournal } from "./recorded-hold.ts";
 
 /**
  * Reads the hold's personal data from a replica, and adds it to `reply`. `freshness` says how up to date that replica
@@ -33,17 +36,24 @@ export function completeReplayedHold<Reply extends { readonly hold: HoldRow }>(
     if (stored !== undefined) copyReferenceAndCustomer(hold, stored);
     then(stored && { ...reply, hold });
   };
-  replicas.ask({ kind: "hold", hold: answered.hold }, freshness, "replica", deadlineMs, (found) => {
-    if (found.kind !== "rows") return complete(undefined);
-    const remembered = tryReadRows(found.rows, holdRow)?.[0];
-    if (remembered !== undefined) return complete(remembered);
-    // The hold has ended and is no longer in memory, so read the change that created it from the change feed. That
-    // change contains the hold. For a waiting-list offer, it contains the waiting-list entry instead.
+  // The journal's index may lack a hold that ended before rules version 8. The change that created it contains the hold
+  // or, for a waiting-list offer, the waiting-list entry.
+  const completeFromCreation = (): void => {
     const query = { kind: "changes", after: answered.position - 1, limit: 1, withinMs } as const;
-    return replicas.askList(query, freshness, deadlineMs, (page) => {
+    replicas.askList(query, freshness, deadlineMs, (page) => {
       const [made] =
         (page.kind === "rows" && tryReadRows(page.rows, { read: readChangeRow })?.[0]?.changes) || [];
       complete(made && personalRowOf(schema, made));
+    });
+  };
+  replicas.ask({ kind: "hold", hold: answered.hold }, freshness, "replica", deadlineMs, (found) => {
+    if (found.kind !== "rows") return complete(undefined);
+    const remembered = tryReadRows(found.rows, holdRow)?.[0];
+    // Once a refund is due, the hold has the payment's reference instead of its own.
+    if (remembered !== undefined && remembered.marks?.refundCause === undefined) return complete(remembered);
+    return findHoldInJournal({ replicas }, deadlineMs, answered.hold, found.position, (search) => {
+      if (search === undefined) return complete(undefined);
+      return search.ended === undefined ? completeFromCreation() : complete(search.ended);
     });
   });
 }

@@ -51,7 +51,7 @@ export function settleHold(call: AnyCall, request: Omit<Settlement, "searched" |
       const rows = found.kind === "rows" ? tryReadRows(found.rows, holdRow) : undefined;
       if (found.kind !== "rows" || rows === undefined) return respondProblem(http, holdLookupTimedOut);
       if (rows.length > 0) return send(0, 0);
-      return findHoldInJournal(context, http, request.hold, found.position, (search) =>
+      return findHoldInJournal(context, deadlineMs, request.hold, found.position, (search) =>
         search === undefined
           ? respondProblem(http, holdLookupTimedOut)
           : send(search.searched, search.recorded),
