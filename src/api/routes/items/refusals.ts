@@ -49,9 +49,7 @@ function shortageMessage(refusal: Shortage): string {
     return `The stock of ${quoteShort(name)}${where} cannot fall by ${requested}: it has ${unitsText(available)} free.${reservedUnitsAdvice(refusal)}`;
   const item = usedBy === undefined ? quote(name) : `${quote(name)}, which ${quote(usedBy)} uses,`;
   const holds =
-    held === undefined
-      ? ""
-      : ` ${held === 1 ? "1 unit is" : `${held} units are`} held for others, and may come back.`;
+    held === undefined ? "" : ` ${held === 1 ? "1 unit is" : `${held} units are`} held, and may come back.`;
   if (isWhole)
     return `No single location has everything. The closest lacks ${item.replace(/,$/, "")}: there are ${available}${where}, not ${requested}. Ask for fewer, or allow a split.${holds}`;
   if (available === 0) return `${item} is sold out${where}.${holds}`;
@@ -71,7 +69,7 @@ export const itemRefusals: Views["refusals"] = {
     facts: {
       ...itemErrorFields,
       ...quantityErrorFields,
-      held: optional(describe("Units that are held for others, and may come back.", integer)),
+      held: optional(describe("Units in holds, which may come back.", integer)),
       usedBy: optional(describe("The line's item, if `name` is one that it uses.", string)),
     },
     message: shortageMessage,
