@@ -223,7 +223,7 @@ export function findActiveHold(market: Market, id: Hash128): HoldRow | InactiveH
   return { reason: end.how === "expired" ? "hold-expired" : "hold-released" };
 }
 
-/** The `workIn` of every command that names a hold. Even a small change encodes and hashes the whole hold. */
+/** The `workIn` of a client's command about one hold. Even a small change encodes and hashes the whole hold. */
 export function estimateCostOfHeldComponents(market: Market, { hold }: { readonly hold: Hash128 }): number {
   const found = tableIndexOf(market, holdsTable).find(hold);
   return found === undefined ? 0 : 2 * (holdSizeInLines(found) - found.lines.length);

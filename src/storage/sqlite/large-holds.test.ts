@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { goods, idempotencyKeyId, named, Shop } from "../../app/fixture.test-support.ts";
+import { goods, idempotencyKeyId, named, requestIdInSession, Shop } from "../../app/fixture.test-support.ts";
 import { type Command, estimateCommandWork } from "../../app/schema.ts";
 import { logIndex, term } from "../../lib/units.ts";
 import { allocationsSince } from "../../market/versions.ts";
+import { EntryGroup } from "./tables/entry-group.ts";
 import { WriteBuffer } from "./write-buffer.ts";
 
 const hold = [1, 2, 3, 4] as const;
@@ -51,3 +52,14 @@ for (const [what, change] of Object.entries(changes))
         assert.ok(bytes < 8 * 2 ** 20, `${bundles} bundles of ${components}: ${bytes} bytes`);
       }
   });
+
+test("a large hold in the reply to a request without a key counts until the reply is forgotten", () => {
+  const { shop, command } = shopWithHold(45, 20, "c");
+  const { rows } = shop.run([command({ hold, ...changes["extended without effect"]() })]);
+  const [group, id] = [new EntryGroup(), requestIdInSession(1)];
+  assert.ok(id.kind === "session");
+  group.add(logIndex(1), term(1), { ...rows, answers: rows.answers.map((answer) => ({ ...answer, id })) });
+  assert.ok(group.weight > 45 * 20);
+  group.add(logIndex(2), term(1), { ...rows, answers: [], forgotten: [id] });
+  assert.equal(group.weight, 2);
+});

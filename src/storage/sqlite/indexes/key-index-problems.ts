@@ -1,6 +1,7 @@
 /**
- * Verifies that the indexes of keys (key-finder.ts) find every row. Neither the state hash nor SQLite notices a damaged
- * entry in a run. With a lost entry, a repeated request or late payment would be carried out again.
+ * Verifies that the indexes of keys (key-finder.ts) find every stored reply, and every hold that has ended since the
+ * file got the format `keyRuns`. Neither the state hash nor SQLite notices a damaged entry in a run. With a lost entry,
+ * a repeated request or late payment would be carried out again.
  */
 import type Database from "better-sqlite3";
 import { schema } from "../../../app/schema.ts";

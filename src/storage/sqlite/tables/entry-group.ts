@@ -10,7 +10,7 @@
  * again so soon.
  */
 
-import { schema } from "../../../app/schema.ts";
+import { type Decision, schema } from "../../../app/schema.ts";
 import { present } from "../../../lib/assert.ts";
 import { firstIndexWhere } from "../../../lib/binary-search.ts";
 import { ByteReader, ByteWriter } from "../../../lib/bytes.ts";
@@ -98,6 +98,15 @@ interface EncodedRow {
  */
 const largeRow = { bytesMin: 256, bytesPerUnit: 64 } as const;
 
+/**
+ * A session's reply is not encoded until the group is sealed, because most are forgotten before. So a hold in it weighs
+ * by its parts instead of its bytes.
+ */
+function sessionReplyWeight({ outcome }: StoredReply): number {
+  const reply = outcome.kind === "reply" ? (outcome.reply as Decision) : undefined;
+  return reply?.kind === "hold" ? countParts(reply.hold.lines) : 1;
+}
+
 export class EntryGroup {
   /** The log index, term and counters after the group's last entry. Undefined while the group is empty. */
   state: StateAfterEntry | undefined;
@@ -183,8 +192,11 @@ export class EntryGroup {
     }
     for (const answer of rows.answers) this.#addAnswer(answer);
     for (const { session, sequence } of rows.forgotten) {
-      if (this.#sessionAnswers.get(session)?.delete(sequence)) this.weight--;
-      else this.#queueReplyDeletion(session, sequence);
+      const answers = this.#sessionAnswers.get(session);
+      const answer = answers?.get(sequence);
+      answers?.delete(sequence);
+      if (answer === undefined) this.#queueReplyDeletion(session, sequence);
+      else this.weight -= sessionReplyWeight(answer);
     }
     // Give every entry a weight of at least 1, even a mere tick, so that the write buffer cannot grow without limit.
     this.weight++;
@@ -206,8 +218,8 @@ export class EntryGroup {
   }
 
   #addAnswer(answer: StoredReply): void {
-    this.weight++;
     const { id } = answer;
+    this.weight += id.kind === "session" ? sessionReplyWeight(answer) : 1;
     if (id.kind === "session") {
       let answers = this.#sessionAnswers.get(id.session);
       if (answers === undefined) {
