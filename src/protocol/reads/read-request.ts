@@ -181,7 +181,7 @@ const storeQueries = [
       withinMs,
     }),
     120,
-    // Optional filters: by the hash of an idempotency key (needs rules version 8), and by order number (needs protocol
+    // Optional filters: by a key such as a hold's id (needs rules version 8), and by order number (needs protocol
     // version 4).
     { key: optional(1, hash), order: optional(2, varint<OrderNumber>()) },
   ),

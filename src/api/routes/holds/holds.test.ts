@@ -324,3 +324,26 @@ test("hold requests since the last change of metadata get their first replies ag
   assert.match(JSON.stringify(forgotten.body), /GET \/holds\/<id> shows/);
   assert.equal((await world.get(`${paths[0]}`)).body.data.status, "confirmed");
 });
+
+test("a repeated request shows no customer whom the first page of an erasure has removed from a refunded hold", async (t) => {
+  const world = await startWorldForTest(t);
+  const basket = { ...oneFishOrder, customer: "Ada" };
+  const make = async () => (await world.post("/holds", basket, withIdempotencyKey("make"))).body.data;
+  const path = `/holds/${(await make()).id}`;
+  await world.post("/orders/batch", { orders: Array(600).fill({ ...basket, type: "sell" }) });
+  await sendRequest(world, "DELETE", path);
+  await sendRequest(world, "PATCH", "/stocks/FishCo", { retired: true });
+  const late = await world.post(`${path}/confirm`, { ifExpired: "retake", reference: "late" });
+  assert.deepEqual([statusAndReason(late)[1], (await make()).customer], ["refund-due", "Ada"]);
+  assert.ok("next" in (await world.post("/customers/forget", { customer: "Ada" })).body.data);
+  assert.equal((await make()).customer, undefined);
+});
+
+test("under rules without an index of holds, a repeated request finds the customer of a hold that has left memory", async (t) => {
+  const world = await startWorldForTest(t, { rules: 7 });
+  const make = () => world.post("/holds", { ...oneFishOrder, customer: "Ada" }, withIdempotencyKey("make"));
+  const { body } = await make();
+  advanceClock(world, 25 * 60 * 60);
+  assert.equal((await world.get(`/holds/${body.data.id}`)).status, 404);
+  assert.deepEqual((await make()).body, body);
+});

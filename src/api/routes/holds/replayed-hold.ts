@@ -1,8 +1,8 @@
 /**
  * Adds the customer, reference and metadata to the stored reply of a repeated hold request. Stored replies omit these,
  * so that erasing a customer need not search them. Unless they were erased, they are read from the hold as it is while
- * active, or as it ended. Memory is asked first, because a change of leader repeats more requests than the journal's
- * reader queues.
+ * active, or as it ended. Memory is asked first: after a change of leader, the retries would overflow the queue of
+ * the journal's reader.
  */
 
 import { readChangeRow, schema } from "../../../app/schema.ts";
@@ -11,11 +11,17 @@ import { holdRow, withMetadata } from "../../../features/holds/tables.ts";
 import { copyReferenceAndCustomer } from "../../../features/orders/place-order.ts";
 import type { PersonalRow } from "../../../market/changes/change.ts";
 import { personalRowOf } from "../../../market/changes/erased-rows.ts";
+import { salesSince } from "../../../market/versions.ts";
 import type { Freshness } from "../../../protocol/reads/read-request.ts";
 import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
+import { hasRulesVersion } from "../../http/request/has-rules.ts";
 import type { ChangeContext } from "../../http/writes/change-context.ts";
 import { findHoldInJournal } from "./recorded-hold.ts";
+
+/** A payment that is due a refund replaces the hold's own reference, until an erasure removes it. */
+const hasPaymentReference = ({ marks, reference }: HoldRow): boolean =>
+  marks?.refundCause !== undefined && reference !== undefined;
 
 /**
  * Reads the hold's personal data from a replica, and adds it to `reply`. `freshness` says how up to date that replica
@@ -49,8 +55,8 @@ export function completeReplayedHold<Reply extends { readonly hold: HoldRow }>(
   replicas.ask({ kind: "hold", hold: answered.hold }, freshness, "replica", deadlineMs, (found) => {
     if (found.kind !== "rows") return complete(undefined);
     const remembered = tryReadRows(found.rows, holdRow)?.[0];
-    // Once a refund is due, the hold has the payment's reference instead of its own.
-    if (remembered !== undefined && remembered.marks?.refundCause === undefined) return complete(remembered);
+    if (remembered !== undefined && !hasPaymentReference(remembered)) return complete(remembered);
+    if (!hasRulesVersion(replicas.rules, salesSince)) return completeFromCreation();
     return findHoldInJournal({ replicas }, deadlineMs, answered.hold, found.position, (search) => {
       if (search === undefined) return complete(undefined);
       return search.ended === undefined ? completeFromCreation() : complete(search.ended);

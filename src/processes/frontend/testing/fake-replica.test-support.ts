@@ -143,11 +143,11 @@ export class FakeMarket {
     this.#orders.push(...rows.orders);
     this.#cancellations.push(...rows.cancellations);
     this.#journal.push(...rows.journal);
-    for (const { orders, rows: erased } of erasuresIn(rows.journal)) {
+    for (const { orders, rows: erased, changes } of erasuresIn(rows.journal)) {
       for (const [i, order] of this.#orders.entries())
         if (orders.includes(order.number)) this.#orders[i] = withoutCustomer(order);
       for (const [i, row] of this.#journal.entries())
-        this.#journal[i] = eraseFromJournalRow(schema, row, erased);
+        if (changes.includes(row.position)) this.#journal[i] = eraseFromJournalRow(schema, row, erased);
     }
     const holds = rows.tables.find(({ table: name }) => name === holdsTable.name) as
       | TableChanges<HoldRow>
