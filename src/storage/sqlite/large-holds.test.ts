@@ -1,11 +1,18 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import Database from "better-sqlite3";
 import { goods, idempotencyKeyId, named, requestIdInSession, Shop } from "../../app/fixture.test-support.ts";
 import { type Command, estimateCommandWork } from "../../app/schema.ts";
 import { logIndex, term } from "../../lib/units.ts";
 import { allocationsSince } from "../../market/versions.ts";
+import { indexWriter } from "./indexes/index-writer.ts";
+import { revenueWriter } from "./revenue/revenue-writer.ts";
+import { searchIndexCoverageReader } from "./search/search-tables.ts";
+import { searchWriter } from "./search/search-writer.ts";
 import { EntryGroup } from "./tables/entry-group.ts";
+import { allTablesSql } from "./tables/sql-schema.ts";
 import { WriteBuffer } from "./write-buffer.ts";
+import { groupWriter } from "./write-group.ts";
 
 const hold = [1, 2, 3, 4] as const;
 const namesOf = (count: number, prefix: string) => Array.from({ length: count }, (_, i) => prefix + i);
@@ -62,4 +69,28 @@ test("a large hold in the reply to a request without a key counts until the repl
   assert.ok(group.weight > 45 * 20);
   group.add(logIndex(2), term(1), { ...rows, answers: [], forgotten: [id] });
   assert.equal(group.weight, 2);
+});
+
+test("the search index catches up with the changes of a large hold in steps of bounded size", () => {
+  const { shop, command } = shopWithHold(45, 20, "Organic cotton shirt, navy, size ");
+  const database = new Database(":memory:").exec(allTablesSql);
+  const group = new EntryGroup();
+  group.add(
+    logIndex(1),
+    term(1),
+    shop.run(Array.from({ length: 60 }, () => command({ hold, ...changes.annotated() }))).rows,
+  );
+  groupWriter(database, indexWriter(database), revenueWriter(database))(group.seal());
+  const [search, coverage] = [searchWriter(database), searchIndexCoverageReader(database)];
+  const bytesBetween = database
+    .prepare("SELECT total(length(entries)) FROM journal WHERE position > ? AND position <= ?")
+    .pluck();
+  assert.equal(coverage().position, 0);
+  while (search.isBehind) {
+    const { position } = coverage();
+    search.step();
+    assert.ok(Number(bytesBetween.get(position, coverage().position)) < 2 * 2 ** 20);
+  }
+  assert.equal(coverage().position, shop.market.position);
+  database.close();
 });

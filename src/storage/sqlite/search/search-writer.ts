@@ -7,6 +7,7 @@
  */
 import Database from "better-sqlite3";
 import { schema } from "../../../app/schema.ts";
+import { ByteWriter } from "../../../lib/bytes.ts";
 import type { JournalRow } from "../../../market/changes/change.ts";
 import { erasuresIn, personalRowOf } from "../../../market/changes/erased-rows.ts";
 import { orderEventsIn } from "../../../market/changes/event-changes.ts";
@@ -30,6 +31,8 @@ const blockLimits = { orders: 256, characters: 64 * 1024 } as const;
  * takes some tens of milliseconds.
  */
 const changesOrLinesPerCatchUpStep = 2_000;
+/** This many bytes of a journal row count as one more change, because a step holds all its rows in memory. */
+const bytesPerChange = 512;
 
 /**
  * Maintains the search index. Call its methods in a transaction. Create a new writer after a transaction has failed,
@@ -69,9 +72,12 @@ export function searchWriter(database: Database.Database): SearchWriter {
   function catchUp(state: StateBounds): boolean {
     let work = 0;
     const rows: JournalRow[] = [];
+    const encoded = new ByteWriter();
     for (const row of readRowsFrom(database, "journal", extent().position, state)) {
       rows.push(row);
-      work += row.entries.length;
+      encoded.reset();
+      schema.journalRow.write(encoded, row);
+      work += row.entries.length + Math.floor(encoded.length / bytesPerChange);
       if (work >= changesOrLinesPerCatchUpStep) break;
     }
     indexJournal(rows);
