@@ -270,7 +270,7 @@ export const api = featureApi({
       status: 404,
       meaning: "There is no such hold, or it ended too long ago to be remembered: after up to a day.",
       message:
-        "There is no such hold. The id is wrong, or the hold ended too long ago. Only GET /holds/<id> shows old holds, and only with the scope read or checkout.",
+        "There is no such hold. The id is wrong, the hold is not yours, or it ended too long ago. Only GET /holds/<id> shows old holds, and only with the scope read or checkout.",
     },
     "hold-expired": {
       ...endedHoldRefusal,
