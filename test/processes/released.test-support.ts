@@ -37,11 +37,24 @@ interface ReleasedPage {
   readonly next?: string;
 }
 
+/** The right values of fields that a release answered wrongly, by format and idempotency key. */
+const corrections: Readonly<Record<string, object>> = {
+  // This hold had no reference. The recorded repeats show that of the payment which key-38 sent afterwards.
+  "7 key-36": { reference: undefined },
+  "7 key-37": { reference: undefined },
+};
+
 function readCalls(format: ReleasedFormat): readonly RecordedCall[] {
   const file: unknown = JSON.parse(readFileSync(releasedFile(format, "expected.json"), "utf8"));
   return Object.values(file as object)
     .filter(Array.isArray)
-    .flat();
+    .flat()
+    .map((recorded) => {
+      const corrected = corrections[`${format} ${recorded.key}`];
+      return corrected
+        ? { ...recorded, reply: { data: { ...recorded.reply.data, ...corrected } } }
+        : recorded;
+    });
 }
 
 /** Reduces `given` to the shape of `expected`, because later versions may add fields and reword messages. */
