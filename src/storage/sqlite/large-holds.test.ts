@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import Database from "better-sqlite3";
+import fc from "fast-check";
 import { goods, idempotencyKeyId, named, requestIdInSession, Shop } from "../../app/fixture.test-support.ts";
 import { type Command, estimateCommandWork } from "../../app/schema.ts";
 import { logIndex, term } from "../../lib/units.ts";
@@ -93,4 +94,37 @@ test("the search index catches up with the changes of a large hold in steps of b
   }
   assert.equal(coverage().position, shop.market.position);
   database.close();
+});
+
+test("any series of changes to a hold of any shape fills a transaction within 13 MiB", () => {
+  const upTo = (max: number) => fc.integer({ min: 1, max });
+  const series = fc.array(fc.oneof(upTo(500), fc.constantFrom(...Object.values(changes))), {
+    minLength: 1,
+    maxLength: 4,
+  });
+  const property = fc.property(
+    upTo(44),
+    upTo(20),
+    upTo(120),
+    series,
+    (bundles, components, nameLength, steps) => {
+      const { shop, command, lines } = shopWithHold(bundles + 1, components, "c".repeat(nameLength));
+      const annotation = (length: number) => ({
+        kind: "annotate-hold",
+        metadata: [{ key: "note", value: "ü".repeat(length) }],
+      });
+      const { rows, replies } = shop.run(
+        steps.map((step) =>
+          command({ hold, ...(typeof step === "number" ? annotation(step) : step(lines)) }),
+        ),
+      );
+      assert.equal(replies[0]?.kind, "hold");
+      const buffer = new WriteBuffer();
+      for (let index = 1; !buffer.isGroupFull; index++) buffer.add(logIndex(index), term(1), rows);
+      const { rowBytes, answers } = buffer.sealOldest();
+      // A group weighs 40,000, and a row of up to 319 bytes has no extra weight.
+      assert.ok(rowBytes.length + answers.length < 13 * 2 ** 20);
+    },
+  );
+  fc.assert(property, { numRuns: 15, endOnFailure: true });
 });
