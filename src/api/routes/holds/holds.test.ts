@@ -325,19 +325,27 @@ test("hold requests since the last change of metadata get their first replies ag
   assert.equal((await world.get(`${paths[0]}`)).body.data.status, "confirmed");
 });
 
-test("a repeated request shows no customer whom the first page of an erasure has removed from a refunded hold", async (t) => {
-  const world = await startWorldForTest(t);
-  const basket = { ...oneFishOrder, customer: "Ada" };
-  const make = async () => (await world.post("/holds", basket, withIdempotencyKey("make"))).body.data;
-  const path = `/holds/${(await make()).id}`;
-  await world.post("/orders/batch", { orders: Array(600).fill({ ...basket, type: "sell" }) });
-  await sendRequest(world, "DELETE", path);
-  await sendRequest(world, "PATCH", "/stocks/FishCo", { retired: true });
-  const late = await world.post(`${path}/confirm`, { ifExpired: "retake", reference: "late" });
-  assert.deepEqual([statusAndReason(late)[1], (await make()).customer], ["refund-due", "Ada"]);
-  assert.ok("next" in (await world.post("/customers/forget", { customer: "Ada" })).body.data);
-  assert.equal((await make()).customer, undefined);
-});
+for (const when of ["before", "after"])
+  test(`a repeated request shows no customer whom the first page of an erasure has removed ${when} a refund`, async (t) => {
+    const world = await startWorldForTest(t);
+    const basket = { ...oneFishOrder, customer: "Ada", reference: "basket", metadata: { to: "Leeds" } };
+    const make = async () => (await world.post("/holds", basket, withIdempotencyKey("make"))).body.data;
+    const path = `/holds/${(await make()).id}`;
+    await world.post("/orders/batch", {
+      orders: Array(600).fill({ ...oneFishOrder, customer: "Ada", type: "sell" }),
+    });
+    await sendRequest(world, "DELETE", path);
+    await sendRequest(world, "PATCH", "/stocks/FishCo", { retired: true });
+    const payLate = async () => {
+      const late = await world.post(`${path}/confirm`, { ifExpired: "retake", reference: "late" });
+      assert.deepEqual(statusAndReason(late), [409, "refund-due"]);
+    };
+    if (when === "after") await payLate();
+    assert.equal((await make()).customer, "Ada");
+    assert.ok("next" in (await world.post("/customers/forget", { customer: "Ada" })).body.data);
+    if (when === "before") await payLate();
+    assert.doesNotMatch(JSON.stringify(await make()), /Ada|basket|Leeds/);
+  });
 
 test("under rules without an index of holds, a repeated request finds the customer of a hold that has left memory", async (t) => {
   const world = await startWorldForTest(t, { rules: 7 });
@@ -345,5 +353,11 @@ test("under rules without an index of holds, a repeated request finds the custom
   const { body } = await make();
   advanceClock(world, 25 * 60 * 60);
   assert.equal((await world.get(`/holds/${body.data.id}`)).status, 404);
+  const { mock } = t.mock.method(world.market, "rows");
   assert.deepEqual((await make()).body, body);
+  // Replicas of that age cannot search the journal by a hold's id.
+  assert.deepEqual(
+    mock.calls.flatMap(({ arguments: [query] }) => (query.kind === "changes" ? [query.key] : [])),
+    [undefined],
+  );
 });

@@ -10,7 +10,7 @@ import type { HoldRow } from "../../../features/holds/tables.ts";
 import { holdRow, withMetadata } from "../../../features/holds/tables.ts";
 import { copyReferenceAndCustomer } from "../../../features/orders/place-order.ts";
 import type { PersonalRow } from "../../../market/changes/change.ts";
-import { personalRowOf } from "../../../market/changes/erased-rows.ts";
+import { personalRowOf, withoutCustomer } from "../../../market/changes/erased-rows.ts";
 import { salesSince } from "../../../market/versions.ts";
 import type { Freshness } from "../../../protocol/reads/read-request.ts";
 import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
@@ -19,8 +19,8 @@ import { hasRulesVersion } from "../../http/request/has-rules.ts";
 import type { ChangeContext } from "../../http/writes/change-context.ts";
 import { findHoldInJournal } from "./recorded-hold.ts";
 
-/** A payment that is due a refund replaces the hold's own reference, until an erasure removes it. */
-const hasPaymentReference = ({ marks, reference }: HoldRow): boolean =>
+/** If a late payment is due a refund and has a reference, that reference replaces the hold's own. */
+const mayHavePaymentReference = ({ marks, reference }: HoldRow): boolean =>
   marks?.refundCause !== undefined && reference !== undefined;
 
 /**
@@ -55,11 +55,14 @@ export function completeReplayedHold<Reply extends { readonly hold: HoldRow }>(
   replicas.ask({ kind: "hold", hold: answered.hold }, freshness, "replica", deadlineMs, (found) => {
     if (found.kind !== "rows") return complete(undefined);
     const remembered = tryReadRows(found.rows, holdRow)?.[0];
-    if (remembered !== undefined && !hasPaymentReference(remembered)) return complete(remembered);
+    if (remembered !== undefined && !mayHavePaymentReference(remembered)) return complete(remembered);
     if (!hasRulesVersion(replicas.rules, salesSince)) return completeFromCreation();
     return findHoldInJournal({ replicas }, deadlineMs, answered.hold, found.position, (search) => {
       if (search === undefined) return complete(undefined);
-      return search.ended === undefined ? completeFromCreation() : complete(search.ended);
+      const { hold, ended } = search;
+      if (ended === undefined) return completeFromCreation();
+      // An erasure works through the journal page by page, so it may not have reached the row of the hold's end yet.
+      return complete(ended.customer === hold?.customer ? ended : withoutCustomer(ended));
     });
   });
 }
