@@ -172,7 +172,7 @@ export function openShop(definition: MarketDefinition = goods, rules: number = l
 
 export const tick: Command = { kind: "tick" };
 
-export function requestIdInSession(sequence: number, session = 2): RequestId {
+export function requestIdInSession(sequence: number, session = 2): Extract<RequestId, { kind: "session" }> {
   return { kind: "session", session: sessionId(session), sequence };
 }
 

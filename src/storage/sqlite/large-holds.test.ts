@@ -65,7 +65,6 @@ test("a large hold in the reply to a request without a key counts until the repl
   const { shop, command } = shopWithHold(45, 20, "c");
   const { rows } = shop.run([command({ hold, ...changes["extended without effect"]() })]);
   const [group, id] = [new EntryGroup(), requestIdInSession(1)];
-  assert.ok(id.kind === "session");
   group.add(logIndex(1), term(1), { ...rows, answers: rows.answers.map((answer) => ({ ...answer, id })) });
   assert.ok(group.weight > 45 * 20);
   group.add(logIndex(2), term(1), { ...rows, answers: [], forgotten: [id] });
@@ -96,7 +95,7 @@ test("the search index catches up with the changes of a large hold in steps of b
   database.close();
 });
 
-test("any series of changes to a hold of any shape fills a transaction within 13 MiB", () => {
+test("any series of changes to a hold of any shape keeps a transaction below 13 MiB", () => {
   const upTo = (max: number) => fc.integer({ min: 1, max });
   const series = fc.array(fc.oneof(upTo(500), fc.constantFrom(...Object.values(changes))), {
     minLength: 1,
@@ -107,7 +106,8 @@ test("any series of changes to a hold of any shape fills a transaction within 13
     upTo(20),
     upTo(120),
     series,
-    (bundles, components, nameLength, steps) => {
+    fc.boolean(),
+    (bundles, components, nameLength, steps, hasKeys) => {
       const { shop, command, lines } = shopWithHold(bundles + 1, components, "c".repeat(nameLength));
       const annotation = (length: number) => ({
         kind: "annotate-hold",
@@ -118,13 +118,22 @@ test("any series of changes to a hold of any shape fills a transaction within 13
           command({ hold, ...(typeof step === "number" ? annotation(step) : step(lines)) }),
         ),
       );
-      assert.equal(replies[0]?.kind, "hold");
+      for (const reply of replies) assert.equal(reply?.kind, "hold");
       const buffer = new WriteBuffer();
-      for (let index = 1; !buffer.isGroupFull; index++) buffer.add(logIndex(index), term(1), rows);
+      for (let index = 1; !buffer.isGroupFull; index++) {
+        const answers = rows.answers.map((answer, i) =>
+          hasKeys ? answer : { ...answer, id: requestIdInSession(index * steps.length + i) },
+        );
+        buffer.add(logIndex(index), term(1), { ...rows, answers });
+      }
       const { rowBytes, answers } = buffer.sealOldest();
       // A group weighs 40,000, and a row of up to 319 bytes has no extra weight.
       assert.ok(rowBytes.length + answers.length < 13 * 2 ** 20);
     },
   );
-  fc.assert(property, { numRuns: 15, endOnFailure: true });
+  fc.assert(property, {
+    numRuns: 15,
+    endOnFailure: true,
+    examples: [[9, 5, 120, [changes["extended without effect"]], false]],
+  });
 });

@@ -99,8 +99,8 @@ interface EncodedRow {
 const largeRow = { bytesMin: 256, bytesPerUnit: 64 } as const;
 
 /**
- * A session's reply is not encoded until the group is sealed, because most are forgotten before. So a hold in it weighs
- * by its parts instead of its bytes.
+ * A session's reply is not encoded until the group is sealed, because most are forgotten before then. So the weight of
+ * a hold's reply is the number of the hold's parts.
  */
 function sessionReplyWeight({ outcome }: StoredReply): number {
   const reply = outcome.kind === "reply" ? (outcome.reply as Decision) : undefined;
