@@ -6,10 +6,12 @@ import assert from "node:assert/strict";
 import { globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import Database from "better-sqlite3";
 import { repairAdvice } from "../../src/cli/diagnosis/repair-advice.ts";
 import { decideStart } from "../../src/cli/recovery/decide-start.ts";
 import { readMarketOrigin } from "../../src/cli/restore/backup-origin.ts";
 import { present } from "../../src/lib/assert.ts";
+import type { CommandFailure } from "../../src/lib/command-line/command-failure.ts";
 import { listReplicaLogs } from "../../src/processes/inspection/replica-logs.ts";
 import { readCluster } from "../../src/processes/supervisor/data-directory/data-directory.ts";
 import { FullCopyWriter } from "../../src/storage/archive/objects/full-copy.ts";
@@ -37,6 +39,26 @@ test("a single-replica market can be recovered when its log is compacted and its
       t.after(() => output.discard());
       const { orders } = await backUpWithLog(log, otherDisk, readMarketOrigin(data), output, t.signal);
       assert.deepEqual([orders, globSync(join(otherDisk, "*"))], [2, []]);
+    },
+  );
+
+  await t.test(
+    "if such a backup meets damage, it names the replica's own file, and says what to do",
+    async () => {
+      const log = present((await listReplicaLogs(data))[0], "the log");
+      const toggleDamage = () =>
+        new Database(storeFile(log.directory)).exec("UPDATE answer_blocks SET checksum = ~checksum").close();
+      const output = new FullCopyWriter(new MemoryObjects());
+      t.after(() => output.discard());
+      toggleDamage();
+      await assert.rejects(
+        backUpWithLog(log, temporaryDirectory(t), readMarketOrigin(data), output, t.signal),
+        (error: CommandFailure) => {
+          assert.match(error.message, /order-1.orders.sqlite is damaged/);
+          return /--from/.test(JSON.stringify(error));
+        },
+      );
+      toggleDamage();
     },
   );
 

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { apply } from "../../app/schema.ts";
 import { CommandFailure, exitCodes } from "../../lib/command-line/command-failure.ts";
 import type { LogEntry } from "../../replication/log/port.ts";
+import { StoreDamage } from "../sqlite/file/damage.ts";
 import type { ReplicaIdentity } from "../sqlite/file/database.ts";
 import { copyStore } from "../sqlite/file/duplicate-store.ts";
 import { type LoadedStore, openSqliteStore } from "../sqlite/open-sqlite-store.ts";
@@ -45,7 +46,16 @@ export async function backUpWithLog(
       `${parent} has no room for a copy of the database.`,
       ["Write the backup to a disk with more free space."],
     );
-    await applyLogToDatabase(replica, directory, noRoom, signal);
+    await applyLogToDatabase(replica, directory, noRoom, signal).catch((error: unknown) => {
+      if (!(error instanceof StoreDamage)) throw error;
+      throw new CommandFailure(
+        exitCodes.failure,
+        error.message.replaceAll(directory, () => replica.directory),
+        [
+          "Name another replica with --from. Or free some space and repeat the backup, which then reads no index.",
+        ],
+      );
+    });
     return await backUpFiles({ directory, identity }, origin, output, signal);
   } finally {
     await rm(directory, { recursive: true, force: true });

@@ -10,8 +10,8 @@ import type { Digest } from "../store/port.ts";
 import { recomputeStoreDigest } from "../store/recompute.ts";
 import { type AppendOnlyTable, encodeRange, rowFormats } from "../store/row-ranges.ts";
 import { prepareChangeQuery } from "./change-queries.ts";
+import { indexProblems } from "./indexes/index-problems.ts";
 import { keyFinder } from "./indexes/key-finder.ts";
-import { keyIndexProblems } from "./indexes/key-index-problems.ts";
 import type { StoredKeys } from "./indexes/known-keys.ts";
 import { loadState, loadWithoutItems, readItemsAfter, readLoadedState } from "./load-state.ts";
 import { prepareOrderQueries } from "./order-queries.ts";
@@ -60,7 +60,7 @@ export function prepareQueries(database: Database.Database) {
     keysAfter: idempotencyKeysQuery(database),
     digest(): Digest {
       const digest = computeDigest(database);
-      return { ...digest, problems: [...digest.problems, ...keyIndexProblems(database, digest.position)] };
+      return { ...digest, problems: [...digest.problems, ...indexProblems(database, digest.position)] };
     },
 
     /**

@@ -11,8 +11,10 @@ import { copyNextRange, copyWholeSnapshot } from "../../store/copying.test-suppo
 import { openMemoryStore } from "../../store/memory-store.ts";
 import type { Store } from "../../store/port.ts";
 import { snapshotState } from "../../store/snapshot-state.ts";
+import { StoreDamage } from "../file/damage.ts";
+import { openFromOtherProcess } from "../file/database.ts";
 import { Scratch } from "../scratch.test-support.ts";
-import { keyIndexProblems } from "./key-index-problems.ts";
+import { indexProblems } from "./index-problems.ts";
 
 /** Many keys share the words that the indexes store, and half of those words are negative as signed integers. */
 const keyOf = (n: number): Hash128 => [((n % 7) * 0x2468_ace1) >>> 0, n, 0, ((n % 5) * 0x3579_bdf1) >>> 0];
@@ -95,7 +97,10 @@ test("keys are found before, across and after the upgrade to runs of keys, which
 });
 
 for (const [what, damage] of [
-  ["a run's entries are altered", "UPDATE answer_blocks SET entries = zeroblob(length(entries))"],
+  [
+    "blocks without checksums are altered",
+    "UPDATE answer_blocks SET checksum = NULL, entries = zeroblob(length(entries))",
+  ],
   ["the newest run is lost", "DELETE FROM answer_runs WHERE first = (SELECT max(first) FROM answer_runs)"],
   ["the frozen index lacks a key", "DELETE FROM answer_keys WHERE position = 7"],
 ] as const)
@@ -113,22 +118,50 @@ for (const [what, damage] of [
   });
 
 for (const blocks of ["answer_blocks", "journal_blocks"])
-  test(`every flipped bit in ${blocks} is noticed, and none makes the search endless`, async (t) => {
+  test(`every flipped bit in ${blocks} without checksums is noticed, and none makes the search endless`, async (t) => {
     const scratch = openScratch(t);
     await (await append(await scratch.open(), 0, 32)).close();
     const database = new Database(scratch.file);
     const newest = `WHERE id = (SELECT max(id) FROM ${blocks})`;
     const block = database.prepare(`SELECT entries FROM ${blocks} ${newest}`).pluck().get() as Buffer;
-    const check = () => assert.deepEqual(keyIndexProblems(database, 1_000), [], "a key is lost");
+    const check = () => assert.deepEqual(indexProblems(database, 1_000), [], "a key is lost");
     check();
     database.exec("BEGIN");
     for (let bit = 0; bit < 8 * block.length; bit++) {
       const flipped = block.map((byte, i) => (i === bit >> 3 ? byte ^ (1 << (bit & 7)) : byte));
-      database.prepare(`UPDATE ${blocks} SET entries = ? ${newest}`).run(flipped);
+      database.prepare(`UPDATE ${blocks} SET checksum = NULL, entries = ? ${newest}`).run(flipped);
       assert.throws(check, /a key is lost|out of order/, `bit ${bit}`);
     }
     database.close();
   });
+
+test("a search for a hold reports a damaged block instead of missing the hold's newest change", async (t) => {
+  const scratch = openScratch(t);
+  await (await append(await scratch.open(), 0, 32)).close();
+  new Database(scratch.file).exec("UPDATE journal_blocks SET entries = zeroblob(length(entries))").close();
+  const store = await scratch.open();
+  assert.deepEqual((await store.digest()).problems, [
+    "an index block in journal_blocks has a wrong checksum",
+  ]);
+  const through = (history[31] as RowChanges).counters.position;
+  await assert.rejects(
+    store.changes({ key: keyOf(31), after: position(0), through, limit: 10 }),
+    /wrong checksum/,
+  );
+  assert.ok(scratch.failures[0] instanceof StoreDamage);
+});
+
+test("a file without the column of checksums can be read, and its writer adds the column", async (t) => {
+  const scratch = openScratch(t);
+  await (await append(await scratch.open(), 0, 35)).close();
+  for (const index of ["order", "answer", "journal"])
+    new Database(scratch.file).exec(`ALTER TABLE ${index}_blocks DROP COLUMN checksum`).close();
+  const reader = openFromOtherProcess(scratch.file);
+  assert.deepEqual(indexProblems(reader, 1_000), []);
+  await assertFindsSameKeys(await append(await scratch.open(), 35, 60), 60);
+  assert.equal(reader.prepare("SELECT min(checksum IS NOT NULL) FROM journal_blocks").pluck().get(), 1);
+  reader.close();
+});
 
 test("an expired key that is used again after the upgrade gets its newer reply", async (t) => {
   const store = await append(await openScratch(t).open(), 0, 31);

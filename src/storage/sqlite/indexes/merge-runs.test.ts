@@ -176,7 +176,7 @@ describe("an index of positions, which jump at a restore", () => {
   });
 });
 
-it("a merge over a flipped bit reports damage, or loses at most the entry with that bit", () => {
+it("a merge over a flipped bit in a block without a checksum reports damage, or loses at most the entry with that bit", () => {
   const database = new Database(":memory:").exec(allTablesSql);
   const [live, search] = [liveRunsReader(database, "answer"), runSearcher(database, "answer")];
   const hashes = Array.from({ length: 520 }, (_, n) => Math.imul(n + 1, 0x9e37_79b1) >>> 0);
@@ -193,7 +193,9 @@ it("a merge over a flipped bit reports damage, or loses at most the entry with t
       for (let bit = 64 * entry; bit < 64 * (entry + 1); bit++) {
         database.exec("BEGIN");
         const flipped = block.map((byte, i) => (i === bit >> 3 ? byte ^ (1 << (bit & 7)) : byte));
-        database.prepare("UPDATE answer_blocks SET entries = ? WHERE id = ?").run(flipped, id);
+        database
+          .prepare("UPDATE answer_blocks SET checksum = NULL, entries = ? WHERE id = ?")
+          .run(flipped, id);
         try {
           writeRun(501, hashes.length);
           const runs = live();

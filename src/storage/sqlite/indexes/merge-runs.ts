@@ -14,9 +14,10 @@
  * The progress of a merge is kept only in memory. After a restart or a failed transaction, the unfinished run is
  * deleted.
  */
-import Database from "better-sqlite3";
+import type Database from "better-sqlite3";
 import { assert } from "../../../lib/assert.ts";
 import type { RunIndex } from "../tables/sql-schema.ts";
+import { blockDamage, type StoredBlock, verifiedEntries } from "./block-checksums.ts";
 import {
   blockView,
   blockWriter,
@@ -52,7 +53,7 @@ const deletedBlocksMin = 40;
  * Reads the next block of a sorted index run: the first block that begins after the index entry `after`. An entry is
  * the hash of an indexed value, and the offset (`place`) of its row within the run.
  */
-type ReadNextBlock = (after: readonly [hash: number, place: number]) => Uint8Array | undefined;
+type ReadNextBlock = (after: readonly [hash: number, place: number]) => StoredBlock | undefined;
 
 /** Iterates in ascending order over the entries of one run that is being merged. */
 class RunCursor {
@@ -86,10 +87,8 @@ class RunCursor {
       this.hash = entryHashAt(this.#block, this.#nextEntryIndex);
       this.place = entryPlaceAt(this.#block, this.#nextEntryIndex) + this.#placeOffset;
       this.#nextEntryIndex++;
-      // In the merged run, one entry out of order would hide all entries behind it from searches. Fail as SQLite does
-      // for its own indexes, so that the file is quarantined.
-      if ((this.hash - hash || this.place - place) <= 0)
-        throw new Database.SqliteError("an index block is out of order", "SQLITE_CORRUPT_INDEX");
+      // The block may have no checksum. In the merged run, one entry out of order would hide all entries behind it.
+      if ((this.hash - hash || this.place - place) <= 0) throw blockDamage("is out of order");
       // Skip the entries of rows that were removed while copying another replica's state (see `trimRuns`).
     } while (this.place - this.#placeOffset >= this.run.next - this.run.first);
   }
@@ -103,7 +102,7 @@ class RunCursor {
       this.hash = Number.POSITIVE_INFINITY;
       return false;
     }
-    this.#block = blockView(block);
+    this.#block = blockView(verifiedEntries(block));
     this.#nextEntryIndex = 0;
     return true;
   }
@@ -143,11 +142,9 @@ export function runMerger(
   const live = liveRunsReader(database, index);
   const begin = database.prepare(`INSERT INTO ${index}_runs (level, live, first, next) VALUES (?, 0, ?, ?)`);
   const setLive = database.prepare(`UPDATE ${index}_runs SET live = ? WHERE id = +?`);
-  const blockAfter = database
-    .prepare(
-      `SELECT entries FROM ${index}_blocks WHERE run = +? AND (hash, place) > (+?, +?) ORDER BY hash, place LIMIT 1`,
-    )
-    .pluck();
+  const blockAfter = database.prepare<number[], StoredBlock>(
+    `SELECT * FROM ${index}_blocks WHERE run = +? AND (hash, place) > (+?, +?) ORDER BY hash, place LIMIT 1`,
+  );
   const blocks = blockWriter(database, index);
   const remove = obsoleteBlockRemover(database, index);
   /** Merges in progress, keyed by the tier of their inputs. */
@@ -158,12 +155,7 @@ export function runMerger(
     assert(next - first < 2 ** 32, "a row's offset in a run must fit into 32 bits");
     const id = Number(begin.run(level + 1, first, next).lastInsertRowid);
     const inputs = runs.map(
-      (run) =>
-        new RunCursor(
-          run,
-          first,
-          ([hash, place]) => blockAfter.get(run.id, hash, place) as Uint8Array | undefined,
-        ),
+      (run) => new RunCursor(run, first, ([hash, place]) => blockAfter.get(run.id, hash, place)),
     );
     return { id, inputs };
   };

@@ -12,9 +12,9 @@
  */
 
 import type Database from "better-sqlite3";
-import { assert } from "../../../lib/assert.ts";
 import { firstIndexWhere } from "../../../lib/binary-search.ts";
 import type { RunIndex } from "../tables/sql-schema.ts";
+import { blockChecksum, blockDamage, type StoredBlock, verifiedEntries } from "./block-checksums.ts";
 
 export interface IndexRun {
   readonly id: number;
@@ -77,21 +77,17 @@ export type SearchRuns = (
 
 /** List and search the runs in one transaction, because the writer may merge and delete them between two. */
 export function runSearcher(database: Database.Database, index: RunIndex): SearchRuns {
-  const blockUpTo = database
-    .prepare(
-      `SELECT entries FROM ${index}_blocks WHERE run = +? AND (hash, place) <= (+?, +?) ORDER BY hash DESC, place DESC LIMIT 1`,
-    )
-    .pluck();
+  const blockUpTo = database.prepare<number[], StoredBlock>(
+    `SELECT * FROM ${index}_blocks WHERE run = +? AND (hash, place) <= (+?, +?) ORDER BY hash DESC, place DESC LIMIT 1`,
+  );
   function* search(run: IndexRun, hash: number, after: number, before: number): Iterable<number> {
     for (let upTo = Math.min(before, run.next) - 1 - run.first; upTo >= 0; ) {
-      const bytes = blockUpTo.get(run.id, hash, upTo) as Uint8Array | undefined;
-      if (bytes === undefined) return;
-      const block = blockView(bytes);
-      // The loop would otherwise select a damaged block for ever.
-      assert(
-        (entryHashAt(block, 0) - hash || entryPlaceAt(block, 0) - upTo) <= 0,
-        "an index block is out of order",
-      );
+      const stored = blockUpTo.get(run.id, hash, upTo);
+      if (stored === undefined) return;
+      const block = blockView(verifiedEntries(stored));
+      // The loop would otherwise select a damaged block without a checksum for ever.
+      if ((entryHashAt(block, 0) - hash || entryPlaceAt(block, 0) - upTo) > 0)
+        throw blockDamage("is out of order");
       for (let at = lastEntryUpTo(block, hash, upTo); at >= 0; at--) {
         const number = run.first + entryPlaceAt(block, at);
         if (entryHashAt(block, at) !== hash || number <= after) return;
@@ -114,14 +110,16 @@ export interface BlockWriter {
 
 export function blockWriter(database: Database.Database, index: RunIndex): BlockWriter {
   const insert = database.prepare(
-    `INSERT INTO ${index}_blocks (run, hash, place, entries) VALUES (?, ?, ?, ?)`,
+    `INSERT INTO ${index}_blocks (run, hash, place, entries, checksum) VALUES (?, ?, ?, ?, ?)`,
   );
   const block = Buffer.alloc(entriesPerBlock * entryBytes);
   const view = blockView(block);
   let of = 0;
   let length = 0;
   const end = (): void => {
-    if (length > 0) insert.run(of, entryHashAt(view, 0), entryPlaceAt(view, 0), block.subarray(0, length));
+    if (length === 0) return;
+    const entries = block.subarray(0, length);
+    insert.run(of, entryHashAt(view, 0), entryPlaceAt(view, 0), entries, blockChecksum(entries));
     length = 0;
   };
   return {

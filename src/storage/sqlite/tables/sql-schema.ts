@@ -52,7 +52,7 @@ CREATE VIEW IF NOT EXISTS answer_keys AS
 `;
 
 /** The indexes that consist of sorted runs, named after the rows that they find. */
-const runIndexes = ["order", "answer", "journal"] as const;
+export const runIndexes = ["order", "answer", "journal"] as const;
 export type RunIndex = (typeof runIndexes)[number];
 
 const runTablesSql = (index: RunIndex): string => `
@@ -68,7 +68,8 @@ CREATE TABLE IF NOT EXISTS ${index}_blocks (
   run INTEGER NOT NULL,
   hash INTEGER NOT NULL,
   place INTEGER NOT NULL,
-  entries BLOB NOT NULL
+  entries BLOB NOT NULL,
+  checksum INTEGER
 ) STRICT;
 CREATE UNIQUE INDEX IF NOT EXISTS ${index}_blocks_by_place ON ${index}_blocks (run, hash, place);
 `;

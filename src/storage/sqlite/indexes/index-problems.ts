@@ -1,13 +1,15 @@
 /**
- * Verifies that the indexes of keys (key-finder.ts) find every stored reply, and every hold that has ended since the
- * file got the format `keyRuns`. Neither the state hash nor SQLite notices a damaged entry in a run. With a lost entry,
- * a repeated request or late payment would be carried out again.
+ * Verifies the indexes for `check --deep`. Their blocks must have the right checksums. The indexes of keys
+ * (key-finder.ts) must also find every stored reply, and every hold that has ended since the file got the format
+ * `keyRuns`. That reveals damage which no checksum covers, such as a lost run.
  */
 import type Database from "better-sqlite3";
 import { schema } from "../../../app/schema.ts";
 import type { Hash128 } from "../../../lib/hash128.ts";
 import { fromColumn, journalEntries } from "../tables/binary-columns.ts";
 import { hashFromBlob } from "../tables/columns.ts";
+import { runIndexes } from "../tables/sql-schema.ts";
+import { hasDamagedBlock } from "./block-checksums.ts";
 import { keyFinder } from "./key-finder.ts";
 
 interface KeyIndex {
@@ -38,12 +40,19 @@ const keyIndexes: readonly KeyIndex[] = [
   },
 ];
 
-/** For each index, describes the first row up to position `through` that one of its keys does not find. */
-export const keyIndexProblems = (database: Database.Database, through: number): readonly string[] =>
-  keyIndexes.flatMap((index) => {
+/**
+ * Names the indexes that have a damaged block. If there are none, describes for each index of keys the first row up to
+ * position `through` that it does not find.
+ */
+export function indexProblems(database: Database.Database, through: number): readonly string[] {
+  const damaged = runIndexes.filter((index) => hasDamagedBlock(database, index));
+  if (damaged.length > 0)
+    return damaged.map((index) => `an index block in ${index}_blocks has a wrong checksum`);
+  return keyIndexes.flatMap((index) => {
     const lost = firstUnindexedRow(database, index, through);
     return lost === undefined ? [] : [`${index.problem} at position ${lost}`];
   });
+}
 
 function firstUnindexedRow(
   database: Database.Database,

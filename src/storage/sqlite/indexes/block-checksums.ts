@@ -1,0 +1,43 @@
+/**
+ * Verifies the blocks of sorted runs (sorted-runs.ts). SQLite has no checksums, and the state hash covers no index. A
+ * search that missed a damaged entry would let a repeated request or late payment order again.
+ */
+import { crc32 } from "node:zlib";
+import Database from "better-sqlite3";
+import type { RunIndex } from "../tables/sql-schema.ts";
+
+/** A row of a table of blocks. Select it with `*`, because the file of an older program has no column `checksum`. */
+export interface StoredBlock {
+  readonly id: number;
+  readonly entries: Uint8Array;
+  /** The CRC-32 of `entries`. A block that an older program wrote has none, and is taken as intact. */
+  readonly checksum?: number | null;
+}
+
+export const blockChecksum = (entries: Uint8Array): number => crc32(entries);
+
+const isDamaged = ({ entries, checksum }: StoredBlock): boolean =>
+  typeof checksum === "number" && checksum !== blockChecksum(entries);
+
+/** The error that SQLite throws for its own damaged indexes. It makes the store quarantine the file. */
+export const blockDamage = (problem: string): Error =>
+  new Database.SqliteError(`an index block ${problem}`, "SQLITE_CORRUPT_INDEX");
+
+/** Returns the block's entries. Throws `blockDamage` if they do not match its checksum. */
+export function verifiedEntries(block: StoredBlock): Uint8Array {
+  if (isDamaged(block)) throw blockDamage("has a wrong checksum");
+  return block.entries;
+}
+
+/** Whether a block of a live run has a wrong checksum. Reads in batches, so that no transaction stays open. */
+export function hasDamagedBlock(database: Database.Database, index: RunIndex): boolean {
+  const blocksAfter = database.prepare<[number], StoredBlock>(
+    `SELECT * FROM ${index}_blocks WHERE id > +? AND +run IN (SELECT id FROM ${index}_runs WHERE live = 1) ORDER BY id LIMIT 250`,
+  );
+  for (let after: number | undefined = 0; after !== undefined; ) {
+    const blocks = blocksAfter.all(after);
+    if (blocks.some(isDamaged)) return true;
+    after = blocks.at(-1)?.id;
+  }
+  return false;
+}
