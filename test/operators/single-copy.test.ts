@@ -44,21 +44,21 @@ test("a single-replica market can be recovered when its log is compacted and its
 
   await t.test(
     "if such a backup meets damage, it names the replica's own file, and says what to do",
-    async () => {
+    async (subtest) => {
       const log = present((await listReplicaLogs(data))[0], "the log");
       const toggleDamage = () =>
         new Database(storeFile(log.directory)).exec("UPDATE answer_blocks SET checksum = ~checksum").close();
       const output = new FullCopyWriter(new MemoryObjects());
       t.after(() => output.discard());
       toggleDamage();
+      subtest.after(toggleDamage);
       await assert.rejects(
         backUpWithLog(log, temporaryDirectory(t), readMarketOrigin(data), output, t.signal),
         (error: CommandFailure) => {
           assert.match(error.message, /order-1.orders.sqlite is damaged/);
-          return /--from/.test(JSON.stringify(error));
+          return /start the market/.test(error.advice.join());
         },
       );
-      toggleDamage();
     },
   );
 

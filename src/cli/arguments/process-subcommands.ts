@@ -93,7 +93,7 @@ export const processSubcommands = {
     summary: "compare the states of the order replicas; exit code 3 if they differ",
     flags: {
       deep: toggle(
-        "recompute each replica's state hash from its database, and verify its indexes of orders, keys and holds",
+        "recompute each replica's state hash from its database, and verify its checksums and its indexes of keys and holds",
       ),
       data,
       json,

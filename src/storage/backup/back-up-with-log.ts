@@ -26,6 +26,9 @@ interface ReplicaWithLog {
   read(from: number, each: (entry: LogEntry) => boolean): Promise<{ readonly index: number }>;
 }
 
+/** A backup of the database alone would lack the orders that are only in the log, so this does not suggest one. */
+const unusableDatabaseAdvice = "Name another replica with --from, or free some space and start the market.";
+
 /**
  * Writes a backup of the replica, keeping a temporary copy of its database under the directory `parent`. Rejects with
  * the same errors as `backUpFiles`.
@@ -51,9 +54,7 @@ export async function backUpWithLog(
       throw new CommandFailure(
         exitCodes.failure,
         error.message.replaceAll(directory, () => replica.directory),
-        [
-          "Name another replica with --from. Or free some space and repeat the backup, which then reads no index.",
-        ],
+        [unusableDatabaseAdvice],
       );
     });
     return await backUpFiles({ directory, identity }, origin, output, signal);
@@ -101,7 +102,7 @@ async function applyRemainingLog(
     throw new CommandFailure(
       exitCodes.failure,
       `The database in ${replica.directory} is damaged, or too old for the replica's log to bring it up to date.`,
-      ["Name another replica with --from, or free some space and start the market."],
+      [unusableDatabaseAdvice],
     );
   for (const { index, term, payload } of entries) {
     signal.throwIfAborted();

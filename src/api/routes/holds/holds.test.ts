@@ -326,7 +326,7 @@ test("hold requests since the last change of metadata get their first replies ag
 });
 
 for (const when of ["before", "after"])
-  test(`a repeated request shows no customer whom the first page of an erasure has removed ${when} a refund`, async (t) => {
+  test(`a repeated request shows no customer whom the first page of an erasure has removed from memory ${when} a refund`, async (t) => {
     const world = await startWorldForTest(t);
     const basket = { ...oneFishOrder, customer: "Ada", reference: "basket", metadata: { to: "Leeds" } };
     const make = async () => (await world.post("/holds", basket, withIdempotencyKey("make"))).body.data;

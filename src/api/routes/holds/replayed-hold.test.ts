@@ -1,4 +1,4 @@
-/** The law of idempotency keys (docs/api.md), tried on drawn histories of a hold. The first replies are the only model. */
+/** Tries idempotency keys (docs/api.md) on drawn histories of a hold. Each repeated reply is compared with the first. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
@@ -63,7 +63,7 @@ const itemEdit = request(
   ),
 );
 const erasure = request("POST", "/customers/forget", fc.constant({ customer: "Ada" }));
-/** A number stands for so many seconds that pass. An ended hold leaves memory after `endedHoldTicks`. */
+/** A number advances the clock by that many seconds. An ended hold leaves memory after `endedHoldTicks`. */
 const [expiry, eviction] = [fc.constant(702), fc.constant(702 + endedHoldTicks)];
 const end = fc.oneof(
   expiry,
@@ -108,7 +108,7 @@ async function repeatAfterEachStep(world: World, history: readonly (Request | nu
         if (n !== erasedAt) continue;
         earlier.expected = without(earlier.expected, ["customer", "reference", "holdReference", "metadata"]);
         // These optional fields are shown only while an order has details, such as metadata.
-        earlier.mayDiffer.push("grandTotalMinor", "refundedMinor");
+        earlier.mayDiffer = ["grandTotalMinor", "refundedMinor"];
       }
       if (step.path.startsWith("/holds")) sent.push({ repeat, expected: first, mayDiffer: [] });
     }

@@ -62,6 +62,7 @@ export function completeReplayedHold<Reply extends { readonly hold: HoldRow }>(
       const { hold, ended } = search;
       if (ended === undefined) return completeFromCreation();
       // An erasure works through the journal page by page, so it may not have reached the row of the hold's end yet.
+      // If the hold's newest row has lost the customer, remove the customer here too.
       return complete(ended.customer === hold?.customer ? ended : withoutCustomer(ended));
     });
   });

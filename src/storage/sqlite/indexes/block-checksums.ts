@@ -19,7 +19,7 @@ export const blockChecksum = (entries: Uint8Array): number => crc32(entries);
 const isDamaged = ({ entries, checksum }: StoredBlock): boolean =>
   typeof checksum === "number" && checksum !== blockChecksum(entries);
 
-/** The error that SQLite throws for its own damaged indexes. It makes the store quarantine the file. */
+/** The error that SQLite throws for its own damaged indexes. The store then treats the file as damaged. */
 export const blockDamage = (problem: string): Error =>
   new Database.SqliteError(`an index block ${problem}`, "SQLITE_CORRUPT_INDEX");
 
