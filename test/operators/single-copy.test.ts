@@ -47,7 +47,9 @@ test("a single-replica market can be recovered when its log is compacted and its
     async (subtest) => {
       const log = present((await listReplicaLogs(data))[0], "the log");
       const toggleDamage = () =>
-        new Database(storeFile(log.directory)).exec("UPDATE answer_blocks SET checksum = ~checksum").close();
+        new Database(storeFile(log.directory))
+          .exec("UPDATE answer_checksums SET checksum = ~checksum")
+          .close();
       const output = new FullCopyWriter(new MemoryObjects());
       t.after(() => output.discard());
       toggleDamage();

@@ -6,18 +6,21 @@ import { crc32 } from "node:zlib";
 import Database from "better-sqlite3";
 import type { RunIndex } from "../tables/sql-schema.ts";
 
-/** A row of a table of blocks. Select it with `*`, because the file of an older program has no column `checksum`. */
 export interface StoredBlock {
   readonly id: number;
   readonly entries: Uint8Array;
   /** The CRC-32 of `entries`. A block that an older program wrote has none, and is taken as intact. */
-  readonly checksum?: number | null;
+  readonly checksum: number | null;
 }
+
+/** The beginning of a query whose rows are `StoredBlock`s. */
+export const selectBlocksSql = (index: RunIndex): string =>
+  `SELECT id, entries, checksum FROM ${index}_blocks LEFT JOIN ${index}_checksums USING (id)`;
 
 export const blockChecksum = (entries: Uint8Array): number => crc32(entries);
 
 const isDamaged = ({ entries, checksum }: StoredBlock): boolean =>
-  typeof checksum === "number" && checksum !== blockChecksum(entries);
+  checksum !== null && checksum !== blockChecksum(entries);
 
 /** The error that SQLite throws for its own damaged indexes. The store then treats the file as damaged. */
 export const blockDamage = (problem: string): Error =>
@@ -32,7 +35,7 @@ export function verifiedEntries(block: StoredBlock): Uint8Array {
 /** Whether a block of a live run has a wrong checksum. Reads in batches, so that no transaction stays open. */
 export function hasDamagedBlock(database: Database.Database, index: RunIndex): boolean {
   const blocksAfter = database.prepare<[number], StoredBlock>(
-    `SELECT * FROM ${index}_blocks WHERE id > +? AND +run IN (SELECT id FROM ${index}_runs WHERE live = 1) ORDER BY id LIMIT 250`,
+    `${selectBlocksSql(index)} WHERE id > +? AND +run IN (SELECT id FROM ${index}_runs WHERE live = 1) ORDER BY id LIMIT 250`,
   );
   for (let after: number | undefined = 0; after !== undefined; ) {
     const blocks = blocksAfter.all(after);

@@ -99,7 +99,7 @@ test("keys are found before, across and after the upgrade to runs of keys, which
 for (const [what, damage] of [
   [
     "blocks without checksums are altered",
-    "UPDATE answer_blocks SET checksum = NULL, entries = zeroblob(length(entries))",
+    "DELETE FROM answer_checksums; UPDATE answer_blocks SET entries = zeroblob(length(entries))",
   ],
   ["the newest run is lost", "DELETE FROM answer_runs WHERE first = (SELECT max(first) FROM answer_runs)"],
   ["the frozen index lacks a key", "DELETE FROM answer_keys WHERE position = 7"],
@@ -126,10 +126,10 @@ for (const blocks of ["answer_blocks", "journal_blocks"])
     const block = database.prepare(`SELECT entries FROM ${blocks} ${newest}`).pluck().get() as Buffer;
     const check = () => assert.deepEqual(indexProblems(database, 1_000), [], "a key is lost");
     check();
-    database.exec("BEGIN");
+    database.exec("BEGIN; DELETE FROM answer_checksums; DELETE FROM journal_checksums");
     for (let bit = 0; bit < 8 * block.length; bit++) {
       const flipped = block.map((byte, i) => (i === bit >> 3 ? byte ^ (1 << (bit & 7)) : byte));
-      database.prepare(`UPDATE ${blocks} SET checksum = NULL, entries = ? ${newest}`).run(flipped);
+      database.prepare(`UPDATE ${blocks} SET entries = ? ${newest}`).run(flipped);
       assert.throws(check, /a key is lost|out of order/, `bit ${bit}`);
     }
     database.close();
@@ -151,15 +151,25 @@ test("a search for a hold reports a damaged block instead of missing the hold's 
   assert.ok(scratch.failures[0] instanceof StoreDamage);
 });
 
-test("a file without the column of checksums can be read, and its writer adds the column", async (t) => {
+test("a file without the tables of checksums can be read, and its new blocks get checksums", async (t) => {
   const scratch = openScratch(t);
   await (await append(await scratch.open(), 0, 35)).close();
   for (const index of ["order", "answer", "journal"])
-    new Database(scratch.file).exec(`ALTER TABLE ${index}_blocks DROP COLUMN checksum`).close();
+    new Database(scratch.file)
+      .exec(`DROP TRIGGER ${index}_block_deleted; DROP TABLE ${index}_checksums`)
+      .close();
   const reader = openFromOtherProcess(scratch.file);
   assert.deepEqual(indexProblems(reader, 1_000), []);
   await assertFindsSameKeys(await append(await scratch.open(), 35, 60), 60);
-  assert.equal(reader.prepare("SELECT min(checksum IS NOT NULL) FROM journal_blocks").pluck().get(), 1);
+  assert.equal(
+    reader
+      .prepare(
+        "SELECT min(checksum IS NOT NULL) FROM journal_blocks LEFT JOIN main.journal_checksums USING (id)",
+      )
+      .pluck()
+      .get(),
+    1,
+  );
   reader.close();
 });
 

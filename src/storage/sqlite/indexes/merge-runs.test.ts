@@ -186,6 +186,7 @@ it("a merge over a flipped bit in a block without a checksum reports damage, or 
     writer.end();
   };
   writeRun(0, 501);
+  database.exec("DELETE FROM answer_checksums");
   const blocks = database.prepare("SELECT id, entries FROM answer_blocks").raw().all() as [number, Buffer][];
   assert.equal(blocks.length, 2);
   for (const [id, block] of blocks)
@@ -193,9 +194,7 @@ it("a merge over a flipped bit in a block without a checksum reports damage, or 
       for (let bit = 64 * entry; bit < 64 * (entry + 1); bit++) {
         database.exec("BEGIN");
         const flipped = block.map((byte, i) => (i === bit >> 3 ? byte ^ (1 << (bit & 7)) : byte));
-        database
-          .prepare("UPDATE answer_blocks SET checksum = NULL, entries = ? WHERE id = ?")
-          .run(flipped, id);
+        database.prepare("UPDATE answer_blocks SET entries = ? WHERE id = ?").run(flipped, id);
         try {
           writeRun(501, hashes.length);
           const runs = live();

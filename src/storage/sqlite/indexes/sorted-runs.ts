@@ -14,7 +14,13 @@
 import type Database from "better-sqlite3";
 import { firstIndexWhere } from "../../../lib/binary-search.ts";
 import type { RunIndex } from "../tables/sql-schema.ts";
-import { blockChecksum, blockDamage, type StoredBlock, verifiedEntries } from "./block-checksums.ts";
+import {
+  blockChecksum,
+  blockDamage,
+  type StoredBlock,
+  selectBlocksSql,
+  verifiedEntries,
+} from "./block-checksums.ts";
 
 export interface IndexRun {
   readonly id: number;
@@ -78,7 +84,7 @@ export type SearchRuns = (
 /** List and search the runs in one transaction, because the writer may merge and delete them between two. */
 export function runSearcher(database: Database.Database, index: RunIndex): SearchRuns {
   const blockUpTo = database.prepare<number[], StoredBlock>(
-    `SELECT * FROM ${index}_blocks WHERE run = +? AND (hash, place) <= (+?, +?) ORDER BY hash DESC, place DESC LIMIT 1`,
+    `${selectBlocksSql(index)} WHERE run = +? AND (hash, place) <= (+?, +?) ORDER BY hash DESC, place DESC LIMIT 1`,
   );
   function* search(run: IndexRun, hash: number, after: number, before: number): Iterable<number> {
     for (let upTo = Math.min(before, run.next) - 1 - run.first; upTo >= 0; ) {
@@ -110,8 +116,9 @@ export interface BlockWriter {
 
 export function blockWriter(database: Database.Database, index: RunIndex): BlockWriter {
   const insert = database.prepare(
-    `INSERT INTO ${index}_blocks (run, hash, place, entries, checksum) VALUES (?, ?, ?, ?, ?)`,
+    `INSERT INTO ${index}_blocks (run, hash, place, entries) VALUES (?, ?, ?, ?)`,
   );
+  const insertChecksum = database.prepare(`INSERT INTO ${index}_checksums VALUES (?, ?)`);
   const block = Buffer.alloc(entriesPerBlock * entryBytes);
   const view = blockView(block);
   let of = 0;
@@ -119,7 +126,8 @@ export function blockWriter(database: Database.Database, index: RunIndex): Block
   const end = (): void => {
     if (length === 0) return;
     const entries = block.subarray(0, length);
-    insert.run(of, entryHashAt(view, 0), entryPlaceAt(view, 0), entries, blockChecksum(entries));
+    const { lastInsertRowid } = insert.run(of, entryHashAt(view, 0), entryPlaceAt(view, 0), entries);
+    insertChecksum.run(lastInsertRowid, blockChecksum(entries));
     length = 0;
   };
   return {

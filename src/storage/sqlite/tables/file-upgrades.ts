@@ -10,7 +10,7 @@
 import type Database from "better-sqlite3";
 import { assert } from "../../../lib/assert.ts";
 import { editSchema } from "./edit-schema.ts";
-import { fileFormats, runIndexes } from "./sql-schema.ts";
+import { fileFormats } from "./sql-schema.ts";
 
 /**
  * Redefines the view `order_items` to read from the orders themselves. It lists an item once per order, even if several
@@ -44,17 +44,6 @@ export function upgradeFile(database: Database.Database, format: "orderRuns" | "
     editSchema(database, () => database.exec(binaryColumnsSql));
   }
   database.pragma(`user_version = ${fileFormats[format]}`);
-}
-
-/**
- * Adds the column `checksum` to the tables of blocks that lack it. This needs no new format: older programs name the
- * columns that they insert, and never update a block.
- */
-export function addBlockChecksumColumns(database: Database.Database): void {
-  const column = database.prepare("SELECT 1 FROM pragma_table_info(?) WHERE name = 'checksum'");
-  for (const index of runIndexes)
-    if (column.get(`${index}_blocks`) === undefined)
-      database.exec(`ALTER TABLE ${index}_blocks ADD COLUMN checksum INTEGER`);
 }
 
 /** Redeclares an index as a table, which replaces the view of the same name. */

@@ -55,6 +55,10 @@ CREATE VIEW IF NOT EXISTS answer_keys AS
 export const runIndexes = ["order", "answer", "journal"] as const;
 export type RunIndex = (typeof runIndexes)[number];
 
+/**
+ * A checksum has its block's id. A trigger deletes it, because older programs know no checksums, and use the ids of
+ * deleted blocks again.
+ */
 const runTablesSql = (index: RunIndex): string => `
 CREATE TABLE IF NOT EXISTS ${index}_runs (
   id INTEGER PRIMARY KEY,
@@ -68,10 +72,15 @@ CREATE TABLE IF NOT EXISTS ${index}_blocks (
   run INTEGER NOT NULL,
   hash INTEGER NOT NULL,
   place INTEGER NOT NULL,
-  entries BLOB NOT NULL,
-  checksum INTEGER
+  entries BLOB NOT NULL
 ) STRICT;
 CREATE UNIQUE INDEX IF NOT EXISTS ${index}_blocks_by_place ON ${index}_blocks (run, hash, place);
+CREATE TABLE IF NOT EXISTS ${index}_checksums (
+  id INTEGER PRIMARY KEY,
+  checksum INTEGER NOT NULL
+) STRICT;
+CREATE TRIGGER IF NOT EXISTS ${index}_block_deleted AFTER DELETE ON ${index}_blocks
+  BEGIN DELETE FROM ${index}_checksums WHERE id = old.id; END;
 `;
 
 /**
