@@ -15,6 +15,7 @@ import { unmountAtEnd } from "../../lab/harness/mounted-disk.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { ResizableDisk, whyCannotMount } from "../../lab/torture/resizable-disk.ts";
 import { present } from "../../src/lib/assert.ts";
+import { walLimits } from "../../src/replication/wal/wal-types.ts";
 import type { Ledger } from "./ledger.test-support.ts";
 import { isFullDepth, registerCleanup } from "./market.test-support.ts";
 import {
@@ -100,8 +101,10 @@ test("when the disk shared by all replicas is full, orders are refused and reads
   skip: whyCannotMount,
 }, async (t) => {
   const disk = mountSmallDisk(t);
-  const { market, ledger } = await startRecoveryFixture(t, { ...shortLogOptions, parent: disk.path });
-  disk.fill((smallDiskMebibytes * 1024 * 1024) / 2);
+  const { market, ledger } = await startRecoveryFixture(t, { logSegment: 0.25, parent: disk.path });
+  // Leave too little space for any replica's next log segment. If only two got theirs, they would continue without the
+  // third, which could then not help a new leader to commit.
+  disk.fill(walLimits.reservedFreeBytes);
   const together = (): Promise<readonly Answer[]> =>
     Promise.all(Array.from({ length: concurrentOrders }, () => ledger.tryOneOrder({ wide: true })));
   const fullReplica = async (except?: string): Promise<string | undefined> =>
@@ -112,8 +115,8 @@ test("when the disk shared by all replicas is full, orders are refused and reads
   };
   const first = await eventually("the disk to be full", fillUp, 60_000);
   await waitForDiskFullReport(market, first);
-  // Fill the disk again, because log compaction may have freed space. Orders that are in flight at that moment may have
-  // an unknown outcome, but later ones must be refused with 503.
+  // Take the remaining space too. Orders that are in flight at that moment may have an unknown outcome, but later ones
+  // must be refused with 503.
   disk.fill(0);
   const areRefused = async () => (await together()).every(({ status }) => status === 503);
   await eventually("every order to be refused", areRefused, 60_000);
