@@ -344,6 +344,7 @@ for (const when of ["before", "after"])
     assert.equal((await make()).customer, "Ada");
     assert.ok("next" in (await world.post("/customers/forget", { customer: "Ada" })).body.data);
     if (when === "before") await payLate();
+    assert.equal((await make()).customer, undefined);
     assert.doesNotMatch(JSON.stringify(await make()), /Ada|basket|Leeds/);
   });
 

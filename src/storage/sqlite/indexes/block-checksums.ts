@@ -5,6 +5,7 @@
 import { crc32 } from "node:zlib";
 import Database from "better-sqlite3";
 import type { RunIndex } from "../tables/sql-schema.ts";
+import { readInRanges } from "../tables/tables.ts";
 
 export interface StoredBlock {
   readonly id: number;
@@ -34,13 +35,8 @@ export function verifiedEntries(block: StoredBlock): Uint8Array {
 
 /** Whether a block of a live run has a wrong checksum. Reads in batches, so that no transaction stays open. */
 export function hasDamagedBlock(database: Database.Database, index: RunIndex): boolean {
-  const blocksAfter = database.prepare<[number], StoredBlock>(
-    `${selectBlocksSql(index)} WHERE id > +? AND +run IN (SELECT id FROM ${index}_runs WHERE live = 1) ORDER BY id LIMIT 250`,
-  );
-  for (let after: number | undefined = 0; after !== undefined; ) {
-    const blocks = blocksAfter.all(after);
-    if (blocks.some(isDamaged)) return true;
-    after = blocks.at(-1)?.id;
-  }
+  const live = `(${selectBlocksSql(index)} WHERE +run IN (SELECT id FROM ${index}_runs WHERE live = 1))`;
+  for (const block of readInRanges(database, live, "id", [0, Number.MAX_SAFE_INTEGER]))
+    if (isDamaged(block as StoredBlock)) return true;
   return false;
 }

@@ -167,9 +167,9 @@ const journalRowsPerRead = 8;
 /**
  * Yields the rows whose column `key` is between two exclusive bounds, in ascending order of that column. It reads them
  * in batches, and each statement ends before its first row is yielded, so a slow consumer does not keep a transaction
- * open. The result is still consistent, because these tables are append-only.
+ * open. The result is still consistent if the table is append-only.
  */
-function* readInRanges<Key extends string>(
+export function* readInRanges<Key extends string>(
   database: Database.Database,
   from: string,
   key: Key,
