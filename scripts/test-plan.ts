@@ -51,7 +51,7 @@ export const testGroups: readonly TestGroup[] = [
   defineTestGroup("readme", /^test\/processes\/readme\./, 600_000),
   defineTestGroup(
     "servers",
-    /^(src\/replication\/external\/(etcd|postgres)\/|bench\/(peers\/|run\.)|test\/alerts\/|lab\/torture\/wall-clock\.)/,
+    /^(src\/replication\/external\/(etcd|postgres)\/|bench\/(peers\/|run\.)|test\/(alerts|pyro)\/|lab\/torture\/wall-clock\.)/,
     600_000,
   ),
   { name: "long-unit", matches: (file) => longUnitTests.some((each) => each.test(file)), limitMs: 600_000 },

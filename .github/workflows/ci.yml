@@ -27,6 +27,12 @@ jobs:
           persist-credentials: false
           # One test runs an earlier release from the history.
           fetch-depth: 0
+      # The tests install Pyro5 from conda-forge (scripts/conda-tools.ts).
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-version: 2.9.0-0
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
       # The checkout belongs to the runner's user, and the tests run as root.
       - run: chown -R root:root .
       - run: .ci/run

@@ -96,20 +96,24 @@ export function parseLiteral(
   }
 
   function readDict(firstKey: unknown, depth: number): unknown {
-    // Without a prototype, `__proto__` is an ordinary key.
-    const dict: Record<string, unknown> = Object.create(null);
-    // Otherwise V8 would allocate an array of 12 kB for the eight characters of `{1000:0}`.
-    dict[sparseIndex] = null;
-    delete dict[sparseIndex];
-    for (let key = firstKey; ; key = readValue(depth)) {
+    const dict: Record<string, unknown> = {};
+    let isSparse = false;
+    for (let key = firstKey, count = 1; ; key = readValue(depth), count++) {
       if (typeof key === "object" && key !== null) fail("a text or a number as the key");
       if (!take(":")) fail('":"');
-      dict[String(key)] = readValue(depth);
+      if (!isSparse && Number(key) > 2 * count) {
+        // Otherwise V8 would allocate an array of 12 kB for the eight characters of `{1000:0}`.
+        dict[sparseIndex] = null;
+        delete dict[sparseIndex];
+        isSparse = true;
+      }
+      // An own property hides the inherited setter, which would change the prototype.
+      if (key === "__proto__")
+        Object.defineProperty(dict, key, { writable: true, enumerable: true, configurable: true });
+      dict[typeof key === "number" ? key : String(key)] = readValue(depth);
       if (!hasNextItem("}")) break;
     }
-    return dict.__class__ === "float" && dict.value === "nan"
-      ? Number.NaN
-      : Object.setPrototypeOf(dict, Object.prototype);
+    return dict.__class__ === "float" && dict.value === "nan" ? Number.NaN : dict;
   }
 
   function readCollection(closing: string, depth: number): unknown {

@@ -5,6 +5,7 @@ import { FuzzedMarket, listPidsAndRestarts } from "./fuzzed-market.ts";
 import { runHttpTarget } from "./http.ts";
 import { diskTarget } from "./log-directories.ts";
 import { runOverloadTarget } from "./overload-target.ts";
+import { pyroTargets } from "./pyro.ts";
 import { stateCopyTargets } from "./state-copies.ts";
 import { type FuzzBudget, type FuzzResult, formatErrorWithStack, type Target } from "./target.ts";
 import { textTargets } from "./text-parsers.ts";
@@ -51,6 +52,7 @@ async function allTargets(fuzzed: () => Promise<FuzzedMarket>): Promise<Target[]
   return [
     ...decoderTargets(),
     ...textTargets(),
+    ...pyroTargets(),
     await diskTarget(),
     ...(await stateCopyTargets()),
     onMarket("http", 150_000, 0.45, runHttpTarget),
