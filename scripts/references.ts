@@ -7,6 +7,7 @@ import { apiPages } from "./references/api-pages.ts";
 import { commandsPage } from "./references/commands-page.ts";
 import { limitsPage } from "./references/limits-page.ts";
 import { metricsPage } from "./references/metrics-page.ts";
+import { publishedRoutesPage } from "./references/published-routes-page.ts";
 
 export const referenceFolder = new URL("../docs/reference/", import.meta.url);
 
@@ -19,6 +20,7 @@ export function generateReferences(): ReadonlyMap<string, string> {
     "commands.md": commandsPage(),
     "limits.md": limitsPage(),
     "metrics.md": metricsPage(),
+    "published-routes.md": publishedRoutesPage(),
   });
   return new Map(
     pages.map(([name, [title, ...blocks]]) => [

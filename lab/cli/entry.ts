@@ -26,8 +26,14 @@ export const readAddresses: typeof readAddressFile = async (...parameters) =>
 /**
  * Starts an order replica, catalog or front-end that runs a published protocol (published/) instead of Raft.
  */
-export async function startCourse(config: CourseConfig, host: TierHost): Promise<RunningProcess> {
+export async function startCourse(config: CourseConfig, given: TierHost): Promise<RunningProcess> {
   const course = await import("../../published/programs/processes.ts");
+  const host: TierHost = {
+    emit: (event) => given.emit(event),
+    cluster: () => given.cluster(),
+    printRequest: given.printRequest,
+    pyro: await import("../../published/programs/pyro.ts"),
+  };
   switch (config.role) {
     case "order":
       return course.startCourseOrder(config, host);

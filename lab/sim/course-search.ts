@@ -61,7 +61,7 @@ const historyLimitMs = 120_000;
 
 function replayCommand(seed: number, { protocol, seconds, faults, model }: ViolationSearchOptions): string {
   const modelFlag = model === undefined ? "" : ` --fault-model ${model}`;
-  return `npm run bazaar -- sim --log course --protocol ${protocol} --seed ${seed} --seconds ${seconds}${faults ? modelFlag : " --no-faults"}`;
+  return `npm run bazaar -- sim --protocol ${protocol} --seed ${seed} --seconds ${seconds}${faults ? modelFlag : " --no-faults"}`;
 }
 
 function taskForSeed(

@@ -12,7 +12,7 @@ import type { DialectName } from "../../src/protocol/dialects.ts";
 
 type Role = TierAddress["role"];
 
-const publishedPorts: Readonly<Record<DialectName, Readonly<Record<Role, readonly number[]>>>> = {
+export const publishedPorts: Readonly<Record<DialectName, Readonly<Record<Role, readonly number[]>>>> = {
   asterix: { frontend: [8000], catalog: [9096], order: [9090, 9092, 9094] },
   toystore: { frontend: [8003], catalog: [8001], order: [8010, 8011, 8012] },
   flask: { frontend: [30001], catalog: [10001], order: [20001, 20002, 20003] },

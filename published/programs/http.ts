@@ -12,6 +12,9 @@ const idleConnectionMs = 1_000;
 /** Further requests to one server wait for a connection, until their time is over. */
 const connectionsMax = 128;
 
+/** The other process has answered, but not in HTTP. */
+export class NotHttp extends NoAnswer {}
+
 /** `body` is `undefined` if it was too large. */
 export type ReceivedRequest = Omit<WireRequest, "body"> & { readonly body: string | undefined };
 
@@ -79,7 +82,7 @@ export function sendHttp(
 ): Promise<WireReply> {
   return new Promise((resolve, reject) => {
     const fail = ({ code }: NodeJS.ErrnoException): void =>
-      reject(new NoAnswer(`the connection failed (${code})`));
+      reject(code?.startsWith("HPE_") ? new NotHttp() : new NoAnswer(`the connection failed (${code})`));
     const options = {
       method: http.method,
       path: http.url,

@@ -1,6 +1,6 @@
 /**
  * Starts the tiers of the published systems, for `tier`, `up` and the simulator alike. The tiers' logic does no I/O; this
- * file connects it to HTTP, files and timers. Each function rejects with the operating system's error if its port is taken.
+ * file connects it to sockets, files and timers. Each function rejects with the operating system's error if its port is taken.
  */
 
 import { present } from "../../src/lib/assert.ts";
@@ -11,12 +11,9 @@ import type { MarketDefinition } from "../../src/market/definition/definition.ts
 import type { CourseConfig, CourseFrontendConfig, CourseServerConfig } from "../../src/protocol/course.ts";
 import { defaultCourseCacheEntries } from "../../src/protocol/course.ts";
 import type { ProcessHost, RunningProcess } from "../../src/protocol/process.ts";
-import { traceId } from "../../src/protocol/request-events.ts";
-import { CourseApi } from "../api/api.ts";
-import { dialectLines, dialectRoute } from "../api/dialect-route.ts";
-import { answerTraced, apiRoute } from "../api/traced-route.ts";
-import { type Design, designs } from "../protocol/designs.ts";
-import { type Link, tryToAsk } from "../protocol/messages.ts";
+import { servedWire } from "../adapter/routes.ts";
+import { type Design, designs, exactDesigns } from "../protocol/designs.ts";
+import { type Handler, type Link, tryToAsk } from "../protocol/messages.ts";
 import type { Emit } from "../protocol/trace.ts";
 import { Cache, type CacheStore } from "../tiers/cache.ts";
 import { Catalog, type CatalogDependencies } from "../tiers/catalog.ts";
@@ -24,15 +21,20 @@ import { FrontEnd } from "../tiers/frontend.ts";
 import { OrderReplica } from "../tiers/order.ts";
 import { pingTimeoutMs } from "../tiers/router.ts";
 import { type Codecs, createCodecs } from "../wires/all.ts";
+import { clientRoutes } from "./client-routes.ts";
 import { openDiskFiles } from "./disk-files.ts";
-import { Transport } from "./transport.ts";
+import { TierLinks } from "./tier-links.ts";
+import { type ClientRoutes, TierServer } from "./tier-server.ts";
+import { TierTimes } from "./tier-times.ts";
+import type { TransportOptions } from "./transport.ts";
 
 /** How long a starting front-end waits at least for servers that do not answer. */
 const startupTimeoutMs = 5_000;
 const pingRetryMs = 50;
 
-/** What runs a tier. `cluster` rejects if there is no supervisor. `printRequest` gets a line for each request served. */
-export type TierHost = Pick<ProcessHost, "emit" | "cluster"> & { printRequest?(line: string): void };
+/** What runs a tier. `cluster` rejects if there is no supervisor. */
+export type TierHost = Pick<ProcessHost, "emit" | "cluster"> &
+  Pick<TransportOptions, "printRequest" | "pyro">;
 
 /** What the processes of all roles are built from. */
 class ProcessContext {
@@ -40,12 +42,14 @@ class ProcessContext {
   readonly market: MarketDefinition;
   readonly emit: Emit;
   readonly codecs: Codecs;
-  readonly transport: Transport;
+  readonly transport: TransportOptions;
+  readonly outgoing: TierLinks;
+  #stopServing: (() => void) | undefined;
   readonly #name: string;
   readonly #host: TierHost;
 
   constructor(config: CourseConfig, host: TierHost) {
-    const { protocol, role, name, id, orders, catalogs } = config;
+    const { protocol, role, name, id, orders, catalogs, isExact = false } = config;
     const all = [
       ...orders,
       ...catalogs,
@@ -55,20 +59,15 @@ class ProcessContext {
       all.find((one) => one.name === name),
       "its own address",
     );
-    this.design = designs[protocol];
+    this.design = (isExact ? exactDesigns : designs)[protocol];
     // The cast is safe, because the command line has validated the market's definition.
     this.market = config.market as MarketDefinition;
     this.emit = (event) => host.emit(event);
-    this.codecs = createCodecs(protocol, this.market, self, orders);
-    const [names, printRequest] = [all.map((one) => one.name), host.printRequest?.bind(host)];
-    this.transport = new Transport({
-      role,
-      self,
-      names,
-      codecs: this.codecs.http,
-      emit: this.emit,
-      printRequest,
-    });
+    this.codecs = createCodecs(protocol, this.market, self, orders, servedWire(protocol, isExact));
+    const [{ codecs, emit }, { pyro, printRequest }] = [this, host];
+    const [names, times] = [all.map((one) => one.name), new TierTimes(role)];
+    this.transport = { role, self, names, codecs, isExact, pyro, times, emit, printRequest };
+    this.outgoing = new TierLinks(this.transport);
     this.#name = name;
     this.#host = host;
   }
@@ -76,7 +75,7 @@ class ProcessContext {
   /** Links to each of these servers but this process itself, by id. */
   links(role: "order" | "catalog", servers: readonly ServiceAddress[]): ReadonlyMap<number, Link> {
     const others = servers.filter(({ name }) => name !== this.#name);
-    return new Map(others.map((to) => [to.id, this.transport.link(role, to)]));
+    return new Map(others.map((to) => [to.id, this.outgoing.link(role, to)]));
   }
 
   /**
@@ -99,9 +98,18 @@ class ProcessContext {
       await steps();
     } catch (error) {
       cache?.close();
-      this.transport.close();
+      this.close();
       throw error;
     }
+  }
+
+  async listen(handle: Handler, clients?: ClientRoutes): Promise<void> {
+    this.#stopServing = await new TierServer(this.transport, handle, clients).listen();
+  }
+
+  close(): void {
+    this.#stopServing?.();
+    this.outgoing.close();
   }
 
   async #isStarting(name: string): Promise<boolean> {
@@ -117,13 +125,13 @@ export async function startCourseCatalog(
   onTrade?: CatalogDependencies["onTrade"],
 ): Promise<RunningProcess> {
   const context = new ProcessContext(config, host);
-  const { design, market: rules, emit, codecs, transport } = context;
+  const { design, market: rules, emit, codecs, outgoing } = context;
   const files = openDiskFiles(config.directory);
-  const frontEnd = config.cache === 0 ? undefined : transport.link("frontend", config.frontend);
+  const frontEnd = config.cache === 0 ? undefined : outgoing.link("frontend", config.frontend);
   const [twin] = context.links("catalog", config.catalogs).values();
   const catalog = new Catalog({ design, rules, files, codecs, frontEnd, twin, emit, onTrade });
   await context.start(async () => {
-    await transport.listen(catalog.handle);
+    await context.listen(catalog.handle);
     await context.waitFor(twin === undefined ? [] : [twin], "file-time");
     await catalog.load();
   });
@@ -134,7 +142,7 @@ export async function startCourseCatalog(
     status: () => ({ rssBytes: residentBytes() }),
     stop: async () => {
       clearInterval(restocks);
-      transport.close();
+      context.close();
     },
   };
 }
@@ -145,8 +153,8 @@ export async function startCourseOrder(
   host: TierHost,
 ): Promise<RunningProcess & Pick<OrderReplica, "executing">> {
   const context = new ProcessContext(config, host);
-  const { design, market: rules, emit, codecs, transport } = context;
-  const [files, frontEnd] = [openDiskFiles(config.directory), transport.link("frontend", config.frontend)];
+  const { design, market: rules, emit, codecs, outgoing } = context;
+  const [files, frontEnd] = [openDiskFiles(config.directory), outgoing.link("frontend", config.frontend)];
   const catalogs = context.links("catalog", config.catalogs);
   const peers = context.links(
     "order",
@@ -164,14 +172,14 @@ export async function startCourseOrder(
     emit,
   });
   await context.start(async () => {
-    await transport.listen(replica.handle);
+    await context.listen(replica.handle);
     await context.waitFor(peers.values(), "file-time");
     await replica.load();
   });
   return {
     executing: replica.executing,
     status: () => ({ ...replica.status, rssBytes: residentBytes() }),
-    stop: async () => transport.close(),
+    stop: async () => context.close(),
   };
 }
 
@@ -182,24 +190,14 @@ export async function startCourseFrontend(
 ): Promise<RunningProcess & Pick<FrontEnd, "cache">> {
   const context = new ProcessContext(config, host);
   const { design, market, emit, transport } = context;
-  const [{ dialect }, { items }] = [config, context.codecs];
   const [orders, catalogs] = [
     context.links("order", config.orders),
     context.links("catalog", config.catalogs),
   ];
-  const cache = await openCache(config, design, emit);
-  const frontEnd = new FrontEnd({ design, labels: { ...market, items }, orders, catalogs, cache, emit });
+  const cache = await openCache(config, context);
+  const frontEnd = new FrontEnd({ design, items: context.codecs.items, orders, catalogs, cache, emit });
   const { router } = frontEnd;
-  const api = new CourseApi({
-    frontEnd,
-    market,
-    items,
-    hasDialect: dialect !== undefined,
-    orders: config.orders,
-    cluster: () => host.cluster(),
-  });
-  const route = dialect === undefined ? apiRoute(api) : dialectRoute(dialect, api, frontEnd, market);
-  let requests = 0;
+  const clients = clientRoutes(frontEnd, config, market, transport, () => host.cluster());
   await context.start(async () => {
     // Only Pygmy's catalogs have a route for pings.
     const pinged = [...(design.replicates === "catalogs" ? catalogs.values() : []), ...orders.values()];
@@ -212,13 +210,7 @@ export async function startCourseFrontend(
         "wrong-data",
         "No order replica answers, and Asterix's front-end does not start without a leader. Start a replica, and then the front-end.",
       );
-    await transport.listen(frontEnd.handle, {
-      lines: [...(dialect === undefined ? [] : dialectLines(dialect)), ...api.lines],
-      answer: (request) => {
-        const id = traceId(config.name, ++requests);
-        return transport.times.measure(id, () => answerTraced(route, request, id, emit));
-      },
-    });
+    await context.listen(frontEnd.handle, clients);
   }, cache);
   const heartbeats = design.heartbeatMs && setInterval(() => void router.heartbeat(), design.heartbeatMs);
   return {
@@ -231,15 +223,14 @@ export async function startCourseFrontend(
     stop: async () => {
       clearInterval(heartbeats);
       cache.close();
-      transport.close();
+      context.close();
     },
   };
 }
 
 async function openCache(
   { cache, redis, listen }: CourseFrontendConfig,
-  { cacheExpiryMs }: Design,
-  emit: Emit,
+  { design: { cacheExpiryMs }, codecs, emit }: ProcessContext,
 ): Promise<CacheStore> {
   if (redis === undefined || cache === 0) return new Cache(cache, cacheExpiryMs, emit);
   if (cache !== defaultCourseCacheEntries)
@@ -248,5 +239,10 @@ async function openCache(
       message: `--cache ${cache} has no effect, because Redis's maxmemory limits the cache`,
     });
   const { openRedisCache } = await import("./redis-cache.ts");
-  return await openRedisCache(redis, listen, present(cacheExpiryMs, "an expiry for Redis"));
+  return await openRedisCache(
+    redis,
+    listen,
+    present(cacheExpiryMs, "an expiry for Redis"),
+    codecs.redisEntry,
+  );
 }

@@ -3,11 +3,10 @@ import { createClient } from "@redis/client";
 import { OperatingFailure } from "../../src/lib/failure.ts";
 import type { Address } from "../../src/lib/net/address.ts";
 import { within } from "../../src/lib/waiting.ts";
-import { NoAnswer } from "../protocol/messages.ts";
+import { type CourseItem, NoAnswer, type Reply } from "../protocol/messages.ts";
 import type { Trace } from "../protocol/trace.ts";
 import { type CacheStore, noCacheCounts } from "../tiers/cache.ts";
-import type { Answer } from "../tiers/rendering.ts";
-import { isObject, tryParseJson } from "../wires/codec/template.ts";
+import type { FileCodec } from "../wires/codec/file-codec.ts";
 
 const connectTimeoutMs = 5_000;
 /** Shorter than a catalog waits for an invalidation. */
@@ -32,6 +31,7 @@ export async function openRedisCache(
   { host, port }: Address,
   frontEnd: Address,
   expiryMs: number,
+  entry: FileCodec<CourseItem>,
 ): Promise<CacheStore> {
   const client = createClient({
     socket: { host, port, reconnectStrategy: reconnectMs },
@@ -56,25 +56,25 @@ export async function openRedisCache(
   const redisKey = (key: string): string => `bazaar:${frontEnd.host}:${frontEnd.port}:${key.slice(1, -1)}`;
   return {
     counts,
-    async get(key: string, trace: Trace, load: () => Promise<Answer>): Promise<Answer> {
+    async get(key: string, trace: Trace, load: () => Promise<Reply>): Promise<Reply> {
       const kept = await attempt(client.get(redisKey(key)));
       if (kept === undefined) {
         counts.bypasses++;
         trace.log("Redis does not answer");
         return { ...(await load()), cache: "bypass" };
       }
-      const body = tryParseJson(kept ?? "");
-      if (isObject(body) && isObject(body.data)) {
+      const [item] = entry.read(kept ?? "").rows;
+      if (item !== undefined) {
         counts.hits++;
         trace.log(`cache HIT in Redis: ${key}`);
-        return { status: 200, body, cache: "hit" };
+        return { kind: "item", item, cache: "hit" };
       }
       counts.misses++;
       trace.log("cache MISS");
       const answer = await load();
       if (
-        answer.status === 200 &&
-        (await attempt(client.pSetEx(redisKey(key), expiryMs, JSON.stringify(answer.body))))
+        answer.kind === "item" &&
+        (await attempt(client.pSetEx(redisKey(key), expiryMs, entry.writeLine(answer.item))))
       )
         trace.log(`caches ${key} in Redis`);
       return { ...answer, cache: "miss" };

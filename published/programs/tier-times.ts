@@ -1,5 +1,5 @@
 /** Measures a request's time in each tier, as Pygmy's report does. Replies carry the times in `Server-Timing`. */
-import type { WireReply } from "../wires/codec/http-codec.ts";
+import type { Headers } from "../wires/codec/extras.ts";
 import type { Role } from "../wires/codec/wire.ts";
 
 const timingHeader = "server-timing";
@@ -19,7 +19,10 @@ export class TierTimes {
   }
 
   /** Adds the times to the reply of `answer`. A tier's time includes its waiting for other tiers. */
-  async measure(trace: string | undefined, answer: () => Promise<WireReply>): Promise<WireReply> {
+  async measure<Reply extends { readonly headers: Headers }>(
+    trace: string | undefined,
+    answer: () => Promise<Reply>,
+  ): Promise<Reply> {
     // A request that comes back to this tier, such as the invalidation for an order, is being measured already.
     if (trace === undefined || this.#requests.has(trace)) return await answer();
     const [times, startMs] = [new Map<Role, number>([[this.#role, 0]]), performance.now()];
@@ -31,7 +34,7 @@ export class TierTimes {
   }
 
   /** Counts the times in another tier's reply. */
-  add(trace: string | undefined, { headers }: WireReply): void {
+  add(trace: string | undefined, headers: Headers): void {
     const times = this.#requests.get(trace);
     for (const role of tiersBehind[this.#role]) {
       const [, ms] = new RegExp(`${role};dur=([\\d.]+)`).exec(headers[timingHeader] ?? "") ?? [];

@@ -94,3 +94,10 @@ const pygmy: Design = {
 };
 
 export const designs: Readonly<Record<DialectName, Design>> = { asterix, toystore, pygmy, flask };
+
+/** With `--exact`, the authors' programs decide the times on which their documents are silent. */
+export const exactDesigns: typeof designs = {
+  ...designs,
+  asterix: { ...asterix, cacheExpiryMs: 600_000 },
+  flask: { ...flask, heartbeatMs: 5_000 },
+};

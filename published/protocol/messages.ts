@@ -1,6 +1,6 @@
 /**
  * The messages of the published protocols. Each request has one reply, and ../wires says how each system writes them in
- * HTTP. No order has an id, and no message has a term or a position, which is what makes the protocols unsafe.
+ * HTTP or PyRO. No order has an id, and no message has a term or a position, which is what makes the protocols unsafe.
  */
 import * as v from "valibot";
 import { textProblem } from "../../src/market/values/names.ts";
@@ -15,7 +15,8 @@ const text = v.pipe(
     ({ input }) => `The text ${textProblem(input)}`,
   ),
 );
-const price = integer(0, requestLimits.priceMinorMax);
+/** The documents' prices are floats, so a price can have a fraction of a cent. */
+const price = v.pipe(v.number(), v.minValue(0), v.maxValue(requestLimits.priceMinorMax));
 const units = integer(Number.MIN_SAFE_INTEGER);
 const message = <const Kind extends string, Fields extends v.ObjectEntries>(kind: Kind, fields: Fields) =>
   v.object({ kind: v.literal(kind), ...fields });
@@ -33,7 +34,7 @@ export const itemSchema = v.object({
 const wish = v.object({
   name: text,
   side: v.optional(v.picklist(["buy", "sell"]), "buy"),
-  quantity: v.optional(integer(requestLimits.quantityMin, requestLimits.quantityMax), 1),
+  quantity: v.optional(integer(1), 1),
   /** Free text that is stored with the order. In Flask, it is how the client spelled "buy" or "sell". */
   reference: v.optional(text),
 });
@@ -49,13 +50,13 @@ const change = v.object({
   delta: v.optional(integer(-requestLimits.stockMax, requestLimits.stockMax), 0),
   priceMinor: v.optional(price),
   /** Units to add to the item's volume. */
-  traded: v.optional(integer(0, requestLimits.quantityMax), 0),
+  traded: v.optional(integer(0), 0),
   /** The reference of the order that causes the change. */
   reference: v.optional(text),
 });
 
 export const requestSchema = v.variant("kind", [
-  // To catalogs and order servers.
+  // To catalogs and order servers. Clients send some of these requests to the front-end, which passes them on.
   message("ping", {}),
   /** Asks when the server's file was last modified. Unlike a ping, it is answered while the server is catching up. */
   message("file-time", {}),
@@ -98,6 +99,8 @@ export const replySchema = v.variant("kind", [
   message("none", {}),
   /** A server that the receiver needs did not answer it. */
   message("failed", {}),
+  /** An error in its sender's own words, which the tiers pass on to the client. */
+  message("error", { status: v.optional(integer(400, 599), 500), message: v.string() }),
   message("refused", {
     reason: v.picklist(["item-not-found", "insufficient-stock", "max-quantity-exceeded", "side-not-allowed"]),
     available: v.optional(units),
@@ -122,7 +125,9 @@ export type ItemChange = v.InferOutput<typeof change>;
 export type ItemUpdate = Pick<ItemChange, "delta" | "priceMinor">;
 /** `trace` serves only the logs: see trace.ts. */
 export type Request = v.InferOutput<typeof requestSchema> & { readonly trace?: string };
-export type Reply = v.InferOutput<typeof replySchema>;
+/** Only a front-end's reply to a client has `cache`. */
+export type Reply = v.InferOutput<typeof replySchema> & { readonly cache?: "hit" | "miss" | "bypass" };
+export type Failure = Extract<Reply, { kind: "failed" | "error" }>;
 export type Refusal = Extract<Reply, { kind: "refused" }>;
 
 /** Handles a request. If it rejects, the sender gets no answer. */
@@ -131,6 +136,27 @@ export type Handler = (request: Request) => Promise<Reply>;
 /** The other process did not answer, or not as its document says. Whether it carried out the request is unknown. */
 export class NoAnswer extends Error {
   override readonly name = "NoAnswer";
+}
+
+/** The other process is alive, but has answered with a failure, or with a reply that its document does not allow. */
+export class FailedAnswer extends NoAnswer {
+  /** What to tell the client. */
+  readonly reply: Failure;
+
+  constructor(message: string, reply: Failure) {
+    super(message);
+    this.reply = reply;
+  }
+}
+
+/** Resolves to the reply, or to the failure that a server reports if it has got no usable answer itself. */
+export async function orFailure(reply: Promise<Reply>): Promise<Reply> {
+  try {
+    return await reply;
+  } catch (error) {
+    if (!(error instanceof NoAnswer)) throw error;
+    return error instanceof FailedAnswer ? error.reply : { kind: "failed" };
+  }
 }
 
 /** A connection to another process. Tests use links that lose or hold messages. */

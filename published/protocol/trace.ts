@@ -5,7 +5,7 @@
  * A line names only items that exist, because a client's own text must not reach a terminal.
  */
 import type { ProcessEvent } from "../../src/protocol/process.ts";
-import { type Link, NoAnswer, type Reply, type Request, unlessNoAnswer } from "./messages.ts";
+import { FailedAnswer, type Link, NoAnswer, type Reply, type Request, unlessNoAnswer } from "./messages.ts";
 
 export type Emit = (event: ProcessEvent) => void;
 
@@ -28,7 +28,8 @@ export class Trace {
     try {
       return await link.ask({ ...request, ...(this.#id !== undefined && { trace: this.#id }) }, withinMs);
     } catch (error) {
-      if (error instanceof NoAnswer) this.log(`gets no answer from ${link.name}`);
+      if (error instanceof NoAnswer)
+        this.log(`gets ${error instanceof FailedAnswer ? "an error" : "no answer"} from ${link.name}`);
       throw error;
     }
   }

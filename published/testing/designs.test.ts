@@ -15,13 +15,13 @@ const rules: CourseRules = {
 
 async function start(protocol: DialectName) {
   const world = await CourseWorld.start(rules, protocol);
-  const { frontEnd, trace } = world;
+  const { frontEnd, api, trace } = world;
   return {
     world,
     heartbeat: () => frontEnd.router.heartbeat(),
-    buy: async (name: string) => (await frontEnd.order({ name, side: "buy", quantity: 1 }, trace)).status,
+    buy: async (name: string) => (await api.order({ name, side: "buy", quantity: 1 }, trace)).status,
     lookUp: async (name: string) => (await frontEnd.item(name, trace)).cache,
-    search: async (topic: string) => (await frontEnd.list(topic, trace)).cache,
+    search: async (topic: string) => (await frontEnd.search(topic, trace)).cache,
     /** Removes and returns the logged lines that match. */
     takeLines: (pattern: RegExp) => world.log.splice(0).filter((line) => pattern.test(line)),
   };
@@ -156,7 +156,7 @@ test("pygmy's servers take turns, and one whose heartbeat failed is skipped unti
     [1, 3, 5, 7],
   ]);
   for (const number of numbers.flat())
-    assert.equal((await world.frontEnd.orderByNumber(number, world.trace)).status, 200);
+    assert.equal((await world.api.orderByNumber(number, world.trace)).status, 200);
 });
 
 test("a catalog of pygmy invalidates the item and its topic before it writes, and forwards the write once", async () => {

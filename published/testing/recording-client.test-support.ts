@@ -1,7 +1,7 @@
 /** Clients of the published protocol that record their requests and answers as a history for the checkers. */
 import type { HistoryHeader, Operation } from "../../lab/check/history.ts";
+import type { Answer } from "../adapter/rendering.ts";
 import type { OrderRequest } from "../protocol/messages.ts";
-import type { Answer } from "../tiers/rendering.ts";
 import type { CourseWorld } from "./world.test-support.ts";
 
 /** The tests have no clock, so the history's timestamps are made up: consecutive events are one microsecond apart. */
@@ -52,7 +52,7 @@ export class RecordingClient {
   }
 
   async read(client: number, item: string): Promise<number | undefined> {
-    const answering = this.#world.frontEnd.item(item, this.#world.trace);
+    const answering = this.#world.api.item(item, this.#world.trace);
     const data = await this.#record<ItemData>({ client, op: "read", item }, answering, (shown) => {
       const { quantity, volume, priceMinor } = shown;
       return { value: { quantity, volume, priceMinor } };
@@ -64,7 +64,7 @@ export class RecordingClient {
   async order(client: number, wish: OrderRequest): Promise<number | undefined> {
     const { name: item, side, quantity } = wish;
     const asked = { client, op: "order", item, side, quantity } as const;
-    const answering = this.#world.frontEnd.order(wish, this.#world.trace);
+    const answering = this.#world.api.order(wish, this.#world.trace);
     const data = await this.#record<OrderData>(
       asked,
       answering,
@@ -77,7 +77,7 @@ export class RecordingClient {
 
   /** Queries an order, and returns whether it was found. */
   async query(client: number, number: number): Promise<boolean> {
-    const answering = this.#world.frontEnd.orderByNumber(number, this.#world.trace);
+    const answering = this.#world.api.orderByNumber(number, this.#world.trace);
     const data = await this.#record<OrderData>({ client, op: "query", number }, answering, (found) => {
       const { name: item, type: side, quantity, lines } = found;
       return { item, side, quantity, value: { priceMinor: lines[0].priceMinor } };

@@ -131,7 +131,7 @@ test("a restarted leader still replicates old and new orders to a follower, even
 test("the front-end does not retry an order that failed because the leader got no answer from the catalog", async () => {
   const { world } = await startWorldAndClient();
   world.loseMessage({ leg: "answers", from: "order-3", to: "catalog-1", kind: "update" });
-  await assert.rejects(world.frontEnd.order(buy(4), world.trace), /no answer from the catalog/);
+  await assert.rejects(world.api.order(buy(4), world.trace), /no answer from the catalog/);
   assert.equal(world.stock(itemName), 6);
 });
 

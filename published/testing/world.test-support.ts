@@ -9,6 +9,8 @@
 import { setImmediate } from "node:timers/promises";
 import { assert, present } from "../../src/lib/assert.ts";
 import type { DialectName } from "../../src/protocol/dialects.ts";
+import { FrontEndAdapter } from "../adapter/front-end-adapter.ts";
+import { servedWire } from "../adapter/routes.ts";
 import { type Design, designs } from "../protocol/designs.ts";
 import {
   type CourseOrder,
@@ -100,7 +102,13 @@ export class CourseWorld {
 
   private constructor(rules: CourseRules, protocol: DialectName) {
     const design = designs[protocol];
-    this.#codecs = createCodecs(protocol, { ...rules, currency: "USD" }, { id: 1, port: 0 });
+    this.#codecs = createCodecs(
+      protocol,
+      { ...rules, currency: "USD" },
+      { id: 1, port: 0 },
+      [],
+      servedWire(protocol, false),
+    );
     this.#rules = rules;
     this.#design = design;
     [this.#orderIds, this.#catalogIds] =
@@ -123,6 +131,11 @@ export class CourseWorld {
 
   get frontEnd(): FrontEnd {
     return present(this.#frontEnd, "the front-end");
+  }
+
+  /** The front-end, with the replies of Bazaar's API. */
+  get api(): FrontEndAdapter {
+    return new FrontEndAdapter(this.frontEnd, { items: this.#codecs.items, currency: "USD" });
   }
 
   /** Lose the next matching message. */
@@ -221,7 +234,7 @@ export class CourseWorld {
     const incarnation = this.#beginIncarnation("frontend-1");
     const frontEnd = new FrontEnd({
       design: this.#design,
-      labels: { items: this.#codecs.items, currency: "USD" },
+      items: this.#codecs.items,
       orders: this.#links(incarnation, "order", this.#orderIds),
       catalogs: this.#links(incarnation, "catalog", this.#catalogIds),
       cache: new Cache(3, this.#design.cacheExpiryMs, this.#emitter(incarnation.name)),

@@ -1,7 +1,7 @@
 /** The front-end's cache in the published protocols. It keeps a reply until it is invalidated, evicted or expired. */
 
+import type { Reply } from "../protocol/messages.ts";
 import { type Emit, Trace } from "../protocol/trace.ts";
-import type { Answer } from "./rendering.ts";
 
 /** The keys also name the entries in the logs. The quotes keep an item's name apart from a topic. */
 export const itemKey = (name: string): string => `"${name}"`;
@@ -11,7 +11,7 @@ export const topicKey = (topic: string): string => `the topic "${topic}"`;
 const loggedKeysMax = 5;
 
 interface Entry {
-  readonly answer: Answer;
+  readonly answer: Reply;
   readonly expiry: NodeJS.Timeout | undefined;
 }
 
@@ -20,8 +20,8 @@ export const noCacheCounts = { entries: 0, hits: 0, misses: 0, evictions: 0, byp
 /** A cache in memory or in Redis. */
 export interface CacheStore {
   readonly counts: typeof noCacheCounts;
-  /** Returns the cached answer, or else calls `load`, and keeps its answer if that has the status 200. */
-  get(key: string, trace: Trace, load: () => Promise<Answer>): Promise<Answer>;
+  /** Returns the cached answer, or else calls `load`, and keeps its answer if that has an item. */
+  get(key: string, trace: Trace, load: () => Promise<Reply>): Promise<Reply>;
   /** Drops an entry, and resolves to whether it was cached. Rejects with `NoAnswer` if Redis is down. */
   invalidate(key: string, trace: Trace): Promise<boolean>;
   close(): void;
@@ -43,11 +43,11 @@ export class Cache implements CacheStore {
   }
 
   /** Returns the cached answer, without counting that as a use. */
-  peek(key: string): Answer | undefined {
+  peek(key: string): Reply | undefined {
     return this.#entries.get(key)?.answer;
   }
 
-  async get(key: string, trace: Trace, load: () => Promise<Answer>): Promise<Answer> {
+  async get(key: string, trace: Trace, load: () => Promise<Reply>): Promise<Reply> {
     const kept = this.peek(key);
     if (kept !== undefined) {
       // A use does not extend an entry's time, so entries that expire stay in the order of their expiry.
@@ -64,7 +64,8 @@ export class Cache implements CacheStore {
     trace.log("cache MISS");
     const answer = await load();
     // An invalidation that arrived during `load` found nothing to drop, so this answer may be stale already.
-    if (answer.status === 200) this.#add(key, answer, trace);
+    if (answer.kind === "item" || (answer.kind === "items" && answer.items.length > 0))
+      this.#add(key, answer, trace);
     return { ...answer, cache: "miss" };
   }
 
@@ -79,7 +80,7 @@ export class Cache implements CacheStore {
     for (const key of this.#entries.keys()) this.#remove(key);
   }
 
-  #add(key: string, answer: Answer, trace: Trace): void {
+  #add(key: string, answer: Reply, trace: Trace): void {
     const [first] = this.#entries.keys();
     if (first !== undefined && !this.#entries.has(key) && this.#entries.size >= this.#capacity) {
       this.#remove(first);
@@ -92,7 +93,7 @@ export class Cache implements CacheStore {
   }
 
   /** Stores the entry as the last one to be evicted. */
-  #put(key: string, answer: Answer): void {
+  #put(key: string, answer: Reply): void {
     this.#remove(key);
     const expire = (): void => {
       this.#remove(key);

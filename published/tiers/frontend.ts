@@ -1,33 +1,18 @@
 /**
  * The front-end of the published protocols. It answers look-ups from its cache or from a catalog, and passes orders on
- * to an order server. Its `Router` chooses the servers.
+ * to an order server. Its `Router` chooses the servers. It passes their replies back as they are.
  */
 
-import {
-  type Handler,
-  type ItemUpdate,
-  NoAnswer,
-  type OrderRequest,
-  type Reply,
-  type Request,
-} from "../protocol/messages.ts";
+import type { MarketItems } from "../protocol/market-items.ts";
+import type { Handler, OrderRequest, Reply, Request } from "../protocol/messages.ts";
 import { Trace } from "../protocol/trace.ts";
 import { type CacheStore, itemKey, topicKey } from "./cache.ts";
 import { LeaderRouter } from "./leader-router.ts";
-import {
-  type Answer,
-  errorAnswer,
-  type MarketReplySettings,
-  refusalAnswer,
-  renderItem,
-  renderOrder,
-  unknownItemAnswer,
-} from "./rendering.ts";
 import { RoundRobinRouter } from "./round-robin-router.ts";
 import type { Router, RouterDependencies } from "./router.ts";
 
 export interface FrontEndOptions extends RouterDependencies {
-  readonly labels: MarketReplySettings;
+  readonly items: MarketItems;
   readonly cache: CacheStore;
 }
 
@@ -43,12 +28,27 @@ export class FrontEnd {
     this.router = design.replicates === "orders" ? new LeaderRouter(options) : new RoundRobinRouter(options);
   }
 
-  /** Handles the servers' requests. If an invalidation is lost, the stale item stays until it is evicted or expires. */
+  /** Handles the requests of clients and servers. */
   readonly handle: Handler = async (request) => {
-    if (request.kind !== "invalidate" && request.kind !== "invalidate-topic")
-      return await this.router.handle(request);
-    const wasCached = await this.invalidate(request, new Trace(this.#options.emit, request.trace));
-    return { kind: wasCached ? "done" : "none" };
+    const trace = new Trace(this.#options.emit, request.trace);
+    switch (request.kind) {
+      case "look-up":
+        return await this.item(request.name, trace);
+      case "search":
+        return await this.search(request.topic, trace);
+      case "trade":
+        return await this.order(request.wish, trace);
+      case "query":
+        return await this.orderByNumber(request.number, trace);
+      // If an invalidation is lost, the stale item stays until it is evicted or expires.
+      case "invalidate":
+      case "invalidate-topic":
+        return { kind: (await this.invalidate(request, trace)) ? "done" : "none" };
+      case "ping":
+        return { kind: "done" };
+      default:
+        return await this.router.handle(request);
+    }
   };
 
   /** Drops an item, given by its name or id, or a topic from the cache. Resolves to whether it was cached. */
@@ -56,7 +56,7 @@ export class FrontEnd {
     what: { readonly name: string } | { readonly topic: string },
     trace: Trace,
   ): Promise<boolean> {
-    const { items } = this.#options.labels;
+    const { items } = this.#options;
     const key = "name" in what ? itemKey(items.exactName(what.name)) : topicKey(what.topic);
     if (await this.cache.invalidate(key, trace)) return true;
     if ("name" in what ? items.find(what.name) : items.topics.has(what.topic))
@@ -64,60 +64,24 @@ export class FrontEnd {
     return false;
   }
 
-  item(name: string, trace: Trace): Promise<Answer> {
-    return this.cache.get(itemKey(name), trace, async () => {
-      const reply = await this.#askCatalog({ kind: "look-up", name }, trace);
-      if (reply.kind !== "item") return unknownItemAnswer(name);
-      return { status: 200, body: { data: renderItem(reply.item, this.#options.labels) } };
-    });
+  item(name: string, trace: Trace): Promise<Reply> {
+    return this.cache.get(itemKey(name), trace, () => this.askCatalog({ kind: "look-up", name }, trace));
   }
 
-  async order(wish: OrderRequest, trace: Trace): Promise<Answer> {
-    const reply = await this.router.ask({ kind: "trade", wish }, trace);
-    if (reply.kind === "refused") return refusalAnswer(reply, wish.side, wish);
-    if (reply.kind !== "traded") throw new NoAnswer("the order server got no answer from the catalog");
-    const { number, changedPriceMinor } = reply;
-    const order = renderOrder({ ...reply.wish, changedPriceMinor }, this.#options.labels);
-    return { status: 200, body: { data: { order_number: number, transaction_number: number, ...order } } };
+  search(topic: string, trace: Trace): Promise<Reply> {
+    const load = (): Promise<Reply> => this.askCatalog({ kind: "search", topic }, trace);
+    return this.#options.design.cachesSearches ? this.cache.get(topicKey(topic), trace, load) : load();
   }
 
-  async orderByNumber(number: number, trace: Trace): Promise<Answer> {
-    const reply = await this.router.ask({ kind: "query", number }, trace);
-    if (reply.kind !== "order") return errorAnswer(404, "order-not-found", `There is no order ${number}.`);
-    return { status: 200, body: { data: { number, ...renderOrder(reply.order, this.#options.labels) } } };
+  order(wish: OrderRequest, trace: Trace): Promise<Reply> {
+    return this.router.ask({ kind: "trade", wish }, trace);
   }
 
-  /** Lists all items, or those of a topic that exists. */
-  list(topic: string | undefined, trace: Trace): Promise<Answer> {
-    const { design, labels } = this.#options;
-    const load = async (): Promise<Answer> => {
-      const reply = await this.#askCatalog(
-        topic === undefined ? { kind: "list" } : { kind: "search", topic },
-        trace,
-      );
-      if (reply.kind !== "items") throw new NoAnswer("the catalog lists nothing");
-      return { status: 200, body: { data: reply.items.map((item) => renderItem(item, labels)) } };
-    };
-    return topic !== undefined && design.cachesSearches
-      ? this.cache.get(topicKey(topic), trace, load)
-      : load();
+  orderByNumber(number: number, trace: Trace): Promise<Reply> {
+    return this.router.ask({ kind: "query", number }, trace);
   }
 
-  async update(name: string, update: ItemUpdate, trace: Trace): Promise<Answer> {
-    const reply = await this.#askCatalog(
-      { kind: "update", change: { name, ...update, traded: 0 }, isChecked: true },
-      trace,
-    );
-    if (reply.kind === "refused")
-      return refusalAnswer(reply, update.delta < 0 ? "remove" : "add", {
-        name,
-        quantity: Math.abs(update.delta),
-      });
-    if (reply.kind !== "item") throw new NoAnswer("the catalog returned no item");
-    return { status: 200, body: { data: renderItem(reply.item, this.#options.labels) } };
-  }
-
-  async #askCatalog(request: Request, trace: Trace): Promise<Reply> {
+  async askCatalog(request: Request, trace: Trace): Promise<Reply> {
     const catalog = this.router.nextCatalog();
     trace.log(`asks ${catalog.name}`);
     return await trace.ask(catalog, request);

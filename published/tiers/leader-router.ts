@@ -4,6 +4,7 @@
  */
 import { present } from "../../src/lib/assert.ts";
 import {
+  FailedAnswer,
   type Handler,
   type Link,
   NoAnswer,
@@ -44,7 +45,8 @@ export class LeaderRouter implements Router {
         trace.log(`${attempt === 1 ? "sends" : "resends"} the request to the leader, ${link.name}`);
         return await trace.ask(link, request);
       } catch (error) {
-        if (!(error instanceof NoAnswer) || attempt === this.#dependencies.design.attemptsMax) throw error;
+        const isSilent = error instanceof NoAnswer && !(error instanceof FailedAnswer);
+        if (!isSilent || attempt === this.#dependencies.design.attemptsMax) throw error;
         // The old leader may have executed the order already, or still be doing so. Orders have no ids, so the next
         // attempt is then a second order.
         if (this.#leaderLink === link) await this.chooseLeader();

@@ -17,9 +17,9 @@ import {
   type Link,
   NoAnswer,
   type OrderRequest,
+  orFailure,
   type Reply,
   tryToAsk,
-  unlessNoAnswer,
 } from "../protocol/messages.ts";
 import { type Emit, Trace } from "../protocol/trace.ts";
 import type { Codecs } from "../wires/all.ts";
@@ -138,8 +138,8 @@ export class OrderReplica {
 
   async #trade(wish: OrderRequest, trace: Trace): Promise<Reply> {
     this.executing.set(wish, undefined);
-    const taken = await unlessNoAnswer(this.#takeStock(wish, trace));
-    if (taken?.kind !== "traded") return taken ?? { kind: "failed" };
+    const taken = await orFailure(this.#takeStock(wish, trace));
+    if (taken.kind !== "traded") return taken;
     // The catalog has now changed the stock, but the order does not exist until it is appended to this server's file.
     const { changedPriceMinor } = taken;
     const order = { number: this.#nextNumber(), ...wish, changedPriceMinor };
@@ -179,9 +179,9 @@ export class OrderReplica {
    * order servers, the first takes the even numbers, and the second the odd ones.
    */
   #nextNumber(): number {
-    const { id, peers } = this.#dependencies;
+    const { id, peers, codecs } = this.#dependencies;
     const { lastNumber } = this.#log;
-    if (this.#hasLeader) return lastNumber + 1;
+    if (this.#hasLeader) return Math.max(lastNumber + 1, codecs.wire.firstNumber);
     return lastNumber < 0 ? id - 1 : lastNumber + peers.size + 1;
   }
 

@@ -1,6 +1,7 @@
 /** Decides whether an item's stock allows an order. In some designs the catalog does this, in others the order server. */
 
 import type { MarketDefinition } from "../../src/market/definition/definition.ts";
+import { requestLimits } from "../../src/market/values/request-limits.ts";
 import type { MarketItems } from "../protocol/market-items.ts";
 import type { CourseItem, ItemChange, OrderRequest, Refusal, Reply } from "../protocol/messages.ts";
 
@@ -11,7 +12,7 @@ export type CourseRules = Pick<MarketDefinition, "sides" | "items" | "maxQuantit
 export function checkStock(
   { side, quantity }: OrderRequest,
   item: CourseItem | undefined,
-  { sides, maxQuantity = Number.POSITIVE_INFINITY }: CourseRules,
+  { sides, maxQuantity = requestLimits.stockMax }: CourseRules,
 ): Refusal | undefined {
   if (item === undefined) return refusal("item-not-found");
   if (!sides.includes(side)) return refusal("side-not-allowed");
@@ -31,6 +32,7 @@ export function changeFor({ name, side, quantity, reference }: OrderRequest): It
 
 /** Turns a catalog's reply to that change into the reply to the order. */
 export function tradeReply(wish: OrderRequest, changed: Reply, items: MarketItems): Reply {
+  if (changed.kind === "done") return { kind: "traded", wish };
   if (changed.kind !== "item") return changed;
   const { priceMinor } = changed.item;
   const isListed = priceMinor === items.find(wish.name)?.priceMinor;

@@ -4,7 +4,9 @@ import { validateHeaderValue } from "node:http";
 import { test } from "node:test";
 import fc from "fast-check";
 import { dialectNames } from "../../src/protocol/dialects.ts";
+import { servedWire } from "../adapter/routes.ts";
 import type { Reply, Request } from "../protocol/messages.ts";
+import { parseLiteral, writeLiteral } from "../pyro/literal.ts";
 import { createCodecs } from "./all.ts";
 
 const names = [
@@ -65,9 +67,15 @@ const fieldsByKind: Record<string, Record<string, fc.Arbitrary<unknown>>> = {
   items: { items: fc.array(item, { maxLength: 3 }), lastChange: count },
   traded: { number: count, changedPriceMinor: fc.option(count, absent) },
   order: { order },
-  orders: { orders: fc.array(order, { maxLength: 3 }) },
+  // A log gives each number once, in rising order.
+  orders: {
+    orders: fc
+      .uniqueArray(order, { maxLength: 3, selector: ({ number }) => number })
+      .map((all) => all.toSorted((a, b) => a.number - b.number)),
+  },
   server: { id },
   time: { ms: count },
+  error: { status: fc.constantFrom(400, 404, 409, 500, 503), message: name },
   refused: {
     reason: fc.constantFrom(
       "item-not-found",
@@ -82,8 +90,17 @@ const message = (kind: string) => fc.record({ kind: fc.constant(kind), ...fields
 const assertSame = (a: unknown, b: unknown) =>
   assert.deepEqual(JSON.parse(JSON.stringify([a])), JSON.parse(JSON.stringify([b])));
 
-for (const protocol of dialectNames) {
-  const { http, orderFile, catalogFile } = createCodecs(protocol, market, { id: 2, port: 7_002 }, servers);
+const modes = dialectNames.flatMap((system) => [false, true].map((isExact) => ({ system, isExact })));
+
+for (const { system, isExact } of modes) {
+  const protocol = `${system}${isExact ? " with --exact" : ""}`;
+  const { http, orderFile, catalogFile } = createCodecs(
+    system,
+    market,
+    { id: 2, port: 7_002 },
+    servers,
+    servedWire(system, isExact),
+  );
   const routes = Object.values(http).flatMap((codec) => codec.routes.map((route) => ({ codec, route })));
 
   test(`every request and reply of ${protocol} arrives as it was sent`, () => {
@@ -103,8 +120,10 @@ for (const protocol of dialectNames) {
         assertSame(codec.readReply(sent.call, answer), reply);
       };
       fc.assert(
-        fc.property(message(route.kind), fc.oneof(...replies, message("failed")), (request, reply) =>
-          arrives(request as Request, reply as Reply),
+        fc.property(
+          message(route.kind),
+          fc.oneof(...replies, message("failed"), message("error")),
+          (request, reply) => arrives(request as Request, reply as Reply),
         ),
       );
     }
@@ -148,7 +167,86 @@ test("another author's reply may be worded differently, but a refusal with the s
   });
   const bodies = ['{"message":"ok"}', '{"message":"Trade failed!"}', '{"error":{"code":404}}'];
   assert.deepEqual(
-    bodies.map((body) => catalog.readReply(call, { status: 200, headers: {}, body })?.kind),
-    ["traded", undefined, undefined],
+    bodies.map((body) => catalog.readReply(call, { status: 200, headers: {}, body }).kind),
+    ["traded", "unreadable", "unreadable"],
+  );
+});
+
+const overSerpent = <Value>(value: Value) => parseLiteral(writeLiteral(value)) as Value;
+
+test("every PyRO call and result of Asterix arrives as it was sent", () => {
+  const { pyro } = createCodecs("asterix", market, { id: 2, port: 7_002 }, servers);
+  for (const codec of [pyro.catalog, pyro.order]) {
+    assert.ok(codec);
+    for (const route of codec.methods) {
+      const replies = route.replies.map(([meaning]) => message(meaning.includes("-") ? "refused" : meaning));
+      const arrives = (request: Request, drawn: Reply) => {
+        const reply =
+          drawn.kind === "traded" && request.kind === "trade" ? { ...drawn, wish: request.wish } : drawn;
+        const sent = codec.writeRequest(request);
+        assert.ok(sent);
+        const received = codec.readRequest(overSerpent(sent.pyro));
+        assert.ok("request" in received);
+        assertSame(received.request, request);
+        assertSame(codec.readReply(sent.call, overSerpent(codec.writeReply(received, reply))), reply);
+      };
+      fc.assert(
+        fc.property(
+          message(route.kind),
+          fc.oneof(...replies, message("failed"), message("error")),
+          (request, reply) => arrives(request as Request, reply as Reply),
+        ),
+      );
+    }
+  }
+});
+
+test("a reply with one missing or wrong field is refused by that field's name", () => {
+  const lookUp = { kind: "look-up", name: "FishCo" } as const;
+  const query = { kind: "query", number: 3 } as const;
+  const cases = [
+    ["flask", "catalog", lookUp, "data", { stock_name: "FishCo", price: 9.5, trade_volume: 1, quantity: 2 }],
+    ["flask", "order", query, "data", { order_no: 3, stock_name: "FishCo", trade_type: "Buy", quantity: 2 }],
+    ["toystore", "catalog", lookUp, "", { name: "FishCo", qty: 2, cost: 9.5 }],
+    ["toystore", "order", query, "", { number: 3, name: "FishCo", qty: 2 }],
+  ] as const;
+  for (const [system, role, request, wrapper, right] of cases) {
+    const codec = createCodecs(system, market, { id: 1, port: 0 }).http[role];
+    const read = (fields: object) => {
+      const body = JSON.stringify(wrapper ? { [wrapper]: fields } : fields);
+      return codec.readReply(codec.writeRequest(request).call, { status: 200, headers: {}, body });
+    };
+    assert.notEqual(read({ ...right, further: 1 }).kind, "unreadable");
+    for (const field of Object.keys(right))
+      for (const wrong of [undefined, null, -0.5, true, [], { a: 1 }, "", "\u001b[2J\u009b"]) {
+        const reply = read({ ...right, [field]: wrong });
+        assert.ok(reply.kind === "unreadable", `${field}: ${JSON.stringify(wrong)}`);
+        assert.match(reply.problem, new RegExp(`^the field ${wrapper && `${wrapper}.`}${field} is [ -~]+$`));
+      }
+  }
+});
+
+test("a price with any decimals, and an error with any code and words, reach the client unchanged", () => {
+  const { pyro, clients } = createCodecs("asterix", market, { id: 1, port: 0 });
+  const passOn = (code: number, response: unknown) => {
+    const asked = clients.writeRequest({ kind: "look-up", name: "FishCo" }).call;
+    const call = pyro.catalog?.writeRequest(asked.request)?.call;
+    const reply = call && pyro.catalog?.readReply(call, { value: [code, response], headers: {} });
+    assert.ok(reply && reply.kind !== "unreadable");
+    const { status, body } = clients.writePlainReply(asked, reply);
+    return [status, JSON.parse(body)];
+  };
+  fc.assert(
+    fc.property(
+      count,
+      fc.nat(7),
+      fc.integer({ min: 400, max: 599 }),
+      fc.string(),
+      (digits, decimals, code, message) => {
+        const data = { name: "FishCo", price: Number(`${digits}e-${decimals}`), quantity: 3 };
+        assert.deepEqual(passOn(200, { data }), [200, { data }]);
+        assert.deepEqual(passOn(code, message), [code, { error: { code, message } }]);
+      },
+    ),
   );
 });

@@ -4,42 +4,62 @@ import type { MarketDefinition } from "../../src/market/definition/definition.ts
 import type { DialectName } from "../../src/protocol/dialects.ts";
 import { MarketItems } from "../protocol/market-items.ts";
 import { type CourseItem, type CourseOrder, itemSchema, orderSchema } from "../protocol/messages.ts";
-import { addedRoutes, defaultCatalogFile } from "./additions.ts";
-import { asterix } from "./asterix.ts";
+import { asterix, stock } from "./asterix.ts";
 import { FileCodec } from "./codec/file-codec.ts";
 import { HttpCodec } from "./codec/http-codec.ts";
 import type { WireContext } from "./codec/placeholders.ts";
-import type { Role, Wire } from "./codec/wire.ts";
+import { PyroCodec } from "./codec/pyro-codec.ts";
+import { byRole, type FileLayout, type Role, type Wire } from "./codec/wire.ts";
 import { flask } from "./flask.ts";
 import { pygmy } from "./pygmy.ts";
 import { toystore } from "./toystore.ts";
 
-const wires: Readonly<Record<DialectName, Wire>> = { asterix, toystore, pygmy, flask };
+export const wires: Readonly<Record<DialectName, Wire>> = { asterix, toystore, pygmy, flask };
+
+/** An item with all its fields, for where no document has a form. */
+export const wholeItem = {
+  name: "{name}",
+  topic: "{topic?}",
+  priceMinor: "{priceMinor}",
+  quantity: "{quantity}",
+  volume: "{volume}",
+};
+export const defaultCatalogFile: FileLayout = { name: () => "stock.json", record: wholeItem };
+/** Asterix keeps the catalog's reply in Redis. */
+const redisEntry: FileLayout = {
+  name: () => "Redis",
+  record: { data: { ...stock.data, topic: "{topic?}", volume: "{volume?}" } },
+};
 
 export interface Codecs {
+  readonly wire: Wire;
   readonly items: MarketItems;
-  /** The codec for the requests that each tier receives. */
+  /** The codec for all routes of the front-end, including those for clients. */
+  readonly clients: HttpCodec;
+  /** The codecs for the requests that each tier receives from other tiers. */
   readonly http: Readonly<Record<Role, HttpCodec>>;
+  readonly pyro: Readonly<Record<Role, PyroCodec | undefined>>;
+  readonly redisEntry: FileCodec<CourseItem>;
   readonly orderFile: FileCodec<CourseOrder>;
   readonly catalogFile: FileCodec<CourseItem>;
 }
 
-/** A reader of files needs only the id in `self`, and no `orders`. */
+/** A reader of files needs only the id in `self`, and no `orders`. `wire` replaces that of the documents. */
 export function createCodecs(
   protocol: DialectName,
   market: Pick<MarketDefinition, "items" | "currency">,
   self: WireContext["self"],
   orders: readonly ServiceAddress[] = [],
+  wire: Wire = wires[protocol],
 ): Codecs {
-  const wire = wires[protocol];
-  const context = { items: new MarketItems(market.items), currency: market.currency, self, orders };
-  const http = (role: Role): HttpCodec => {
-    const added = addedRoutes[role].filter((route) => !wire[role].some(({ kind }) => kind === route.kind));
-    return new HttpCodec([...wire[role], ...added], context);
-  };
+  const context = { wire, items: new MarketItems(market.items), currency: market.currency, self, orders };
   return {
+    wire,
     items: context.items,
-    http: { frontend: http("frontend"), order: http("order"), catalog: http("catalog") },
+    clients: new HttpCodec([...wire.clients, ...wire.frontend], context),
+    http: byRole((role) => new HttpCodec(wire[role], context)),
+    pyro: byRole((role) => wire.pyro?.[role] && new PyroCodec(wire.pyro[role], context)),
+    redisEntry: new FileCodec(redisEntry, itemSchema, context),
     orderFile: new FileCodec(wire.orderFile, orderSchema, context),
     catalogFile: new FileCodec(wire.catalogFile ?? defaultCatalogFile, itemSchema, context),
   };

@@ -1,24 +1,90 @@
 /**
- * The routes and files of Asterix. Each PyRO method is a POST with the method's name. Its parameters are the fields of
- * the body, and a result of code and response is the status and the body. The documents name `ping`, `trade`, `lookup`
- * and `update` without their parameters, which are our choice.
+ * The routes, PyRO methods and files of Asterix. The documents name `trade`, `lookup` and `update` without their
+ * parameters and refusals, which are as its programs have them.
  */
-import { Each, error, get, post, type Wire } from "./codec/wire.ts";
+import { Each, error, get, type Method, post, type RouteReply, type Wire } from "./codec/wire.ts";
 
-const stock = { data: { name: "{name}", price: "{price}", quantity: "{quantity}" } };
-const wish = { name: "{name}", type: "{side}", quantity: "{quantity}" };
-const order = {
+export const stock = { data: { name: "{name}", price: "{price}", quantity: "{quantity}" } };
+export const wish = { name: "{name}", type: "{side}", quantity: "{quantity}" };
+export const order = {
   transaction_number: "{number}",
   stock_name: "{name}",
   order_type: "{side}",
   trade_quantity: "{quantity}",
 };
-const refusals = [
-  ["insufficient-stock", ...error(400, "The stock would leave its limits.")],
-  ["item-not-found", ...error(404, "There is no such stock.")],
-] as const;
+
+const unknownStock = "Bad request. {name} stock not found in db";
+const lookUpResults: readonly RouteReply[] = [
+  ["item", 200, stock],
+  ["none", 400, unknownStock],
+];
+const tradeResults: readonly RouteReply[] = [
+  ["traded", 200, { data: { transaction_number: "{number}" } }],
+  ["insufficient-stock", 500, "Insufficient volume for {name} stock"],
+  ["item-not-found", 400, unknownStock],
+  // The original has no maximum, but a market file can set one.
+  ["max-quantity-exceeded", 400, "Bad request. {name} stock would exceed its maximum"],
+];
+export const queryResults: readonly RouteReply[] = [
+  ["order", 200, { data: { number: "{number}", ...wish } }],
+  ["none", 400, "Bad request. {number} order not found in ORDER LOG"],
+];
+
+/** The front-end passes a method's result on, and wraps it as an error unless its code is 200. */
+const passedOn = (results: readonly RouteReply[]): readonly RouteReply[] =>
+  results.map(([meaning, code, response]) =>
+    typeof response === "string" ? [meaning, ...error(code, response)] : [meaning, code, response],
+  );
+
+const returning =
+  (returnsStatus: boolean) =>
+  (kind: Method["kind"], line: string, body: Method["body"], replies: Method["replies"]): Method => ({
+    kind,
+    line,
+    body,
+    replies,
+    returnsStatus,
+  });
+const [returnsTuple, returnsValue] = [returning(true), returning(false)];
+
+const catalogMethods = [
+  returnsTuple("look-up", "lookup", { stock_name: "{name}" }, lookUpResults),
+  returnsTuple("update", "update", { stock_name: "{name}", change_in_quantity: "{tradedDelta}" }, [
+    ["done", 200, "success"],
+    ["item-not-found", 400, "Stock name not found"],
+    ["error", 500, "{message}"],
+    // Only Bazaar's API asks for this check.
+    ["insufficient-stock", 409, "The stock would leave its limits."],
+  ]),
+];
+
+const orderMethods = [
+  returnsValue("ping", "ping", {}, [["done", 200, "OK"]]),
+  returnsTuple("trade", "trade", { data: wish }, tradeResults),
+  returnsTuple("query", "query", { order_number: "{number}" }, queryResults),
+  returnsValue("leader-is", "leader_notification", { leader_port: "{port}" }, [["done", 200, "OK"]]),
+  returnsValue("record", "record_leader_trades", { data: order }, [
+    ["done", 200, "OK"],
+    ["failed", 200, "ERROR"],
+    ["error", 200, "ERROR"],
+  ]),
+  returnsValue("missed", "get_order_log_diff", { rep_txn_num: "{after}" }, [
+    ["orders", 200, new Each("orders", order, "columns")],
+    ["orders", 200, new Each("orders", order, "dictionary")],
+    ["none", 200, null],
+    // The authors' program answers this to a replica that is ahead of it. The document has only None.
+    ["none", 200, "ABORT"],
+  ]),
+];
 
 export const asterix: Wire = {
+  firstNumber: 1,
+  clients: [
+    get("look-up", "/stocks/{name}", passedOn(lookUpResults)),
+    post("trade", "/orders", wish, passedOn(tradeResults)),
+    get("query", "/orders/{number}", passedOn(queryResults)),
+  ],
+  wrongUrlMessage: "Invalid request url",
   frontend: [
     get("who-leads", "/get_order_leader", [
       ["server", 200, { data: { order_leader: "{port}" } }],
@@ -30,36 +96,12 @@ export const asterix: Wire = {
       ["failed", ...error(500, "Cache Invalidation unsuccessful. Check error log")],
     ]),
   ],
-  catalog: [
-    post("look-up", "/lookup", { name: "{name}" }, [
-      ["item", 200, stock],
-      ["none", ...error(404, "There is no such stock.")],
-    ]),
-    post("update", "/update", { name: "{name}", delta: "{delta}", price: "{price?}" }, [
-      ["item", 200, stock],
-      ...refusals,
-    ]),
-  ],
-  order: [
-    { kind: "ping", line: "POST /ping", replies: [["done", 200, "OK"]] },
-    post("trade", "/trade", wish, [
-      ["traded", 200, { data: { transaction_number: "{number}" } }],
-      ...refusals,
-    ]),
-    post("query", "/query", { order_number: "{number}" }, [
-      ["order", 200, { data: { number: "{number}", ...wish } }],
-      ["none", 400, "Bad request. {number} order not found in ORDER LOG"],
-    ]),
-    post("leader-is", "/leader_notification", { leader_port: "{port}" }, [["done", 200, "OK"]]),
-    post("record", "/record_leader_trades", { data: order }, [
-      ["done", 200, "OK"],
-      ["failed", 200, "ERROR"],
-    ]),
-    post("missed", "/get_order_log_diff", { rep_txn_num: "{after}" }, [
-      ["orders", 200, new Each("orders", order, "dictionary")],
-      ["none", 200, null],
-    ]),
-  ],
+  catalog: [],
+  order: [],
+  pyro: {
+    catalog: { name: "backend.catalog", methods: catalogMethods },
+    order: { name: "backend.order", methods: orderMethods },
+  },
   orderFile: {
     // The documents use a replica's usual port as its id.
     name: (id) => `order_log_${9088 + 2 * id}.csv`,

@@ -14,8 +14,25 @@ const invalidated = (what: string) =>
     ["done", 200, `Successfully invalidated ${what}`],
     ["none", 200, `Successfully invalidated ${what}`],
   ] as const;
+const searched = [["items", 200, { books: new Each("items", book) }]] as const;
+const found = [
+  ["item", 200, { books: [book] }],
+  ["none", 200, { books: [] }],
+] as const;
+const buy = get("trade", "/buy?item={book}", [
+  ["traded", 200, "Bought {name}"],
+  ["insufficient-stock", 200, "Out of Stock"],
+  ["item-not-found", ...error(404, "There is no such book.")],
+]);
 
 export const pygmy: Wire = {
+  firstNumber: 0,
+  clients: [
+    get("search", "/search?topic={topic}", searched),
+    get("look-up", "/lookup?item={book}", found),
+    buy,
+    heartbeat,
+  ],
   frontend: [
     get("invalidate-topic", "/invalidate?topic={topic}", invalidated("topic")),
     get("invalidate", "/invalidate?item={book}", invalidated("item")),
@@ -27,11 +44,8 @@ export const pygmy: Wire = {
     get("which-order-server", "/getorder", [["server", 200, "{index}"]]),
   ],
   catalog: [
-    get("search", "/query?topic={topic}", [["items", 200, { books: new Each("items", book) }]]),
-    get("look-up", "/query?item={book}", [
-      ["item", 200, { books: [book] }],
-      ["none", 200, { books: [] }],
-    ]),
+    get("search", "/query?topic={topic}", searched),
+    get("look-up", "/query?item={book}", found),
     // `order` says whether the catalog forwards the update to its twin.
     post("update", "/update?item={book}", { ...change, order: "{yes}" }, updated),
     post("copy", "/update?item={book}", { ...change, order: "{no}" }, updated),
@@ -41,14 +55,7 @@ export const pygmy: Wire = {
       ["none", ...error(503, "This catalog is starting, and has nothing newer.")],
     ]),
   ],
-  order: [
-    get("trade", "/buy?item={book}", [
-      ["traded", 200, "Bought {name}"],
-      ["insufficient-stock", 200, "Out of Stock"],
-      ["item-not-found", ...error(404, "There is no such book.")],
-    ]),
-    heartbeat,
-  ],
+  order: [buy, heartbeat],
   catalogFile: { name: () => "catalog.json", record: { ...book, sold: "{volume?}" } },
   orderFile: { name: () => "order_log.txt", record: "{number}:Bought - {name}" },
 };

@@ -8,6 +8,10 @@ import type { DialectName } from "./dialects.ts";
 export const defaultCourseProtocol: DialectName = "asterix";
 export const defaultCourseCacheEntries = 64;
 
+/** The size of the cache without `--cache`. Of the originals, only the toy store limits the number of entries. */
+export const courseCacheEntries = (protocol: DialectName, isExact: boolean | undefined): number =>
+  isExact && protocol === "toystore" ? 7 : defaultCourseCacheEntries;
+
 /** The servers of a new market with this protocol. Pygmy has no leader, and needs no majority. */
 export function courseServers(protocol: DialectName | undefined) {
   const hasLeader = protocol !== "pygmy";
@@ -33,6 +37,8 @@ interface CourseProcessConfig {
   readonly log: "course";
   /** The published system whose design the process follows. */
   readonly protocol: DialectName;
+  /** Whether replies, order numbers and calls between tiers are those of the original (`--exact`). */
+  readonly isExact?: boolean | undefined;
   readonly name: string;
   readonly id: number;
   readonly cluster: string;

@@ -38,8 +38,9 @@ function chosenSystem({ dialect, protocol, log }: FlagsOf<"demo">): DialectName 
   if (log === "embedded")
     throw usageFailure(
       "--protocol chooses one of the unsafe published protocols, and `--log embedded` Bazaar's own.",
-      `Leave --log out. To play that system on Bazaar's protocol, use \`--dialect ${protocol}\` instead.`,
+      `Leave --log out. To play on Bazaar's protocol, ${protocol === "all" ? "leave --protocol out" : `use \`--dialect ${protocol}\``} instead.`,
     );
+  if (protocol === "all") return dialect;
   if (dialect !== undefined && dialect !== protocol)
     throw usageFailure(
       `--protocol ${protocol} and --dialect ${dialect} name different systems, but the demo plays each system on its own protocol.`,

@@ -163,7 +163,7 @@ export async function run(
   const { file, lock } = await openDirectory(directory, system, own.name, market);
   const configs = buildCourseConfigs(
     directory,
-    { protocol: system, dialect: system, cache: flags.cache },
+    { protocol: system, dialect: system, cache: flags.cache, isExact: flags.exact },
     addresses,
     file,
   );

@@ -320,10 +320,8 @@ class PublishedWitness extends WorldWitness {
     const { generation } = this.machine("frontend-1");
     const frontEnd = this.frontEnd?.generation === generation ? this.frontEnd.object : undefined;
     const cached = Object.keys(initialStock).flatMap((item) => {
-      const body = (frontEnd?.cache as Cache | undefined)?.peek(`"${item}"`)?.body as
-        | { data: StockView }
-        | undefined;
-      return body === undefined ? [] : { item, quantity: body.data.quantity };
+      const kept = (frontEnd?.cache as Cache | undefined)?.peek(`"${item}"`);
+      return kept?.kind === "item" ? { item, quantity: kept.item.quantity } : [];
     });
     expectSame(`${title}'s cache`, cache.items, cached);
     const id = this.router?.generation === generation ? this.router.object.leader : undefined;

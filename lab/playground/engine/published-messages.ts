@@ -6,7 +6,7 @@
 
 import type { ItemChange, OrderRequest, Reply, Request } from "../../../published/protocol/messages.ts";
 import type { Codecs } from "../../../published/wires/all.ts";
-import { assert, present } from "../../../src/lib/assert.ts";
+import { assert } from "../../../src/lib/assert.ts";
 import { countWithNoun } from "../../../src/protocol/process-events.ts";
 import type { ProcessName } from "../protocol.ts";
 import { aboutMessage, type Narrate } from "./implementation.ts";
@@ -53,7 +53,8 @@ export class PublishedMessageLabeller {
     assert("route" in call, "a tier's request fits a route");
     if (reply === undefined) return this.#describeRequest(call.request, { from, to });
     const decoded = codec.readReply(call, { ...reply, headers: Object.fromEntries(reply.headers) });
-    return this.#describeReply(present(decoded, "a reply that fits its route"), call.request, { from, to });
+    assert(decoded.kind !== "unreadable", "a reply fits its route");
+    return this.#describeReply(decoded, call.request, { from, to });
   }
 
   #describeRequest(request: Request, { from, to }: Ends): FrameDescription {

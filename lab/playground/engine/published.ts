@@ -3,6 +3,7 @@
  * Bazaar.
  */
 
+import { servedWire } from "../../../published/adapter/routes.ts";
 import {
   startCourseCatalog,
   startCourseFrontend,
@@ -56,7 +57,8 @@ export class PublishedProtocol implements SystemImplementation {
     this.title = publishedDesigns[protocol].title;
     this.#protocol = protocol;
     const orders = this.#namesOf("order").map(addressOf);
-    const codecs = (name: ProcessName) => createCodecs(protocol, playgroundMarket, addressOf(name), orders);
+    const codecs = (name: ProcessName) =>
+      createCodecs(protocol, playgroundMarket, addressOf(name), orders, servedWire(protocol, false));
     for (const name of this.#namesOf("order"))
       this.#orderFiles.set(name, new StoredFile(name, codecs(name).orderFile));
     for (const name of this.#namesOf("catalog"))
@@ -120,8 +122,8 @@ export class PublishedProtocol implements SystemImplementation {
 
   cache(): CacheView {
     const items = playgroundMarket.items.flatMap(({ name }) => {
-      const body = this.#frontendCache?.peek(itemKey(name))?.body as { readonly data: StockView } | undefined;
-      return body === undefined ? [] : [{ item: name, quantity: body.data.quantity }];
+      const cached = this.#frontendCache?.peek(itemKey(name));
+      return cached?.kind === "item" ? [{ item: name, quantity: cached.item.quantity }] : [];
     });
     return { items, lease: undefined };
   }

@@ -2,7 +2,25 @@
  * Bazaar's API shows a little more than the documents' routes and files hold, such as an order's reference. A writer
  * therefore reads back what it has written, and adds what was lost as *extras*, where other people's tiers do not look.
  */
+import { toAscii } from "./quote.ts";
 import { isObject } from "./template.ts";
+
+/** The header that carries a message's extras, as JSON. */
+export const extrasHeader = "bazaar-extras";
+
+/** The names are in lower case. In PyRO, headers travel as an annotation. */
+export type Headers = Readonly<Record<string, string>>;
+
+/** Adds the extras of `message` to the form in which it is sent. */
+export function addExtras<Sent extends { readonly headers: Headers }>(
+  sent: Sent,
+  message: unknown,
+  readBack: unknown,
+): Sent {
+  const extras = extrasOf(message, readBack);
+  if (extras === undefined) return sent;
+  return { ...sent, headers: { ...sent.headers, [extrasHeader]: toAscii(JSON.stringify(extras)) } };
+}
 
 /** Returns the parts of `value` that `readBack` lacks or has differently, or `undefined` if there are none. */
 export function extrasOf(value: unknown, readBack: unknown): unknown {

@@ -1,62 +1,31 @@
 /** Converts between messages and HTTP, by the routes of one tier. It does no I/O. */
-import * as v from "valibot";
 import { present } from "../../../src/lib/assert.ts";
-import { NoAnswer, type Reply, type Request, replySchema, requestSchema } from "../../protocol/messages.ts";
-import { extrasOf, withExtras } from "./extras.ts";
-import type { Fields, WireContext } from "./placeholders.ts";
-import { fill, fillText, isObject, match, tryParseJson } from "./template.ts";
+import { NoAnswer, type Reply, type Request } from "../../protocol/messages.ts";
+import { addExtras, type Headers } from "./extras.ts";
+import type { WireContext } from "./placeholders.ts";
+import { type Call, flatten, noAnswerMessage, RouteCodec, type Unreadable } from "./route-codec.ts";
+import { fill, fillText, isObject, showTemplate, tryParseJson } from "./template.ts";
 import { error, type Route, type RouteReply, type Template } from "./wire.ts";
 
-/** The header that carries a message's extras (extras.ts), as JSON. */
-export const extrasHeader = "bazaar-extras";
-
 interface WireMessage {
-  /** The names are in lower case. */
-  readonly headers: Readonly<Record<string, string>>;
+  readonly headers: Headers;
   readonly body: string;
 }
 export type WireRequest = WireMessage & { readonly method: string; readonly url: string };
 export type WireReply = WireMessage & { readonly status: number };
 
-/** A request, as both its sender and its receiver know it. */
-export interface Call {
-  readonly request: Request;
-  readonly route: Route;
-  /** The fields in its URL and body, which the reply need not repeat. */
-  readonly sent: Fields;
-}
-
 export interface BadRequest {
   readonly status: 400 | 404 | 405;
   readonly message: string;
+  /** Whether the method and the URL fit a route, and only the body does not. */
+  readonly isBodyWrong?: boolean;
 }
 
-/** Every route can answer this. */
-const failedReply: RouteReply = ["failed", ...error(500, "A server that this request needs did not answer.")];
-
-const flatten = (message: Fields): Fields =>
-  Object.assign({}, message, message.wish, message.order, message.item, message.change);
-
-/** The inverse of `flatten`. The schema drops whatever the message's kind does not have. */
-function parse<Schema extends v.GenericSchema>(
-  schema: Schema,
-  fields: Fields,
-  extras?: string,
-): v.SafeParseResult<Schema> {
-  const read = v.safeParse(schema, { ...fields, wish: fields, order: fields, item: fields, change: fields });
-  if (!read.success || extras === undefined) return read;
-  return v.safeParse(schema, withExtras(read.output, tryParseJson(extras) ?? extras));
-}
-
-function addExtras<Http extends WireMessage>(http: Http, message: Request | Reply, readBack: unknown): Http {
-  const extras = extrasOf(message, readBack);
-  if (extras === undefined) return http;
-  const ascii = JSON.stringify(extras).replace(
-    /[^ -~]/g,
-    (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`,
-  );
-  return { ...http, headers: { ...http.headers, [extrasHeader]: ascii } };
-}
+/** Every route can answer these. */
+export const commonHttpReplies: readonly RouteReply[] = [
+  ["failed", ...error(500, noAnswerMessage)],
+  ["error", ...error("{status}", "{message}")],
+];
 
 /** Splits a URL, or its template. `name` is the first segment, and `path` is `undefined` if it cannot be decoded. */
 function splitUrl(url: string) {
@@ -75,32 +44,26 @@ function splitLine({ line }: Route): { readonly method: string; readonly url: st
   return { method, url };
 }
 
-const readBody = (template: Template, body: string): unknown =>
-  typeof template === "string" ? body.replace(/\r?\n$/, "") : tryParseJson(body);
+const plainText = (body: string): string => body.replace(/\r?\n$/, "");
 
-/** A refusal's meaning is its reason, and only reasons have a hyphen. */
-const fieldsOfMeaning = (meaning: RouteReply[0]): Fields =>
-  meaning.includes("-") ? { kind: "refused", reason: meaning } : { kind: meaning };
-
-/** The meanings by which a route can express a reply, the most exact first. */
-function meaningsOf(reply: Reply): readonly RouteReply[0][] {
-  // A document has one reply for all impossible trades, and Asterix answers None for no orders.
-  if (reply.kind === "refused") return [reply.reason, "insufficient-stock"];
-  return reply.kind === "orders" && reply.orders.length === 0 ? ["none", "orders"] : [reply.kind];
-}
+/** JSON with the spaces that Python's `json.dumps` writes. */
+export const spacedJson = (value: unknown): string =>
+  JSON.stringify(value, undefined, 1).replace(/(,?)\n */g, (_, comma: string) => comma && ", ");
 
 export const describeRoute = ({ line, body }: Route): string =>
-  body === undefined ? line : `${line} ${JSON.stringify(body)}`;
+  body === undefined ? line : `${line} ${showTemplate(body)}`;
 
 export class HttpCodec {
   readonly routes: readonly Route[];
   readonly #context: WireContext;
+  readonly #codec: RouteCodec;
   /** The routes by the first segment of their path. */
   readonly #routesByName: ReadonlyMap<string | undefined, readonly Route[]>;
 
   constructor(routes: readonly Route[], context: WireContext) {
     this.routes = routes;
     this.#context = context;
+    this.#codec = new RouteCodec(context, commonHttpReplies);
     this.#routesByName = Map.groupBy(routes, (route) => splitUrl(splitLine(route).url).name);
   }
 
@@ -114,7 +77,7 @@ export class HttpCodec {
     const http = {
       method,
       url: fillText(url, fields, this.#context, encodeURIComponent),
-      ...this.#writeBody(route.body, fields),
+      ...this.#writeBody(route.body, fill(route.body ?? null, fields, this.#context)),
     };
     const call = this.readRequest(http);
     if ("status" in call) throw new NoAnswer(`${route.line} cannot carry the request: ${call.message}`);
@@ -129,72 +92,49 @@ export class HttpCodec {
     const routes = named.filter((route) => splitLine(route).method === http.method);
     const advice = `Send ${(routes.length > 0 ? routes : named).map(describeRoute).join(", or ")}.`;
     if (routes.length === 0) return { status: 405, message: `The method is wrong. ${advice}` };
+    const problems: Unreadable[] = [];
     for (const route of routes) {
       const { path = [], query } = splitUrl(splitLine(route).url);
-      const { body = null, kind } = route;
-      const sent = match(
-        { path, query, body },
-        { ...given, body: body && readBody(body, http.body) },
-        this.#context,
-      );
-      if (sent === undefined) continue;
-      const { success, output, issues } = parse(requestSchema, { ...sent, kind }, http.headers[extrasHeader]);
-      if (!success) {
-        const [{ path: keys, message }] = issues;
-        return {
-          status: 400,
-          message: `The ${String(keys?.at(-1)?.key ?? "request")} is wrong (${message}). ${advice}`,
-        };
-      }
-      if (output.kind === kind) return { request: output, route, sent };
+      const { body = null } = route;
+      const value = {
+        ...given,
+        body: body && (typeof body === "string" ? plainText : tryParseJson)(http.body),
+      };
+      const call = this.#codec.readRequest(route, { path, query, body }, value, http.headers);
+      if ("route" in call) return call;
+      problems.push(call);
     }
-    return { status: 400, message: `A parameter or field is missing or wrong. ${advice}` };
+    const why = [...new Set(problems.map(({ problem }) => problem))].join(", or ");
+    const isBodyWrong = problems.some(({ path }) => path?.[0] === "body");
+    return { status: 400, message: `The request is wrong: ${why}. ${advice}`, isBodyWrong };
   }
 
+  /** Writes the reply for another tier, with its extras. */
   writeReply(call: Call, reply: Reply): WireReply {
-    const replies = [...call.route.replies, failedReply];
-    const [found] = meaningsOf(reply).flatMap((meaning) => replies.filter((one) => one[0] === meaning));
-    const [, status, body] = present(found, `the reply ${reply.kind} of ${call.route.line}`);
-    const http = { status, ...this.#writeBody(body, { ...call.sent, ...flatten(reply) }) };
+    const http = this.writePlainReply(call, reply);
     return addExtras(http, reply, this.readReply(call, http));
   }
 
-  /** Returns `undefined` if the route has no such reply. */
-  readReply({ route, sent }: Call, { status, headers, body }: WireReply): Reply | undefined {
-    const replies = [...route.replies, failedReply].filter((one) => one[1] === status);
-    // A refusal that was sent with the status 200 by mistake must not pass for a success in other words.
-    const json = tryParseJson(body);
-    const isDisguised =
-      status === 200 &&
-      isObject(json) &&
-      ("error" in json ||
-        route.replies.some(([, other, template]) => other !== 200 && match(template, json, this.#context)));
-    if (isDisguised) return undefined;
-    const hasOneMeaning = new Set(replies.map(([meaning]) => meaning)).size === 1;
-    for (const [meaning, , template] of replies) {
-      const value = readBody(template, body);
-      // If the status says it all, another author's tier may word its reply differently.
-      const isAnyWording =
-        hasOneMeaning &&
-        !carriesData(meaning, template) &&
-        (status === 200 || status === 500 || isObject(value));
-      const read = isAnyWording ? {} : match(template, value, this.#context);
-      const reply =
-        read && parse(replySchema, { ...sent, ...read, ...fieldsOfMeaning(meaning) }, headers[extrasHeader]);
-      if (reply?.success) return reply.output;
-    }
-    return undefined;
+  writePlainReply(call: Call, reply: Reply): WireReply {
+    const { status, template, value } = this.#codec.writeReply(call, reply);
+    return { status, ...this.#writeBody(template, value) };
   }
 
-  #writeBody(template: Template | undefined, fields: Fields): WireMessage {
+  readReply(call: Call, { status, headers, body }: WireReply): Reply | Unreadable {
+    const value = tryParseJson(body);
+    return this.#codec.readReply(call, {
+      status,
+      headers,
+      value,
+      text: isObject(value) ? value : plainText(body),
+    });
+  }
+
+  #writeBody(template: Template | undefined, value: unknown): WireMessage {
     if (template === undefined) return { headers: {}, body: "" };
-    const value = fill(template, fields, this.#context);
-    return typeof template === "string"
-      ? { headers: { "content-type": "text/plain; charset=utf-8" }, body: String(value) }
-      : { headers: { "content-type": "application/json" }, body: JSON.stringify(value) };
+    if (typeof template === "string")
+      return { headers: { "content-type": "text/plain; charset=utf-8" }, body: String(value) };
+    const body = this.#context.wire.hasCompactJson ? JSON.stringify(value) : spacedJson(value);
+    return { headers: { "content-type": "application/json" }, body };
   }
-}
-
-function carriesData(meaning: RouteReply[0], template: Template): boolean {
-  return meaning !== "done" && meaning !== "none" && /\{\w+\??\}/.test(JSON.stringify(template));
 }

@@ -1,12 +1,14 @@
 /** What each `{placeholder}` of a template stands for. The schemas in messages.ts validate the fields that are read. */
 import type { ServiceAddress } from "../../../src/lib/net/address.ts";
-import { fromMinor, toMinor } from "../../../src/market/definition/currency.ts";
+import { fromMinor } from "../../../src/market/definition/currency.ts";
 import type { MarketItems } from "../../protocol/market-items.ts";
+import type { Wire } from "./wire.ts";
 
 /** A message's fields, including those of its order, item or change. */
 export type Fields = Readonly<Record<string, unknown>>;
 
 export interface WireContext {
+  readonly wire: Wire;
   readonly items: MarketItems;
   readonly currency: string;
   readonly orders: readonly ServiceAddress[];
@@ -36,6 +38,15 @@ const number = (field: string): Placeholder => ({
   read: (value) => found(field, toNumber(value)),
 });
 
+/** Python's integers have no limit, and the authors' tests order more units than a float can count. No stock has as many. */
+const quantity: Placeholder = {
+  write: (fields) => fields.quantity,
+  read: (value) => {
+    const units = toNumber(value);
+    return found("quantity", units && Math.min(units, Number.MAX_SAFE_INTEGER));
+  },
+};
+
 const text = (field: string): Placeholder => ({
   write: (fields) => fields[field],
   read: (value) => found(field, value),
@@ -50,10 +61,21 @@ const optional = ({ write, read }: Placeholder): Placeholder => ({
 /** A value that the documents show, and that no receiver of ours needs. */
 const unread = (write: Placeholder["write"]): Placeholder => ({ write, read: () => ({}) });
 
+const asText = (placeholder: Placeholder): Placeholder => ({
+  ...placeholder,
+  write: (fields, context) => String(placeholder.write(fields, context)),
+});
+
+/** Removes the error of a float's arithmetic, which makes 1798.9999999999998 cents of 17.99. */
+const rounded = (value: number): number => Number(value.toPrecision(15));
+
 const price: Placeholder = {
   write: ({ priceMinor }, { currency }) =>
-    typeof priceMinor === "number" ? fromMinor(priceMinor, currency) : undefined,
-  read: (value, { currency }) => found("priceMinor", toMinor(toNumber(value) ?? Number.NaN, currency)),
+    typeof priceMinor === "number" ? rounded(fromMinor(priceMinor, currency)) : undefined,
+  read: (value, { currency }) => {
+    const amount = toNumber(value);
+    return found("priceMinor", amount && rounded(amount / fromMinor(1, currency)));
+  },
 };
 
 const readSide = (value: unknown): Fields | undefined =>
@@ -86,12 +108,21 @@ export const placeholders: Readonly<Record<string, Placeholder>> = {
   "topic?": optional(text("topic")),
   number: number("number"),
   after: number("after"),
-  quantity: number("quantity"),
+  quantity,
+  quantityAsText: asText(quantity),
   volume: number("volume"),
   "volume?": optional(number("volume")),
   delta: number("delta"),
   "delta?": optional(number("delta")),
+  /** In Asterix's `update`, every change of the stock counts as traded. */
+  tradedDelta: {
+    write: ({ delta }) => delta,
+    read: (value) => (typeof value === "number" ? { delta: value, traded: Math.abs(value) } : undefined),
+  },
   ms: number("ms"),
+  /** The reply's status, which counts for more than its copy in the body. */
+  status: unread(({ status }) => status),
+  message: text("message"),
   price,
   "price?": optional(price),
   priceMinor: number("priceMinor"),
@@ -106,7 +137,13 @@ export const placeholders: Readonly<Record<string, Placeholder>> = {
     },
   },
   port,
-  portAsText: { ...port, write: (fields, context) => String(port.write(fields, context)) },
+  portAsText: asText(port),
+  /** Flask's front-end announces the leader's port, and its authors' test the leader's id. */
+  portOrId: {
+    write: port.write,
+    read: (value, context) =>
+      port.read(value, context) ?? found("id", context.orders.find(({ id }) => id === toNumber(value))?.id),
+  },
   ownId: unread((_, { self }) => self.id),
   ownPort: unread((_, { self }) => self.port),
   book,

@@ -38,17 +38,37 @@ export function fill(template: Template, fields: Fields, context: WireContext): 
     const sole = solePlaceholder(template);
     return sole === undefined ? fillText(template, fields, context) : sole.write(fields, context);
   }
-  if (template instanceof Each) {
-    const list = (fields[template.field] as readonly Fields[]).map((one) =>
-      fill(template.element, one, context),
-    );
-    return template.form === "array" ? list : { ...list };
-  }
+  if (template instanceof Each)
+    return fillEach(template, fields[template.field] as readonly Fields[], context);
   if (template === null || typeof template === "number") return template;
   if (Array.isArray(template)) return template.map((part: Template) => fill(part, fields, context));
   return Object.fromEntries(
     Object.entries(template).map(([key, part]) => [key, fill(part, fields, context)]),
   );
+}
+
+function fillEach({ element, form }: Each, rows: readonly Fields[], context: WireContext): unknown {
+  if (form !== "columns") {
+    const list = rows.map((row) => fill(element, row, context));
+    return form === "array" ? list : { ...list };
+  }
+  // A row's index is its place in the whole log, and an integer, which an object's key cannot be.
+  const column = (cell: Template): ReadonlyMap<number, unknown> =>
+    new Map(rows.map((row) => [Number(row.number) - context.wire.firstNumber, fill(cell, row, context)]));
+  return Object.fromEntries(Object.entries(element ?? {}).map(([key, cell]) => [key, column(cell)]));
+}
+
+/** Returns the elements of a list in the form of `each`. */
+function elementsOf({ form }: Each, list: Fields): readonly unknown[] {
+  if (form !== "columns") return Object.values(list);
+  const cells = Object.entries(list).flatMap(([key, column]) => {
+    const entries =
+      column instanceof Map ? [...column] : Object.entries(isObject(column) ? column : [column]);
+    return entries.map(([index, value]) => ({ index, entry: [key, value] }));
+  });
+  cells.sort((a, b) => Number(a.index) - Number(b.index));
+  const rows = Map.groupBy(cells, ({ index }) => index).values();
+  return Array.from(rows, (row) => Object.fromEntries(row.map(({ entry }) => entry)));
 }
 
 /** Returns the fields in `value`, or `undefined` if it does not fit the template. Further keys of an object are ignored. */
@@ -57,11 +77,51 @@ export function match(template: Template, value: unknown, context: WireContext):
   if (template === null || typeof template === "number") return template === value ? {} : undefined;
   if (!isObject(value)) return undefined;
   if (template instanceof Each) {
-    const list = Object.values(value).map((one) => match(template.element, one, context));
+    const list = elementsOf(template, value).map((one) => match(template.element, one, context));
     return list.includes(undefined) ? undefined : { [template.field]: list };
   }
   if (Array.isArray(template) ? template.length !== value.length : Array.isArray(value)) return undefined;
   return joined(Object.entries(template).map(([key, part]) => match(part, value[key], context)));
+}
+
+/** Where a value differs from its template. */
+export interface Mismatch {
+  /** The keys that lead there. */
+  readonly path: readonly string[];
+  readonly expected: Template;
+  readonly found: unknown;
+}
+
+/** Finds the first part of `value` that does not fit the template, or that gives fields for which `isWrong` holds. */
+export function findMismatch(
+  template: Template,
+  value: unknown,
+  context: WireContext,
+  isWrong: (fields: Fields) => boolean,
+): Mismatch | undefined {
+  for (const [key, part, inner] of partsOf(template, value)) {
+    const mismatch = findMismatch(part, inner, context, isWrong);
+    if (mismatch !== undefined) return { ...mismatch, path: [key, ...mismatch.path] };
+  }
+  const fields = match(template, value, context);
+  return fields === undefined || isWrong(fields) ? { path: [], expected: template, found: value } : undefined;
+}
+
+function partsOf(template: Template, value: unknown): readonly (readonly [string, Template, unknown])[] {
+  if (typeof template !== "object" || template === null || !isObject(value)) return [];
+  return template instanceof Each
+    ? elementsOf(template, value).map((one, i) => [`${i}`, template.element, one])
+    : Object.entries(template).map(([key, part]) => [key, part, value[key]]);
+}
+
+/** Shows a template as JSON, for messages and the manual. A list has one element. */
+export function showTemplate(template: Template): string {
+  return JSON.stringify(template, (_, part: Template) => {
+    if (!(part instanceof Each)) return part;
+    const { element, form } = part;
+    if (form !== "columns") return form === "array" ? [element] : { 0: element };
+    return Object.fromEntries(Object.entries(element ?? {}).map(([key, cell]) => [key, { 0: cell }]));
+  });
 }
 
 function matchText(template: string, value: unknown, context: WireContext): Fields | undefined {

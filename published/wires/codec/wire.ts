@@ -2,8 +2,8 @@
 import type { Refusal, Reply, Request } from "../../protocol/messages.ts";
 
 /**
- * A JSON value or a text, in which `{name}` stands for a field of the message: see placeholders.ts. As a whole body, a
- * string is plain text.
+ * A JSON value or a text, in which `{name}` stands for a field of the message: see placeholders.ts. As a whole HTTP body,
+ * a string is plain text.
  */
 export type Template =
   | string
@@ -17,8 +17,11 @@ export type Template =
 export class Each {
   readonly field: "items" | "orders";
   readonly element: Template;
-  /** A `dictionary` is a JSON object whose keys count from 0. */
-  readonly form: "array" | "dictionary";
+  /**
+   * A `dictionary` is an object whose keys count from 0. `columns` is what pandas makes of a data frame of orders: for
+   * each key of `element`, a dictionary from the row's index to its value.
+   */
+  readonly form: "array" | "dictionary" | "columns";
 
   constructor(field: Each["field"], element: Template, form: Each["form"] = "array") {
     this.field = field;
@@ -27,16 +30,15 @@ export class Each {
   }
 }
 
+/** A refusal's meaning is its reason. `hit` is an item from the front-end's cache. */
+export type Meaning = Exclude<Reply["kind"], "refused"> | Refusal["reason"] | "hit";
+
 /** What a reply means, and how it looks. Of several with one meaning, we send the first, and understand all. */
-export type RouteReply = readonly [
-  meaning: Exclude<Reply["kind"], "refused"> | Refusal["reason"],
-  status: number,
-  body: Template,
-];
+export type RouteReply = readonly [meaning: Meaning, status: number | "{status}", body: Template];
 
 export interface Route {
   readonly kind: Request["kind"];
-  /** The method, the path and the query. */
+  /** The method, the path and the query; in PyRO, the method's name. */
   readonly line: string;
   readonly body?: Template;
   readonly replies: readonly RouteReply[];
@@ -56,7 +58,20 @@ export const post = (kind: Route["kind"], url: string, body: Template, replies: 
 });
 
 /** The status and body of an error, in the form that the course prescribes. */
-export const error = (code: number, message: string) => [code, { error: { code, message } }] as const;
+export const error = (code: RouteReply[1], message: string) => [code, { error: { code, message } }] as const;
+
+/** A method of a PyRO object. `body` has its parameters, in their order. */
+export interface Method extends Route {
+  readonly body: Readonly<Record<string, Template>>;
+  /** Whether it returns the tuple of status and body. Otherwise it returns the body, or raises it unless the status is 200. */
+  readonly returnsStatus: boolean;
+}
+
+/** An object that a PyRO name server knows under `name`. */
+export interface PyroInterface {
+  readonly name: string;
+  readonly methods: readonly Method[];
+}
 
 export interface FileLayout {
   /** The file's name at the server with this id. */
@@ -68,10 +83,25 @@ export interface FileLayout {
 
 export type Role = "frontend" | "order" | "catalog";
 
-/** The routes that each tier serves to the other tiers. The front-end's routes for clients are in src/api/dialects. */
+export const byRole = <Value>(make: (role: Role) => Value): Readonly<Record<Role, Value>> => ({
+  frontend: make("frontend"),
+  order: make("order"),
+  catalog: make("catalog"),
+});
+
+/** The HTTP routes that each tier serves to the other tiers. */
 export type Routes = Readonly<Record<Role, readonly Route[]>>;
 
 export interface Wire extends Routes {
+  /** The front-end's routes for clients. */
+  readonly clients: readonly Route[];
+  /** The message of the 404 with which the front-end answers every other URL, if the system has one. */
+  readonly wrongUrlMessage?: string;
+  readonly pyro?: Readonly<Partial<Record<Role, PyroInterface>>>;
+  /** The number of a new market's first order. */
+  readonly firstNumber: number;
+  /** Set if JSON lacks the spaces that Python writes after commas and colons. */
+  readonly hasCompactJson?: true;
   readonly orderFile: FileLayout;
   /** Absent if the documents name no file. */
   readonly catalogFile?: FileLayout;

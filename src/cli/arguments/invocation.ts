@@ -5,6 +5,7 @@
  */
 import { existsSync } from "node:fs";
 import { programFolder } from "../../lib/module-url.ts";
+import { dialectNames } from "../../protocol/dialects.ts";
 
 export type Environment = Readonly<NodeJS.ProcessEnv>;
 
@@ -12,7 +13,7 @@ export type Environment = Readonly<NodeJS.ProcessEnv>;
 export function commandToType(subcommand: string, { npm_lifecycle_event: script }: Environment): string {
   if (script === "start" && subcommand === "up") return "npm start --";
   if (script === subcommand && ["demo", "playground"].includes(script)) return `npm run ${script} --`;
-  if (script === "bazaar") return `npm run bazaar -- ${subcommand}`;
+  if (["bazaar", ...dialectNames].some((name) => name === script)) return `npm run bazaar -- ${subcommand}`;
   return script === "start" || script === "demo" || script === "npx"
     ? `npx --no-install bazaar ${subcommand}`
     : `bazaar ${subcommand}`;

@@ -12,11 +12,11 @@ export const labSubcommands = {
       "play the scenarios of the published systems, with a trace of each request; exit code 3 if one fails",
     flags: {
       dialect: choice(dialectNames, "play only this system (default: all four)"),
-      protocol: choice(dialectNames, "play only this system, on its own, unsafe protocol"),
-      log: choice(
-        ["embedded", "course"],
-        "course: play each system on its own, unsafe protocol (default: embedded)",
+      protocol: choice(
+        [...dialectNames, "all"],
+        "play this system, or all four, on its own, unsafe protocol",
       ),
+      log: choice(["embedded", "course"], "course: the same as --protocol all (default: embedded)"),
     },
     notes: [
       "It starts temporary markets of its own. A scene that an earlier system has shown takes one line, unless it fails.",

@@ -68,6 +68,9 @@ export const marketSubcommands = {
         dialectNames,
         "run this published system's own protocol, for teaching, UNSAFE: it loses and duplicates orders; on that system's own market it also sets --dialect",
       ),
+      exact: toggle(
+        "with --protocol, use the original's replies, order numbers, ports and calls between tiers",
+      ),
       addresses: text(
         "FILE",
         'with --protocol, where the tiers listen; those marked "mine" are left for you to run, see `tier --help`',

@@ -9,6 +9,7 @@ import { usageFailure } from "../../lib/command-line/command-failure.ts";
 import { type Flag, type Flags, quoteForMessage } from "../../lib/command-line/flags.ts";
 import { config } from "../../lib/command-line/subcommand.ts";
 import { nearest } from "../../lib/nearest.ts";
+import { dialectNames } from "../../protocol/dialects.ts";
 import { groupByPurpose, subcommandGroups, upFlagGroups } from "./help-groups.ts";
 import { commandToType, type Environment } from "./invocation.ts";
 import type { SubcommandSpec } from "./subcommand-spec.ts";
@@ -126,7 +127,11 @@ export function rejectFlagsSwallowedByNpm(
   environment: Environment,
 ): void {
   const { npm_lifecycle_event: script = "" } = environment;
-  if (!["start", "bazaar", "demo", "playground"].includes(script) || !isSubcommand(subcommand)) return;
+  if (
+    !["start", "bazaar", "demo", "playground", ...dialectNames].includes(script) ||
+    !isSubcommand(subcommand)
+  )
+    return;
   const notPassedOn = Object.keys(acceptedFlags(subcommand)).filter((name) => {
     const isGiven = words.some((word) => word === `--${name}` || word.startsWith(`--${name}=`));
     return (
@@ -135,9 +140,11 @@ export function rejectFlagsSwallowedByNpm(
   });
   if (notPassedOn.length === 0) return;
   const names = notPassedOn.map((name) => `--${name}`).join(" and ");
+  const isSystem = dialectNames.some((name) => name === script);
+  const command = isSystem ? `npm run ${script} --` : commandToType(subcommand, environment);
   throw usageFailure(
     `npm did not pass ${names} on to bazaar.`,
-    `Put the flags of bazaar after a double dash: \`${commandToType(subcommand, environment)} --${notPassedOn[0]} …\`.`,
+    `Put the flags of bazaar after a double dash: \`${command} --${notPassedOn[0]} …\`.`,
   );
 }
 

@@ -1,5 +1,5 @@
-import { integer, text } from "../../lib/command-line/flags.ts";
-import { defaultCourseCacheEntries } from "../../protocol/course.ts";
+import { integer, text, toggle } from "../../lib/command-line/flags.ts";
+import { courseCacheEntries, defaultCourseCacheEntries } from "../../protocol/course.ts";
 import { dialectNames } from "../../protocol/dialects.ts";
 import { subcommand } from "./subcommand-spec.ts";
 
@@ -7,6 +7,7 @@ export const tier = subcommand({
   summary: "run one server of a published system alone, until Ctrl-C; for teaching, UNSAFE",
   operands: ["SYSTEM", "ROLE", "[N]"],
   flags: {
+    exact: toggle("give the original's replies and order numbers, and call Asterix's other tiers by PyRO"),
     addresses: text("FILE", "where the tiers listen (default: on 127.0.0.1, at their documents' ports)"),
     data: text("DIR", "data directory, which the tiers of one machine may share (default: data-SYSTEM)"),
     market: text(
@@ -16,7 +17,7 @@ export const tier = subcommand({
     cache: integer(
       "N|off",
       [0, 100_000],
-      `number of replies that the front-end caches; with off, a catalog sends no invalidations (default: ${defaultCourseCacheEntries})`,
+      `number of replies that the front-end caches; with off, a catalog sends no invalidations (default: ${defaultCourseCacheEntries}; for toystore with --exact, ${courseCacheEntries("toystore", true)})`,
     ),
   },
   notes: [

@@ -13,7 +13,7 @@ import type { RunningSystem } from "../../processes/supervisor/system.ts";
 import { courseServers, describeExternalTier } from "../../protocol/course.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { unusedSettingsWarning } from "../new-shop/shop-files.ts";
-import { courseWarnings } from "./course-flags.ts";
+import { courseWarnings, exactSystemHints } from "./course-flags.ts";
 import { describeAccess, missingItemsWarning, unprotectedSellsWarning } from "./up-options.ts";
 import type { UpOutput } from "./up-output.ts";
 
@@ -223,7 +223,7 @@ export async function announceReady(
       ? undefined
       : item && url + pathOf(encodeURIComponent(item.name));
   const example = target && `\ntry         curl ${/[?'()*![]/.test(target) ? quoteForShell(target) : target}`;
-  output.announce("ready", message + (example ?? ""), { message, url });
+  output.announce("ready", message + (example ?? "") + exactSystemHints(flags, url), { message, url });
 }
 
 /**

@@ -1,17 +1,19 @@
-/** What `--protocol`, `--log course` and `--addresses` imply for the other flags of `up`. */
+/** What `--protocol`, `--log course`, `--exact` and `--addresses` imply for the other flags of `up`. */
 import { dialects } from "../../api/dialects/all.ts";
 import { featureSettings } from "../../app/operation.ts";
 import { usageFailure } from "../../lib/command-line/command-failure.ts";
 import type { EffectiveSetting } from "../../lib/command-line/setting.ts";
 import { formatAddress } from "../../lib/net/address.ts";
+import { quoteForShell } from "../../lib/quote-for-shell.ts";
 import { readCourseClusterFile } from "../../processes/supervisor/data-directory/data-directory.ts";
 import {
   type CourseAddresses,
+  courseCacheEntries,
   courseServers,
-  defaultCourseCacheEntries,
   defaultCourseProtocol,
 } from "../../protocol/course.ts";
 import type { DialectName } from "../../protocol/dialects.ts";
+import { commandToType } from "../arguments/invocation.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { loadLab } from "../programs/load-lab.ts";
 
@@ -42,7 +44,7 @@ export async function applyCourseFlags<Flags extends FlagsOf<"up">>(
   const chosen = chooseProtocol(flags);
   const { protocol = defaultCourseProtocol } = chosen;
   const { catalogs } = courseServers(protocol);
-  const addresses = await readAddresses(flags, protocol);
+  const addresses = await readAddresses(flags, protocol, given);
   const frontend = addresses?.tiers.find(({ role }) => role === "frontend");
   for (const name of ["host", "port"] as const)
     if (frontend !== undefined && given.includes(name) && flags[name] !== frontend[name])
@@ -51,7 +53,7 @@ export async function applyCourseFlags<Flags extends FlagsOf<"up">>(
         `Leave --${name} out, and set "frontend-1" in ${flags.addresses}.`,
       );
   const { host, port } = frontend ?? flags;
-  const cache = flags.cache ?? defaultCourseCacheEntries;
+  const cache = flags.cache ?? courseCacheEntries(protocol, flags.exact);
   const implied = { ...chosen, log: "course", catalogs, cache, host, port, office: false };
   const warnings = given
     .filter((name) => ignoredSettings.has(name) || (name === "catalogs" && flags.catalogs !== catalogs))
@@ -70,9 +72,14 @@ export async function applyCourseFlags<Flags extends FlagsOf<"up">>(
 }
 
 /** Whether the flags choose a published protocol. `given` names those that are set. Throws `CommandFailure` if they conflict. */
-function choosesCourse({ log, protocol, addresses }: FlagsOf<"up">, given: readonly string[]): boolean {
+function choosesCourse(
+  { log, protocol, addresses, exact }: FlagsOf<"up">,
+  given: readonly string[],
+): boolean {
   if (protocol === undefined && addresses !== undefined)
     throw usageFailure("--addresses places the tiers of a published system, and needs --protocol NAME.");
+  if (protocol === undefined && exact)
+    throw usageFailure("--exact runs a published system as it was published, and needs --protocol NAME.");
   if (log.engine === "course" || protocol === undefined) return log.engine === "course";
   const other = given.find((name) => ["log", "join", "standalone"].includes(name));
   if (other === undefined) return true;
@@ -82,15 +89,33 @@ function choosesCourse({ log, protocol, addresses }: FlagsOf<"up">, given: reado
   );
 }
 
+/** Returns the addresses of the address file, or else, with `--exact`, those of the documents. */
 async function readAddresses(
   flags: FlagsOf<"up">,
   protocol: DialectName,
+  given: readonly string[],
 ): Promise<CourseAddresses | undefined> {
-  if (flags.addresses === undefined) return undefined;
+  if (flags.addresses === undefined && !flags.exact) return undefined;
   const orders = readCourseClusterFile(flags.data)?.orders ?? flags.orders ?? courseServers(protocol).orders;
   const addresses = await (await loadLab()).readAddresses(flags.addresses, protocol, Number(orders));
+  if (flags.addresses === undefined) return { tiers: placeFrontend(addresses.tiers, flags, given) };
   if (addresses.tiers.some(({ isExternal }) => !isExternal)) return addresses;
   throw usageFailure(`${flags.addresses} marks every tier as "mine", so \`up\` has nothing to start.`);
+}
+
+/** Lets `--host` and `--port` move the front-end from its document's address. */
+function placeFrontend(
+  tiers: CourseAddresses["tiers"],
+  { host, port }: FlagsOf<"up">,
+  given: readonly string[],
+): CourseAddresses["tiers"] {
+  if (port === 0 || tiers.some((tier) => tier.role !== "frontend" && tier.port === port))
+    throw usageFailure(
+      `With --exact, each tier needs a fixed port of its own, so the front-end cannot have --port ${port}.`,
+      "Leave --port out, or give another port.",
+    );
+  const moved = { host, ...(given.includes("port") && { port }) };
+  return tiers.map((tier) => (tier.role === "frontend" ? { ...tier, ...moved } : tier));
 }
 
 /**
@@ -107,9 +132,14 @@ function chooseProtocol(flags: FlagsOf<"up">): Partial<Pick<FlagsOf<"up">, "prot
       `The market in ${flags.data} runs the protocol ${created}, and --protocol says ${protocol}.`,
       `Continue this market with --protocol ${created}, or create a new one with another --data DIR.`,
     );
+  if (flags.exact && (flags.dialect ?? protocol) !== protocol)
+    throw usageFailure(
+      `With --exact, ${protocol} serves only its own clients.`,
+      "Leave --dialect or --exact out.",
+    );
   const { market } = dialects[protocol];
   const isOwnMarket = (flags.market ?? stored?.market.name ?? market) === market;
-  return { protocol, dialect: flags.dialect ?? (isOwnMarket ? protocol : undefined) };
+  return { protocol, dialect: flags.dialect ?? (isOwnMarket || flags.exact ? protocol : undefined) };
 }
 
 /** Returns the warnings of a start with `--log course`. */
@@ -125,4 +155,15 @@ export function courseWarnings({
   if (dialect === undefined || dialect === protocol) return [unsafe];
   const advice = `To run its own protocol, start a new market with \`--protocol ${dialect}\`.`;
   return [unsafe, `--dialect ${dialect} does not change the protocol. ${advice}`];
+}
+
+/** Returns the lines that say how to run the client of a system that was started with `--exact`, and how to watch it. */
+export function exactSystemHints({ exact, protocol, data }: FlagsOf<"up">, url: string): string {
+  if (!exact) return "";
+  const command = (subcommand: string): string => commandToType(subcommand, process.env);
+  const mode = protocol === "pygmy" ? " --mode mixed" : "";
+  return (
+    `\nclient      ${command("shop")} --dialect ${protocol} --url ${quoteForShell(url)}${mode} --clients 1 --iterations 10 --verbose` +
+    `\nfollow it   ${command("watch")} --requests --data ${quoteForShell(data)}`
+  );
 }

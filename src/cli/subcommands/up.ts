@@ -156,6 +156,7 @@ export function runSettingsFromFlags(flags: FlagsOf<"up">): RunSettings {
     cache,
     dialect,
     protocol,
+    isExact: flags.exact,
     guardsSells: flags["guard-sells"],
     settings: Object.fromEntries(featureSettings.map(({ name, flag }) => [name, Reflect.get(flags, flag)])),
     allowedOrigins: flags["allow-origin"],

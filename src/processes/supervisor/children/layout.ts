@@ -13,7 +13,7 @@ import type { ArchiveConfig } from "../../../protocol/archive.ts";
 import {
   type CourseAddresses,
   type CourseConfig,
-  defaultCourseCacheEntries,
+  courseCacheEntries,
   defaultCourseProtocol,
   type TierAddress,
 } from "../../../protocol/course.ts";
@@ -60,6 +60,8 @@ export interface RunSettings {
   readonly dialect: DialectName | undefined;
   /** With `--log course`, the published system whose protocol runs. It is stored when the market is created. */
   readonly protocol?: DialectName | undefined;
+  /** With a published protocol, whether the tiers answer exactly as the original's do. */
+  readonly isExact?: boolean;
   /** Whether callers need the market's access token to place orders of type `sell`. */
   readonly guardsSells: boolean;
   readonly allowedOrigins: readonly string[];
@@ -334,16 +336,17 @@ export function buildProcessConfigs(
 /** Builds the configurations of all tiers of a published protocol (published/). */
 export function buildCourseConfigs(
   directory: string,
-  settings: Pick<RunSettings, "cache" | "dialect" | "protocol">,
+  settings: Pick<RunSettings, "cache" | "dialect" | "protocol" | "isExact">,
   { tiers, redis }: CourseAddresses,
   { cluster, market }: OpenedCluster["file"],
 ): readonly CourseConfig[] {
-  const { cache = defaultCourseCacheEntries, dialect, protocol = defaultCourseProtocol } = settings;
+  const { dialect, isExact, protocol = defaultCourseProtocol } = settings;
+  const cache = settings.cache ?? courseCacheEntries(protocol, isExact);
   const addressesOf = (role: TierAddress["role"]): readonly ServiceAddress[] =>
     tiers.filter((tier) => tier.role === role).map(({ id, name, host, port }) => ({ id, name, host, port }));
   const [orders, catalogs] = [addressesOf("order"), addressesOf("catalog")];
   const frontend = present(addressesOf("frontend")[0], "the front-end");
-  const common = { log: "course", protocol, cluster, orders, catalogs, market, cache } as const;
+  const common = { log: "course", protocol, isExact, cluster, orders, catalogs, market, cache } as const;
   return tiers.map(({ role, name, id }) =>
     role === "frontend"
       ? { ...common, role, name, id, listen: frontend, ...(dialect && { dialect }), ...(redis && { redis }) }

@@ -14,9 +14,9 @@ import type { MarketDefinition } from "../../src/market/definition/definition.ts
 import type { DialectName } from "../../src/protocol/dialects.ts";
 import type { Trace } from "../protocol/trace.ts";
 import type { FrontEnd } from "../tiers/frontend.ts";
-import { type Answer, badRequestAnswer, errorAnswer, toHttpReply } from "../tiers/rendering.ts";
 import type { WireReply } from "../wires/codec/http-codec.ts";
 import type { CourseApi } from "./api.ts";
+import { type Answer, badRequestAnswer, errorAnswer, toHttpReply } from "./rendering.ts";
 import { apiRoute, type RoutedReply, type TracedRoute } from "./traced-route.ts";
 
 type Outcome = Omit<RoutedReply, "route">;
@@ -60,7 +60,7 @@ export function dialectRoute(
     }
     const [method, url] = calls[action.call];
     const given = await api.answer(method, url + action.at, action.body, trace);
-    const answer = given.status === 500 ? noAnswerError(method) : given;
+    const answer = given.isUnanswered ? noAnswerError(method) : given;
     const { status, body, headers } = toHttpReply(answer);
     return {
       reply: withHeaders(fromDialect(action.translate(status, body)), headers),

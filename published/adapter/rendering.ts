@@ -8,13 +8,22 @@ import type { MarketDefinition } from "../../src/market/definition/definition.ts
 import { textProblem } from "../../src/market/values/names.ts";
 import { requestLimits } from "../../src/market/values/request-limits.ts";
 import type { MarketItems } from "../protocol/market-items.ts";
-import type { CourseItem, CourseOrder, ItemUpdate, OrderRequest, Refusal } from "../protocol/messages.ts";
+import type {
+  CourseItem,
+  CourseOrder,
+  ItemUpdate,
+  OrderRequest,
+  Refusal,
+  Reply,
+} from "../protocol/messages.ts";
 import type { WireReply } from "../wires/codec/http-codec.ts";
 
 export interface Answer {
   readonly status: number;
   readonly body: unknown;
-  readonly cache?: "hit" | "miss" | "bypass";
+  readonly cache?: Reply["cache"];
+  /** Set if a server did not answer at all. */
+  readonly isUnanswered?: true;
   /** Why the request was refused or failed. */
   readonly reason?: string;
 }
@@ -28,7 +37,9 @@ export function toHttpReply({ status, body, cache }: Answer): WireReply {
 export type MarketReplySettings = Pick<MarketDefinition, "currency"> & { readonly items: MarketItems };
 
 export function renderItem(item: CourseItem, { currency, items }: MarketReplySettings) {
-  return { ...items.find(item.name), ...item, price: fromMinor(item.priceMinor, currency), currency };
+  // Bazaar's API has no fractions of a cent.
+  const priceMinor = Math.round(item.priceMinor);
+  return { ...items.find(item.name), ...item, priceMinor, price: fromMinor(priceMinor, currency), currency };
 }
 
 export function renderOrder(
@@ -37,7 +48,7 @@ export function renderOrder(
 ) {
   const listed = items.find(name);
   // The price is unknown if only a student's catalog has the item.
-  const priceMinor = changedPriceMinor ?? listed?.priceMinor;
+  const priceMinor = changedPriceMinor === undefined ? listed?.priceMinor : Math.round(changedPriceMinor);
   const price = priceMinor && fromMinor(priceMinor, currency);
   const totalMinor = priceMinor && priceMinor * quantity;
   const total = totalMinor && fromMinor(totalMinor, currency);
@@ -65,11 +76,8 @@ export function errorAnswer(code: number, reason: string, message: string, facts
  * retry is not safe.
  */
 export function unknownOutcomeAnswer(why: string): Answer {
-  return errorAnswer(
-    500,
-    "internal",
-    `An order server or a catalog did not answer: ${why}. The outcome of the request is unknown.`,
-  );
+  const message = `An order server or a catalog did not answer: ${why}. The outcome of the request is unknown.`;
+  return { ...errorAnswer(500, "internal", message), isUnanswered: true };
 }
 
 export function unknownItemAnswer(name: string): Answer {

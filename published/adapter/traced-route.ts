@@ -1,10 +1,9 @@
-/** Answers a client's request as a trace (trace.ts), and logs its arrival and its answer. */
+/** The routes that answer a client's request as a part of its trace (trace.ts). */
 
-import { type Emit, Trace } from "../protocol/trace.ts";
-import { toHttpReply } from "../tiers/rendering.ts";
-import type { WireReply, WireRequest } from "../wires/codec/http-codec.ts";
-import { tryParseJson } from "../wires/codec/template.ts";
+import type { Trace } from "../protocol/trace.ts";
+import type { WireReply } from "../wires/codec/http-codec.ts";
 import type { CourseApi } from "./api.ts";
+import { toHttpReply } from "./rendering.ts";
 
 export interface RoutedReply {
   readonly reply: WireReply;
@@ -23,17 +22,4 @@ export function apiRoute(api: CourseApi): TracedRoute {
     const answer = await api.answer(method, url, body, trace);
     return { reply: toHttpReply(answer), route: `${method} ${api.routeOf(url)}`, reason: answer.reason };
   };
-}
-
-/** `request` is the trace's id. */
-export async function answerTraced(
-  answer: TracedRoute,
-  { method, url, body }: WireRequest,
-  request: string,
-  emit: Emit,
-): Promise<WireReply> {
-  emit({ kind: "request-received", request });
-  const { reply, route, reason } = await answer(method, url, tryParseJson(body), new Trace(emit, request));
-  emit({ kind: "request-answered", request, route, status: reply.status, reason });
-  return reply;
 }

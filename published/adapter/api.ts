@@ -4,9 +4,9 @@ import type { ServiceAddress } from "../../src/lib/net/address.ts";
 import type { MarketDefinition } from "../../src/market/definition/definition.ts";
 import { textProblem } from "../../src/market/values/names.ts";
 import type { MarketItems } from "../protocol/market-items.ts";
-import { NoAnswer } from "../protocol/messages.ts";
+import { FailedAnswer, NoAnswer } from "../protocol/messages.ts";
 import type { Trace } from "../protocol/trace.ts";
-import type { FrontEnd } from "../tiers/frontend.ts";
+import type { FrontEndAdapter } from "./front-end-adapter.ts";
 import {
   type Answer,
   badRequestAnswer,
@@ -16,10 +16,10 @@ import {
   refusalAnswer,
   unknownItemAnswer,
   unknownOutcomeAnswer,
-} from "../tiers/rendering.ts";
+} from "./rendering.ts";
 
 export interface ApiDependencies {
-  readonly frontEnd: FrontEnd;
+  readonly frontEnd: FrontEndAdapter;
   readonly market: MarketDefinition;
   readonly items: MarketItems;
   /** Whether the front-end also serves a published system's routes for clients. */
@@ -59,7 +59,9 @@ export class CourseApi {
       return advice === undefined ? answer : errorAnswer(404, "not-found", advice);
     } catch (error) {
       if (!(error instanceof NoAnswer)) throw error;
-      return unknownOutcomeAnswer(error.message);
+      const reply = error instanceof FailedAnswer ? error.reply : undefined;
+      if (reply?.kind !== "error") return unknownOutcomeAnswer(error.message);
+      return errorAnswer(reply.status, reply.status < 500 ? "refused" : "internal", reply.message);
     }
   }
 
@@ -139,8 +141,9 @@ export class CourseApi {
       );
     if (first === "livez" || first === "readyz") return { status: 200, body: { data: { ok: true } } };
     if (first !== "leader") return notFoundAnswer;
-    const leader = orders.find(({ id }) => id === frontEnd.router.leader);
-    if (leader === undefined) return errorAnswer(500, "internal", "There is no leader.");
+    const leader = orders.find(({ id }) => id === frontEnd.leader);
+    if (leader === undefined)
+      return { ...errorAnswer(500, "internal", "There is no leader."), isUnanswered: true };
     return { status: 200, body: { data: { leader: leader.name, id: leader.id, port: leader.port } } };
   }
 

@@ -1,0 +1,147 @@
+/** Sends a tier's requests to the other tiers, as its system's HTTP routes or PyRO methods. */
+import type { ServiceAddress } from "../../src/lib/net/address.ts";
+import { FailedAnswer, type Link, NoAnswer, type Reply, type Request } from "../protocol/messages.ts";
+import type { PyroProxy } from "../pyro/proxy.ts";
+import type { Headers } from "../wires/codec/extras.ts";
+import { quote } from "../wires/codec/quote.ts";
+import type { Unreadable } from "../wires/codec/route-codec.ts";
+import type { Role } from "../wires/codec/wire.ts";
+import { createAgent, NotHttp, sendHttp } from "./http.ts";
+import { passFaults } from "./injected-faults.ts";
+import { fromHeader, type TransportOptions, traceHeader } from "./transport.ts";
+
+/**
+ * A process that does not answer within this time is considered dead. The time is longer than any healthy process
+ * needs, and shorter than a typical pause of a process.
+ */
+const answerTimeoutMs = 2_000;
+/** A client reads the refusals of these requests, so they need no warning. */
+const clientRequests: ReadonlySet<Request["kind"]> = new Set(["look-up", "search", "trade", "query"]);
+
+interface Received {
+  readonly reply: Reply | Unreadable;
+  readonly headers: Headers;
+  /** Returns the reply as it has arrived, for a message. */
+  show(): string;
+}
+
+/** A request that is ready to be sent. `line` names its route or method. */
+interface Outgoing {
+  readonly line: string;
+  send(headers: Headers, late: Promise<void>): Promise<Received>;
+}
+
+export class TierLinks {
+  readonly #options: TransportOptions;
+  readonly #agent = createAgent();
+  readonly #proxies: PyroProxy[] = [];
+  #isClosed = false;
+
+  constructor(options: TransportOptions) {
+    this.#options = options;
+  }
+
+  link(role: Role, to: ServiceAddress): Link {
+    const { codecs, isExact, pyro } = this.#options;
+    const name = codecs.pyro[role]?.name;
+    const proxy = isExact && pyro && name !== undefined ? new pyro.PyroProxy(to, name) : undefined;
+    if (proxy !== undefined) this.#proxies.push(proxy);
+    return {
+      name: to.name,
+      ask: async ({ trace, ...request }, withinMs = answerTimeoutMs) => {
+        const outgoing = (proxy && this.#overPyro(role, proxy, request)) ?? this.#overHttp(role, to, request);
+        const received = await this.#exchange(to, outgoing, trace, withinMs);
+        return this.#accept(received, request, outgoing.line, to.name);
+      },
+    };
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#agent.destroy();
+    for (const proxy of this.#proxies) proxy.close();
+  }
+
+  #overHttp(role: Role, to: ServiceAddress, request: Request): Outgoing {
+    const { http: codecs, pyro } = this.#options.codecs;
+    const { call, http } = codecs[role].writeRequest(request);
+    const send: Outgoing["send"] = async (own, late) => {
+      try {
+        const answer = await sendHttp(
+          this.#agent,
+          to,
+          { ...http, headers: { ...http.headers, ...own } },
+          late,
+        );
+        const { status, headers, body } = answer;
+        return { reply: codecs[role].readReply(call, answer), headers, show: () => `${status} ${body}` };
+      } catch (error) {
+        if (!(error instanceof NotHttp)) throw error;
+        const problem = `that is not HTTP${pyro[role] ? ". To call a tier by PyRO, start ours with --exact" : ""}`;
+        return { reply: { kind: "unreadable", problem }, headers: {}, show: () => "other bytes" };
+      }
+    };
+    return { line: call.route.line, send };
+  }
+
+  /** Returns `undefined` if the role has no method for the request. */
+  #overPyro(role: Role, proxy: PyroProxy, request: Request): Outgoing | undefined {
+    const codec = this.#options.codecs.pyro[role];
+    const written = codec?.writeRequest(request);
+    if (codec === undefined || written === undefined) return undefined;
+    const { call, pyro } = written;
+    const send: Outgoing["send"] = async (own, late) => {
+      // The original's order server has no method for a ping, so a ping only connects to the object.
+      const sent = request.kind === "ping" ? undefined : { ...pyro, headers: { ...pyro.headers, ...own } };
+      const result = await proxy.call(sent, late);
+      const show = (): string =>
+        "value" in result ? JSON.stringify(result.value) : `${result.exception}: ${result.message}`;
+      return { reply: codec.readReply(call, result), headers: result.headers, show };
+    };
+    return { line: call.route.line, send };
+  }
+
+  async #exchange(
+    to: ServiceAddress,
+    outgoing: Outgoing,
+    trace: string | undefined,
+    withinMs: number,
+  ): Promise<Received> {
+    const { self, times } = this.#options;
+    const headers = { [fromHeader]: self.name, ...(trace !== undefined && { [traceHeader]: trace }) };
+    const late = Promise.withResolvers<void>();
+    const timer = setTimeout(late.resolve, withinMs);
+    try {
+      if (!this.#isClosed && (await passFaults(to.name, "sending", late.promise))) {
+        const received = await outgoing.send(headers, late.promise);
+        times.add(trace, received.headers);
+        if (await passFaults(to.name, "receiving", late.promise)) return received;
+      }
+      throw new NoAnswer("the time is over");
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  /** Returns the reply of `peer`. Throws `FailedAnswer` if it is a failure, or if the document does not allow it. */
+  #accept({ reply, show }: Received, request: Request, line: string, peer: string): Reply {
+    const { self, role, emit } = this.#options;
+    if (reply.kind === "failed")
+      throw new FailedAnswer(`${peer} reports that another server is silent`, reply);
+    if (reply.kind !== "error" && reply.kind !== "unreadable") return reply;
+    const answered = `${peer} answered ${line} with ${quote(show())}`;
+    const refuse = (message: string): never => {
+      emit({ kind: "warning", message });
+      throw new FailedAnswer(message, { kind: "error", status: 500, message });
+    };
+    if (line.includes(" /bazaar/"))
+      return refuse(
+        `${peer} lacks ${line}, which its document does not have. Without it, ${self.name} cannot ${role === "frontend" ? "serve this part of Bazaar's API" : "catch up from it"}.`,
+      );
+    if (reply.kind === "unreadable")
+      return refuse(`${answered}, but ${reply.problem}. See docs/reference/published-routes.md.`);
+    if (reply.status >= 500 || !clientRequests.has(request.kind))
+      emit({ kind: "warning", message: answered });
+    throw new FailedAnswer(answered, reply);
+  }
+}

@@ -1,0 +1,180 @@
+/** Generates docs/reference/published-routes.md from the descriptions with which the published tiers write and read. */
+import { servedWire } from "../../published/adapter/routes.ts";
+import { publishedPorts } from "../../published/programs/addresses.ts";
+import { defaultCatalogFile, wires } from "../../published/wires/all.ts";
+import { commonHttpReplies, spacedJson } from "../../published/wires/codec/http-codec.ts";
+import { commonPyroReplies } from "../../published/wires/codec/pyro-codec.ts";
+import { showTemplate } from "../../published/wires/codec/template.ts";
+import type {
+  FileLayout,
+  Meaning,
+  Method,
+  Role,
+  Route,
+  RouteReply,
+  Template,
+} from "../../published/wires/codec/wire.ts";
+import { present } from "../../src/lib/assert.ts";
+import { type DialectName, dialectNames } from "../../src/protocol/dialects.ts";
+import { inlineCode, type MarkdownBlocks, markdownTable } from "./blocks.ts";
+
+const roleNames: Readonly<Record<Role, string>> = {
+  frontend: "front-end",
+  catalog: "catalog",
+  order: "order server",
+};
+const roles = Object.keys(roleNames) as readonly Role[];
+
+/** How each placeholder is shown in JSON. Quotes mark a text, and are left out inside a text or a URL. */
+const shownPlaceholders: Readonly<Record<string, string>> = {
+  ...Object.fromEntries(
+    "number quantity volume delta price status port".split(" ").map((name) => [name, `<${name}>`]),
+  ),
+  name: '"<name>"',
+  csvName: '"<name>"',
+  topic: '"<topic>"',
+  message: '"<message>"',
+  quantityAsText: '"<quantity>"',
+  portAsText: '"<port>"',
+  side: '"<buy or sell>"',
+  Side: '"<Buy or Sell>"',
+  spelledSide: '"<Buy or Sell>"',
+  after: "<last number>",
+  tradedDelta: "<delta>",
+  priceMinor: "<cents>",
+  ms: "<Unix milliseconds>",
+  portOrId: "<port>",
+  ownId: "<own id>",
+  ownPort: "<own port>",
+  book: "<book id>",
+  bookId: "<book id>",
+  index: "<0 or 1>",
+  yes: "1",
+  no: "0",
+};
+
+const success = "success";
+const meanings: Readonly<Record<Meaning, string>> = {
+  ...{ done: success, item: success, items: success, traded: success },
+  ...{ order: success, orders: success, server: success, time: success },
+  hit: "from the cache",
+  none: "there is none",
+  failed: "failure",
+  error: "any other error",
+  "item-not-found": "unknown item",
+  "insufficient-stock": "the stock does not allow it",
+  "max-quantity-exceeded": "the stock would be too high",
+  "side-not-allowed": "the market takes no such orders",
+};
+
+function withPlaceholders(text: string): string {
+  const shown = (name: string, optional: string): string =>
+    present(shownPlaceholders[name], `how to show {${name}}`).replace(">", `${optional}>`);
+  return text
+    .replace(/"\{(\w+)(\??)\}"/g, (_, name: string, optional: string) => shown(name, optional))
+    .replace(/\{(\w+)\}/g, (_, name: string) => shown(name, "").replaceAll('"', ""));
+}
+
+const json = (template: Template): string => withPlaceholders(spacedJson(JSON.parse(showTemplate(template))));
+const python = (template: Template): string =>
+  json(template)
+    .replace(/^null$/, "None")
+    .replaceAll('"0":', "0:");
+
+function body(template: Template): string {
+  if (template === "") return "(empty)";
+  return inlineCode(typeof template === "string" ? withPlaceholders(template) : json(template));
+}
+
+const httpReply = ([, status, template]: RouteReply): string =>
+  `${inlineCode(json(status))} ${body(template)}`;
+const pyroTuple = ([, status, template]: RouteReply): string =>
+  inlineCode(`(${json(status)}, ${python(template)})`);
+
+function rows(
+  request: string,
+  replies: Route["replies"],
+  show: (reply: RouteReply) => string,
+): readonly string[][] {
+  return replies.map((reply, i) => {
+    const isSent = replies.find(([meaning]) => meaning === reply[0]) === reply;
+    return [
+      i === 0 ? request : "",
+      `${meanings[reply[0]]}${isSent ? "" : " (also understood)"}`,
+      show(reply),
+    ];
+  });
+}
+
+function routeRows(route: Route, prefix = ""): readonly string[][] {
+  const request = [route.line, ...(route.body === undefined ? [] : [route.body])].map(body).join(" ");
+  return rows(prefix + request, route.replies, httpReply);
+}
+
+function methodRows({ line, body: parameters, replies, returnsStatus }: Method): readonly string[][] {
+  const list = Object.entries(parameters).map(([name, template]) => `${name}=${python(template)}`);
+  const show = returnsStatus ? pyroTuple : (reply: RouteReply): string => inlineCode(python(reply[2]));
+  return rows(inlineCode(`${line}(${list.join(", ")})`), replies, show);
+}
+
+const table = (all: readonly (readonly string[])[]): string =>
+  markdownTable(["request", "case", "reply"], all);
+
+function describeFile({ name, header, record }: FileLayout): string {
+  const form = typeof record === "string" ? "lines of" : "a JSON array of";
+  return `The first server's file is ${inlineCode(name(1))}, with ${header ? `the header ${body(header)}, and ` : ""}${form} ${body(record)}.`;
+}
+
+function systemBlocks(system: DialectName): MarkdownBlocks {
+  const wire = wires[system];
+  const files = {
+    frontend: undefined,
+    catalog: wire.catalogFile ?? defaultCatalogFile,
+    order: wire.orderFile,
+  };
+  const tierBlocks = (role: Role): MarkdownBlocks => {
+    const [pyro, ports] = [wire.pyro?.[role], publishedPorts[system][role]];
+    const routes = [...(role === "frontend" ? wire.clients : []), ...wire[role]];
+    return [
+      `### The ${roleNames[role]} of ${system}`,
+      [
+        `It listens on port ${ports.join(" or ")}.`,
+        pyro && `Call it through ${inlineCode(`Proxy("PYRONAME:${pyro.name}@127.0.0.1:${ports[0]}")`)}.`,
+        files[role] && describeFile(files[role]),
+        role === "order" && `The first order has the number ${wire.firstNumber}.`,
+        role === "frontend" &&
+          wire.wrongUrlMessage &&
+          `Any other URL gets 404 with ${body(wire.wrongUrlMessage)}.`,
+      ]
+        .filter(Boolean)
+        .join(" "),
+      table([...routes.flatMap((route) => routeRows(route)), ...(pyro?.methods.flatMap(methodRows) ?? [])]),
+    ];
+  };
+  const ownRows = roles.flatMap((role) =>
+    servedWire(system, false)
+      [role].filter((route) => !wire[role].includes(route))
+      .flatMap((route) => routeRows(route, `${roleNames[role]}: `)),
+  );
+  return [
+    `## ${system}`,
+    ...roles.flatMap(tierBlocks),
+    `### What our tiers add to ${system}`,
+    "Our tiers also serve these routes. Without `--exact`, they take the place of their counterparts above.",
+    table(ownRows),
+  ];
+}
+
+export function publishedRoutesPage(): MarkdownBlocks {
+  return [
+    "# Routes of the published systems",
+    "These are the requests, replies and files of each tier of the [published systems](../published-systems.md), as it runs with `--exact`. Use them to write [a tier of your own](../course/tiers.md#a-tier-of-your-own).",
+    "Angle brackets stand for a value, which is a number unless it is in quotes. A field with a question mark may be missing. Lists and dictionaries are shown with one element. A body that is not JSON is plain text. A `<delta>` is added to the stock, and may be negative.",
+    "Any request can also get one of these replies:",
+    table([
+      ...rows("an HTTP route", commonHttpReplies, httpReply),
+      ...rows("a PyRO method that returns a tuple", commonPyroReplies, pyroTuple),
+    ]),
+    ...dialectNames.flatMap(systemBlocks),
+  ];
+}
