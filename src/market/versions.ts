@@ -98,3 +98,9 @@ export const balancesSince = 11;
  * - A change of a hold, or an exchange for an offer, can name a renamed item as the hold shows it.
  */
 export const allocationsSince = 12;
+
+/**
+ * From this version:
+ * - A webhook can name its events, and have many requests in flight. A change that it refuses can be retried or skipped.
+ */
+export const connectorsSince = 13;
