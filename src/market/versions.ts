@@ -102,5 +102,6 @@ export const allocationsSince = 12;
 /**
  * From this version:
  * - A webhook can name its events, and have many requests in flight. A change that it refuses can be retried or skipped.
+ * - A patch of metadata that changes nothing, and has no note, records no change.
  */
 export const connectorsSince = 13;

@@ -9,7 +9,7 @@ import { hash } from "../../market/values/field-codecs.ts";
 import { mergeMetadata, metadataChange, metadataProblem } from "../../market/values/metadata.ts";
 import { unknownLinesWork } from "../../market/values/work.ts";
 import { integritySince } from "../../market/versions.ts";
-import { metadataTooLarge } from "../orders/amendments.ts";
+import { isRedundantPatch, metadataTooLarge } from "../orders/amendments.ts";
 import { checkHoldGrowth } from "./change-hold.ts";
 import {
   describeHold,
@@ -38,6 +38,8 @@ export const annotateHold = command({
     const before = findActiveHold(transaction.market, request.hold);
     if ("reason" in before) return before;
     const metadata = mergeMetadata(before.marks?.metadata, request.metadata);
+    if (isRedundantPatch(transaction, before.marks?.metadata, metadata))
+      return { kind: "hold", hold: before } as const;
     if (metadata && metadataProblem(metadata)) return { reason: "metadata-too-large" } as const;
     const hold = withMetadata(before, metadata);
     const tooLarge = checkHoldGrowth(transaction.market, before, hold);

@@ -16,7 +16,12 @@ import { eventsOfKind, type OrderEvent, refundTarget } from "../../market/tables
 import { paidElsewhereField } from "../../market/tables/refund-allocation.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { lineIndex, orderFields } from "../../market/values/field-codecs.ts";
-import { mergeMetadata, metadataChange, metadataProblem } from "../../market/values/metadata.ts";
+import {
+  type Metadata,
+  mergeMetadata,
+  metadataChange,
+  metadataProblem,
+} from "../../market/values/metadata.ts";
 import { unknownLinesWork } from "../../market/values/work.ts";
 import { allocationsSince, correctionsSince, integritySince } from "../../market/versions.ts";
 import { allocationField, orderRules } from "./order-request.ts";
@@ -159,6 +164,23 @@ const reverseRefund = command({
   describe: ({ order, refundId }) => `reverse refund ${refundId} of order ${order}`,
 });
 
+/**
+ * Whether a patch of an order's or hold's metadata is answered without being recorded. Otherwise a receiver of changes
+ * that writes a value back would trigger itself forever. A note is stored with a change, so it needs one.
+ */
+export function isRedundantPatch(
+  { market, actor }: Transaction,
+  before: Metadata = [],
+  after: Metadata = [],
+): boolean {
+  return (
+    orderRules.of(market).skipsRedundantPatches &&
+    actor?.note === undefined &&
+    before.length === after.length &&
+    before.every(({ key, value }, i) => key === after[i]?.key && value === after[i].value)
+  );
+}
+
 const annotateCommand = command({
   ...eventCommandDefaults,
   kind: "annotate-order",
@@ -170,7 +192,9 @@ const annotateCommand = command({
   decide(transaction, { order, metadata: change }) {
     const state = loadOrderState(transaction, order);
     if (state === undefined) return { reason: "order-not-found", order } as const;
-    const metadata = mergeMetadata(currentMetadata(state), change);
+    const before = currentMetadata(state);
+    const metadata = mergeMetadata(before, change);
+    if (isRedundantPatch(transaction, before, metadata)) return toOrderStateReply(state);
     if (metadata && metadataProblem(metadata)) return { reason: "metadata-too-large" } as const;
     const texts = { ...erasureFieldsFor(transaction, metadataOwner(state)), ...(metadata && { metadata }) };
     const event = { kind: "order-changed", order, texts } as const;

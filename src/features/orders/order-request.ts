@@ -21,6 +21,7 @@ import {
   allocationsSince,
   balancesSince,
   batchKeysSince,
+  connectorsSince,
   integritySince,
   salesSince,
   stockSince,
@@ -139,12 +140,15 @@ export const orderRules = defineRuleSet(
     refundsFollowBalances: false,
     /** Whether a refund's allocation is stored. If not, every reader computes it. */
     storesAllocations: false,
+    /** Whether a patch of metadata that changes nothing, and has no note, is answered without being recorded. */
+    skipsRedundantPatches: false,
   },
   {
     [batchKeysSince]: { cancellationMayExceedMaximum: true, ordersUseCanonicalNames: true },
     [integritySince]: { returnsRecordRefunds: true },
     [balancesSince]: { refundsFollowBalances: true },
     [allocationsSince]: { storesAllocations: true },
+    [connectorsSince]: { skipsRedundantPatches: true },
   },
 );
 
