@@ -25,8 +25,8 @@ interface Place {
   readonly socketPath?: string;
 }
 
-/** A request as one line, `METHOD URL [BODY]`, with its reply's status and, if it matters, the whole body. */
-type Exchange = readonly [line: string, status: number, body?: unknown];
+/** A request as one line, `METHOD URL [BODY]`, with its reply's status and, if they matter, the whole body and its length. */
+export type Exchange = readonly [line: string, status: number, body?: unknown, contentLength?: number];
 
 interface Program {
   readonly output: ReturnType<typeof collectOutput>;
@@ -36,6 +36,8 @@ interface Program {
 export class Tiers {
   readonly directory: string;
   readonly places = new Map<string, Place>();
+  /** Further flags for every tier that starts from now on. */
+  readonly flags: string[] = [];
   readonly #system: string;
   readonly #programs = new Map<string, Program>();
   readonly #folders = new Map<string, string>();
@@ -53,12 +55,17 @@ export class Tiers {
     return present(this.#programs.get(name), name).output.stdout;
   }
 
-  /** Starts any program, and resolves to its process id once it has printed `ready`. */
-  async run(name: string, [command = "", ...words]: readonly string[], ready: RegExp): Promise<number> {
+  /** Starts any program, and resolves to its process id once it has printed `ready`. `signal` ends it. */
+  async run(
+    name: string,
+    [command = "", ...words]: readonly string[],
+    ready: RegExp,
+    signal: NodeJS.Signals = "SIGKILL",
+  ): Promise<number> {
     const child = spawn(command, words, { cwd: this.directory });
     const [output, closed] = [collectOutput(child), once(child, "close")];
     const kill = (): Promise<unknown> => {
-      child.kill("SIGKILL");
+      child.kill(signal);
       return closed;
     };
     this.#programs.set(name, { output, kill });
@@ -69,19 +76,32 @@ export class Tiers {
 
   /** Starts these tiers one by one. Each has its own data directory, as on a machine of its own. */
   async start(...names: readonly string[]): Promise<void> {
+    this.#writeAddresses();
+    for (const name of names) await this.#startTier(name);
+  }
+
+  /** Starts these back ends at the same time, and then the front-end. */
+  async startSystem(backEnds: readonly string[]): Promise<void> {
+    this.#writeAddresses();
+    await Promise.all(backEnds.map((name) => this.#startTier(name)));
+    await this.#startTier("frontend-1");
+  }
+
+  #writeAddresses(): void {
     const addresses = [...this.places].map(([name, { host, port }]) => [name, `${host}:${port}`]);
     writeFileSync(join(this.directory, "addresses.json"), JSON.stringify(Object.fromEntries(addresses)));
-    for (const name of names) {
-      const { prefix = [] } = present(this.places.get(name), name);
-      const words = `tier ${this.#system} ${name.replace("-", " ")} --addresses addresses.json --data ${name}`;
-      await this.run(
-        name,
-        [...prefix, process.execPath, bazaarScriptPath, ...words.split(" ")],
-        /listens on/,
-      );
-      const folder = /its files are in (.+)/.exec(this.output(name))?.[1];
-      if (folder !== undefined) this.#folders.set(name, folder);
-    }
+  }
+
+  async #startTier(name: string): Promise<void> {
+    const { prefix = [] } = present(this.places.get(name), name);
+    const words = `tier ${this.#system} ${name.replace("-", " ")} --addresses addresses.json --data ${name}`;
+    await this.run(
+      name,
+      [...prefix, process.execPath, bazaarScriptPath, ...words.split(" "), ...this.flags],
+      /listens on/,
+    );
+    const folder = /its files are in (.+)/.exec(this.output(name))?.[1];
+    if (folder !== undefined) this.#folders.set(name, folder);
   }
 
   async kill(...names: readonly string[]): Promise<void> {
@@ -94,19 +114,37 @@ export class Tiers {
 
   /** Sends `METHOD URL [BODY]`. The reply's body is parsed if it is declared as JSON. */
   async call(name: string, line: string): Promise<{ readonly status: number; readonly body: unknown }> {
+    const { status, body } = await this.#send(name, line);
+    return { status, body };
+  }
+
+  async #send(
+    name: string,
+    line: string,
+  ): Promise<{ readonly status: number; readonly body: unknown; readonly length: number }> {
     const [method, path, ...words] = line.split(" ");
     const signal = AbortSignal.timeout(waitMs);
     const sent = request({ ...present(this.places.get(name), name), method, path, signal, agent: false });
     const [reply] = (await once(sent.end(words.join(" ")), "response")) as [IncomingMessage];
     const body = await text(reply);
     const isJson = reply.headers["content-type"]?.includes("json");
-    return { status: reply.statusCode ?? 0, body: isJson ? JSON.parse(body) : body };
+    return {
+      status: reply.statusCode ?? 0,
+      body: isJson ? JSON.parse(body) : body,
+      length: Number(reply.headers["content-length"]),
+    };
   }
 
   async assertReplies(name: string, ...exchanges: readonly Exchange[]): Promise<void> {
-    for (const [line, status, body] of exchanges) {
-      const actual = { name, line, ...(await this.call(name, line)) };
-      assert.deepEqual(actual, { name, line, status, body: body === undefined ? actual.body : body });
+    for (const [line, status, body, length] of exchanges) {
+      const actual = { name, line, ...(await this.#send(name, line)) };
+      assert.deepEqual(actual, {
+        name,
+        line,
+        status,
+        body: body === undefined ? actual.body : body,
+        length: length ?? actual.length,
+      });
     }
   }
 
@@ -166,4 +204,18 @@ export async function playScenario(
   } finally {
     await tiers.close();
   }
+}
+
+/** Plays the scenario with these back ends and a front-end, which are already running with `--exact`. */
+export function playExactly(
+  t: TestContext,
+  system: string,
+  backEnds: readonly string[],
+  scenario: (tiers: Tiers) => Promise<void>,
+): Promise<void> {
+  return playScenario(t, system, [...backEnds, "frontend-1"], async (tiers) => {
+    tiers.flags.push("--exact");
+    await tiers.startSystem(backEnds);
+    await scenario(tiers);
+  });
 }

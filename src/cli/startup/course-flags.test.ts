@@ -29,3 +29,45 @@ test("each setting that a published protocol ignores gets a warning", async () =
   );
   assert.deepEqual((await apply("--protocol pygmy --catalogs 2")).warnings, []);
 });
+
+test("--exact chooses the system's own dialect and ports, on loopback", async () => {
+  const portsBySystem = {
+    asterix: [9090, 9092, 9094, 9096, 8000],
+    toystore: [8010, 8011, 8012, 8001, 8003],
+    pygmy: [3212, 3215, 3211, 3214, 3213],
+    flask: [20001, 20002, 20003, 10001, 30001],
+  };
+  for (const [system, ports] of Object.entries(portsBySystem)) {
+    const { flags, addresses, warnings } = await apply(`--protocol ${system} --exact`);
+    assert.deepEqual([flags.dialect, flags.port, warnings], [system, ports.at(-1), []]);
+    assert.deepEqual(
+      addresses?.tiers.map(({ host, port }) => [host, port]),
+      ports.map((port) => ["127.0.0.1", port]),
+    );
+  }
+  assert.equal((await apply("--protocol flask --exact --market stocks")).flags.dialect, "flask");
+  const { flags, addresses } = await apply("--protocol flask");
+  assert.deepEqual([flags.port, addresses], [8000, undefined]);
+});
+
+test("with --exact, --host and --port move only the front-end", async () => {
+  const { flags, addresses } = await apply("--protocol flask --exact --host 127.0.0.2 --port 8000");
+  assert.deepEqual([flags.host, flags.port], ["127.0.0.2", 8000]);
+  assert.deepEqual(
+    addresses?.tiers.map(({ host, port }) => `${host}:${port}`),
+    ["127.0.0.1:20001", "127.0.0.1:20002", "127.0.0.1:20003", "127.0.0.1:10001", "127.0.0.2:8000"],
+  );
+});
+
+test("--exact gives the toy store its original cache size, unless --cache is given", async () => {
+  const sizes = { toystore: 64, "toystore --exact": 7, "toystore --exact --cache 3": 3, "flask --exact": 64 };
+  for (const [words, size] of Object.entries(sizes))
+    assert.equal((await apply(`--protocol ${words}`)).flags.cache, size, words);
+});
+
+test("--exact needs --protocol, that system's dialect, and a fixed port for each tier", async () => {
+  await assert.rejects(apply("--exact"), /needs --protocol/);
+  await assert.rejects(apply("--protocol flask --exact --dialect asterix"), /serves only its own clients/);
+  for (const port of [0, 10001])
+    await assert.rejects(apply(`--protocol flask --exact --port ${port}`), /fixed port of its own/);
+});
