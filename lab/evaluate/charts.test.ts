@@ -119,3 +119,21 @@ test("`formatNumber` rounds fractions to about three significant digits, and pri
   const shown = [0, 3, 12_345, 8.715, 0.0124, 15.78, 99.97, 1234.5, -4.152].map(formatNumber);
   assert.deepEqual(shown, ["0", "3", "12,345", "8.72", "0.012", "15.8", "100", "1,235", "-4.15"]);
 });
+
+test("the labels of vertical lines stay apart, inside the chart, and above the plotted data", () => {
+  for (let first = 0; first <= 20; first++)
+    for (let second = first; second <= 20; second++) {
+      const marks = [
+        { at: first, label: "killed" },
+        { at: second, label: "revived" },
+      ];
+      const svg = lineChartSvg([100, 100], { x: [0, 20], marks });
+      const [killed, revived] = Array.from(
+        svg.matchAll(/x="([^"]+)" y="([^"]+)" text-anchor="start" class="note"/g),
+        ([, x, y]) => ({ x: Number(x), y: Number(y) }),
+      );
+      assert.ok(killed && revived);
+      assert.ok(killed.x >= 0 && killed.x + 40 < revived.x && revived.x + 46 <= 360, `${first}, ${second}`);
+      assert.ok(killed.y < (polylinePoints(svg)[0]?.[0]?.[1] ?? 0) - 4);
+    }
+});

@@ -34,7 +34,7 @@ export interface LineChart {
   /** The y axis extends at least to this value, so that neighbouring charts can share a scale. */
   readonly yMax?: number;
   readonly series: readonly LineSeries[];
-  /** Vertical lines, such as the moment of a fault. */
+  /** Vertical lines, such as the moment of a fault, in ascending order. */
   readonly marks?: readonly { readonly at: number; readonly label: string }[];
 }
 
@@ -122,6 +122,23 @@ function splitAtGaps(
   return runs.filter((run) => run.length > 0);
 }
 
+/** Centres each label on its `x`, but moves it sideways if it would touch a neighbour or leave the chart. */
+function drawLabelRow(
+  labels: readonly { readonly x: number; readonly label: string }[],
+  left: number,
+  y: number,
+): string[] {
+  const widthOf = (label: string): number => (label.length + 1) * letterWidth;
+  let earliest = left;
+  let latest = labels.reduce((x, { label }) => x - widthOf(label), chartWidth);
+  return labels.map(({ x, label }) => {
+    const start = Math.min(latest, Math.max(earliest, x - (label.length * letterWidth) / 2));
+    earliest = start + widthOf(label);
+    latest += widthOf(label);
+    return svgText(start, y, label, "start", "note");
+  });
+}
+
 function drawLines({
   title,
   x,
@@ -132,7 +149,9 @@ function drawLines({
   series,
   marks = [],
 }: LineChart): string {
-  const box = { left: 44, right: chartWidth - 14, top: 26, bottom: 178 };
+  // The labels of the marks have a row of their own, where no data can cross them.
+  const top = marks.length === 0 ? 26 : 38;
+  const box = { left: 44, right: chartWidth - 14, top, bottom: 178 };
   const known = series.flatMap(({ values }) => values.filter(isFiniteValue));
   const yTicks = axisTicksUpTo(Math.max(least, ...known));
   const yMax = yTicks.at(-1) ?? 1;
@@ -156,8 +175,9 @@ function drawLines({
   for (const mark of marks) {
     const place = formatCoordinate(across(mark.at));
     parts.push(`<line x1="${place}" x2="${place}" y1="${box.top}" y2="${box.bottom}" class="mark"/>`);
-    parts.push(svgText(across(mark.at) + 4, box.top + 10, mark.label, "start", "note"));
   }
+  const labels = marks.map(({ at, label }) => ({ x: across(at), label }));
+  parts.push(...drawLabelRow(labels, box.left, box.top - 7));
   if (known.length === 0) parts.push(svgText((box.left + box.right) / 2, 105, "no data", "middle", "note"));
   for (const { tone, values } of series) {
     const place = (i: number, value: number): Point => ({ x: across(x[i] ?? low), y: up(value) });
