@@ -116,7 +116,7 @@ export class CheckedClient {
    * be queried later.
    */
   async order(request: OrderRequest): Promise<AcknowledgedOrder | undefined> {
-    const { service, items, tally, clock, newKey } = this.#context;
+    const { service, items, tally, clock, newKey, options } = this.#context;
     const { name, quantity, type: side } = request;
     const key = newKey();
     const asked = { op: "order", item: name, side, quantity, ...(service.keyed && { key }) } as const;
@@ -127,7 +127,10 @@ export class CheckedClient {
       name,
       `${side} ${quantity} ${name}`,
       () => service.order(request, key),
-      (failure) => this.#handleFailedOrder(asked, failure, start),
+      (failure) => {
+        options.onOrder?.({ name, side, quantity, outcome: failure.definite ? "refused" : "unknown" });
+        return this.#handleFailedOrder(asked, failure, start);
+      },
     ).finally(() => tally.ordersInFlight--);
     if (answer === undefined) return undefined;
     const { facts } = answer;
@@ -136,6 +139,7 @@ export class CheckedClient {
       const { reason, available } = answer;
       if (available !== undefined) this.checkStock(name, available);
       this.#recordRefusal(reason, side);
+      options.onOrder?.({ name, side, quantity, outcome: "refused" });
       tally.firstRefusal ??= answer.quoted;
       const value = available === undefined ? {} : { value: { quantity: available } };
       await this.#record({ ...asked, reason, ...value }, facts, start);
@@ -144,6 +148,7 @@ export class CheckedClient {
     const { order } = answer;
     const { number, priceMinor } = order;
     tally.recordPlacedOrder(facts.endNs);
+    options.onOrder?.({ name, side, quantity, outcome: "confirmed", number });
     if (facts.replayed) tally.replayedCount++;
     const expected = expectedConfirmation(request, items.get(name), order);
     if (Object.keys(expected).some((fact) => fact in order)) tally.confirmationsCompared++;

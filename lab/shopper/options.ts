@@ -6,6 +6,16 @@ import type { Patience } from "./silence-watch.ts";
 
 export type ShopMode = "session" | "mixed" | "search" | "lookup" | "order" | "query";
 
+/** What a client learned about an order. `refused` includes every failure that rules out an effect. */
+export interface OrderOutcome {
+  readonly outcome: "confirmed" | "refused" | "unknown";
+  readonly name: string;
+  readonly side: "buy" | "sell";
+  readonly quantity: number;
+  /** The number in the confirmation, if the API has order numbers. */
+  readonly number?: number | undefined;
+}
+
 export interface ShopOptions {
   readonly url: string;
   /** The API to speak if the server is another system; `undefined` for Bazaar's own API. */
@@ -48,6 +58,8 @@ export interface ShopOptions {
   readonly order: number | undefined;
   /** Receives a line without control characters for each request of a client, and for each order's comparison. */
   readonly trace: ((line: string) => void) | undefined;
+  /** Is called once for each order that a client has tried to place. */
+  readonly onOrder?: (outcome: OrderOutcome) => void;
   /** Restocks as Pygmy's client does: at the catalog with this `url`, or else at the front-end. */
   readonly periodicRestock: { readonly seconds: number; readonly url: string | undefined } | undefined;
   /** Whether a client queries all its orders at the end, or only a sample during the run. */
