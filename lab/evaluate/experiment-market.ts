@@ -13,7 +13,7 @@ export interface EvaluationOptions {
 }
 
 const resource = "items";
-const ampleStock = 50_000_000;
+export const ampleStock = 50_000_000;
 
 /**
  * Generates the names and topics of the experiments' items. The items alternate between two topics, so that a search

@@ -23,6 +23,8 @@ export interface Figure {
   readonly legend: readonly { readonly name: string; readonly tone: SeriesColour }[];
   readonly charts: readonly Chart[];
   readonly table: Table;
+  /** Explanations below the table. */
+  readonly notes?: readonly (readonly [name: string, text: string])[];
 }
 
 /**
@@ -119,7 +121,10 @@ function renderTable({ caption, columns, rows }: Table): string {
 <tbody>${body.join("\n")}</tbody></table></div>`;
 }
 
-function renderFigure({ title, legend, charts, table }: Figure): string {
+const note = (name: string, text: string): string =>
+  `<dt>${escapeHtml(name)}</dt><dd>${escapeHtml(text)}</dd>`;
+
+function renderFigure({ title, legend, charts, table, notes }: Figure): string {
   const entries = legend.map(({ name, tone }) => {
     return `<li>${drawLegendKey(charts[0]?.kind ?? "bars", tone)}${escapeHtml(name)}</li>`;
   });
@@ -127,11 +132,10 @@ function renderFigure({ title, legend, charts, table }: Figure): string {
   return `<figure><h3>${escapeHtml(title)}</h3>
 <ul class="legend">${entries.join("")}</ul>
 <div class="charts">${drawn.join("\n")}</div>
-${renderTable(table)}</figure>`;
+${renderTable(table)}${notes ? `<dl>${notes.map((one) => note(...one)).join("\n")}</dl>` : ""}</figure>`;
 }
 
 function renderSection({ id, title, finding, reading, method, published, figures }: ReportSection): string {
-  const note = (name: string, text: string): string => `<dt>${name}</dt><dd>${escapeHtml(text)}</dd>`;
   return `<section id="${escapeHtml(id)}"><h2>${escapeHtml(title)}</h2>
 <p class="finding">${escapeHtml(finding)}</p>
 <dl>${note("How to read the plots", reading)}</dl>

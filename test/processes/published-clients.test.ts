@@ -49,7 +49,17 @@ for (const protocol of dialectNames) {
         times.uncached.lookup.catalog && times.cached.buy.order,
         `${system} reports the times of its tiers`,
       );
-    const figures = page.split("<figure>").slice(1);
+    for (const { crashes, reconciliation } of evaluation.faults) {
+      const { confirmed, differences } = reconciliation;
+      assert.equal(
+        confirmed,
+        crashes.reduce((sum, { orders }) => sum + orders, 0),
+      );
+      // A crash affects few orders, whereas a misread file would affect all.
+      for (const { kind, count } of differences) assert.ok(kind !== "missing" || count < confirmed, summary);
+    }
+    assert.equal(page.match(/replies, logs and stock<\/h3>/g)?.length, 2);
+    const figures = page.split("<figure>").slice(1, -2);
     assert.equal(figures.length, protocol === "pygmy" ? 4 : 5);
     for (const figure of figures) assert.match(figure, /<h4>[^<]*protocol.*<h4>Bazaar/s);
   });

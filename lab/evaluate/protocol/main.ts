@@ -50,7 +50,9 @@ export function isBazaarErrorFree({ latency = [], faults }: ProtocolEvaluation):
   const runs = [...latency.filter(isBazaar), ...own.flatMap(({ crashes }) => crashes)];
   return (
     runs.every(({ errors, mismatches }) => errors + mismatches === 0) &&
-    own.every(({ replicas }) => replicas === "equal")
+    own.every(
+      ({ replicas, reconciliation }) => replicas === "equal" && reconciliation.differences.length === 0,
+    )
   );
 }
 

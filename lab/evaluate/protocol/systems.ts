@@ -19,6 +19,11 @@ const protocolNames = {
   flask: "Flask's protocol",
 } as const satisfies Record<DialectName, string>;
 
+export const itemNames: readonly string[] = experimentItems(itemCount).map(({ name }) => name);
+
+/** Pygmy's clients know an item by its id, which counts from 1. */
+export const itemNameOf = (nameOrId: string): string => itemNames[Number(nameOrId) - 1] ?? nameOrId;
+
 export const systemName = (system: System, protocol: DialectName): string =>
   system === "bazaar" ? "Bazaar" : protocolNames[protocol];
 
@@ -40,7 +45,7 @@ export function systemOptions(
 }
 
 export function clientOptions({ url }: Market, dialect: DialectName): Partial<ShopOptions> {
-  const items = experimentItems(itemCount).map(({ name }, i) => (dialect === "pygmy" ? `${i + 1}` : name));
+  const items = itemNames.map((name, i) => (dialect === "pygmy" ? `${i + 1}` : name));
   return { url, dialect, items, clients: workloadClientCount };
 }
 
