@@ -68,9 +68,13 @@ export class FrontEndAdapter {
         name,
         quantity: Math.abs(update.delta),
       });
-    // Asterix's own catalog does not return the item.
-    return reply.kind === "item"
-      ? dataAnswer(renderItem(reply.item, this.#settings), reply)
-      : await this.item(name, trace);
+    if (reply.kind === "item") return dataAnswer(renderItem(reply.item, this.#settings), reply);
+    // The document's `update` takes no price, and does not return the item.
+    if (update.priceMinor === undefined) return await this.item(name, trace);
+    return errorAnswer(
+      501,
+      "unsupported",
+      `This catalog cannot change a price. It has changed the stock by ${update.delta}.`,
+    );
   }
 }

@@ -2,7 +2,7 @@
 import { Agent, createServer, type IncomingMessage, request, type Server } from "node:http";
 import type { Address } from "../../src/lib/net/address.ts";
 import { requestLimits } from "../../src/market/values/request-limits.ts";
-import { NoAnswer } from "../protocol/messages.ts";
+import { NoAnswer, UnreadableAnswer } from "../protocol/messages.ts";
 import type { WireReply, WireRequest } from "../wires/codec/http-codec.ts";
 
 /** The largest reply, and its largest headers. All items of the largest market fit. */
@@ -11,9 +11,6 @@ const replyBytesMax = 256 * 1024 * 1024;
 const idleConnectionMs = 1_000;
 /** Further requests to one server wait for a connection, until their time is over. */
 const connectionsMax = 128;
-
-/** The other process has answered, but not in HTTP. */
-export class NotHttp extends NoAnswer {}
 
 /** `body` is `undefined` if it was too large. */
 export type ReceivedRequest = Omit<WireRequest, "body"> & { readonly body: string | undefined };
@@ -82,7 +79,11 @@ export function sendHttp(
 ): Promise<WireReply> {
   return new Promise((resolve, reject) => {
     const fail = ({ code }: NodeJS.ErrnoException): void =>
-      reject(code?.startsWith("HPE_") ? new NotHttp() : new NoAnswer(`the connection failed (${code})`));
+      reject(
+        code?.startsWith("HPE_")
+          ? new UnreadableAnswer("the reply is not HTTP; if it is PyRO, start our tiers with --exact")
+          : new NoAnswer(`the connection failed (${code})`),
+      );
     const options = {
       method: http.method,
       path: http.url,

@@ -13,7 +13,7 @@ import { defaultCourseCacheEntries } from "../../src/protocol/course.ts";
 import type { ProcessHost, RunningProcess } from "../../src/protocol/process.ts";
 import { servedWire } from "../adapter/routes.ts";
 import { type Design, designs, exactDesigns } from "../protocol/designs.ts";
-import { type Handler, type Link, tryToAsk } from "../protocol/messages.ts";
+import { type Handler, type Link, orFailure } from "../protocol/messages.ts";
 import type { Emit } from "../protocol/trace.ts";
 import { Cache, type CacheStore } from "../tiers/cache.ts";
 import { Catalog, type CatalogDependencies } from "../tiers/catalog.ts";
@@ -86,7 +86,8 @@ class ProcessContext {
     const untilMs = performance.now() + withinMs;
     for (const link of servers) {
       while (performance.now() < untilMs || (await this.#isStarting(link.name))) {
-        if (await tryToAsk(link, { kind }, pingTimeoutMs)) break;
+        // A wrong answer ends the waiting too, because each repetition would be printed.
+        if ((await orFailure(link.ask({ kind }, pingTimeoutMs))).kind !== "failed") break;
         await new Promise((resolve) => setTimeout(resolve, pingRetryMs));
       }
     }

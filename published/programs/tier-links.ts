@@ -1,12 +1,19 @@
 /** Sends a tier's requests to the other tiers, as its system's HTTP routes or PyRO methods. */
 import type { ServiceAddress } from "../../src/lib/net/address.ts";
-import { FailedAnswer, type Link, NoAnswer, type Reply, type Request } from "../protocol/messages.ts";
+import {
+  FailedAnswer,
+  type Link,
+  NoAnswer,
+  type Reply,
+  type Request,
+  UnreadableAnswer,
+} from "../protocol/messages.ts";
 import type { PyroProxy } from "../pyro/proxy.ts";
 import type { Headers } from "../wires/codec/extras.ts";
 import { quote } from "../wires/codec/quote.ts";
 import type { Unreadable } from "../wires/codec/route-codec.ts";
 import type { Role } from "../wires/codec/wire.ts";
-import { createAgent, NotHttp, sendHttp } from "./http.ts";
+import { createAgent, sendHttp } from "./http.ts";
 import { passFaults } from "./injected-faults.ts";
 import { fromHeader, type TransportOptions, traceHeader } from "./transport.ts";
 
@@ -63,23 +70,12 @@ export class TierLinks {
   }
 
   #overHttp(role: Role, to: ServiceAddress, request: Request): Outgoing {
-    const { http: codecs, pyro } = this.#options.codecs;
+    const codecs = this.#options.codecs.http;
     const { call, http } = codecs[role].writeRequest(request);
     const send: Outgoing["send"] = async (own, late) => {
-      try {
-        const answer = await sendHttp(
-          this.#agent,
-          to,
-          { ...http, headers: { ...http.headers, ...own } },
-          late,
-        );
-        const { status, headers, body } = answer;
-        return { reply: codecs[role].readReply(call, answer), headers, show: () => `${status} ${body}` };
-      } catch (error) {
-        if (!(error instanceof NotHttp)) throw error;
-        const problem = `that is not HTTP${pyro[role] ? ". To call a tier by PyRO, start ours with --exact" : ""}`;
-        return { reply: { kind: "unreadable", problem }, headers: {}, show: () => "other bytes" };
-      }
+      const answer = await sendHttp(this.#agent, to, { ...http, headers: { ...http.headers, ...own } }, late);
+      const { status, headers, body } = answer;
+      return { reply: codecs[role].readReply(call, answer), headers, show: () => `${status} ${body}` };
     };
     return { line: call.route.line, send };
   }
@@ -118,6 +114,11 @@ export class TierLinks {
         if (await passFaults(to.name, "receiving", late.promise)) return received;
       }
       throw new NoAnswer("the time is over");
+    } catch (error) {
+      if (!(error instanceof UnreadableAnswer)) throw error;
+      return this.#refuse(
+        `${self.name} cannot use the answer of ${to.name} to ${outgoing.line}: ${quote(error.message)}.`,
+      );
     } finally {
       clearTimeout(timer);
     }
@@ -130,18 +131,20 @@ export class TierLinks {
       throw new FailedAnswer(`${peer} reports that another server is silent`, reply);
     if (reply.kind !== "error" && reply.kind !== "unreadable") return reply;
     const answered = `${peer} answered ${line} with ${quote(show())}`;
-    const refuse = (message: string): never => {
-      emit({ kind: "warning", message });
-      throw new FailedAnswer(message, { kind: "error", status: 500, message });
-    };
     if (line.includes(" /bazaar/"))
-      return refuse(
-        `${peer} lacks ${line}, which its document does not have. Without it, ${self.name} cannot ${role === "frontend" ? "serve this part of Bazaar's API" : "catch up from it"}.`,
+      return this.#refuse(
+        `${answered}. Its document does not have that route, but without it, ${self.name} cannot ${role === "frontend" ? "serve this part of Bazaar's API" : "catch up from it"}.`,
       );
     if (reply.kind === "unreadable")
-      return refuse(`${answered}, but ${reply.problem}. See docs/reference/published-routes.md.`);
+      return this.#refuse(`${answered}, but ${reply.problem}. See docs/reference/published-routes.md.`);
     if (reply.status >= 500 || !clientRequests.has(request.kind))
       emit({ kind: "warning", message: answered });
     throw new FailedAnswer(answered, reply);
+  }
+
+  /** Prints why a reply is refused, and fails the request with the same words. */
+  #refuse(message: string): never {
+    this.#options.emit({ kind: "warning", message });
+    throw new FailedAnswer(message, { kind: "error", status: 500, message });
   }
 }

@@ -23,6 +23,8 @@ const message = <const Kind extends string, Fields extends v.ObjectEntries>(kind
 
 export const itemSchema = v.object({
   name: text,
+  /** The id of a book that only another author's catalog has. */
+  id: v.optional(integer(1)),
   topic: v.optional(text),
   priceMinor: price,
   /** Negative if the item was oversold. */
@@ -137,6 +139,9 @@ export type Handler = (request: Request) => Promise<Reply>;
 export class NoAnswer extends Error {
   override readonly name = "NoAnswer";
 }
+
+/** The other process has answered, but not in HTTP or PyRO as we read them. The message may have that process's raw text. */
+export class UnreadableAnswer extends NoAnswer {}
 
 /** The other process is alive, but has answered with a failure, or with a reply that its document does not allow. */
 export class FailedAnswer extends NoAnswer {

@@ -2,7 +2,7 @@
 import { connect, type Socket } from "node:net";
 import { DecodeError } from "../../src/lib/bytes.ts";
 import { type Address, formatAddress } from "../../src/lib/net/address.ts";
-import { NoAnswer } from "../protocol/messages.ts";
+import { NoAnswer, UnreadableAnswer } from "../protocol/messages.ts";
 import { encodeFrame, type FrameBody, frameTypes, type ReceivedFrame, readFrames } from "./frame.ts";
 import { literalLimits, Tuple } from "./literal.ts";
 import {
@@ -84,7 +84,7 @@ export class PyroConnection {
       signal.throwIfAborted();
       if (error instanceof NoAnswer) throw error;
       if (error instanceof DecodeError)
-        throw new NoAnswer(`the reply of ${this.#peer} is unreadable: ${error.message}`);
+        throw new UnreadableAnswer(`the reply of ${this.#peer} is unreadable: ${error.message}`);
       const { code, message } = error as NodeJS.ErrnoException;
       throw new NoAnswer(`the connection to ${this.#peer} failed (${code ?? message})`);
     } finally {

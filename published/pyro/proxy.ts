@@ -1,7 +1,7 @@
 /** Calls a PyRO object by its registered name, over a small pool of connections. */
 import { DecodeError } from "../../src/lib/bytes.ts";
 import type { Address } from "../../src/lib/net/address.ts";
-import { NoAnswer } from "../protocol/messages.ts";
+import { NoAnswer, UnreadableAnswer } from "../protocol/messages.ts";
 import { PyroConnection } from "./connection.ts";
 import { nameServerId, type PyroCall, type PyroResult } from "./payload.ts";
 import { decodeUri, replaceWildcardHost } from "./uri.ts";
@@ -121,13 +121,13 @@ export class PyroProxy {
     );
     nameServer.close();
     if ("exception" in found)
-      throw new NoAnswer(`the name server raised ${found.exception}: ${found.message}`);
+      throw new UnreadableAnswer(`the name server raised ${found.exception}: ${found.message}`);
     try {
       const { objectId, address } = decodeUri(found.value);
       return await PyroConnection.open(replaceWildcardHost(address, this.#nameServer.host), objectId, signal);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
-      throw new NoAnswer(`the name server's entry for ${this.#name} is unusable: ${error.message}`);
+      throw new UnreadableAnswer(`the name server's entry for ${this.#name} is unusable: ${error.message}`);
     }
   }
 }

@@ -45,13 +45,19 @@ export class LeaderRouter implements Router {
         trace.log(`${attempt === 1 ? "sends" : "resends"} the request to the leader, ${link.name}`);
         return await trace.ask(link, request);
       } catch (error) {
-        const isSilent = error instanceof NoAnswer && !(error instanceof FailedAnswer);
-        if (!isSilent || attempt === this.#dependencies.design.attemptsMax) throw error;
+        if (!(error instanceof NoAnswer) || attempt === this.#dependencies.design.attemptsMax) throw error;
+        if (error instanceof FailedAnswer) return await this.#failWithoutResending(error);
         // The old leader may have executed the order already, or still be doing so. Orders have no ids, so the next
         // attempt is then a second order.
         if (this.#leaderLink === link) await this.chooseLeader();
       }
     }
+  }
+
+  /** A leader that answers with an error is replaced only if it also fails a ping. */
+  async #failWithoutResending(error: FailedAnswer): Promise<never> {
+    if (error.reply.kind === "error" && error.reply.status >= 500) await this.heartbeat();
+    throw error;
   }
 
   async heartbeat(): Promise<void> {

@@ -250,3 +250,28 @@ test("a price with any decimals, and an error with any code and words, reach the
     ),
   );
 });
+
+test("a student's tier may have its own books, refusals and a null error, but extras cannot make another route's reply", () => {
+  const passOn = (
+    system: "flask" | "pygmy",
+    request: Request,
+    status: number,
+    body: object,
+    headers = {},
+  ) => {
+    const { http, clients } = createCodecs(system, market, { id: 1, port: 0 });
+    const reply = http.catalog.readReply(http.catalog.writeRequest(request).call, {
+      status,
+      headers,
+      body: JSON.stringify(body),
+    });
+    if (reply.kind === "unreadable") return reply.problem;
+    return JSON.parse(clients.writePlainReply(clients.writeRequest(request).call, reply).body);
+  };
+  const books = [{ title: "My book", id: 99, topic: "ds", cost: 1, stock: 2 }];
+  const lookUp = { kind: "look-up", name: "99" } as const;
+  assert.deepEqual(passOn("pygmy", lookUp, 200, { books, error: null }), { books });
+  assert.match(passOn("pygmy", lookUp, 200, { books }, { "bazaar-extras": '{"kind":"done"}' }), /header/);
+  const trade = { kind: "trade", wish: { name: "FishCo", side: "buy", quantity: 1 } } as const;
+  assert.deepEqual(passOn("flask", trade, 404, { message: "Too few" }), { order_no: -1, message: "Too few" });
+});

@@ -16,7 +16,7 @@ import { toystore } from "./toystore.ts";
 
 export const wires: Readonly<Record<DialectName, Wire>> = { asterix, toystore, pygmy, flask };
 
-/** An item with all its fields, for where no document has a form. */
+/** An item with all its fields, used where no document specifies a format. */
 export const wholeItem = {
   name: "{name}",
   topic: "{topic?}",

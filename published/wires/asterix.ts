@@ -49,9 +49,10 @@ const [returnsTuple, returnsValue] = [returning(true), returning(false)];
 
 const catalogMethods = [
   returnsTuple("look-up", "lookup", { stock_name: "{name}" }, lookUpResults),
-  returnsTuple("update", "update", { stock_name: "{name}", change_in_quantity: "{tradedDelta}" }, [
+  returnsTuple("update", "update", { stock_name: "{name}", change_in_quantity: "{unitsTraded}" }, [
     ["done", 200, "success"],
     ["item-not-found", 400, "Stock name not found"],
+    // The authors' tests expect 500 for a malformed update.
     ["error", 500, "{message}"],
     // Only Bazaar's API asks for this check.
     ["insufficient-stock", 409, "The stock would leave its limits."],

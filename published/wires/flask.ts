@@ -51,14 +51,17 @@ export const flask: Wire = {
       ["traded", 200, { message: "order had been trade successfully!" }],
       ["insufficient-stock", 404, { message: "Trade failed!" }],
       ["item-not-found", 404, { message: "Stock not found!" }],
+      ["error", "{status}", { message: "{message}" }],
     ]),
   ],
   order: [
     query,
     get("trade", "/trade?stock_name={name}&trade_type={spelledSide}&quantity={quantity}", [
+      // The document reports a catalog's unexpected status as a text, which its program sends with the status 200.
+      ["error", "{status}", "Error {status}: {message}"],
       ...tradeReplies,
-      // The document reports a catalog's unexpected status as a text.
       ["error", 200, "{message}"],
+      ["error", 500, "{message}"],
     ]),
     sync,
     get("ping", "/ping", [["done", 200, { "alive order server": "{ownId}", port: "{ownPort}" }]]),

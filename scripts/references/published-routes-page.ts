@@ -40,7 +40,7 @@ const shownPlaceholders: Readonly<Record<string, string>> = {
   Side: '"<Buy or Sell>"',
   spelledSide: '"<Buy or Sell>"',
   after: "<last number>",
-  tradedDelta: "<delta>",
+  unitsTraded: "<delta>",
   priceMinor: "<cents>",
   ms: "<Unix milliseconds>",
   portOrId: "<port>",

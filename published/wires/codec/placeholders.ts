@@ -38,7 +38,7 @@ const number = (field: string): Placeholder => ({
   read: (value) => found(field, toNumber(value)),
 });
 
-/** Python's integers have no limit, and the authors' tests order more units than a float can count. No stock has as many. */
+/** Python's integers have no limit, so a larger quantity is read as the largest safe integer, which no stock reaches. */
 const quantity: Placeholder = {
   write: (fields) => fields.quantity,
   read: (value) => {
@@ -115,12 +115,15 @@ export const placeholders: Readonly<Record<string, Placeholder>> = {
   delta: number("delta"),
   "delta?": optional(number("delta")),
   /** In Asterix's `update`, every change of the stock counts as traded. */
-  tradedDelta: {
+  unitsTraded: {
     write: ({ delta }) => delta,
-    read: (value) => (typeof value === "number" ? { delta: value, traded: Math.abs(value) } : undefined),
+    read: (value) => {
+      const delta = toNumber(value);
+      return delta === undefined ? undefined : { delta, traded: Math.abs(delta) };
+    },
   },
   ms: number("ms"),
-  /** The reply's status, which counts for more than its copy in the body. */
+  /** The reply's status. A reader takes it from HTTP, and ignores its copy in the body. */
   status: unread(({ status }) => status),
   message: text("message"),
   price,
@@ -149,8 +152,9 @@ export const placeholders: Readonly<Record<string, Placeholder>> = {
   book,
   /** After a title, it gives the market's name of the book, however the other tier spells that. */
   bookId: {
-    write: book.write,
-    read: (value, { items }) => found("name", items.find(String(toNumber(value) ?? 0))?.name) ?? {},
+    write: ({ id, name }, { items }) => id ?? items.find(String(name))?.id ?? 0,
+    read: (value, { items }) =>
+      found("name", items.find(String(toNumber(value) ?? 0))?.name) ?? { id: toNumber(value) || undefined },
   },
   /** Pygmy's two servers of a tier count from 0. */
   index: {

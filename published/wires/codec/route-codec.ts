@@ -41,6 +41,8 @@ export interface ReceivedReply {
 
 export const noAnswerMessage = "A server that this request needs did not answer.";
 
+const wrongExtras: Unreadable = { kind: "unreadable", problem: `the header ${extrasHeader} is wrong` };
+
 export const flatten = (message: Fields): Fields =>
   Object.assign({}, message, message.wish, message.order, message.item, message.change);
 
@@ -126,9 +128,12 @@ export class RouteCodec {
     const all = [...call.route.replies, ...this.#commonReplies];
     // A refusal that was sent with the status 200 by mistake must not pass for a success in other words.
     const isRefusal = ([, other, template]: RouteReply): boolean =>
-      other !== 200 && isObject(template) && match(template, value, this.#context) !== undefined;
-    if (status === 200 && isObject(value) && ("error" in value || all.some(isRefusal)))
-      return { kind: "unreadable", problem: "the body is a refusal, but the status is 200" };
+      typeof other === "number" &&
+      other !== 200 &&
+      isObject(template) &&
+      match(template, value, this.#context) !== undefined;
+    if (status === 200 && isObject(value) && (value.error || all.some(isRefusal)))
+      return { kind: "unreadable", problem: "a refusal must not have the status 200" };
     const listed = all.filter((one) => one[1] === status);
     // If the status says it all, another author's tier may word its reply differently. A 404 that is not JSON only says
     // that the route is missing, and a 500 can mean anything.
@@ -138,7 +143,8 @@ export class RouteCodec {
     let first: Unreadable | undefined;
     for (const one of [...listed, ...all.filter((one) => status >= 400 && one[1] === "{status}")]) {
       const reply = this.#readAs(one, isAnyWording && !carriesData(one), call, received);
-      if (reply.kind !== "unreadable") return reply;
+      if (reply.kind !== "unreadable")
+        return all.some(([meaning]) => meaningsOf(reply).includes(meaning)) ? reply : wrongExtras;
       if (listed.includes(one)) first ??= reply;
     }
     return (
@@ -164,7 +170,7 @@ export class RouteCodec {
     const key = String(issue?.path?.at(-1)?.key);
     const isWrong = (fields: Fields): boolean => key in fields && fields[key] === issue?.input;
     const mismatch = findMismatch(template, value, this.#context, isWrong);
-    if (mismatch === undefined) return { kind: "unreadable", problem: `the header ${extrasHeader} is wrong` };
+    if (mismatch === undefined) return wrongExtras;
     return { kind: "unreadable", problem: describeMismatch(mismatch, issue?.message), path: mismatch.path };
   }
 }
