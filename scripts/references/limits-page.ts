@@ -25,6 +25,7 @@ import { importRules } from "../../src/features/imports/rules.ts";
 import { eventsOfKindMax } from "../../src/features/orders/amendments.ts";
 import { waitingListLimits } from "../../src/features/waiting-lists/tables.ts";
 import { saleLimits } from "../../src/features/waiting-room/tables.ts";
+import { concurrencyMax } from "../../src/features/webhooks/limits.ts";
 import { webhookRules } from "../../src/features/webhooks/tables.ts";
 import { restockedItemsMax } from "../../src/market/definition/definition-validation.ts";
 import { metadataLimits } from "../../src/market/values/metadata.ts";
@@ -67,6 +68,7 @@ const limitsByTopic: Readonly<Record<string, readonly Limit[]>> = {
     ["locations, including `default`", requestLimits.locationsMax, 422],
     ["keys that are not revoked", apiKeysMax, 409],
     ["webhooks", webhookRules.of(marketAtLatestRules).webhooksMax, 409],
+    ["requests in flight to one webhook", concurrencyMax, 400],
     ["order replicas", orderReplicasMax, "`member add` fails"],
   ],
   "Orders and holds": [

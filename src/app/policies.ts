@@ -164,6 +164,7 @@ export const policies = {
     "resume-webhook": [],
     "move-webhook": [],
     "rotate-webhook": [],
+    "resolve-delivery": [],
     "report-webhooks": [],
 
     // The market's core commands, which belong to no feature.

@@ -643,23 +643,35 @@ export interface components {
             readonly id: number;
             readonly url: string;
             /**
-             * @description `failing`: the last attempt failed, and is repeated. `failed`: nothing is sent until `resume`. Both come with `error` and `failingSince`.
+             * @description `failing`: a change has failed, and is retried. `failed`: nothing is sent until `resume`. Both come with `error` and `failingSince`.
              * @enum {string}
              */
             readonly status: "active" | "failing" | "failed";
-            /** @description The receiver has every change up to this position. */
+            /** @description The receiver has every change up to this position that it wants, unless it was skipped. */
             readonly delivered: number;
             /** Format: date-time */
             readonly addedAt: string;
+            /** @description Only these events are sent, and `customer.erased`. Default: all. */
+            readonly types?: readonly string[];
+            /** @description These events are never sent. */
+            readonly excludeTypes?: readonly string[];
+            /** @description The requests that may be in flight. Only a hold and its order then stay in sequence, and so do all changes that belong to neither. Default: one by one, in the order of the feed. */
+            readonly concurrency?: number;
             readonly error?: string;
             /** Format: date-time */
             readonly failingSince?: string;
+            /** @description The changes whose last attempt has failed, oldest first. */
+            readonly failing?: readonly components["schemas"]["FailingChange"][];
+            /** @description With `failing`: these changes, and the others that later ones have passed. At 1,000, the webhook waits. */
+            readonly pending?: number;
+            /** @description In the list: the age of the oldest change that has not been delivered. With `concurrency`, those in `pending` do not count. */
+            readonly behindSeconds?: number;
             /**
              * Format: date-time
              * @description Until then, deliveries are also signed with the previous secret.
              */
             readonly overlapEndsAt?: string;
-            /** @description After a removal: the number of changes after `delivered`. The feed keeps them. */
+            /** @description After a removal: the number of undelivered changes. The feed keeps them. */
             readonly dropped?: number;
             /** @description More than `dropped` may be undelivered. */
             readonly countIncomplete?: boolean;
@@ -1636,6 +1648,17 @@ export interface components {
             readonly quantity: number;
             /** @description The lowest acceptable price per unit. */
             readonly minPriceMinor?: number;
+        };
+        readonly FailingChange: {
+            /** @description The change's id. */
+            readonly change: string;
+            /** @description The receiver's last status, such as `status 500`, or why it gave none. */
+            readonly error: string;
+            /**
+             * Format: date-time
+             * @description When the first attempt failed.
+             */
+            readonly since: string;
         };
         readonly FileProblem: {
             readonly problem: string;

@@ -656,8 +656,9 @@ export class BazaarClient {
    * Add a webhook, which sends every further change to a URL (docs/webhooks.md). The `secret` that signs its requests
    * is returned only by this call. All calls about webhooks require the scope `admin`.
    */
-  async addWebhook(url: string, key = this.#api.newKey()): Promise<T.WebhookResult> {
-    return await this.#api.change("POST", "/webhooks", { url }, key, reply.changedWebhook);
+  async addWebhook(webhook: string | T.NewWebhook, key = this.#api.newKey()): Promise<T.WebhookResult> {
+    const body = typeof webhook === "string" ? { url: webhook } : webhook;
+    return await this.#api.change("POST", "/webhooks", body, key, reply.changedWebhook);
   }
 
   /** Change a webhook's URL. It keeps its secret and its undelivered changes. */
@@ -672,6 +673,16 @@ export class BazaarClient {
   /** Make a webhook retry delivery now, beginning with the first change that its receiver has not acknowledged. */
   async resumeWebhook(id: number, key = this.#api.newKey()): Promise<T.WebhookResult> {
     return await this.#api.change("POST", `/webhooks/${id}/resume`, undefined, key, reply.changedWebhook);
+  }
+
+  /** Send one of a webhook's `failing` changes again now. */
+  async retryDelivery(id: number, change: string, key = this.#api.newKey()): Promise<T.WebhookResult> {
+    return await this.#api.change("POST", `/webhooks/${id}/retry`, { change }, key, reply.changedWebhook);
+  }
+
+  /** Give up one of a webhook's `failing` changes, so that those behind it are sent. */
+  async skipDelivery(id: number, change: string, key = this.#api.newKey()): Promise<T.WebhookResult> {
+    return await this.#api.change("POST", `/webhooks/${id}/skip`, { change }, key, reply.changedWebhook);
   }
 
   /**

@@ -338,7 +338,22 @@ export function parseHold(value: unknown) {
   };
 }
 
+export function parseFailingChange(value: unknown) {
+  const from = f.fields(value, "FailingChange");
+  return {
+    change: f.text(from, "change"),
+    error: f.text(from, "error"),
+    since: f.text(from, "since"),
+  };
+}
+
 export const optionalOfWebhook = {
+  types: f.each(f.text),
+  excludeTypes: f.each(f.text),
+  concurrency: f.integer,
+  failing: f.each(f.nested(parseFailingChange)),
+  pending: f.integer,
+  behindSeconds: f.integer,
   overlapEndsAt: f.text,
   dropped: f.integer,
   countIncomplete: f.flag,
@@ -1515,6 +1530,7 @@ export const refusalDetails = {
   "too-many-holds": { parsers: {}, required: [] },
   "import-in-progress": { parsers: {}, required: [] },
   "import-dropped": { parsers: {}, required: [] },
+  "change-not-failing": { parsers: {}, required: [] },
   "too-many-webhooks": { parsers: {}, required: [] },
   "webhook-not-found": { parsers: {}, required: [] },
   "key-not-found": { parsers: {}, required: [] },

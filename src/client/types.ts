@@ -354,9 +354,12 @@ export type ReturnWish = Api["NewReturn"] & DryRun;
 /** The result of a return: the `order` after the return, or a refusal. */
 export type ReturnResult = ({ readonly kind: "returned"; readonly order: Order } | Refused) & Concluded;
 
+export type NewWebhook = Pick<Api["Webhook"], "url" | "types" | "excludeTypes" | "concurrency">;
+
 export interface Webhook
   extends Pick<ParsedReply<Api["Webhook"]>, "id" | "url" | "delivered" | "error">,
-    Pick<Api["Webhook"], "dropped" | "countIncomplete"> {
+    Pick<Api["Webhook"], "dropped" | "countIncomplete" | "behindSeconds" | "failing" | "pending">,
+    Omit<NewWebhook, "url"> {
   /** The state of the webhook's deliveries: `active`, `failing` or `failed`. */
   readonly status: string;
   /** The signing secret. It appears only in the results of `addWebhook` and `rotateWebhook`. */

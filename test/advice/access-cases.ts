@@ -64,6 +64,13 @@ export const accessCases: Cases = {
   "not-found on office": "Takes an installation without the page's files.",
   "internal on import": "Takes a programming error.",
   "webhook-not-found": { market: {}, steps: wrongParameter(999, /`(GET \S+)`/) },
+  "change-not-failing": {
+    market: {},
+    async steps(a) {
+      const [webhook] = await a.ok(await a.refused(/`(GET \S+)`/, { change: "1-order-placed-0" }));
+      await a.retry({ change: webhook.failing[0].change });
+    },
+  },
   "too-many-webhooks": {
     market: {},
     steps: unblocked(addAsMany(20), /Remove one/, (a) => a.ok("DELETE /webhooks/:id")),

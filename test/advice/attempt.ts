@@ -1,6 +1,7 @@
 /** A valid request to one route, with items and orders of its own. A case spoils it, and then repairs it as it is told. */
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
+import { eventually } from "../../lab/harness/wait.ts";
 import { localTokenHeaders } from "../../src/api/routes/access/access.test-support.ts";
 import type { World } from "../../src/processes/frontend/testing/fake-world.test-support.ts";
 
@@ -30,6 +31,7 @@ export class Attempt {
   /** The idempotency key. It changes only if a message says that it must. */
   key: string = randomUUID();
   wasRefused = false;
+  failingChange: string | undefined;
 
   constructor(world: World, route: string, reason: string) {
     this.world = world;
@@ -137,7 +139,17 @@ export class Attempt {
     if (route.includes("/waiting-list/:")) await create("POST /waiting-list", { name, customer: name });
     if (route.includes("/keys/")) await create("POST /keys", { name, scopes: ["read"] });
     if (route.includes("/webhooks/")) await create("POST /webhooks", { url: `${this.world.url}/hook` });
+    if (/webhooks.*(retry|skip)/.test(route)) await this.#awaitFailingChange();
     this.body = this.validBody();
+  }
+
+  /** The webhook's URL is no route of the market, so every delivery gets 404. */
+  async #awaitFailingChange(): Promise<void> {
+    await this.editItem({ priceMinor: 101 });
+    await eventually("a failing change", async () => {
+      this.failingChange = (await this.ok("GET /webhooks")).at(-1).failing?.[0].change;
+      return this.failingChange !== undefined;
+    });
   }
 
   validBody(): Body {
@@ -174,6 +186,7 @@ function validBodies(attempt: Attempt): readonly (readonly [routes: RegExp, body
     [/PATCH .waiting-list/, { paused: false }],
     [/PATCH .access/, { hideSalesFigures: false }],
     [/POST .keys$/, { name, scopes: ["read"] }],
+    [/webhooks.*(retry|skip)/, { change: attempt.failingChange }],
     [/(POST|PATCH) .webhooks(.:id)?$/, { url: `${world.url}/${name}` }],
   ];
 }

@@ -279,6 +279,7 @@ export const commandGenerators: { readonly [Kind in Command["kind"]]: CommandGen
   "remove-webhook": unrelatedSkipReason,
   "resume-webhook": unrelatedSkipReason,
   "move-webhook": unrelatedSkipReason,
+  "resolve-delivery": unrelatedSkipReason,
   "rotate-webhook": unrelatedSkipReason,
   "report-webhooks": unrelatedSkipReason,
 };

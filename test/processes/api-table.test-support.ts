@@ -307,6 +307,12 @@ export function buildApiTestTable(definition: MarketDefinition, isStandalone = f
     rowBuilderFor("GET /webhooks")("all webhooks", "/webhooks", expectData([])),
     rowBuilderFor("DELETE /webhooks/{id}")("a missing webhook", "/webhooks/7", noWebhook),
     rowBuilderFor("POST /webhooks/{id}/resume")("a missing webhook", "/webhooks/7/resume", noWebhook),
+    rowBuilderFor("POST /webhooks/{id}/retry")("a missing webhook", "/webhooks/7/retry", noWebhook, {
+      body: { change: "8-order-placed-0" },
+    }),
+    rowBuilderFor("POST /webhooks/{id}/skip")("a missing webhook", "/webhooks/7/skip", noWebhook, {
+      body: { change: "8-order-placed-0" },
+    }),
     rowBuilderFor("POST /webhooks/{id}/rotate")("a missing webhook", "/webhooks/7/rotate", noWebhook),
   ];
 

@@ -7,7 +7,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { test } from "node:test";
-import { startWorldForTest } from "../../processes/frontend/testing/fake-world.test-support.ts";
+import { startWorldForTest, until } from "../../processes/frontend/testing/fake-world.test-support.ts";
 import { ReplyChecker } from "../../processes/frontend/testing/reply-checker.test-support.ts";
 import { localTokenHeaders } from "../routes/access/access.test-support.ts";
 
@@ -15,7 +15,7 @@ const checker = new ReplyChecker("stocks");
 
 test("every route has a successful reply that matches its OpenAPI description", async (t) => {
   const world = await startWorldForTest(t, { catalogs: 1, allowsPrivateWebhooks: true });
-  const receiver = createServer((_, response) => response.end()).listen(0, "127.0.0.1");
+  const receiver = createServer((_, response) => response.writeHead(500).end()).listen(0, "127.0.0.1");
   t.after(() => receiver.close());
   await once(receiver, "listening");
 
@@ -119,7 +119,13 @@ test("every route has a successful reply that matches its OpenAPI description", 
 
   const webhook = await call("POST /webhooks", {
     url: `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/`,
+    ...{ types: ["location.added"], excludeTypes: ["customer.erased"], concurrency: 4 },
   });
+  await call("POST /locations", { name: "refused" });
+  await until("a failing change", () => world.market.webhooks[0]?.failure !== undefined);
+  const change = world.market.webhooks[0]?.progress?.pending[0]?.id;
+  await call(`POST /webhooks/${webhook.id}/retry`, { change });
+  await call(`POST /webhooks/${webhook.id}/skip`, { change });
   await call(`POST /webhooks/${webhook.id}/rotate`, {});
   await call(`POST /webhooks/${webhook.id}/resume`);
   await call(`PATCH /webhooks/${webhook.id}`, { url: `${webhook.url}moved` });

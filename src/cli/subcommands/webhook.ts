@@ -1,22 +1,19 @@
-/** `webhook`: adds, lists, moves, removes and resumes webhooks, and rotates their secrets, over the API. */
+/** `webhook`: manages webhooks, their secrets and their failing changes, over the API. */
 
+import type { components } from "../../client/api.generated.ts";
 import type { webhookSubcommands } from "../../features/webhooks/subcommands.ts";
 import { type ExitCode, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
 import type { FlagValues } from "../../lib/command-line/flags.ts";
 import { requestJsonAsOperator } from "../../processes/supervisor/control/running-market.ts";
 import { alignColumns } from "../output/columns.ts";
 
-interface Webhook {
-  readonly id: number;
-  readonly url: string;
-  readonly status: string;
-  readonly delivered: number;
-  readonly dropped?: number;
-  readonly countIncomplete?: boolean;
-  readonly error?: string;
-  readonly secret?: string;
-  readonly overlapEndsAt?: string;
-}
+type Webhook = components["schemas"]["Webhook"] & { readonly secret?: string };
+type Flags = FlagValues<typeof webhookSubcommands.webhook.flags>;
+
+/** The action to which each flag applies. */
+const actionOfFlag = { overlap: "rotate", types: "add", "exclude-types": "add", concurrency: "add" } as const;
+/** `--json` has the others. */
+const listedFailuresMax = 10;
 
 interface WebhookRequest {
   readonly method: "GET" | "POST" | "PATCH" | "DELETE";
@@ -27,11 +24,18 @@ interface WebhookRequest {
 }
 
 const usage =
-  "Usage: `webhook add URL`, `webhook list`, `webhook move ID URL`, `webhook remove ID`, `webhook resume ID` or `webhook rotate ID [--overlap SECONDS]`.";
+  "Usage: `webhook add URL`, `webhook list`, `webhook move ID URL`, `webhook remove ID`, `webhook resume ID`, `webhook retry ID CHANGE`, `webhook skip ID CHANGE` or `webhook rotate ID [--overlap SECONDS]`.";
+
+function describeEvents({ types, excludeTypes = [], concurrency }: Webhook): string {
+  const wanted =
+    types && [...new Set([...types, "customer.erased"])].filter((type) => !excludeTypes.includes(type));
+  const all = `every change${excludeTypes.length > 0 ? ` but ${excludeTypes.join(", ")}` : ""}`;
+  return `${wanted === undefined ? all : wanted.join(", ") || "nothing"}${concurrency ? ` (${concurrency} at a time)` : ""}`;
+}
 
 function formatAddedWebhook(data: unknown): string {
   const { id, url, secret } = data as Webhook;
-  return `webhook ${id} gets every change from now on: ${url}\nsecret (not shown again): ${secret}\n`;
+  return `webhook ${id} gets ${describeEvents(data as Webhook)} from now on: ${url}\nsecret (not shown again): ${secret}\n`;
 }
 
 function formatRotatedSecret(data: unknown): string {
@@ -39,16 +43,33 @@ function formatRotatedSecret(data: unknown): string {
   return `webhook ${id} has a new secret; the previous one also signs until ${overlapEndsAt}\nsecret (not shown again): ${secret}\n`;
 }
 
+const whenContinuing = ({ id, status }: Webhook): string =>
+  status === "failed" ? `after \`webhook resume ${id}\`` : "now";
+
 function formatMovedWebhook(data: unknown): string {
-  const { id, url, status } = data as Webhook;
-  const when = status === "active" ? "now" : `after \`webhook resume ${id}\``;
-  return `webhook ${id} continues ${when}, with the same secret: ${url}\n`;
+  const { id, url } = data as Webhook;
+  return `webhook ${id} continues ${whenContinuing(data as Webhook)}, with the same secret: ${url}\n`;
 }
 
 function formatRemovedWebhook(data: unknown): string {
   const { id, delivered, dropped, countIncomplete } = data as Webhook;
   const loss = `undelivered changes: ${dropped}${countIncomplete ? " or more" : ""}; GET /changes?after=${delivered} still lists them\n`;
   return `webhook ${id} is removed\n${dropped || countIncomplete ? loss : ""}`;
+}
+
+/** Says how far a webhook is behind, and which of its changes fail. */
+function formatProgress(webhook: Webhook): string {
+  const { id, behindSeconds, failing = [], pending = 0 } = webhook;
+  const lag = behindSeconds === undefined ? "" : `, and is ${behindSeconds} s behind`;
+  const lines = failing
+    .slice(0, listedFailuresMax)
+    .map(({ change, error, since }) => `${change} fails since ${since}: ${error}`);
+  if (failing.length > lines.length)
+    lines.push(`${failing.length - lines.length} more fail; --json lists all`);
+  if (pending > failing.length)
+    lines.push(`changes that wait behind them, or are in flight: ${pending - failing.length}`);
+  if (failing.length > 0) lines.push(`run \`webhook retry ${id} CHANGE\` or \`webhook skip ${id} CHANGE\``);
+  return `${[`webhook ${id} gets ${describeEvents(webhook)}${lag}`, ...lines].join("\n  ")}\n`;
 }
 
 function formatWebhookTable(data: unknown): string {
@@ -59,37 +80,66 @@ function formatWebhookTable(data: unknown): string {
     status,
     error === undefined ? url : `${url}  (${error})`,
   ]);
-  return `${alignColumns([["ID", "STATUS", "URL"], ...rows], [10, 8])}\n`;
+  return `${alignColumns([["ID", "STATUS", "URL"], ...rows], [10, 8])}\n\n${webhooks.map(formatProgress).join("")}`;
+}
+
+function buildAddRequest(
+  url: string,
+  { types, "exclude-types": excluded, concurrency }: Flags,
+): WebhookRequest {
+  const split = (list: string | undefined): readonly string[] | undefined =>
+    list?.split(",").map((type) => type.trim());
+  const body = { url, types: split(types), excludeTypes: split(excluded), concurrency };
+  return { method: "POST", path: "webhooks", body, text: formatAddedWebhook };
 }
 
 function buildWebhookRequest(
-  [action, operand, url]: readonly string[],
-  overlapSeconds: number | undefined,
+  [action = "", operand, second]: readonly string[],
+  flags: Flags,
 ): WebhookRequest {
-  if (action !== "rotate" && overlapSeconds !== undefined)
-    throw usageFailure("--overlap applies only to `webhook rotate`.");
+  for (const [flag, own] of Object.entries(actionOfFlag))
+    if (action !== own && Reflect.get(flags, flag) !== undefined)
+      throw usageFailure(`--${flag} applies only to \`webhook ${own}\`.`);
   if (action === "list" && operand === undefined)
     return { method: "GET", path: "webhooks", text: formatWebhookTable };
-  if (operand === undefined || (action === "move") !== (url !== undefined)) throw usageFailure(usage);
-  if (action === "add")
-    return { method: "POST", path: "webhooks", body: { url: operand }, text: formatAddedWebhook };
+  if (operand === undefined || ["move", "retry", "skip"].includes(action) !== (second !== undefined))
+    throw usageFailure(usage);
+  if (action === "add") return buildAddRequest(operand, flags);
   if (!/^\d+$/.test(operand))
     throw usageFailure("The ID of a webhook must be a number. `webhook list` shows the IDs.", usage);
   const path = `webhooks/${operand}`;
-  if (action === "remove") return { method: "DELETE", path, text: formatRemovedWebhook };
-  if (action === "move") return { method: "PATCH", path, body: { url }, text: formatMovedWebhook };
-  if (action === "rotate")
-    return { method: "POST", path: `${path}/rotate`, body: { overlapSeconds }, text: formatRotatedSecret };
-  if (action === "resume")
-    return { method: "POST", path: `${path}/resume`, text: () => `webhook ${operand} is tried again now\n` };
-  throw usageFailure(usage);
+  const post = (body: object, text: WebhookRequest["text"]): WebhookRequest => ({
+    method: "POST",
+    path: `${path}/${action}`,
+    body,
+    text,
+  });
+  switch (action) {
+    case "remove":
+      return { method: "DELETE", path, text: formatRemovedWebhook };
+    case "move":
+      return { method: "PATCH", path, body: { url: second }, text: formatMovedWebhook };
+    case "rotate":
+      return post({ overlapSeconds: flags.overlap }, formatRotatedSecret);
+    case "resume":
+      return post({}, () => `webhook ${operand} is tried again now\n`);
+    case "retry":
+      return post(
+        { change: second },
+        (data) => `${second} is sent again ${whenContinuing(data as Webhook)}\n`,
+      );
+    case "skip":
+      return post(
+        { change: second },
+        () => `webhook ${operand} skips ${second}; GET /changes still lists it\n`,
+      );
+    default:
+      throw usageFailure(usage);
+  }
 }
 
-export async function run(
-  flags: FlagValues<typeof webhookSubcommands.webhook.flags>,
-  operands: readonly string[],
-): Promise<ExitCode> {
-  const { text, ...request } = buildWebhookRequest(operands, flags.overlap);
+export async function run(flags: Flags, operands: readonly string[]): Promise<ExitCode> {
+  const { text, ...request } = buildWebhookRequest(operands, flags);
   const data = await requestJsonAsOperator(flags.data, request);
   process.stdout.write(flags.json ? `${JSON.stringify(data)}\n` : text(data));
   return exitCodes.ok;

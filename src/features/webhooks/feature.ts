@@ -3,7 +3,7 @@
  * that any front-end can continue the deliveries.
  */
 
-import { checked, list, varint } from "../../lib/codec.ts";
+import { checked, choice, list, optional, varint } from "../../lib/codec.ts";
 import type { Position } from "../../lib/units.ts";
 import { type AnyCommand, affectsNoItems, command, loadsNothing } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
@@ -12,15 +12,18 @@ import { type Market, rowsOf } from "../../market/state/market.ts";
 import { refusal, reply } from "../../market/state/reply.ts";
 import { putRow, removeRows } from "../../market/state/transaction.ts";
 import { singleItemWork } from "../../market/values/work.ts";
-import { accessSince, allocationsSince, journalSince } from "../../market/versions.ts";
+import { accessSince, allocationsSince, connectorsSince, journalSince } from "../../market/versions.ts";
 import { webhookEvents } from "./events.ts";
+import { intervene, retryAll } from "./interventions.ts";
 import { secretOverlapSeconds } from "./overlap.ts";
+import { changeId, progressOf } from "./progress.ts";
 import { expireWebhookClaims, recordReport, webhookReport } from "./reports.ts";
 import { webhookSettings } from "./settings.ts";
 import { webhookSubcommands } from "./subcommands.ts";
 import {
   currentSecretPosition,
   stoppedByRestoreError,
+  webhookOptions,
   webhookRow,
   webhookRules,
   webhooksTable,
@@ -50,18 +53,20 @@ const addCommand = command({
   kind: "add-webhook",
   code: 30,
   from: "client",
+  since: ({ options }) => (options === undefined ? journalSince : connectorsSince),
   body: { url: webhookUrl },
+  later: { code: 70, body: { options: optional(1, webhookOptions) } },
   replies: [webhookReply("webhook-added", 40)],
   refusals: [refusal("too-many-webhooks", 40, {})],
-  decide(transaction, { url }) {
+  decide(transaction, { url, options }) {
     const { market, at } = transaction;
     if (rowsOf(market, webhooksTable).size >= webhookRules.of(market).webhooksMax)
       return { reason: "too-many-webhooks" } as const;
-    const webhook = { id: market.position, url, at, delivered: market.position };
+    const webhook = { id: market.position, url, at, delivered: market.position, ...(options && { options }) };
     putRow(transaction, webhooksTable, webhook);
     return { kind: "webhook-added", webhook } as const;
   },
-  describe: ({ url }) => `add webhook ${url}`,
+  describe: ({ url, options }) => `add webhook ${url}${options ? ` with ${JSON.stringify(options)}` : ""}`,
 });
 
 const changeCommandDefaults = {
@@ -93,17 +98,36 @@ const resumeCommand = command({
   decide(transaction, { webhook: id }) {
     const found = rowsOf(transaction.market, webhooksTable).get(id);
     if (found === undefined) return { reason: "webhook-not-found" } as const;
-    const { failure: _, ...webhook } = found;
+    const { failure: _, ...resumed } = found;
+    const webhook = retryAll(resumed, transaction.market);
     putRow(transaction, webhooksTable, webhook);
     return { kind: "webhook-changed", webhook } as const;
   },
   describe: ({ webhook }) => `resume webhook ${webhook}`,
 });
 
-/**
- * Changes a webhook's URL. The new receiver gets every change after `delivered`, signed with the same secret. The old
- * receiver's failure is cleared, but a restore's pause is not: the original market may still be delivering.
- */
+/** Retries one failing change at once, or gives it up. */
+const interveneCommand = command({
+  ...changeCommandDefaults,
+  since: connectorsSince,
+  kind: "resolve-delivery",
+  code: 71,
+  body: { ...changeCommandDefaults.body, change: changeId, action: choice(["retry", "skip"]) },
+  refusals: [...changeCommandDefaults.refusals, refusal("change-not-failing", 70, {})],
+  decide(transaction, { webhook: id, change, action }) {
+    const found = rowsOf(transaction.market, webhooksTable).get(id);
+    if (found === undefined) return { reason: "webhook-not-found" } as const;
+    if (!progressOf(found).pending.some((one) => one.id === change && one.failure !== undefined))
+      return { reason: "change-not-failing" } as const;
+    const webhook = intervene(found, action, transaction.market.position, change);
+    putRow(transaction, webhooksTable, webhook);
+    return { kind: "webhook-changed", webhook } as const;
+  },
+  describe: ({ webhook, change, action }) =>
+    `${action} change ${JSON.stringify(change)} of webhook ${webhook}`,
+});
+
+/** Changes a webhook's URL. The new receiver gets every change that is not settled, signed with the same secret. */
 const moveCommand = command({
   ...changeCommandDefaults,
   since: allocationsSince,
@@ -113,8 +137,7 @@ const moveCommand = command({
   decide(transaction, { webhook: id, url }) {
     const found = rowsOf(transaction.market, webhooksTable).get(id);
     if (found === undefined) return { reason: "webhook-not-found" } as const;
-    const { failure, ...resumed } = found;
-    const webhook = { ...(failure?.error === stoppedByRestoreError ? found : resumed), url };
+    const webhook = { ...retryAll(found, transaction.market), url };
     putRow(transaction, webhooksTable, webhook);
     return { kind: "webhook-changed", webhook } as const;
   },
@@ -157,7 +180,10 @@ const reportCommand = command({
   ...commandDefaults,
   kind: "report-webhooks",
   code: 33,
-  since: ({ reports }) => (reports.some(({ url }) => url !== undefined) ? allocationsSince : journalSince),
+  since({ reports }) {
+    if (reports.some(({ progress }) => progress !== undefined)) return connectorsSince;
+    return reports.some(({ url }) => url !== undefined) ? allocationsSince : journalSince;
+  },
   from: "frontend",
   body: {
     /**
@@ -213,7 +239,15 @@ export const webhooks = {
   name: "webhooks",
   rules: webhookRules,
   tables: [webhooksTable],
-  commands: [addCommand, removeCommand, resumeCommand, reportCommand, rotateCommand, moveCommand],
+  commands: [
+    addCommand,
+    removeCommand,
+    resumeCommand,
+    reportCommand,
+    rotateCommand,
+    moveCommand,
+    interveneCommand,
+  ],
   queries: [webhooksQuery],
   subcommands: webhookSubcommands,
   settings: webhookSettings,

@@ -1,7 +1,7 @@
 /**
  * Records the front-ends' reports of webhook deliveries. A report also reserves the webhook for that front-end for a
  * while, so that usually only one front-end delivers to it. If two did, the receiver would get duplicates but miss
- * nothing, because each front-end continues in order from the last reported position.
+ * nothing, because each front-end continues from the last reported progress.
  */
 import type { CodecValue } from "../../lib/codec.ts";
 import { flag, optional, record, varint } from "../../lib/codec.ts";
@@ -11,6 +11,7 @@ import { rowsOf } from "../../market/state/market.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
 import { putRow } from "../../market/state/transaction.ts";
 import { text } from "../../market/values/field-codecs.ts";
+import { mergeProgress, progressOf, progressReport, withProgress } from "./progress.ts";
 import type { WebhookRow } from "./tables.ts";
 import { webhookRules, webhooksTable, webhookUrl } from "./tables.ts";
 
@@ -31,6 +32,8 @@ export const webhookReport = record("a report on a webhook", {
   accepted: flag(8),
   /** Where the front-end delivers to. Absent under rules in which webhooks cannot move. */
   url: optional(16, webhookUrl),
+  /** Absent in a claim, and under rules that store only `delivered`. */
+  progress: optional(32, progressReport),
 });
 export type WebhookReport = CodecValue<typeof webhookReport>;
 
@@ -49,25 +52,35 @@ function applyReport(
   { market, at }: Transaction,
   { claim: _, failure: before, ...row }: WebhookRow,
   frontend: number,
-  { delivered, accepted, error, isFinal, releases }: WebhookReport,
+  { delivered, accepted, error, isFinal, releases, progress }: WebhookReport,
 ): WebhookRow {
   const rules = webhookRules.of(market);
   // A successful delivery clears the previous failure.
   const earlier = accepted || delivered > row.delivered ? undefined : before;
   let failure = earlier;
-  if (error !== undefined) {
+  // An error from before the operator's last intervention must not stop the webhook again.
+  if (
+    error !== undefined &&
+    (progress === undefined || progress.intervention === progressOf(row).intervention)
+  ) {
     const since = earlier ?? { tick: market.ticks, at };
-    const isOver = market.ticks - since.tick >= rules.webhookRetryTicks;
+    const isOver =
+      row.options?.concurrency === undefined && market.ticks - since.tick >= rules.webhookRetryTicks;
     failure = { error, tick: since.tick, at: since.at, isFinal: isFinal || isOver };
   }
   const until = ticks(market.ticks + rules.webhookClaimTicks);
   const isClaimed = !releases && failure?.isFinal !== true;
-  return {
+  const reported = {
     ...row,
     delivered: position(Math.min(Math.max(row.delivered, delivered), market.position)),
     ...(isClaimed && { claim: { frontend, until } }),
     ...(failure !== undefined && { failure }),
   };
+  if (progress === undefined) return reported;
+  return withProgress(
+    reported,
+    mergeProgress(progressOf(reported), progress, { position: market.position, at }),
+  );
 }
 
 /**

@@ -1,13 +1,24 @@
 /** Declares the subcommand `webhook`. */
-import { integer } from "../../lib/command-line/flags.ts";
+import { integer, text } from "../../lib/command-line/flags.ts";
 import { data, json, type Subcommand } from "../../lib/command-line/subcommand.ts";
+import { concurrencyMax } from "./limits.ts";
 import { secretOverlapSeconds } from "./overlap.ts";
 
 export const webhookSubcommands = {
   webhook: {
-    summary: "send every change of the market to a URL, see docs/webhooks.md",
-    operands: ["add|list|move|remove|resume|rotate", "[URL|ID]", "[URL]"],
+    summary: "send the changes of the market to a URL, see docs/webhooks.md",
+    operands: ["add|list|move|remove|resume|retry|skip|rotate", "[URL|ID]", "[URL|CHANGE]"],
     flags: {
+      types: text(
+        "LIST",
+        "for `add`: send only these events, such as order.placed,order.cancelled, and customer.erased",
+      ),
+      "exclude-types": text("LIST", "for `add`: never send these events"),
+      concurrency: integer(
+        "N",
+        [1, concurrencyMax],
+        "for `add`: requests in flight; a refused change then delays only its own hold or order (default: one by one, in strict order)",
+      ),
       overlap: integer(
         "SECONDS",
         [0, secretOverlapSeconds.max],
@@ -20,6 +31,7 @@ export const webhookSubcommands = {
       "`add URL` prints the secret with which deliveries are signed. It is not shown again.",
       "`move ID URL` changes the address, and keeps the secret and the undelivered changes.",
       "`resume ID` continues after a failure, with the first change that the receiver lacks.",
+      "`retry ID CHANGE` sends a failing change again now, and `skip ID CHANGE` gives it up. `list` shows these changes.",
       "`rotate ID` prints a new secret. Give it to the receiver before the overlap ends.",
     ],
   },

@@ -1,11 +1,13 @@
 /** The table of webhooks, and its limits. */
 import type { CodecValue } from "../../lib/codec.ts";
-import { checked, flag, optional, record, string, varint } from "../../lib/codec.ts";
+import { checked, flag, list, optional, record, string, varint } from "../../lib/codec.ts";
 import type { Position, Ticks } from "../../lib/units.ts";
 import { defineRuleSet } from "../../market/rules.ts";
 import { table } from "../../market/tables/table.ts";
 import { commandPosition, text } from "../../market/values/field-codecs.ts";
-import { journalSince } from "../../market/versions.ts";
+import { connectorsSince, journalSince } from "../../market/versions.ts";
+import { concurrencyMax, eventTypesMax } from "./limits.ts";
+import { webhookProgress } from "./progress.ts";
 
 export const webhookRules = defineRuleSet(
   {
@@ -15,10 +17,12 @@ export const webhookRules = defineRuleSet(
      * ticks (about a second each).
      */
     webhookClaimTicks: 15,
-    /** How long a delivery is retried before the webhook is marked as failed. */
+    /** How long a delivery is retried before a webhook without concurrency is marked as failed. */
     webhookRetryTicks: 3 * 24 * 60 * 60,
+    /** Whether resuming or moving a webhook marks its failing changes for a retry, and outdates the errors of earlier reports. */
+    recordsWebhookInterventions: false,
   },
-  { [journalSince]: { webhooksMax: 20 } },
+  { [journalSince]: { webhooksMax: 20 }, [connectorsSince]: { recordsWebhookInterventions: true } },
 );
 
 /** Maximum length of a normalised webhook URL. */
@@ -28,19 +32,35 @@ export const webhookUrl = checked(string, (url) =>
   url.length > urlCharactersMax ? "a URL is too long" : undefined,
 );
 
+const eventTypes = list(text("an event type"), 1, eventTypesMax, "a number of event types");
+
+export const webhookOptions = record("a webhook's options", {
+  /** The events that the receiver wants, besides `customer.erased`. If absent, it wants all. */
+  types: optional(1, eventTypes),
+  excludeTypes: optional(2, eventTypes),
+  /** How many requests may be in flight. If absent, changes are delivered one by one, in the order of the feed. */
+  concurrency: optional(
+    4,
+    checked(varint(), (count) =>
+      count < 1 || count > concurrencyMax ? "a webhook's concurrency is out of range" : undefined,
+    ),
+  ),
+});
+export type WebhookOptions = CodecValue<typeof webhookOptions>;
+
 export const webhookRow = record("a webhook", {
   /** The position of the command that added the webhook. */
   id: commandPosition,
   url: webhookUrl,
   at: varint(),
-  /** The receiver has acknowledged every change up to this log position. */
+  /** Every change up to this log position is settled (progress.ts). */
   delivered: varint<Position>(),
   /**
    * The front-end that currently delivers this webhook, if any. From the tick `until` on, another front-end may take
    * over.
    */
   claim: optional(1, record("a claim", { frontend: varint(), until: varint<Ticks>() })),
-  /** Present while a change cannot be delivered. */
+  /** Present if the last attempt has failed, or a restore has paused the webhook. */
   failure: optional(
     2,
     record("a failure", {
@@ -66,6 +86,9 @@ export const webhookRow = record("a webhook", {
       overlapEndsAt: varint(),
     }),
   ),
+  options: optional(8, webhookOptions),
+  /** Read it with `progressOf`. */
+  progress: optional(16, webhookProgress),
 });
 export type WebhookRow = CodecValue<typeof webhookRow>;
 
@@ -96,7 +119,11 @@ export const webhooksTable = table({
       failed: "failure.isFinal",
     },
   },
-  later: { rotation: ["webhook_rotations", "webhook", "rotation"] },
+  later: {
+    rotation: ["webhook_rotations", "webhook", "rotation"],
+    options: ["webhook_options", "webhook", "options"],
+    progress: ["webhook_progress", "webhook", "progress"],
+  },
   problem(rows, { position }, rules) {
     if (rows.length > webhookRules.of({ rules }).webhooksMax)
       return `the state has ${rows.length} webhooks, which exceeds the limit`;

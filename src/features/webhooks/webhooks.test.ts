@@ -94,7 +94,8 @@ test("a webhook is marked as failed when deliveries have failed for the whole re
   assert.deepEqual(sendReport(shop, 1, { webhook, delivered: position(5) }), failed);
   const resumed = shop.runOne({ kind: "resume-webhook", id: requestIdInSession(1), webhook });
   assert.ok(resumed.kind === "webhook-changed");
-  assert.deepEqual(resumed.webhook, { id: webhook, url, at, delivered: position(4) });
+  const progress = { next: { position: 5, index: 0 }, pending: [], intervention: resumed.position };
+  assert.deepEqual(resumed.webhook, { id: webhook, url, at, delivered: position(4), progress });
   assert.equal(sendReport(shop, 1, { webhook, error, isFinal: true })?.failure?.isFinal, true);
 });
 

@@ -22,6 +22,8 @@ export interface RenderedChange {
   readonly id: string;
   /** The kind of change, as the change feed shows it. */
   readonly kind: string;
+  /** The number in the id. For a change of an order, it is the order's number. */
+  readonly number: number;
   readonly row: ChangeRow<JournalChange>;
   readonly change: JournalChange;
   readonly json: string;
@@ -120,5 +122,5 @@ function renderChange(
       : `,"original":{"position":${origin},"kind":"${change.kind}","number":${number}${own}}`;
   const id = `${position}-${kind}-${number}${part === 0 ? "" : `-${part}`}`;
   const json = `{"id":"${id}","position":${position},"at":"${time}","kind":"${kind}","stock":[${stock.join(",")}]${fields}${attribution === undefined ? "" : `,${JSON.stringify(attribution).slice(1, -1)}`}}`;
-  return { id, kind, row, change, json };
+  return { id, kind, number, row, change, json };
 }

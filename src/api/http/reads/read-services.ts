@@ -98,7 +98,7 @@ export function serveLinearizableQuery<Row>(
   http: NodeHttpContext,
   query: FeatureQuery,
   codec: Codec<Row>,
-  show: (rows: readonly Row[], more: boolean) => string | Problem,
+  show: (rows: readonly Row[], more: boolean, at: Position) => string | Problem | Promise<string>,
   send: (http: NodeHttpContext, text: string, headers: string[]) => void = respondData,
 ): void {
   const deadlineMs = readDeadlineMs(http);
@@ -108,7 +108,12 @@ export function serveLinearizableQuery<Row>(
       const rows = found.kind === "rows" ? tryReadRows(found.rows, codec) : undefined;
       if (found.kind === "failed" || rows === undefined) return failRead(http);
       const headers = addPositionHeader(uncachedHeaders(services, http, false), found.position);
-      const shown = show(rows, found.more);
+      const shown = show(rows, found.more, found.position);
+      if (shown instanceof Promise)
+        return void shown.then(
+          (text) => send(http, text, headers),
+          () => failRead(http),
+        );
       return typeof shown === "string" ? send(http, shown, headers) : respondProblem(http, shown, headers);
     });
   });

@@ -1,15 +1,16 @@
 /**
- * The HTTP routes that add, list, move, remove and resume webhooks and rotate their secrets. Also describes a delivery for
- * OpenAPI.
+ * The HTTP routes that manage webhooks. Also describes a delivery for OpenAPI.
  */
 
 import { randomInt } from "node:crypto";
 import type { Decision } from "../../../app/schema.ts";
+import { concurrencyMax, eventTypesMax } from "../../../features/webhooks/limits.ts";
 import { secretOverlapSeconds } from "../../../features/webhooks/overlap.ts";
 import { webhookSettings } from "../../../features/webhooks/settings.ts";
 import type { WebhookRow } from "../../../features/webhooks/tables.ts";
 import { currentSecretPosition, urlCharactersMax, webhookRow } from "../../../features/webhooks/tables.ts";
 import { readSettingValues } from "../../../lib/command-line/setting.ts";
+import { nearest } from "../../../lib/nearest.ts";
 import { seededRandom } from "../../../lib/random.ts";
 import type { Position } from "../../../lib/units.ts";
 import { position } from "../../../lib/units.ts";
@@ -22,63 +23,30 @@ import { describeValue, malformed } from "../../http/request/problem.ts";
 import type { Call, NewCommand } from "../../http/route.ts";
 import { noBody, route, submit } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
-import { integerIn } from "../../http/schemas/fields.ts";
-import { describe, field, invalid, mustBe, object, optional } from "../../http/schemas/reader.ts";
-import {
-  anyChange,
-  array,
-  boolean,
-  data,
-  integer,
-  namedSchema,
-  reply,
-  string,
-  stringEnum,
-  timestamp,
-} from "../../http/schemas/replies.ts";
+import { integerIn, text } from "../../http/schemas/fields.ts";
+import { describe, field, invalid, list, mustBe, object, optional } from "../../http/schemas/reader.ts";
+import { anyChange, array, data, reply, string, timestamp } from "../../http/schemas/replies.ts";
 import type { PathParameter } from "../../http/schemas/url.ts";
 import { allDigits } from "../../http/schemas/url.ts";
 import type { ViewContext } from "../../http/writes/change-context.ts";
-import { countDropped } from "./feed-pages.ts";
+import { eventTypes } from "./event-types.ts";
+import { countDropped, secondsBehind } from "./feed-pages.ts";
 import { webhookSecret } from "./signature.ts";
 import { LazyDeliveries } from "./webhook-deliveries.ts";
-
-function renderWebhook({ id, url, at, delivered, failure, rotation }: WebhookRow, secret?: string): string {
-  const status = failure === undefined ? "active" : failure.isFinal ? "failed" : "failing";
-  const why = failure && { error: failure.error, failingSince: new Date(failure.at).toISOString() };
-  const addedAt = new Date(at).toISOString();
-  const overlapEndsAt = rotation && new Date(rotation.overlapEndsAt).toISOString();
-  return JSON.stringify({ id, url, secret, status, ...why, delivered, addedAt, overlapEndsAt });
-}
+import {
+  failureFields,
+  optionFields,
+  optionMeanings,
+  overlapEndsAt,
+  renderWebhook,
+  webhookFields,
+  webhookReply,
+} from "./webhook-view.ts";
 
 const webhookWithSecretView = {
   show: ({ webhook }: { readonly webhook: WebhookRow }, { idempotencyKeys }: ViewContext) =>
-    renderWebhook(webhook, webhookSecret(idempotencyKeys, currentSecretPosition(webhook))),
+    renderWebhook(webhook, { secret: webhookSecret(idempotencyKeys, currentSecretPosition(webhook)) }),
 };
-
-const webhookFields = {
-  id: integer,
-  url: string,
-  status: describe(
-    "`failing`: the last attempt failed, and is repeated. `failed`: nothing is sent until `resume`. Both come with `error` and `failingSince`.",
-    stringEnum("active", "failing", "failed"),
-  ),
-  delivered: describe("The receiver has every change up to this position.", integer),
-  addedAt: timestamp,
-};
-const failureFields = { error: string, failingSince: timestamp };
-const overlapEndsAt = describe("Until then, deliveries are also signed with the previous secret.", timestamp);
-const removalFields = {
-  dropped: describe(
-    "After a removal: the number of changes after `delivered`. The feed keeps them.",
-    integer,
-  ),
-  countIncomplete: describe("More than `dropped` may be undelivered.", boolean),
-};
-const webhookReply = namedSchema(
-  "Webhook",
-  reply(webhookFields, { ...failureFields, overlapEndsAt, ...removalFields }),
-);
 
 /** Validates a webhook's URL, and normalises it according to the URL standard. */
 const webhookUrlField = field(
@@ -120,6 +88,20 @@ const allowsPrivateAddresses = ({ config }: RouteContext): boolean =>
 
 const addressBody = object("a webhook", { url: webhookUrlField });
 
+/** A misspelled type is refused, because its events would silently never arrive. */
+const eventTypeField = field({ type: "string", enum: eventTypes }, (value) => {
+  const example = (typeof value === "string" && nearest(value, eventTypes)) || "order.placed";
+  return eventTypes.find((type) => type === value) ?? mustBe(`an event's type, such as "${example}"`, value);
+});
+const eventTypeList = list("types", eventTypeField, eventTypesMax);
+
+const newWebhookBody = object("a webhook", {
+  url: webhookUrlField,
+  types: optional(describe(optionMeanings.types, eventTypeList)),
+  excludeTypes: optional(describe(optionMeanings.excludeTypes, eventTypeList)),
+  concurrency: optional(describe(optionMeanings.concurrency, integerIn(1, concurrencyMax))),
+});
+
 function submitIfAddressAllowed(
   call: Call<unknown, unknown, { readonly url: URL }>,
   command: NewCommand,
@@ -140,7 +122,7 @@ const webhookChangeCounter: WriteCounterDefinition = {
   help: "Answered requests to add, change or remove webhooks by outcome.",
 };
 
-const webhookChangeOptions = (kind: `${"move" | "remove" | "resume"}-webhook`) =>
+const webhookChangeOptions = (kind: `${"move" | "remove" | "resume"}-webhook` | "resolve-delivery") =>
   ({
     allow: allowOperators(),
     parameter: webhookIdParameter,
@@ -148,6 +130,17 @@ const webhookChangeOptions = (kind: `${"move" | "remove" | "resume"}-webhook`) =
     reply: data(webhookReply),
     changes: { commands: [kind], counter: webhookChangeCounter },
   }) as const;
+
+const failingChangeRoute = (action: "retry" | "skip", summary: string) =>
+  route(`POST /webhooks/:id/${action}`, {
+    ...webhookChangeOptions("resolve-delivery"),
+    summary,
+    body: object("a failing change", {
+      change: describe("The change's id, from the webhook's `failing`.", text),
+    }),
+    handle: (call) =>
+      submit(call, { kind: "resolve-delivery", webhook: call.parameter, change: call.body.change, action }),
+  });
 
 const requiredHeader = (name: string, description: string) => ({
   name,
@@ -159,7 +152,8 @@ const requiredHeader = (name: string, description: string) => ({
 
 const deliveryOperation = {
   operationId: "receiveChange",
-  summary: "One change of the market, in the order of the feed. A change may arrive more than once.",
+  summary:
+    "One change of the market, in the order of the feed unless the webhook has `concurrency`. A change may arrive more than once.",
   // A delivery has no token: the receiver checks its signature.
   security: [],
   parameters: [
@@ -195,27 +189,29 @@ export const api = featureApi({
       query: {},
       reply: data(array(webhookReply)),
       handle: ({ context, http }) =>
-        serveLinearizableQuery(
-          context,
-          http,
-          { kind: "webhooks" },
-          webhookRow,
-          (rows) => `[${rows.map((row) => renderWebhook(row)).join()}]`,
-        ),
+        serveLinearizableQuery(context, http, { kind: "webhooks" }, webhookRow, async (rows, _, read) => {
+          const now = { position: read, at: Date.now() };
+          const show = async (row: WebhookRow): Promise<string> =>
+            renderWebhook(row, { behindSeconds: await secondsBehind(context, row, now) });
+          return `[${(await Promise.all(rows.map(show))).join()}]`;
+        }),
     }),
     route("POST /webhooks", {
       summary:
         "Add a webhook: a URL that gets every further change by POST, signed as Standard Webhooks says. Only this reply contains the secret.",
       allow: allowOperators(),
-      body: addressBody,
-      reply: data(reply({ ...webhookFields, secret: string })),
+      body: newWebhookBody,
+      reply: data(reply({ ...webhookFields, secret: string }, optionFields)),
       changes: { commands: ["add-webhook"], counter: webhookChangeCounter },
-      handle: (call) => submitIfAddressAllowed(call, { kind: "add-webhook", url: call.body.url.href }),
+      handle(call) {
+        const { url, ...options } = call.body;
+        const hasOptions = Object.values(options).some((value) => value !== undefined);
+        submitIfAddressAllowed(call, { kind: "add-webhook", url: url.href, ...(hasOptions && { options }) });
+      },
     }),
     route("PATCH /webhooks/:id", {
       ...webhookChangeOptions("move-webhook"),
-      summary:
-        "Change a webhook's URL. The new one gets every change after `delivered`, with the same secret.",
+      summary: "Change a webhook's URL. The new one gets the undelivered changes, with the same secret.",
       body: addressBody,
       handle: (call) =>
         submitIfAddressAllowed(call, {
@@ -229,7 +225,7 @@ export const api = featureApi({
       summary: "Remove a webhook, and count the changes that it has not received.",
       handle(call) {
         const readFields = async (done: Decision): Promise<object> =>
-          "webhook" in done ? await countDropped(call.context, done.webhook.delivered, done.position) : {};
+          "webhook" in done ? await countDropped(call.context, done.webhook, done.position) : {};
         submit(call, { kind: "remove-webhook", webhook: call.parameter }, { readFields });
       },
     }),
@@ -238,6 +234,11 @@ export const api = featureApi({
       summary: "Try to deliver again now, beginning with the first change that the receiver lacks.",
       handle: (call) => submit(call, { kind: "resume-webhook", webhook: call.parameter }),
     }),
+    failingChangeRoute("retry", "Send a failing change again now."),
+    failingChangeRoute(
+      "skip",
+      "Give a failing change up, so that those behind it are sent. The feed keeps it.",
+    ),
     route("POST /webhooks/:id/rotate", {
       summary:
         "Give a webhook a new secret, which only this reply contains. During the overlap, deliveries are signed with the previous secret too.",
@@ -246,7 +247,9 @@ export const api = featureApi({
       body: object("a rotation", {
         overlapSeconds: optional(describe("Default: a day.", integerIn(0, secretOverlapSeconds.max))),
       }),
-      reply: data(reply({ ...webhookFields, secret: string, overlapEndsAt }, failureFields)),
+      reply: data(
+        reply({ ...webhookFields, secret: string, overlapEndsAt }, { ...optionFields, ...failureFields }),
+      ),
       changes: { commands: ["rotate-webhook"], counter: webhookChangeCounter },
       handle: (call) =>
         submit(call, {
@@ -262,6 +265,12 @@ export const api = featureApi({
     "webhook-changed": { show: ({ webhook }) => renderWebhook(webhook) },
   },
   refusals: {
+    "change-not-failing": {
+      status: 409,
+      meaning: "The webhook has no such failing change.",
+      message:
+        "This change is not failing; it may have been delivered or skipped meanwhile. `GET /webhooks` lists the failing changes.",
+    },
     "too-many-webhooks": {
       status: 409,
       meaning: "A market has at most 20 webhooks.",

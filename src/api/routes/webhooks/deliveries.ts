@@ -12,7 +12,7 @@ import { currentSecretPosition, webhookRow } from "../../../features/webhooks/ta
 import type { Random } from "../../../lib/random.ts";
 import { type Position, position } from "../../../lib/units.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
-import { allocationsSince } from "../../../market/versions.ts";
+import { allocationsSince, connectorsSince } from "../../../market/versions.ts";
 import type { ProcessEvent } from "../../../protocol/process.ts";
 import type { FeatureSample } from "../../http/feature-api.ts";
 import type { ChangePage } from "../../http/pages/render-change-page.ts";
@@ -21,10 +21,12 @@ import { askReplicas, freshnessAt } from "../../http/reads/read-services.ts";
 import { hasRulesVersion } from "../../http/request/has-rules.ts";
 import type { ReplicaClient } from "../../http/services/replica-client.ts";
 import type { ConnectionOptions } from "./allowed-connection.ts";
-import { type AttemptCounts, Delivery, type WebhookMessage } from "./delivery.ts";
+import { type AttemptCounts, Delivery } from "./delivery.ts";
 import { readFeedPage } from "./feed-pages.ts";
 import { webhookLimits } from "./limits.ts";
-import { type AttemptResult, ReceiverClient } from "./receiver.ts";
+import type { WebhookMessage } from "./messages.ts";
+import type { AttemptResult } from "./receiver.ts";
+import { ReceiverPool } from "./receiver-pool.ts";
 import { signDelivery, signingSecretPositions } from "./signature.ts";
 
 export interface DeliveriesOwner {
@@ -48,7 +50,7 @@ export interface DeliveriesOwner {
 
 interface RunningDelivery {
   readonly delivery: Delivery;
-  readonly receiver: ReceiverClient;
+  readonly receiver: ReceiverPool;
   /** The counts of delivery attempts as of the last report to the market. */
   reported: AttemptCounts;
   /** The webhook's stored row. Of all the versions read so far, this is the one with the newest secret. */
@@ -168,6 +170,7 @@ export class Deliveries {
     for (const row of webhooks) {
       const running = this.#runningDeliveries.get(row.id);
       if (running !== undefined) {
+        running.delivery.adopt(row);
         retryIfResumed(running, row);
         // Adopt the row only if its secret is newer. A read from a lagging replica must not bring back a secret that
         // was rotated out.
@@ -233,8 +236,13 @@ export class Deliveries {
 
   /** The report names the URL, so that the market ignores what a former receiver has accepted or refused. */
   #buildReport({ delivery, reported, row: { url } }: RunningDelivery, releases: boolean): WebhookReport {
-    const report = delivery.buildReport(reported, releases);
-    return hasRulesVersion(this.#owner.replicas.rules, allocationsSince) ? { ...report, url } : report;
+    const { progress, ...report } = delivery.buildReport(reported, releases);
+    const { rules } = this.#owner.replicas;
+    return {
+      ...report,
+      ...(hasRulesVersion(rules, allocationsSince) && { url }),
+      ...(hasRulesVersion(rules, connectorsSince) && progress && { progress }),
+    };
   }
 
   /** Submits progress reports as one command. Resolves to whether the market has applied it. */
@@ -263,7 +271,7 @@ export class Deliveries {
   #startDelivery(row: WebhookRow): void {
     const { renderer, connections, secretOf, emit, random, now, wallClock } = this.#owner;
     const webhook = row.id;
-    const receiver = new ReceiverClient(row.url, connections);
+    const receiver = new ReceiverPool(row.url, connections);
     const post = ({ id, body }: WebhookMessage): Promise<AttemptResult> => {
       const at = wallClock();
       const timestamp = Math.floor(at / 1_000);
@@ -310,8 +318,12 @@ export class Deliveries {
   }
 }
 
-/** Retries a failing delivery immediately if an operator has resumed its webhook, which clears the stored failure. */
-function retryIfResumed({ delivery, reported }: RunningDelivery, { failure }: WebhookRow): void {
-  if (delivery.error !== undefined && !delivery.hasUnreportedAttempts(reported) && failure === undefined)
+/** Under rules that store no progress, only a cleared failure shows that an operator has resumed the webhook. */
+function retryIfResumed({ delivery, reported }: RunningDelivery, { failure, progress }: WebhookRow): void {
+  if (
+    delivery.error !== undefined &&
+    !delivery.hasUnreportedAttempts(reported) &&
+    (failure ?? progress) === undefined
+  )
     delivery.retryNow();
 }

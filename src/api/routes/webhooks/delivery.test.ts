@@ -13,7 +13,8 @@ import { createRenderer } from "../../../market/changes/renderer.ts";
 import { FakeMarket } from "../../../processes/frontend/testing/fake-replica.test-support.ts";
 import { stocks } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { renderChanges } from "../../http/pages/render-change-page.ts";
-import { Delivery, type DeliveryOwner, type WebhookMessage } from "./delivery.ts";
+import { Delivery, type DeliveryOwner } from "./delivery.ts";
+import type { WebhookMessage } from "./messages.ts";
 import type { AttemptResult } from "./receiver.ts";
 
 const renderer = createRenderer("USD");
@@ -42,6 +43,7 @@ async function deliverWithFailovers(market: FakeMarket, random: Random, until: n
   const received: string[] = [];
   const running = new Set<Delivery>();
   let committed = position(0);
+  let nowMs = 0;
   const post = async ({ id }: WebhookMessage): Promise<AttemptResult> => {
     for (let turns = integerBetween(random, 0, 3); turns > 0; turns--) await setImmediate();
     if (random() < 0.1) return failedAttempt;
@@ -52,7 +54,7 @@ async function deliverWithFailovers(market: FakeMarket, random: Random, until: n
   const begin = (): void => {
     const row = { id: position(1), url: "", at: 0, delivered: committed };
     const delivery = new Delivery(row, {
-      ...{ renderer, post, random, now: () => 0, wallClock: () => 0 },
+      ...{ renderer, post, random, now: () => nowMs, wallClock: () => 0 },
       readPage: async (after) => {
         const limit = integerBetween(random, 1, 5);
         const { rows, next = 0 } = market.rows({ ...allChangesQuery, after, limit });
@@ -66,6 +68,7 @@ async function deliverWithFailovers(market: FakeMarket, random: Random, until: n
     void delivery.run();
   };
   for (let turn = 0; new Set(received).size < until; turn++) {
+    nowMs += 60_000;
     assert.ok(turn < 100_000, "the deliveries come to an end");
     if (running.size === 0 || (running.size < 3 && random() < 0.02)) begin();
     for (const delivery of running) {

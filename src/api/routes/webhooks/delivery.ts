@@ -1,45 +1,32 @@
 /**
- * Delivers changes to one webhook, in order: each is sent only after the receiver has accepted the previous one. So the
- * receiver may get a change twice, but never misses an earlier one.
- *
- * A change may wait for hours, and its customer's data may be erased meanwhile. So a change with customer data is sent
- * only if it was read within the last `changeFeedLimits.freshMs`. The reply to an erasure is delayed by the same time,
- * so that no erased data is sent after that reply.
+ * Delivers changes to one webhook. It reads the feed into a window, and sends each change once the earlier changes of its
+ * sequences are settled. So the receiver may get a change twice, but never before one that must precede it. Without
+ * concurrency, all changes are one sequence.
  */
 
-import { schema } from "../../../app/schema.ts";
 import type { WebhookReport } from "../../../features/webhooks/reports.ts";
 import type { WebhookRow } from "../../../features/webhooks/tables.ts";
 import { DecodeError } from "../../../lib/bytes.ts";
 import type { Random } from "../../../lib/random.ts";
-import { type Position, position } from "../../../lib/units.ts";
-import { personalRowOf } from "../../../market/changes/erased-rows.ts";
-import type { Renderer } from "../../../market/changes/renderer.ts";
-import { type ChangePage, type RenderedChange, renderChanges } from "../../http/pages/render-change-page.ts";
-import { changeFeedLimits } from "../../http/request/limits.ts";
+import type { Position } from "../../../lib/units.ts";
+import type { ChangePage } from "../../http/pages/render-change-page.ts";
+import { DeliveryWindow, type QueuedChange } from "./delivery-window.ts";
+import { placedChanges } from "./feed-pages.ts";
 import { webhookLimits } from "./limits.ts";
+import { FreshMessages, type MessageSource, type WebhookMessage } from "./messages.ts";
 import type { AttemptResult } from "./receiver.ts";
 import { retryPauseMs } from "./retry-pause.ts";
+import { type AttemptKind, Throttle } from "./throttle.ts";
 
-export interface WebhookMessage {
-  /** The change's id, the same in all attempts. */
-  readonly id: string;
-  readonly body: string;
-}
-
-export interface DeliveryOwner {
-  readonly renderer: Renderer;
+export interface DeliveryOwner extends MessageSource {
   /** Reads a page of the changes after this position. Resolves to undefined if no replica answers. */
   readPage(after: Position): Promise<ChangePage | undefined>;
-  /** Like `readPage`, but linearizable: it reads a state that includes every change acknowledged before the call. */
-  readLatest(after: Position): Promise<ChangePage | undefined>;
   post(message: WebhookMessage): Promise<AttemptResult>;
   /** Called when deliveries start to fail, but not again for the failed retries. */
   onFailing(error: string): void;
+  /** Called when no change fails any more. */
   onRecovered(): void;
   readonly random: Random;
-  /** Monotonic milliseconds. */
-  now(): number;
   /** Unix milliseconds. */
   wallClock(): number;
 }
@@ -60,24 +47,26 @@ export class Delivery {
   /** How many attempts of this delivery have succeeded, and how many have failed. */
   readonly attemptCounts = { delivered: 0, failed: 0 };
   readonly #owner: DeliveryOwner;
-  #deliveredPosition: Position;
+  readonly #window: DeliveryWindow;
+  readonly #throttle: Throttle;
+  #freshMessages: FreshMessages;
+  /** Set if the last attempt has failed. */
   #failure: DeliveryFailure | undefined;
-  #failingSinceMs: number | undefined;
-  /** The time of the change that is being delivered, in Unix milliseconds. */
-  #currentChangeAt: number | undefined;
-  /**
-   * A cache of the changes that `readLatest` last returned, keyed by id. After `untilMs` they must be read again before
-   * they are sent, because customer data may have been erased.
-   */
-  #recentlyRead = { untilMs: 0, changes: new Map<string, RenderedChange>() };
+  #isFailing = false;
+  /** The time of the last change that was read, in Unix milliseconds, until an empty page shows that none follows. */
+  #lastReadAt: number | undefined;
   #stopped = false;
-  #endPause: (() => void) | undefined;
+  readonly #ended = Promise.withResolvers<void>();
+  #onRoom: (() => void) | undefined;
+  #nextAttempt: { readonly atMs: number; readonly timer: NodeJS.Timeout } | undefined;
+  #readTimer: NodeJS.Timeout | undefined;
 
-  constructor({ id, delivered, failure }: WebhookRow, host: DeliveryOwner) {
-    this.webhook = id;
+  constructor(row: WebhookRow, host: DeliveryOwner) {
+    this.webhook = row.id;
     this.#owner = host;
-    this.#deliveredPosition = delivered;
-    if (failure !== undefined) this.#failingSinceMs = host.now() - Math.max(0, host.wallClock() - failure.at);
+    this.#window = new DeliveryWindow(row);
+    this.#throttle = new Throttle(row.options?.concurrency ?? 1, host.random);
+    this.#freshMessages = new FreshMessages(host);
   }
 
   get error(): string | undefined {
@@ -89,9 +78,8 @@ export class Delivery {
    * none.
    */
   get lagMs(): number {
-    return this.#currentChangeAt === undefined
-      ? 0
-      : Math.max(0, this.#owner.wallClock() - this.#currentChangeAt);
+    const at = this.#window.changes[0]?.at ?? this.#lastReadAt;
+    return at === undefined ? 0 : Math.max(0, this.#owner.wallClock() - at);
   }
 
   /** Whether any attempts were made since the last report. The argument is that report's counts. */
@@ -108,7 +96,8 @@ export class Delivery {
     const accepted = this.attemptCounts.delivered > last.delivered;
     const common = {
       webhook: this.webhook,
-      delivered: this.#deliveredPosition,
+      delivered: this.#window.delivered,
+      progress: this.#window.report(),
       accepted,
       isFinal: false,
       releases,
@@ -119,111 +108,152 @@ export class Delivery {
   }
 
   /** Resolves when the delivery is stopped, or the receiver wants no more changes. */
-  async run(): Promise<void> {
-    while (!this.#stopped) {
-      const page = await this.#owner.readPage(this.#deliveredPosition);
-      if (page === undefined || !(await this.#deliverPage(page))) await this.#pause(webhookLimits.idleMs);
-    }
+  run(): Promise<void> {
+    this.#readFeed().catch(this.#ended.reject);
+    return this.#ended.promise;
   }
 
   stop(): void {
     this.#stopped = true;
-    this.#endPause?.();
+    clearTimeout(this.#nextAttempt?.timer);
+    clearTimeout(this.#readTimer);
+    this.#ended.resolve();
   }
 
-  /** Cuts short the pause after a failed attempt, and resets the backoff. */
-  retryNow(): void {
-    this.#failingSinceMs = undefined;
-    this.#endPause?.();
+  /** Takes over the webhook's newest row, with the operator's retries and skips. */
+  adopt(row: WebhookRow): void {
+    if (this.#stopped) return;
+    const retried = this.#window.adopt(row);
+    if (retried === undefined) this.#startAttempts();
+    else this.retryNow(retried);
   }
 
-  /** Delivers every change in a page. Resolves to whether the page had any. */
-  async #deliverPage({ rows, next }: ChangePage): Promise<boolean> {
-    let last: Position | undefined;
+  /** Cuts short the pauses of these changes, and resets their backoff. */
+  retryNow(changes: readonly QueuedChange[] = this.#window.changes): void {
+    for (const change of changes) {
+      change.dueMs = 0;
+      change.failure &&= { ...change.failure, at: this.#owner.wallClock() };
+    }
+    this.#failure = undefined;
+    this.#throttle.reset();
+    this.#startAttempts();
+  }
+
+  async #readFeed(): Promise<void> {
+    while (!this.#stopped) {
+      const page = await this.#owner.readPage(this.#window.readAfter);
+      if ((page !== undefined && (await this.#addPage(page))) || this.#stopped) continue;
+      await new Promise((resolve) => {
+        this.#readTimer = setTimeout(resolve, webhookLimits.idleMs);
+      });
+    }
+  }
+
+  /** Adds a page's changes to the window, as it gets room for them. Resolves to whether the page had any. */
+  async #addPage({ rows, next }: ChangePage): Promise<boolean> {
+    this.#lastReadAt = undefined;
     try {
-      for (const rendered of renderChanges(this.#owner.renderer, rows)) {
-        const { row } = rendered;
-        // A position can have several changes. Once the next position begins, all changes of the previous one are
-        // delivered.
-        if (last !== undefined && row.position !== last) this.#deliveredPosition = last;
-        last = row.position;
-        this.#currentChangeAt = row.at;
-        await this.#deliver(rendered);
-        if (this.#stopped) return true;
+      for (const [change, place] of placedChanges(this.#owner.renderer, rows)) {
+        this.#lastReadAt = change.row.at;
+        if (this.#window.isFull)
+          await new Promise<void>((resolve) => {
+            this.#onRoom = resolve;
+            this.#startAttempts();
+          });
+        this.#window.add(change, place);
       }
     } catch (error) {
       // Treat a page that cannot be decoded like a failed read: it is read again after a pause.
       if (error instanceof DecodeError) return false;
       throw error;
     }
-    // Reset the delivery lag only after an empty page, which shows that the webhook has caught up. After a page with
-    // changes, more changes of about the same age may be waiting.
-    if (last === undefined) this.#currentChangeAt = undefined;
-    this.#deliveredPosition = next;
-    return last !== undefined;
+    this.#window.endPage(next);
+    this.#startAttempts();
+    return this.#lastReadAt !== undefined;
   }
 
-  /** Sends one change, and retries with backoff until the receiver accepts it or the delivery is stopped. */
-  async #deliver(rendered: RenderedChange): Promise<void> {
-    const { post, now, random, onFailing, onRecovered } = this.#owner;
-    while (!this.#stopped) {
-      const latest = hasPersonalData(rendered) ? await this.#rereadChange(rendered) : rendered;
-      if (latest === undefined || this.#stopped) {
-        await this.#pause(webhookLimits.idleMs);
-        continue;
-      }
-      const attempt = await post(toWebhookMessage(latest));
-      if (attempt.kind === "delivered") {
-        this.attemptCounts.delivered++;
-        if (this.#failure !== undefined) onRecovered();
-        this.#failure = undefined;
-        this.#failingSinceMs = undefined;
-        return;
-      }
-      if (this.#stopped) return;
-      this.attemptCounts.failed++;
-      const { error, isGone, retryAfterMs } = attempt;
-      if (this.#failure === undefined) onFailing(error);
-      this.#failure = { error, isGone };
-      this.#failingSinceMs ??= now();
-      if (isGone) this.#stopped = true;
-      else await this.#pause(Math.max(retryAfterMs, retryPauseMs(now() - this.#failingSinceMs, random)));
-    }
-  }
-
-  /** Rereads a change, because its customer may have been erased. Undefined if no replica answers. */
-  async #rereadChange({ id, row }: RenderedChange): Promise<RenderedChange | undefined> {
-    const { readLatest, renderer, now } = this.#owner;
-    if (now() >= this.#recentlyRead.untilMs || !this.#recentlyRead.changes.has(id)) {
-      const untilMs = now() + changeFeedLimits.freshMs;
-      const page = await readLatest(position(row.position - 1));
-      const changes = page === undefined ? [] : [...renderChanges(renderer, page.rows)];
-      this.#recentlyRead = { untilMs, changes: new Map(changes.map((change) => [change.id, change])) };
-    }
-    return this.#recentlyRead.changes.get(id);
-  }
-
-  async #pause(ms: number): Promise<void> {
+  /** Starts every attempt that may start now, and sets a timer for the next one. */
+  #startAttempts(): void {
     if (this.#stopped) return;
-    const { promise, resolve } = Promise.withResolvers<void>();
-    const timer = setTimeout(resolve, ms);
-    this.#endPause = resolve;
-    await promise;
-    clearTimeout(timer);
-    this.#endPause = undefined;
+    if (!this.#window.isFull) this.#onRoom?.();
+    const nowMs = this.#owner.now();
+    const atMs = Math.min(this.#startDue("retry", nowMs), this.#startDue("first", nowMs));
+    if (atMs >= (this.#nextAttempt?.atMs ?? Number.POSITIVE_INFINITY)) return;
+    clearTimeout(this.#nextAttempt?.timer);
+    const timer = setTimeout(
+      () => {
+        this.#nextAttempt = undefined;
+        this.#startAttempts();
+      },
+      Math.ceil(atMs - nowMs),
+    );
+    this.#nextAttempt = { atMs, timer };
   }
-}
 
-/**
- * Whether a change in the feed contains a customer's personal data. A note attached to the change also counts as
- * personal data, because erasing a customer erases the notes of the commands that concerned them.
- */
-const hasPersonalData = ({ row, change }: RenderedChange): boolean =>
-  personalRowOf(schema, change)?.customer !== undefined ||
-  row.changes.some((each) => each.kind === "acted" && each.note?.reference !== undefined);
+  /** Starts the attempts of one kind that are due. Returns when the next one will be. */
+  #startDue(kind: AttemptKind, nowMs: number): number {
+    const throttle = this.#throttle;
+    if (throttle.earliestMs(kind) > nowMs) return throttle.earliestMs(kind);
+    const ready = this.#window.changes.filter(
+      ({ blockers, attempt, failure }) =>
+        blockers === 0 && !attempt && kind === (failure ? "retry" : "first"),
+    );
+    const due = ready.filter(({ dueMs }) => dueMs <= nowMs);
+    // A probe takes the newest change or failure, so that a run of bad orders does not look like an outage for long.
+    if (throttle.isProbing(kind)) due.reverse().sort((a, b) => (b.failure?.at ?? 0) - (a.failure?.at ?? 0));
+    for (const change of due) {
+      if (throttle.earliestMs(kind) > nowMs) break;
+      throttle.begin(kind);
+      change.attempt = this.#attempt(change, kind).catch(this.#ended.reject);
+    }
+    return Math.min(...ready.map(({ dueMs }) => dueMs).filter((dueMs) => dueMs > nowMs));
+  }
 
-function toWebhookMessage({ id, kind, row, json }: RenderedChange): WebhookMessage {
-  const type = kind.replace(/-(?=[^-]*$)/, ".");
-  const timestamp = new Date(row.at).toISOString();
-  return { id, body: `{"type":"${type}","timestamp":"${timestamp}","data":${json}}` };
+  async #attempt(change: QueuedChange, kind: AttemptKind): Promise<void> {
+    const { post, now } = this.#owner;
+    const message = await this.#prepare(change);
+    const result =
+      message !== undefined && change.mustBeSent && !this.#stopped ? await post(message) : undefined;
+    if (this.#stopped) return;
+    this.#throttle.end(kind, result, now());
+    if (result === undefined) change.dueMs = now() + webhookLimits.idleMs;
+    else if (result.kind === "delivered") this.#recordSuccess(change);
+    else if (change.mustBeSent) this.#recordFailure(change, result);
+    this.#window.endAttempt(change);
+    this.#startAttempts();
+  }
+
+  /** Resolves to the change's message when it may be sent, or to undefined if no replica answers. */
+  async #prepare({ id, kind, place, message }: QueuedChange): Promise<WebhookMessage | undefined> {
+    // The attempts in progress may carry what was erased, so an erasure waits for them. Later attempts read anew.
+    if (kind === "customer-erased") {
+      this.#freshMessages = new FreshMessages(this.#owner);
+      await Promise.all(this.#window.changes.flatMap(({ attempt }) => attempt ?? []));
+    }
+    return message ?? (await this.#freshMessages.read(id, place.position));
+  }
+
+  #recordSuccess(change: QueuedChange): void {
+    this.attemptCounts.delivered++;
+    change.mustBeSent = false;
+    this.#failure = undefined;
+    if (!this.#isFailing || this.#window.changes.some(({ failure, mustBeSent }) => failure && mustBeSent))
+      return;
+    this.#isFailing = false;
+    this.#owner.onRecovered();
+  }
+
+  #recordFailure(
+    change: QueuedChange,
+    { error, isGone, retryAfterMs }: Extract<AttemptResult, { kind: "failed" }>,
+  ): void {
+    const { now, wallClock, random, onFailing } = this.#owner;
+    this.attemptCounts.failed++;
+    if (!this.#isFailing) onFailing(error);
+    this.#isFailing = true;
+    this.#failure = { error, isGone };
+    change.failure = { error, at: change.failure?.at ?? wallClock() };
+    change.dueMs = now() + Math.max(retryAfterMs, retryPauseMs(wallClock() - change.failure.at, random));
+    if (isGone) this.stop();
+  }
 }

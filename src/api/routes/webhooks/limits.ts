@@ -27,4 +27,9 @@ export const webhookLimits = {
   /** The pause between retries starts at `firstPauseMs`, and grows up to `longestPauseMs`. */
   firstPauseMs: 500,
   longestPauseMs: 60 * 60 * 1_000,
+  /** After this many failures in a row, the receiver gets single requests, with pauses up to `longestProbePauseMs`. */
+  failuresInARow: 5,
+  longestProbePauseMs: 30_000,
+  /** How many changes are searched for the oldest one that a webhook wants, to say how far it is behind. */
+  searchedChanges: 1_000,
 } as const;

@@ -24,6 +24,7 @@ export async function startReceiver(
     process.execPath,
     ["--disable-warning=ExperimentalWarning", "--input-type=module", "--eval", program],
     {
+      cwd: import.meta.dirname,
       env: { ...process.env, SECRET: secret, PORT: String(port) },
       stdio: ["ignore", "pipe", "inherit"],
     },

@@ -112,7 +112,7 @@ test("only a 2xx reply counts as a successful webhook delivery, and redirects ar
   };
   assert.deepEqual(await post(204), { kind: "delivered" });
   assert.deepEqual(await post(307), failedAttempt("status 307", { retryAfterMs: 7_000 }));
-  assert.deepEqual(await post(503), failedAttempt("status 503", { retryAfterMs: 7_000 }));
+  assert.deepEqual(await post(503), failedAttempt("status 503", { isOverloaded: true, retryAfterMs: 7_000 }));
   assert.deepEqual(await post(410), failedAttempt("status 410", { retryAfterMs: 7_000, isGone: true }));
   assert.equal(requests, 4);
 });

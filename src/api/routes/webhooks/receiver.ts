@@ -19,6 +19,8 @@ export type AttemptResult =
       readonly error: string;
       /** Whether the receiver answered 410 Gone, which means that it wants no more requests. */
       readonly isGone: boolean;
+      /** Set if the receiver asks for fewer requests: with 429, or with 503 and `Retry-After`. */
+      readonly isOverloaded?: true;
       /** The delay that the receiver requested with `Retry-After`. */
       readonly retryAfterMs: number;
     };
@@ -46,6 +48,7 @@ export class ReceiverClient {
   readonly #agent = new Agent({ keepAlive: true, maxSockets: 1 });
   #connectingSocket: Socket | undefined;
   #request: ClientRequest | undefined;
+  #isClosed = false;
 
   constructor(url: string, options: ReceiverOptions) {
     this.#url = new URL(url);
@@ -68,12 +71,13 @@ export class ReceiverClient {
   async post(body: string, headers: Readonly<Record<string, string>>): Promise<AttemptResult> {
     let attempt = await this.#send(body, headers);
     // Retry once on a new connection if the receiver closed the idle one just as the request was sent.
-    if (attempt === "connection-was-stale") attempt = await this.#send(body, headers);
+    if (attempt === "connection-was-stale" && !this.#isClosed) attempt = await this.#send(body, headers);
     return attempt === "connection-was-stale" ? failedAttempt("ECONNRESET") : attempt;
   }
 
   /** Closes the connection. A request that is in flight then fails. */
   close(): void {
+    this.#isClosed = true;
     this.#request?.destroy();
     this.#connectingSocket?.destroy();
     this.#agent.destroy();
@@ -135,10 +139,12 @@ function discardReplyBody(response: IncomingMessage, then: () => void): void {
 
 function responseToAttemptResult({ statusCode = 0, headers }: IncomingMessage): AttemptResult {
   if (statusCode >= 200 && statusCode < 300) return { kind: "delivered" };
+  const retryAfterMs = parseRetryAfterMs(headers["retry-after"], Date.now());
   return {
     kind: "failed",
     error: `status ${statusCode}`,
     isGone: statusCode === 410,
-    retryAfterMs: parseRetryAfterMs(headers["retry-after"], Date.now()),
+    ...((statusCode === 429 || (statusCode === 503 && retryAfterMs > 0)) && { isOverloaded: true }),
+    retryAfterMs,
   };
 }

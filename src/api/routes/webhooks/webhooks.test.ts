@@ -216,7 +216,12 @@ for (const [status, what] of [
     assert.doesNotMatch(bodies.slice(1).join("\n"), /erased-(ada|basket)/);
     const numbers = bodies.map((body) => /order-placed-(\d)/.exec(body)?.[1]).join("");
     assert.ok(numbers.startsWith(status === 500 ? "0012" : "012"), numbers);
-    const states = asked.mock.calls.filter(({ arguments: [{ kind }] }) => kind === "changes");
+    // Reading ahead may use the follower, so only the reads that include the erased orders count.
+    const lastErased = JSON.parse(bodies.find((body) => body.includes("order-placed-1")) ?? "").data.position;
+    const states = asked.mock.calls.filter(
+      ({ arguments: [query] }) => query.kind === "changes" && query.after < lastErased,
+    );
+    assert.notEqual(states.length, 0);
     assert.ok(
       states.every(({ arguments: [, at] }) => at !== beforeErasure),
       "the follower was not believed",

@@ -1,0 +1,90 @@
+/** Which changes a webhook gets, and which of them must stay in sequence. */
+import type { JournalChange } from "../../../app/schema.ts";
+import type { WebhookOptions } from "../../../features/webhooks/tables.ts";
+import { formatHash } from "../../../lib/hash128.ts";
+import type { RenderedChange } from "../../http/pages/render-change-page.ts";
+
+/** What each kind of change belongs to. The feed never shows a `hidden` kind. */
+const subjects: Readonly<
+  Record<JournalChange["kind"] | "change-carried", "hold" | "order" | "market" | "hidden">
+> = {
+  "hold-made": "hold",
+  "hold-changed": "hold",
+  "hold-extended": "hold",
+  "hold-ended": "hold",
+  "hold-offered": "hold",
+  "hold-retaken": "hold",
+  "refund-due": "hold",
+  "payment-refused": "hold",
+  "order-placed": "order",
+  "order-cancelled": "order",
+  "order-fulfilled": "order",
+  "order-refunded": "order",
+  "order-changed": "order",
+  "fulfillment-cancelled": "order",
+  "tracking-changed": "order",
+  "refund-reversed": "order",
+  "units-returned": "order",
+  "change-carried": "order",
+  "item-added": "market",
+  "item-changed": "market",
+  "item-restocked": "market",
+  "units-written-off": "market",
+  "units-rebooked": "market",
+  "units-transferred": "market",
+  "location-added": "market",
+  "product-changed": "market",
+  "sale-changed": "market",
+  "waiting-list-joined": "market",
+  "waiting-list-left": "market",
+  "waiting-list-changed": "market",
+  "offers-changed": "market",
+  "key-added": "market",
+  "key-changed": "market",
+  "access-changed": "market",
+  "customer-erased": "market",
+  acted: "hidden",
+  "refund-corrected": "hidden",
+  "cancellation-refunded": "hidden",
+};
+
+/** An event's type is its change's kind, with a full stop for the last hyphen. */
+export const eventType = (kind: string): string => kind.replace(/-(?=[^-]*$)/, ".");
+
+export const eventTypes: readonly string[] = Object.entries(subjects).flatMap(([kind, subject]) =>
+  subject === "hidden" ? [] : eventType(kind),
+);
+
+/**
+ * Whether a webhook gets this change. After a restore, a carried refund may be all that the receiver ever hears of that
+ * refund, so `change.carried` also counts as its original's type.
+ */
+export function isWanted(
+  { types, excludeTypes = [] }: WebhookOptions,
+  { kind, change }: RenderedChange,
+): boolean {
+  const own = [kind, change.kind].map(eventType);
+  if (own.some((type) => excludeTypes.includes(type))) return false;
+  return types === undefined || kind === "customer-erased" || own.some((type) => types.includes(type));
+}
+
+/**
+ * Names the sequences of a change. It is sent only when the earlier changes in each of them are settled. A confirmation
+ * joins its hold's sequence to its order's, and an exchange those of its two orders.
+ */
+export function sequencesOf(
+  { concurrency }: WebhookOptions,
+  { row, change, number }: RenderedChange,
+): readonly string[] {
+  if (concurrency === undefined || subjects[change.kind] === "market") return ["market"];
+  if ("hold" in change) {
+    const { hold, end } = change.hold;
+    return [formatHash(hold), ...(end?.order === undefined ? [] : [`${end.order}`])];
+  }
+  if (change.kind !== "order-placed") return [`${number}`];
+  const holds = row.changes.flatMap((other) =>
+    "hold" in other && other.hold.end?.order === number ? formatHash(other.hold.hold) : [],
+  );
+  const exchange = change.order.details?.exchange;
+  return [`${number}`, ...holds, ...(exchange === undefined ? [] : [`${exchange.of}`])];
+}
