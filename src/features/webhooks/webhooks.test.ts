@@ -99,6 +99,17 @@ test("a webhook is marked as failed when deliveries have failed for the whole re
   assert.equal(sendReport(shop, 1, { webhook, error, isFinal: true })?.failure?.isFinal, true);
 });
 
+test("a webhook with concurrency is not stopped at the end of the retry period", () => {
+  const shop = openShop();
+  shop.overrideRules({ webhookRetryTicks: 1 });
+  const add = { kind: "add-webhook", id: requestIdInSession(0), url, options: { concurrency: 1 } } as const;
+  const failing = { webhook: shop.runOne(add).position, error: "status 500" };
+  sendReport(shop, 1, failing);
+  shop.run([tick, tick]);
+  assert.equal(sendReport(shop, 1, failing)?.failure?.isFinal, false);
+  assert.equal(requiredRules(add), 13);
+});
+
 test("a webhook is no longer marked as failing after one successful delivery, even if its position in the change feed is unchanged", () => {
   const shop = openShop();
   const webhook = addWebhook(shop, 0).id;
