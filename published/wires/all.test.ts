@@ -226,6 +226,17 @@ test("a reply with one missing or wrong field is refused by that field's name", 
   }
 });
 
+test("a malformed request is explained in the manual's notation", () => {
+  const { clients } = createCodecs("flask", market, { id: 1, port: 0 });
+  assert.partialDeepStrictEqual(
+    clients.readRequest({ method: "POST", url: "/orders", headers: {}, body: "a=1" }),
+    {
+      message:
+        'The request is wrong: the body is not JSON. Send POST /orders {"stock_name": "<name>", "trade_type": "<Buy or Sell>", "quantity": <quantity>}.',
+    },
+  );
+});
+
 test("a price with any decimals, and an error with any code and words, reach the client unchanged", () => {
   const { pyro, clients } = createCodecs("asterix", market, { id: 1, port: 0 });
   const passOn = (code: number, response: unknown) => {

@@ -2,9 +2,9 @@
 import { servedWire } from "../../published/adapter/routes.ts";
 import { publishedPorts } from "../../published/programs/addresses.ts";
 import { defaultCatalogFile, wires } from "../../published/wires/all.ts";
-import { commonHttpReplies, spacedJson } from "../../published/wires/codec/http-codec.ts";
+import { commonHttpReplies } from "../../published/wires/codec/http-codec.ts";
+import { showTemplate, showText } from "../../published/wires/codec/notation.ts";
 import { commonPyroReplies } from "../../published/wires/codec/pyro-codec.ts";
-import { showTemplate } from "../../published/wires/codec/template.ts";
 import type {
   FileLayout,
   Meaning,
@@ -14,7 +14,6 @@ import type {
   RouteReply,
   Template,
 } from "../../published/wires/codec/wire.ts";
-import { present } from "../../src/lib/assert.ts";
 import { type DialectName, dialectNames } from "../../src/protocol/dialects.ts";
 import { inlineCode, type MarkdownBlocks, markdownTable } from "./blocks.ts";
 
@@ -24,34 +23,6 @@ const roleNames: Readonly<Record<Role, string>> = {
   order: "order server",
 };
 const roles = Object.keys(roleNames) as readonly Role[];
-
-/** How each placeholder is shown in JSON. Quotes mark a text, and are left out inside a text or a URL. */
-const shownPlaceholders: Readonly<Record<string, string>> = {
-  ...Object.fromEntries(
-    "number quantity volume delta price status port".split(" ").map((name) => [name, `<${name}>`]),
-  ),
-  name: '"<name>"',
-  csvName: '"<name>"',
-  topic: '"<topic>"',
-  message: '"<message>"',
-  quantityAsText: '"<quantity>"',
-  portAsText: '"<port>"',
-  side: '"<buy or sell>"',
-  Side: '"<Buy or Sell>"',
-  spelledSide: '"<Buy or Sell>"',
-  after: "<last number>",
-  unitsTraded: "<delta>",
-  priceMinor: "<cents>",
-  ms: "<Unix milliseconds>",
-  portOrId: "<port>",
-  ownId: "<own id>",
-  ownPort: "<own port>",
-  book: "<book id>",
-  bookId: "<book id>",
-  index: "<0 or 1>",
-  yes: "1",
-  no: "0",
-};
 
 const success = "success";
 const meanings: Readonly<Record<Meaning, string>> = {
@@ -67,29 +38,20 @@ const meanings: Readonly<Record<Meaning, string>> = {
   "side-not-allowed": "the market takes no such orders",
 };
 
-function withPlaceholders(text: string): string {
-  const shown = (name: string, optional: string): string =>
-    present(shownPlaceholders[name], `how to show {${name}}`).replace(">", `${optional}>`);
-  return text
-    .replace(/"\{(\w+)(\??)\}"/g, (_, name: string, optional: string) => shown(name, optional))
-    .replace(/\{(\w+)\}/g, (_, name: string) => shown(name, "").replaceAll('"', ""));
-}
-
-const json = (template: Template): string => withPlaceholders(spacedJson(JSON.parse(showTemplate(template))));
 const python = (template: Template): string =>
-  json(template)
+  showTemplate(template)
     .replace(/^null$/, "None")
     .replaceAll('"0":', "0:");
 
 function body(template: Template): string {
   if (template === "") return "(empty)";
-  return inlineCode(typeof template === "string" ? withPlaceholders(template) : json(template));
+  return inlineCode(typeof template === "string" ? showText(template) : showTemplate(template));
 }
 
 const httpReply = ([, status, template]: RouteReply): string =>
-  `${inlineCode(json(status))} ${body(template)}`;
+  `${inlineCode(showTemplate(status))} ${body(template)}`;
 const pyroTuple = ([, status, template]: RouteReply): string =>
-  inlineCode(`(${json(status)}, ${python(template)})`);
+  inlineCode(`(${showTemplate(status)}, ${python(template)})`);
 
 function rows(
   request: string,

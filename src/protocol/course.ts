@@ -25,7 +25,7 @@ export interface TierAddress extends ServiceAddress {
 }
 
 export const describeExternalTier = (tier: TierAddress): string =>
-  `${tier.name} is yours to run, at http://${formatAddress(tier)}`;
+  `${tier.name} is yours to run, at ${formatAddress(tier)}`;
 
 /** Where all servers of a published system listen (published/programs/addresses.ts). */
 export interface CourseAddresses {

@@ -40,6 +40,9 @@ async function cutLeader(shell: Shell): Promise<void> {
   const curl = (words: string): Promise<string> =>
     shell(`curl -sS --noproxy '*' http://127.0.0.1:8000${words}`);
   assert.equal(await curl("/get_order_leader"), '{"data": {"order_leader": 9094}}');
+  // A restarted leader still leads, although nobody has told it so.
+  for (const words of ["kill leader --stay-down", "start order-3"])
+    await shell(`npm run bazaar -- ${words} --data data-asterix-exact`);
   await shell("npm run bazaar -- cut leader all --data data-asterix-exact");
   assert.match(
     await curl(`/orders -d '{"name":"FishCo","quantity":1,"type":"buy"}'`),

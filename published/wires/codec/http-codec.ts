@@ -2,9 +2,10 @@
 import { present } from "../../../src/lib/assert.ts";
 import { NoAnswer, type Reply, type Request } from "../../protocol/messages.ts";
 import { addExtras, type Headers } from "./extras.ts";
+import { showTemplate, showText } from "./notation.ts";
 import type { WireContext } from "./placeholders.ts";
 import { type Call, flatten, noAnswerMessage, RouteCodec, type Unreadable } from "./route-codec.ts";
-import { fill, fillText, isObject, showTemplate, tryParseJson } from "./template.ts";
+import { fill, fillText, isObject, spacedJson, tryParseJson } from "./template.ts";
 import { error, type Route, type RouteReply, type Template } from "./wire.ts";
 
 interface WireMessage {
@@ -46,12 +47,8 @@ function splitLine({ line }: Route): { readonly method: string; readonly url: st
 
 const plainText = (body: string): string => body.replace(/\r?\n$/, "");
 
-/** JSON with the spaces that Python's `json.dumps` writes. */
-export const spacedJson = (value: unknown): string =>
-  JSON.stringify(value, undefined, 1).replace(/(,?)\n */g, (_, comma: string) => comma && ", ");
-
 export const describeRoute = ({ line, body }: Route): string =>
-  body === undefined ? line : `${line} ${showTemplate(body)}`;
+  body === undefined ? showText(line) : `${showText(line)} ${showTemplate(body)}`;
 
 export class HttpCodec {
   readonly routes: readonly Route[];

@@ -3,9 +3,10 @@ import { NoAnswer, type Reply, type Request } from "../../protocol/messages.ts";
 import type { PyroCall, PyroResult } from "../../pyro/daemon.ts";
 import { Tuple } from "../../pyro/literal.ts";
 import { addExtras } from "./extras.ts";
+import { showTemplate } from "./notation.ts";
 import type { WireContext } from "./placeholders.ts";
 import { type Call, flatten, noAnswerMessage, RouteCodec, type Unreadable } from "./route-codec.ts";
-import { fill, showTemplate } from "./template.ts";
+import { fill } from "./template.ts";
 import type { Method, PyroInterface, RouteReply } from "./wire.ts";
 
 /** Every method can answer these. */

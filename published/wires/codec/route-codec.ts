@@ -3,17 +3,10 @@ import * as v from "valibot";
 import { present } from "../../../src/lib/assert.ts";
 import { type Reply, type Request, replySchema, requestSchema } from "../../protocol/messages.ts";
 import { extrasHeader, type Headers, withExtras } from "./extras.ts";
+import { showTemplate } from "./notation.ts";
 import type { Fields, WireContext } from "./placeholders.ts";
 import { quote } from "./quote.ts";
-import {
-  fill,
-  findMismatch,
-  isObject,
-  type Mismatch,
-  match,
-  showTemplate,
-  tryParseJson,
-} from "./template.ts";
+import { fill, findMismatch, isObject, type Mismatch, match, tryParseJson } from "./template.ts";
 import type { Meaning, Route, RouteReply, Template } from "./wire.ts";
 
 /** A request, as both its sender and its receiver know it. */
@@ -80,8 +73,9 @@ const carriesData = ([meaning, , template]: RouteReply): boolean =>
   meaning !== "done" && meaning !== "none" && /\{\w+\??\}/.test(JSON.stringify(template));
 
 function describeMismatch({ path, expected, found }: Mismatch, why: string | undefined): string {
-  const part = path.length === 0 ? "the body" : `the field ${path.join(".")}`;
-  if (found === undefined) return `${part} is ${path.length === 0 ? "not JSON" : "missing"}`;
+  const isBody = ["", "body"].includes(path.join());
+  const part = isBody ? "the body" : `the field ${path.join(".")}`;
+  if (found === undefined) return `${part} is ${isBody ? "not JSON" : "missing"}`;
   // An object can be nested too deeply to be printed.
   const shown = isObject(found) ? "a list or an object" : quote(JSON.stringify(found));
   return `${part} is ${shown} (${why === undefined ? `expected: ${showTemplate(expected)}` : quote(why)})`;

@@ -17,6 +17,10 @@ export function tryParseJson(text: string): unknown {
   }
 }
 
+/** JSON with the spaces that Python's `json.dumps` writes. */
+export const spacedJson = (value: unknown): string =>
+  JSON.stringify(value, undefined, 1).replace(/(,?)\n */g, (_, comma: string) => comma && ", ");
+
 /** The placeholder that is the whole template. Its value keeps its JSON type. */
 function solePlaceholder(template: string): Placeholder | undefined {
   return /^\{\w+\??\}$/.test(template) ? placeholder(template.slice(1, -1)) : undefined;
@@ -112,16 +116,6 @@ function partsOf(template: Template, value: unknown): readonly (readonly [string
   return template instanceof Each
     ? elementsOf(template, value).map((one, i) => [`${i}`, template.element, one])
     : Object.entries(template).map(([key, part]) => [key, part, value[key]]);
-}
-
-/** Shows a template as JSON, for messages and the manual. A list has one element. */
-export function showTemplate(template: Template): string {
-  return JSON.stringify(template, (_, part: Template) => {
-    if (!(part instanceof Each)) return part;
-    const { element, form } = part;
-    if (form !== "columns") return form === "array" ? [element] : { 0: element };
-    return Object.fromEntries(Object.entries(element ?? {}).map(([key, cell]) => [key, { 0: cell }]));
-  });
 }
 
 function matchText(template: string, value: unknown, context: WireContext): Fields | undefined {

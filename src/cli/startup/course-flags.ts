@@ -163,7 +163,7 @@ export function exactSystemHints({ exact, protocol, data }: FlagsOf<"up">, url: 
   const command = (subcommand: string): string => commandToType(subcommand, process.env);
   const mode = protocol === "pygmy" ? " --mode mixed" : "";
   return (
-    `\nclient      ${command("shop")} --dialect ${protocol} --url ${quoteForShell(url)}${mode} --clients 1 --iterations 10 --verbose` +
+    `\nclient      ${command("shop")} --dialect ${protocol} --url ${quoteForShell(url)}${mode} --clients 1 --iterations 20 --verbose` +
     `\nfollow it   ${command("watch")} --requests --data ${quoteForShell(data)}`
   );
 }

@@ -154,6 +154,7 @@ function courseProtocolProblem({ engine, externalTiers = [] }: ClusterStatus): r
         severity: "notice",
         title: describeExternalTier(tier),
         meaning: "Bazaar does not start, watch or check it.",
+        remedy: { advice: "Start and watch it yourself." },
       }),
     ),
   ];

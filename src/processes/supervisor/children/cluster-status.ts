@@ -43,9 +43,11 @@ export function clusterStatus(
     .filter(({ up, state }) => up && state === "leader")
     .sort((a, b) => (b.term ?? 0) - (a.term ?? 0));
   const { protocol, externalTiers = [] } = market;
-  // An external leader reports nothing. The front-end, which is the last row, knows it best, and otherwise a follower.
+  // In a published protocol, an external leader reports nothing, and a restarted one does not know that it still leads.
+  // The front-end, which is the last row, knows it best, and otherwise a follower.
   const followed = rows.findLast((row) => row.up && row.leader !== undefined)?.leader;
-  const externalLeader = externalTiers.find(({ role, id }) => role === "order" && id === followed);
+  const choosable = market.engine === "course" ? [...externalTiers, ...rows.filter(({ up }) => up)] : [];
+  const chosen = choosable.find(({ role, id }) => role === "order" && id === followed);
   return {
     market: market.name,
     resource: market.resource,
@@ -53,7 +55,7 @@ export function clusterStatus(
     ...(market.isLeaderless === true && { isLeaderless: true }),
     ...(protocol && { protocol }),
     ...(externalTiers.length > 0 && { externalTiers }),
-    leader: (externalLeader ?? leader)?.name ?? null,
+    leader: (chosen ?? leader)?.name ?? null,
     term: Math.max(0, ...rows.map(({ term = 0 }) => term)),
     ...((links.cuts.length > 0 || links.slows.length > 0) && { links }),
     processes: withMemberships(rows, leader),
