@@ -1150,6 +1150,8 @@ export interface components {
                 readonly id: number;
                 readonly name: string;
                 readonly quantity: number;
+                /** @description The item's sku at the sale, if it had one. Absent in holds, and in orders from before rules 13. */
+                readonly sku?: string;
                 readonly unfulfilled?: number;
                 readonly fulfilled?: number;
             }[];
@@ -1160,6 +1162,8 @@ export interface components {
                 readonly name: string;
                 readonly quantity: number;
                 readonly location: string;
+                /** @description The item's sku at the sale, if it had one. Absent in holds, and in orders from before rules 13. */
+                readonly sku?: string;
             }[];
             /** @description The buyer has got the whole payment back. */
             readonly fullyRefunded: boolean;
@@ -1185,6 +1189,8 @@ export interface components {
                     readonly name: string;
                     readonly quantity: number;
                     readonly location: string;
+                    /** @description The item's sku at the sale, if it had one. Absent in holds, and in orders from before rules 13. */
+                    readonly sku?: string;
                 }[];
             };
         };
@@ -1327,6 +1333,8 @@ export interface components {
                 readonly id: number;
                 /** @description Ignored. */
                 readonly name?: string;
+                /** @description Ignored. */
+                readonly sku?: string;
                 readonly quantity: number;
                 readonly location: string;
             }[];
@@ -1499,6 +1507,8 @@ export interface components {
             readonly quantity: number;
             readonly price: number;
             readonly priceMinor: number;
+            /** @description The item's sku at the sale, if it had one. Absent in holds, and in orders from before rules 13. */
+            readonly sku?: string;
             /** @description Where the units come from. Absent: from `default`. Empty: the item has no stock of its own. */
             readonly from?: readonly components["schemas"]["LineSource"][];
             /** @description What each unit took of other items. */
@@ -1506,6 +1516,8 @@ export interface components {
                 readonly id: number;
                 readonly name: string;
                 readonly units: number;
+                /** @description The item's sku at the sale, if it had one. Absent in holds, and in orders from before rules 13. */
+                readonly sku?: string;
                 /** @description Where the units come from. Absent: from `default`. Empty: the item has no stock of its own. */
                 readonly from?: readonly components["schemas"]["LineSource"][];
             }[];

@@ -92,6 +92,7 @@ export function parseLineSource(value: unknown) {
 }
 
 export const optionalOfOrderLine_uses = {
+  sku: f.text,
   from: f.each(f.nested(parseLineSource)),
 };
 
@@ -106,6 +107,7 @@ export function parseOrderLine_uses(value: unknown) {
 }
 
 export const optionalOfOrderLine = {
+  sku: f.text,
   from: f.each(f.nested(parseLineSource)),
   uses: f.each(f.nested(parseOrderLine_uses)),
   unfulfilled: f.integer,
@@ -373,6 +375,7 @@ export function parseWebhook(value: unknown) {
 }
 
 export const optionalOfPackingOrder_lines = {
+  sku: f.text,
   unfulfilled: f.integer,
   fulfilled: f.integer,
 };
@@ -387,6 +390,10 @@ export function parsePackingOrder_lines(value: unknown) {
   };
 }
 
+export const optionalOfPackingOrder_parts = {
+  sku: f.text,
+};
+
 export function parsePackingOrder_parts(value: unknown) {
   const from = f.fields(value, "PackingOrder.parts");
   return {
@@ -395,6 +402,7 @@ export function parsePackingOrder_parts(value: unknown) {
     name: f.text(from, "name"),
     quantity: f.integer(from, "quantity"),
     location: f.text(from, "location"),
+    ...f.optionalFields(from, optionalOfPackingOrder_parts),
   };
 }
 
@@ -406,6 +414,10 @@ export function parsePackingOrder_parcel_lines(value: unknown) {
   };
 }
 
+export const optionalOfPackingOrder_parcel_parts = {
+  sku: f.text,
+};
+
 export function parsePackingOrder_parcel_parts(value: unknown) {
   const from = f.fields(value, "PackingOrder.parcel.parts");
   return {
@@ -414,6 +426,7 @@ export function parsePackingOrder_parcel_parts(value: unknown) {
     name: f.text(from, "name"),
     quantity: f.integer(from, "quantity"),
     location: f.text(from, "location"),
+    ...f.optionalFields(from, optionalOfPackingOrder_parcel_parts),
   };
 }
 

@@ -103,5 +103,6 @@ export const allocationsSince = 12;
  * From this version:
  * - A webhook can name its events, and have many requests in flight. A change that it refuses can be retried or skipped.
  * - A patch of metadata that changes nothing, and has no note, records no change.
+ * - An order's lines and their components store the skus that they had at the sale.
  */
 export const connectorsSince = 13;

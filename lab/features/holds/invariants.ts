@@ -79,5 +79,9 @@ function findHoldLifecycleViolation(
   const order = orders[hold.end.order ?? -1];
   if (order === undefined || confirmed.has(order.number)) return "became no order of its own";
   confirmed.add(order.number);
-  return isDeepStrictEqual(order.lines, hold.lines) ? undefined : "became another order";
+  const withoutSkus = order.lines.map(({ sku: _, ...line }) => ({
+    ...line,
+    ...(line.uses && { uses: line.uses.map(({ sku: __, ...use }) => use) }),
+  }));
+  return isDeepStrictEqual(withoutSkus, hold.lines) ? undefined : "became another order";
 }

@@ -13,11 +13,11 @@ interface ItemChange {
   readonly delta?: number;
 }
 
-export function changeItemWrite(resource: string, item: string, what: ItemChange): Write {
+export function changeItemWrite(resource: string, item: string, what: ItemChange, sku?: string): Write {
   const url = `/${resource}/${item}`;
   return {
     asked: { op: "change", item, ...what },
-    request: jsonRequest("PATCH", url, what),
+    request: jsonRequest("PATCH", url, { ...what, sku }),
     others: [jsonRequest("PATCH", url, { ...what, topic: "Another" })],
     told: (data) => ({ value: mutableItemFields(parseItem(data)) }),
   };

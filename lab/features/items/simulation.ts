@@ -8,6 +8,7 @@ import type { SimCluster } from "../../sim/market/cluster.ts";
 import { type KnownItem, pickItem } from "../../sim/market/order-requests.ts";
 import { writeWithNewKey } from "../../sim/market/retried-write.ts";
 import type { Simulation, SimulationContext } from "../../sim/market/simulated-feature.ts";
+import { findSkuViolation } from "../orders/invariants.ts";
 import { findSupplyViolation } from "./invariants.ts";
 import { addItemWrite, changeItemWrite } from "./requests.ts";
 import { datedItems, dateSituations, SaleDateClient } from "./sale-dates.ts";
@@ -47,7 +48,9 @@ export const simulation: Simulation<Situation> = {
       else if (reason === "name-taken") scene.reached("an item's name was taken");
       else if (reason === "max-quantity-exceeded") scene.reached("a change would have brought too much");
     },
-    finalProblem: (rows) => findSupplyViolation(rows, scene.cluster.wholeDefinition),
+    finalProblem: (rows) =>
+      findSupplyViolation(rows, scene.cluster.wholeDefinition) ??
+      findSkuViolation(rows, scene.cluster.wholeDefinition),
   }),
 };
 
@@ -57,7 +60,9 @@ function changeItem({ cluster, clients }: SimulationContext<Situation>, client: 
   const priceMinor = schedule.between(100, 9_999);
   const delta = drawStockDelta(cluster, item);
   const what = schedule.pick([{ priceMinor }, { delta }, { delta }, { delta, priceMinor }]);
-  void writeWithNewKey(clients, client, changeItemWrite(definition.resource, item.name, what));
+  // Clients order by the skus that they know, so only the other items get new ones.
+  const sku = item.sku === undefined && priceMinor % 2 === 0 ? `${item.id}-${priceMinor}` : undefined;
+  void writeWithNewKey(clients, client, changeItemWrite(definition.resource, item.name, what, sku));
 }
 
 /**

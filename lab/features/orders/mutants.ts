@@ -8,6 +8,12 @@ export const mutants: MutantTable = {
     from: "at: transaction.at,",
     to: "at: Date.now(),",
   },
+  "sku-not-stored": {
+    rule: "an order's line has the sku that its item had at the sale",
+    file: "features/orders/sold-lines.ts",
+    from: "itemWithId(market, id).sku ?? null",
+    to: "null",
+  },
   "lines-checked-alone": {
     rule: "the stock must suffice for all lines of an item together",
     file: "features/orders/place-order.ts",

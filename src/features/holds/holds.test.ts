@@ -74,7 +74,7 @@ test("held units cannot be bought by others, and confirming the hold creates an 
   assert.ok(placed.kind === "placed");
   assert.deepEqual(
     [placed.order.number, placed.order.totalMinor, placed.order.lines],
-    [0, 5_300, made.hold.lines],
+    [0, 5_300, made.hold.lines.map((line) => ({ ...line, sku: null }))],
   );
   assert.deepEqual(stockOf(shop), [0, undefined, 10, 10]);
   assert.deepEqual(shop.rowsOf(holdsTable).get(made.hold.position)?.end?.how, "confirmed");

@@ -142,13 +142,15 @@ export const orderRules = defineRuleSet(
     storesAllocations: false,
     /** Whether a patch of metadata that changes nothing, and has no note, is answered without being recorded. */
     skipsRedundantPatches: false,
+    /** Whether an order's lines store their items' skus. */
+    storesSkus: false,
   },
   {
     [batchKeysSince]: { cancellationMayExceedMaximum: true, ordersUseCanonicalNames: true },
     [integritySince]: { returnsRecordRefunds: true },
     [balancesSince]: { refundsFollowBalances: true },
     [allocationsSince]: { storesAllocations: true },
-    [connectorsSince]: { skipsRedundantPatches: true },
+    [connectorsSince]: { skipsRedundantPatches: true, storesSkus: true },
   },
 );
 

@@ -33,7 +33,7 @@ test("a purchase reduces the item's stock and increases its traded volume, even 
       position: 3,
       side: "buy",
       shape: "single",
-      lines: [{ id: 1, name: "Lamp", quantity: 3, priceMinor: 500 }],
+      lines: [{ id: 1, name: "Lamp", quantity: 3, priceMinor: 500, sku: null }],
       totalMinor: 1_500,
       reference: "R-1",
       customer: "Ada",

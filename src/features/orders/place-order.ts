@@ -31,6 +31,7 @@ import type { LineRequest, LinesRequest, OrderRequest } from "./order-request.ts
 import { orderRules } from "./order-request.ts";
 import type { invalidAdjustments, lineRefusals } from "./replies.ts";
 import { shippingLines } from "./shipping-lines.ts";
+import { soldLines } from "./sold-lines.ts";
 
 type Refusal = OneOf<typeof lineRefusals>;
 export type InvalidAdjustments = ValueOf<typeof invalidAdjustments>;
@@ -241,7 +242,7 @@ export function addOrder(
     position: transaction.market.position,
     side,
     shape: request.shape,
-    lines,
+    lines: soldLines(transaction.market, lines),
     totalMinor,
     at: transaction.at,
   };

@@ -4,7 +4,8 @@
  */
 import { isPlainLine, type OrderLine } from "../tables/order-line.ts";
 
-interface CachedLine extends OrderLine {
+interface CachedLine extends Omit<OrderLine, "sku"> {
+  readonly sku: OrderLine["sku"];
   readonly text: string;
 }
 
@@ -29,19 +30,20 @@ export function createLinesSerializer(
   const cache = new Array<CachedLine | undefined>(cacheSlotCount).fill(undefined);
   const textOf = (line: OrderLine): string => {
     if (!isPlainLine(line)) return piecesOf(line).join("");
-    const { id, name, quantity, priceMinor } = line;
+    const { id, name, quantity, priceMinor, sku } = line;
     const slot = (id + Math.imul(quantity, quantityStride)) & (cacheSlotCount - 1);
     const cached = cache[slot];
     if (
       cached?.id === id &&
       cached.quantity === quantity &&
       cached.priceMinor === priceMinor &&
-      cached.name === name
+      cached.name === name &&
+      cached.sku === sku
     )
       return cached.text;
     // `join` makes a flat string. With `+`, V8 would keep a tree of the pieces and walk it at every use.
     const text = piecesOf(line).join("");
-    cache[slot] = { id, name, quantity, priceMinor, text };
+    cache[slot] = { id, name, quantity, priceMinor, sku, text };
     return text;
   };
   return (lines) => `[${lines.length === 1 ? textOf(lines[0] as OrderLine) : lines.map(textOf).join(",")}]`;

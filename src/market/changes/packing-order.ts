@@ -3,6 +3,7 @@
  * an amount of money.
  */
 import { defaultLocation } from "../items/item-stock.ts";
+import type { OrderLine } from "../tables/order-line.ts";
 import type { OrderHistory } from "../tables/rows.ts";
 import { metadataForApi } from "../values/metadata.ts";
 import { amountsPaidPerLine } from "./balances/line-shares.ts";
@@ -22,6 +23,9 @@ function isFullyRefunded(history: OrderHistory): boolean {
   return unshippedParts(history).some(({ line }) => shares[line] !== 0);
 }
 
+const nameAndSku = ({ name, sku }: Pick<OrderLine, "name" | "sku">): { name: string; sku?: string } =>
+  sku ? { name, sku } : { name };
+
 /**
  * Returns the units that the order still has to ship, per line, item and location. Bundles are broken down into their
  * components.
@@ -29,12 +33,12 @@ function isFullyRefunded(history: OrderHistory): boolean {
 function unshippedParts(history: OrderHistory) {
   const { order, cancellation } = history;
   const units = cancellation ? [] : unitsByLine(history);
-  return order.lines.flatMap(({ name, uses }, line) =>
+  return order.lines.flatMap((ordered, line) =>
     committedParts(order, line, units[line]?.unfulfilled ?? []).map(
       ({ id, quantity, location = defaultLocation }) => ({
         line,
         id,
-        name: uses?.find((use) => use.id === id)?.name ?? name,
+        ...nameAndSku(ordered.uses?.find((use) => use.id === id) ?? ordered),
         quantity,
         location,
       }),
@@ -50,7 +54,12 @@ export function packingOrder(history: OrderHistory) {
     at: new Date(at).toISOString(),
     customer,
     metadata: metadataForApi(currentMetadata(history)),
-    lines: lines.map(({ id, name, quantity }, line) => ({ id, name, quantity, ...units[line] })),
+    lines: lines.map((ordered, line) => ({
+      id: ordered.id,
+      ...nameAndSku(ordered),
+      quantity: ordered.quantity,
+      ...units[line],
+    })),
     parts: unshippedParts(history),
     fullyRefunded: isFullyRefunded(history),
     fulfillment: fulfillmentStateOf(history),

@@ -148,6 +148,7 @@ function createAudienceRenderer(
     `{"id":${line.id}`,
     lineFacts(line),
     `,"priceMinor":${line.priceMinor}`,
+    line.sku ? `,"sku":${quoteJson(line.sku)}` : "",
     line.from === undefined ? "" : `,"from":${JSON.stringify(line.from)}`,
     line.uses === undefined
       ? "}"

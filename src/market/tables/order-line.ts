@@ -3,7 +3,7 @@
  * units are given back, even if the item has changed since.
  */
 import type { CodecValue } from "../../lib/codec.ts";
-import { constant, extendedList, integer, list, optional, record } from "../../lib/codec.ts";
+import { constant, extendedList, integer, list, nullable, optional, record } from "../../lib/codec.ts";
 import type { ItemId } from "../../lib/units.ts";
 import { unitsPerBundle } from "../items/item-links.ts";
 import {
@@ -12,7 +12,7 @@ import {
   perLocationListCodec,
   type StockMovement,
 } from "../items/item-stock.ts";
-import { existingItemId, itemName, price, quantity } from "../values/field-codecs.ts";
+import { existingItemId, itemName, price, quantity, text } from "../values/field-codecs.ts";
 import { requestLimits } from "../values/request-limits.ts";
 
 const { linesPerOrder, usesPerItem, stockMax } = requestLimits;
@@ -60,21 +60,29 @@ const orderLine = record("an order's line", {
          * component's purchase limits until they are given back.
          */
         covered: optional(4, constant(true)),
+        sku: optional(8, text("a sku")),
       }),
       1,
       usesPerItem,
       "a number of uses",
     ),
   ),
+  /** The item's sku at the sale, or `null` if it had none. Absent in holds, and in orders from before rules version 13. */
+  sku: optional(4, nullable(text("a sku"))),
 });
 export type OrderLine = CodecValue<typeof orderLine>;
 
+/** The sku that exports show for an order's line. A line from before rules version 13 has only its item's `current` one. */
+export const exportedSku = ({ sku }: OrderLine, current: string | undefined): string | undefined =>
+  sku === undefined ? current : (sku ?? undefined);
+
+/** Whether all units come from the item's own stock at the default location. */
 export const isPlainLine = (line: OrderLine): boolean => line.from === undefined && line.uses === undefined;
 
 export const orderLines = extendedList(
   record("an order's line", plainLineFields),
   orderLine,
-  isPlainLine,
+  (line) => line.sku === undefined && isPlainLine(line),
   linesPerOrder,
   "a number of lines",
 );

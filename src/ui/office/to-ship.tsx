@@ -62,7 +62,7 @@ function renderParcel(order: Order, location?: string): ComponentChildren {
 function PickList({ orders }: { readonly orders: readonly Order[] }): JSX.Element {
   const picks = new Map<string, Order["parts"][number]>();
   for (const part of orders.flatMap(({ parts }) => parts)) {
-    const key = `${part.id} ${part.location}`;
+    const key = `${part.id} ${part.location}\n${part.sku ?? ""}`;
     picks.set(key, { ...part, quantity: part.quantity + (picks.get(key)?.quantity ?? 0) });
   }
   return (
@@ -75,6 +75,7 @@ function PickList({ orders }: { readonly orders: readonly Order[] }): JSX.Elemen
         empty="There is nothing to pick."
         columns={[
           ["Item", ({ name }) => name],
+          [...picks.values()].some(({ sku }) => sku) && ["SKU", ({ sku }) => sku, "wraps"],
           ["Location", ({ location }) => location],
           ["Units", ({ quantity }) => formatInteger(quantity), "number"],
         ]}

@@ -4,7 +4,8 @@
  */
 import type { PackingOrder } from "../../../market/changes/packing-order.ts";
 import { currentMetadata } from "../../../market/changes/shown-order.ts";
-import type { ItemRow } from "../../../market/tables/rows.ts";
+import { exportedSku, type OrderLine } from "../../../market/tables/order-line.ts";
+import type { ItemRow, OrderState } from "../../../market/tables/rows.ts";
 import { metadataForApi } from "../../../market/values/metadata.ts";
 import type { TableReads } from "../../http/exports/table-reads.ts";
 import { byteOrderMark, type CsvLineFormatter } from "../../spreadsheets/cells/csv-table.ts";
@@ -47,6 +48,7 @@ async function findFrequentMetadataKeys(
 
 function shippingRows(
   order: PackingOrder,
+  stored: OrderState,
   items: ReadonlyMap<number, ItemRow>,
   keys: readonly string[],
   packedAt: string | undefined,
@@ -57,10 +59,11 @@ function shippingRows(
   for (const key of keys) metadata.delete(key);
   const others = metadata.size === 0 ? "" : JSON.stringify(Object.fromEntries(metadata));
   return parcelAtLocation(order, packedAt).map(({ line, quantity, parts }) => {
-    const { id, name } = order.lines[line] as PackingOrder["lines"][number];
+    const ordered = stored.order.lines[line] as OrderLine;
+    const sku = exportedSku(ordered, items.get(ordered.id)?.sku);
     const [location, ...further] = new Set(parts.map((part) => part.location));
     return formatCsvLine([
-      ...[order.number, new Date(order.at), order.customer, line, name, items.get(id)?.sku, quantity],
+      ...[order.number, new Date(order.at), order.customer, line, ordered.name, sku, quantity],
       further.length === 0 ? location : "",
       parts.map((part) => `${part.quantity} x ${part.name} (${part.location})`).join(", "),
       order.fullyRefunded ? "yes" : "",
@@ -84,6 +87,10 @@ export async function* exportShipping(
   const picker = new StockPicker(reads);
   for await (const states of readUnshippedOrders(reads, conditions)) {
     const { orders, items } = await picker.pick(states);
-    yield orders.flatMap((order) => shippingRows(order, items, keys, location, formatCsvLine)).join("");
+    yield orders
+      .flatMap((order, i) =>
+        shippingRows(order, states[i] as OrderState, items, keys, location, formatCsvLine),
+      )
+      .join("");
   }
 }

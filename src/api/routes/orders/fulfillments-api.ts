@@ -18,6 +18,7 @@ const pickedPart = convert(
     line: lineUnitsFields.line,
     id: describe("The item's id.", integerIn(1, requestLimits.itemsMax)),
     name: optional(describe("Ignored.", anyText)),
+    sku: optional(describe("Ignored.", anyText)),
     quantity: integerIn(1, requestLimits.stockMax),
     location: text,
   }),

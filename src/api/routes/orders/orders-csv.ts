@@ -7,7 +7,7 @@ import type { ItemId } from "../../../lib/units.ts";
 import { remainingUnits } from "../../../market/changes/order-changes.ts";
 import { currencyDecimals } from "../../../market/definition/currency.ts";
 import { defaultLocation } from "../../../market/items/item-stock.ts";
-import type { OrderLine } from "../../../market/tables/order-line.ts";
+import { exportedSku, type OrderLine } from "../../../market/tables/order-line.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { type CsvStyle, csvLineFormatter } from "../../spreadsheets/cells/csv-table.ts";
 
@@ -102,7 +102,7 @@ export function createOrderCsvFormatter(
       rows += formatCsvLine([
         ...[number, i + 1, position, new Date(at), side, ...status, id, name, quantity],
         ...[{ minor: priceMinor }, { minor: priceMinor * quantity }, currency, reference, customer],
-        ...(hasSkus ? [skus.get(id)] : []),
+        ...(hasSkus ? [exportedSku(line, skus.get(id))] : []),
         ...(hasReturns ? [quantity - (remaining[i] ?? 0)] : []),
         ...(hasLocations ? [formatSourceLocations(line)] : []),
         ...(hasRevenue ? [{ minor: priceMinor * kept }] : []),

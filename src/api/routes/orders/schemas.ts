@@ -43,9 +43,16 @@ const sourceLocations = describe(
   array(namedSchema("LineSource", reply({ location: string, quantity: integer }))),
 );
 
+export const soldSkuField = {
+  sku: describe(
+    "The item's sku at the sale, if it had one. Absent in holds, and in orders from before rules 13.",
+    string,
+  ),
+};
+
 const usedItemsSchema = describe(
   "What each unit took of other items.",
-  array(reply({ id: integer, name: string, units: integer }, { from: sourceLocations })),
+  array(reply({ id: integer, name: string, units: integer }, { ...soldSkuField, from: sourceLocations })),
 );
 
 const orderLineSchema = namedSchema(
@@ -53,6 +60,7 @@ const orderLineSchema = namedSchema(
   reply(
     { id: integer, name: string, quantity: integer, price: decimal, priceMinor: integer },
     {
+      ...soldSkuField,
       from: sourceLocations,
       uses: usedItemsSchema,
       unfulfilled: describe("For a line that requires shipping: the units still to ship.", integer),

@@ -39,7 +39,7 @@ import { notImportedProblem } from "../imports/import-submission.ts";
 import { fileWarningSchema, sheetSchema, tableBody, tableReadingFields } from "../imports/reading-schemas.ts";
 import { fulfillmentRoutes } from "../orders/fulfillments-api.ts";
 import { parcelAtLocation } from "../orders/parcel-at-location.ts";
-import { orderOptionalFields, orderPathParameter } from "../orders/schemas.ts";
+import { orderOptionalFields, orderPathParameter, soldSkuField } from "../orders/schemas.ts";
 import { readLocationName, readUnshippedOrders, StockPicker } from "../orders/unshipped-orders.ts";
 import { importParcels } from "./import-parcels.ts";
 import { parcelRowsMax } from "./parcel-file.ts";
@@ -47,7 +47,7 @@ import { parcelRowsMax } from "./parcel-file.ts";
 const itemUnitsFields = { id: integer, name: string, quantity: integer };
 const { metadata, fulfillment, fulfillments } = orderOptionalFields;
 
-const partsReply = array(reply({ line: integer, ...itemUnitsFields, location: string }));
+const partsReply = array(reply({ line: integer, ...itemUnitsFields, location: string }, soldSkuField));
 
 const parcelReply = describe(
   "With `location`: the units that this location packs, as a body for the request that ships them. Its parts may include some to fetch from elsewhere. Absent if the location only supplies parts for a bundle that another one packs.",
@@ -60,7 +60,7 @@ const packingReply = namedSchema(
     {
       number: integer,
       at: timestamp,
-      lines: array(reply(itemUnitsFields, { unfulfilled: integer, fulfilled: integer })),
+      lines: array(reply(itemUnitsFields, { ...soldSkuField, unfulfilled: integer, fulfilled: integer })),
       parts: describe(
         "What the unshipped units take from the shelves. The reply to a change shows where they are booked instead.",
         partsReply,

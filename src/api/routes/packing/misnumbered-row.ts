@@ -16,8 +16,8 @@ export async function findMisnumberedRow(
   );
   if (doubtful.length === 0 || lines.length === 1) return undefined;
   const current = await reads.itemsWithIds(new Set(lines.map(({ id }) => id)));
-  const texts = lines.map(({ id, name }) =>
-    [name, current.get(id)?.name, current.get(id)?.sku].map((text = "") => foldName(text)),
+  const texts = lines.map(({ id, name, sku }) =>
+    [name, sku ?? "", current.get(id)?.name, current.get(id)?.sku].map((text = "") => foldName(text)),
   );
   for (const { line, text } of doubtful) {
     const folded = foldName(text);
