@@ -55,6 +55,12 @@ const usedSchemas = [
   ],
 ];
 
+/** The client's types omit a `null` that means "absent": older markets refuse it, and code that reads such a field expects none. */
+const withoutIgnoredNulls = (schemas: object): object =>
+  JSON.parse(JSON.stringify(schemas), (_, node) =>
+    node?.["x-null-is-absent"] ? { ...node, type: node.type[0] } : node,
+  );
+
 export async function generateClientTypes(): Promise<string> {
   const names = new Set(usedSchemas);
   for (const name of names)
@@ -62,7 +68,7 @@ export async function generateClientTypes(): Promise<string> {
       names.add(inner);
   const schemas = Object.fromEntries(Array.from(names, (name) => [name, allSchemas[name]]));
   const types = await generateTypes(
-    { openapi: "3.1.0", info: apiDescription.info, components: { schemas } },
+    { openapi: "3.1.0", info: apiDescription.info, components: { schemas: withoutIgnoredNulls(schemas) } },
     true,
   );
   const [components] = /^export interface components \{.*?^\}\n/ms.exec(types) ?? [];

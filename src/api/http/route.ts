@@ -27,7 +27,7 @@ import {
   type Entries,
   fieldNamesOf,
   object,
-  optional,
+  optionalOrNull,
   type Reader,
   readValue,
   type ValuesOf,
@@ -242,7 +242,9 @@ export function actorForCommands(
 }
 
 /** The optional body field `note` of requests that change the stock. */
-export const noteField = { note: optional(describe("Why the stock changes. The feed shows it.", text)) };
+export const noteField = {
+  note: optionalOrNull(describe("Why the stock changes. The feed shows it.", text)),
+};
 
 /** Returns a route's reply schemas keyed by media type. A single schema counts as `application/json`. */
 export function replySchemasByMediaType(reply: Route["reply"]): Readonly<Record<string, Reader>> {

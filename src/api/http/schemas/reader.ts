@@ -1,6 +1,7 @@
 /**
  * Building blocks for request schemas, on top of Valibot. One schema provides a value's TypeScript type, its JSON
- * Schema for OpenAPI, its normalised form, and the error message for an invalid value. Types are never coerced.
+ * Schema for OpenAPI, its normalised form, and the error message for an invalid value. Types are never coerced,
+ * except for two spellings of "none": see `optionalOrNull` and `asFields`.
  */
 import * as v from "valibot";
 import { describeValue, malformed, type Problem } from "../request/problem.ts";
@@ -20,6 +21,12 @@ export const optional = v.exactOptional;
 
 export function isFields(value: unknown): value is Fields {
   return typeof value === "object" && value !== null && !Array.isArray(value);
+}
+
+/** Returns a request's value as an object, if it is one. PHP encodes an empty object as `[]`. */
+export function asFields(value: unknown): Fields | undefined {
+  if (isFields(value)) return value;
+  return Array.isArray(value) && value.length === 0 ? {} : undefined;
 }
 
 /**
@@ -132,6 +139,20 @@ export function publishAs<T>(schema: Reader<T>, json: Fields): Reader<T> {
 export const describe = <T>(description: string, schema: Reader<T>): Reader<T> =>
   annotate(schema, { description });
 
+/** The entries that `optionalOrNull` has made. */
+const entriesThatIgnoreNull = new WeakSet<object>();
+
+/**
+ * An optional field of an `object`, where `null` is read as if the field were absent. Use it only where `null` can mean
+ * nothing but "none". A safeguard, a filter or an amount stays `optional`, so that a caller's unset variable cannot
+ * drop it. So does a field of a patch, where `null` could mean "remove".
+ */
+export function optionalOrNull<T>(schema: Reader<T>): v.ExactOptionalSchema<Reader<T>, undefined> {
+  const entry = optional(publishAs(schema, { extends: v.nullable(schema), "x-null-is-absent": true }));
+  entriesThatIgnoreNull.add(entry);
+  return entry;
+}
+
 /**
  * The schema of an object with these fields and no others. `what` names the object in error messages, such as "an
  * order".
@@ -147,12 +168,14 @@ export function object<const E extends Entries>(what: string, entries: E): Reade
     return {
       name,
       bit: 1 << i,
+      ignoresNull: entriesThatIgnoreNull.has(schema),
       read: getReadFunction((isOptional ? Reflect.get(schema, "wrapped") : schema) as Reader),
     };
   });
-  const readObject: ReadFunction<ValuesOf<E>> = (value) => {
-    if (!isFields(value)) {
-      const shape = `with the fields of ${what} (${listed}); got ${describeValue(value)}`;
+  const readObject: ReadFunction<ValuesOf<E>> = (given) => {
+    const value = asFields(given);
+    if (value === undefined) {
+      const shape = `with the fields of ${what} (${listed}); got ${describeValue(given)}`;
       return new Invalid(
         (path) => `${path ? `${path} must be an` : "the body must be a JSON"} object ${shape}`,
       );
@@ -170,8 +193,9 @@ export function object<const E extends Entries>(what: string, entries: E): Reade
     }
     for (const [name, schema] of required) if (value[name] === undefined) return missingField(name, schema);
     const fields: Record<string, unknown> = {};
-    for (const { name, bit, read } of members) {
+    for (const { name, bit, ignoresNull, read } of members) {
       if ((givenBits & bit) === 0 || value[name] === undefined) continue;
+      if (ignoresNull && value[name] === null) continue;
       const member = read(value[name]);
       if (member instanceof Invalid) return prefixErrorPath(name, member);
       fields[name] = member;

@@ -19,6 +19,7 @@ import {
   mustBe,
   object,
   optional,
+  optionalOrNull,
   publishAs,
 } from "../../http/schemas/reader.ts";
 import { boolean, integer, namedSchema, reply, stringEnum, timestamp } from "../../http/schemas/replies.ts";
@@ -118,11 +119,11 @@ export const confirmationBody = namedSchema(
     totalMinor: optional(
       describe("The goods' expected total. If it differs, the request is refused.", integerIn(0)),
     ),
-    adjustments: optional(adjustmentsField),
+    adjustments: optionalOrNull(adjustmentsField),
     grandTotalMinor: optional(
       describe("What was paid. If goods and adjustments have another sum, nothing happens.", integerIn(0)),
     ),
-    metadata: optional(metadataField),
+    metadata: optionalOrNull(metadataField),
     ifExpired: optional(
       describe(
         "`retake`: an expired or released hold takes free units again, or else a refund is due. A confirmed one returns its order.",

@@ -16,6 +16,7 @@ import {
   missingField,
   object,
   optional,
+  optionalOrNull,
 } from "../../http/schemas/reader.ts";
 import { nullable } from "../../http/schemas/replies.ts";
 import {
@@ -101,25 +102,25 @@ interface TextSchemas {
 const nameDescription = "Unique, and not all digits. Orders keep the name that they were placed under.";
 const itemPrice = describe("In the currency's smallest unit, such as cents.", price);
 
-const labelFields = (other: Reader<string>) => ({
-  title: optional(describe("A longer name.", other)),
-  topic: optional(describe("A group, by which items can be listed.", other)),
-  sku: optional(describe("Your own unique code, such as a barcode.", sku)),
+const labelFields = (other: Reader<string>, entry: typeof optionalOrNull) => ({
+  title: entry(describe("A longer name.", other)),
+  topic: entry(describe("A group, by which items can be listed.", other)),
+  sku: entry(describe("Your own unique code, such as a barcode.", sku)),
 });
 
 function newItemSchema({ name, other }: TextSchemas): Reader<ItemDefinition & WithNote> {
   const body = object("an item", {
     name: describe(nameDescription, name),
-    ...labelFields(other),
+    ...labelFields(other, optionalOrNull),
     priceMinor: itemPrice,
     quantity: optional(
       describe("The initial stock. If omitted with `uses`, the item has no stock of its own.", stockQuantity),
     ),
     location: optional(describe("The location of `quantity`. Default: `default`.", text)),
     locations: optional(locationStocksField),
-    product: optional(newText),
-    options: optional(optionsField),
-    uses: optional(componentsField),
+    product: optionalOrNull(newText),
+    options: optionalOrNull(optionsField),
+    uses: optionalOrNull(componentsField),
     ...termFields,
     ...noteField,
   });
@@ -168,7 +169,7 @@ function itemChangeSchema({ other }: TextSchemas): Reader<ItemChange & WithNote>
     delta: optional(
       describe("Units to add to the stock, or to remove if negative.", integerIn(-stockMax, stockMax)),
     ),
-    ...labelFields(other),
+    ...labelFields(other, optional),
     name: optional(describe(nameDescription, newName)),
     onHand: optional(
       describe(

@@ -10,12 +10,12 @@ import { requestLimits } from "../../../market/values/request-limits.ts";
 import { integerIn, newText, sku, text } from "../../http/schemas/fields.ts";
 import type { Entries, Reader, ValuesOf } from "../../http/schemas/reader.ts";
 import {
+  asFields,
   convert,
   describe,
   field,
   Invalid,
   invalid,
-  isFields,
   list,
   missingField,
   mustBe,
@@ -66,10 +66,11 @@ export function objectWithItemReference<const E extends Entries>(
 export const optionsField = field<Required<ProductRequest>["options"]>(
   { type: "object", maxProperties: optionsPerItem, propertyNames: newText, additionalProperties: newText },
   (value) => {
-    if (!isFields(value) || Object.keys(value).length > optionsPerItem)
+    const options = asFields(value);
+    if (options === undefined || Object.keys(options).length > optionsPerItem)
       return mustBe(`an object of at most ${optionsPerItem} texts, such as {"size": "42"}`, value);
     const read: { name: string; value: string }[] = [];
-    for (const [key, given] of Object.entries(value)) {
+    for (const [key, given] of Object.entries(options)) {
       const name = readValue(newText, key, "the name of an option");
       if ("status" in name) return new Invalid(() => name.message);
       const chosen = readValue(newText, given, `options.${name.value}`);

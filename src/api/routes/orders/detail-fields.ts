@@ -10,15 +10,16 @@ import { requestLimits } from "../../../market/values/request-limits.ts";
 import { describeValue } from "../../http/request/problem.ts";
 import { flag, integerIn, oneOfWords, text } from "../../http/schemas/fields.ts";
 import {
+  asFields,
   convert,
   describe,
   field,
   invalid,
-  isFields,
   list,
   mustBe,
   object,
   optional,
+  optionalOrNull,
 } from "../../http/schemas/reader.ts";
 
 const { adjustmentsPerOrder, linesPerOrder, priceMinorMax } = requestLimits;
@@ -30,7 +31,7 @@ const adjustmentSchema = convert(
       "Negative for a discount, and for nothing else.",
       integerIn(-priceMinorMax, priceMinorMax),
     ),
-    label: optional(text),
+    label: optionalOrNull(text),
     line: optional(describe("The line to which it applies, from 0.", integerIn(0, linesPerOrder - 1))),
     included: optional(describe("Whether the prices already contain this tax.", flag)),
     taxableMinor: optional(
@@ -61,8 +62,9 @@ export const metadataChangeField = field<MetadataChange>(
     propertyNames: { minLength: 1, maxLength: metadataLimits.keyCodePoints },
     additionalProperties: { type: ["string", "null"], maxLength: metadataLimits.valueCodePoints },
   },
-  (given) => {
-    if (!isFields(given)) return mustBe("an object whose values are texts", given);
+  (input) => {
+    const given = asFields(input);
+    if (given === undefined) return mustBe("an object whose values are texts", input);
     const pairs: MetadataChange[number][] = [];
     // Read at most one key beyond the limit, which is enough to refuse the request.
     for (const key of Object.keys(given)

@@ -7,7 +7,15 @@ import { featureApi } from "../../http/feature-api.ts";
 import { describeValue } from "../../http/request/problem.ts";
 import { type AnyCall, noteField, route, submit } from "../../http/route.ts";
 import { anyText, integerIn, text } from "../../http/schemas/fields.ts";
-import { annotate, convert, describe, list, object, optional } from "../../http/schemas/reader.ts";
+import {
+  annotate,
+  convert,
+  describe,
+  list,
+  object,
+  optional,
+  optionalOrNull,
+} from "../../http/schemas/reader.ts";
 import { integer, nullable, string } from "../../http/schemas/replies.ts";
 import { quantityErrorFields, unitsText } from "../items/refusals.ts";
 import { orderChangeCounter, orderRouteOptions } from "./amendments-api.ts";
@@ -17,8 +25,8 @@ const pickedPart = convert(
   object("a picked part", {
     line: lineUnitsFields.line,
     id: describe("The item's id.", integerIn(1, requestLimits.itemsMax)),
-    name: optional(describe("Ignored.", anyText)),
-    sku: optional(describe("Ignored.", anyText)),
+    name: optionalOrNull(describe("Ignored.", anyText)),
+    sku: optionalOrNull(describe("Ignored.", anyText)),
     quantity: integerIn(1, requestLimits.stockMax),
     location: text,
   }),
@@ -44,7 +52,7 @@ const newFulfillmentSchema = object("a fulfillment", {
       list("parts", pickedPart, requestLimits.partsPerOrder),
     ),
   ),
-  tracking: optional(describe("For example the carrier and the parcel's number.", text)),
+  tracking: optionalOrNull(describe("For example the carrier and the parcel's number.", text)),
   ...noteField,
 });
 

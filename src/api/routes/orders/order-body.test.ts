@@ -34,7 +34,7 @@ describe("parsing the body of an order", () => {
     assertRefused(readOrderRequest, [
       [undefined, /got nothing/],
       [null, /got null/],
-      [[], /got a list/],
+      [[tux], /got a list/],
       ["tux", /got "tux"/],
       [{}, /name must be a text of 1 to 128 characters; got nothing/],
       [{ name: "tux" }, /quantity must be an integer from 1 to 1,000,000; got nothing/],
@@ -167,7 +167,7 @@ test("a request to add an item is refused with an explanation if any of its fiel
 test("a malformed request to change an item is refused with a reason, and a valid one yields a command with only the given fields", () => {
   assertRefused(readItemChange, [
     [
-      [],
+      [1],
       /fields of a change \(known: priceMinor, delta, title, topic, sku, name, .*, unit, note\); got a list/,
     ],
     [{}, /the request changes nothing; give at least one of priceMinor, delta, title, topic, sku/],
@@ -303,7 +303,7 @@ const allKeysOptional = { requiredKeys: [] };
 const locationNames = fc.constantFrom<unknown>("north", 7);
 const arbitraryLinkFields = {
   product: fc.constantFrom<unknown>("Air", null, 7),
-  options: fc.constantFrom<unknown>({ size: "42" }, { size: 42 }, []),
+  options: fc.constantFrom<unknown>({ size: "42" }, { size: 42 }, ["42"]),
   uses: fc.constantFrom<unknown>([{ name: "Hall" }], [{ id: 1, units: 2 }], [{ id: 1, sku: "7" }], [], null),
   location: locationNames,
 };

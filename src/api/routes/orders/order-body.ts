@@ -17,6 +17,7 @@ import {
   missingField,
   object,
   optional,
+  optionalOrNull,
   publishAs,
   readValue,
 } from "../../http/schemas/reader.ts";
@@ -38,14 +39,14 @@ const itemFields = {
 };
 const lineFields = { ...itemFields, id: optional(itemIdentifierFields.id) };
 export const orderTextFields = {
-  reference: optional(describe("Your own label, by which orders can be listed.", text)),
-  customer: optional(
+  reference: optionalOrNull(describe("Your own label, by which orders can be listed.", text)),
+  customer: optionalOrNull(
     describe(
       "Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers).",
       text,
     ),
   ),
-  metadata: optional(metadataField),
+  metadata: optionalOrNull(metadataField),
 };
 
 export const purchaseFields = {
@@ -69,7 +70,7 @@ export const orderFields = {
   ...purchaseFields,
 };
 
-export const amountFields = { adjustments: optional(adjustmentsField) };
+export const amountFields = { adjustments: optionalOrNull(adjustmentsField) };
 
 type LineBody = ValuesOf<typeof lineFields>;
 

@@ -23,7 +23,15 @@ import { isVisibleToCaller, otherCustomerProblem } from "../../http/request/own-
 import { malformed, problem } from "../../http/request/problem.ts";
 import { noBody, type Route, route, submit } from "../../http/route.ts";
 import { integerIn, sku, text } from "../../http/schemas/fields.ts";
-import { annotate, convert, describe, invalid, object, optional } from "../../http/schemas/reader.ts";
+import {
+  annotate,
+  convert,
+  describe,
+  invalid,
+  object,
+  optional,
+  optionalOrNull,
+} from "../../http/schemas/reader.ts";
 import {
   data,
   integer,
@@ -50,8 +58,8 @@ const entryFields = object("an entry", {
   quantity: optional(
     describe("By default 1. An offer has all of them.", integerIn(1, waitingListLimits.quantity)),
   ),
-  customer: optional(describe("Required without a buyer's token.", text)),
-  reference: optional(describe("The offer gets this reference.", text)),
+  customer: optionalOrNull(describe("Required without a buyer's token.", text)),
+  reference: optionalOrNull(describe("The offer gets this reference.", text)),
   expiresIn: optional(describe("The offer's duration in seconds. Requires an API key.", expiresInField)),
 });
 

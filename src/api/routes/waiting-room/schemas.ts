@@ -10,6 +10,7 @@ import {
   list,
   object,
   optional,
+  optionalOrNull,
   readValue,
 } from "../../http/schemas/reader.ts";
 import {
@@ -122,7 +123,7 @@ export const admissionReply = namedSchema(
 export const queuePollBody = annotate(
   object("a visit to a queue", {
     ...ticketField,
-    customer: optional(describe("Needed unless a buyer calls, or brings a ticket.", text)),
+    customer: optionalOrNull(describe("Needed unless a buyer calls, or brings a ticket.", text)),
   }),
   { title: "QueueVisit", examples: [{ customer: "c-1093" }] },
 );

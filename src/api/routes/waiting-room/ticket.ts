@@ -11,7 +11,7 @@ import { createHmacFunction, isSameSignature } from "../../../lib/hmac.ts";
 import { salesSince } from "../../../market/versions.ts";
 import { type ErrorKind, type Problem, problem, rulesVersionProblem } from "../../http/request/problem.ts";
 import type { RouteContext } from "../../http/route-context.ts";
-import { describe, field, mustBe, optional } from "../../http/schemas/reader.ts";
+import { describe, field, mustBe, optionalOrNull } from "../../http/schemas/reader.ts";
 
 type SecretSource = Pick<RouteContext["idempotencyKeys"], "secretFor">;
 
@@ -25,7 +25,7 @@ const ticketTextSchema = field({ type: "string", minLength: 1, maxLength: ticket
 );
 
 export const ticketField = {
-  ticket: optional(describe("The ticket from a sale's queue.", ticketTextSchema)),
+  ticket: optionalOrNull(describe("The ticket from a sale's queue.", ticketTextSchema)),
 };
 
 export type WithTicket<T> = T & { readonly ticket?: string };

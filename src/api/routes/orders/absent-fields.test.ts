@@ -1,0 +1,68 @@
+/** The law of "none": a request with `null` or `[]` for none is the same request as one without that field. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
+
+const mug = { name: "Mug", quantity: 1 };
+
+test("a request that spells out what it lacks is a repeat of the request that omits it", async (t) => {
+  const { ok, add } = await shopFor(t);
+  await add("Mug", { quantity: 9, requiresShipping: true });
+  const hold = await ok("POST /holds", mug);
+  const texts = ["customer", "reference", "metadata", "ticket"];
+  const requests: readonly (readonly [string, object, string[]])[] = [
+    ["POST /orders", mug, [...texts, "adjustments"]],
+    ["POST /holds", mug, texts],
+    [`POST /holds/${hold.id}/confirm`, {}, ["metadata", "adjustments"]],
+    ["POST /orders/0/fulfillments", {}, ["tracking", "note"]],
+    ["POST /orders/0/exchange", { lines: [mug], return: [{ line: 0, quantity: 1 }] }, texts],
+    ["POST /orders/1/cancel", {}, ["note"]],
+    [
+      "POST /stocks",
+      { name: "Pot", priceMinor: 1, quantity: 1 },
+      ["title", "topic", "sku", "product", "options", "uses"],
+    ],
+  ];
+  for (const [seed, [request, body, names]] of requests.entries()) {
+    const headers = { "idempotency-key": `request-${seed}` };
+    const first = await ok(request, body, headers);
+    for (const [i, drawn] of [
+      names,
+      names,
+      [],
+      ...fc.sample(fc.subarray(names), { seed, numRuns: 3 }),
+    ].entries()) {
+      const nones = drawn.map((name) => [name, name === "metadata" && i % 2 === 1 ? [] : null]);
+      const spelled = { ...body, ...Object.fromEntries(nones) };
+      assert.deepEqual(await ok(request, Object.keys(spelled).length === 0 ? [] : spelled, headers), first);
+    }
+  }
+  await ok("POST /orders/batch", { orders: [{ ...mug, customer: null, metadata: [] }] });
+  await add("Cup", { quantity: 1, product: "Cups", options: [] });
+});
+
+test("null drops no safeguard, filter or amount, and still removes what it removed", async (t) => {
+  const { ok, add, refused } = await shopFor(t);
+  await add("Mug", { quantity: 9, maxPerCustomer: 5 });
+  const purchase = { ...mug, customer: "ann", metadata: { a: "1", b: "2" } };
+  await ok("POST /orders", purchase);
+  const hold = await ok("POST /holds", purchase);
+  for (const [request, body, names] of [
+    ["POST /orders", purchase, ["maxPriceMinor", "from", "split", "type"]],
+    [`POST /holds/${hold.id}/confirm`, {}, ["version", "totalMinor", "grandTotalMinor", "reference"]],
+    ["POST /holds/release", { name: "Mug" }, ["customer", "ids"]],
+    ["POST /orders/0/fulfillments", {}, ["lines"]],
+    ["PATCH /stocks/Mug", { onHand: 1 }, ["expected", "sku"]],
+    ["PATCH /orders/0", {}, ["metadata"]],
+  ] as const)
+    for (const name of names) {
+      const { message } = await refused("malformed", request, { ...body, [name]: null });
+      assert.match(message, new RegExp(`${name} must .* got null`, "i"));
+    }
+  await refused("malformed", "POST /orders", { ...purchase, metadata: ["a"] });
+  await refused("customer-required", "POST /orders", { ...mug, customer: null });
+  await ok("PATCH /orders/0", { metadata: [] });
+  assert.deepEqual((await ok("PATCH /orders/0", { metadata: { a: null } })).metadata, { b: "2" });
+  assert.equal((await ok("PATCH /stocks/Mug", { maxPerCustomer: null })).maxPerCustomer, undefined);
+});
