@@ -12,6 +12,7 @@ import type { corrections } from "../features/orders/corrections.ts";
 import type { orders } from "../features/orders/feature.ts";
 import type { fulfillments } from "../features/orders/fulfillments.ts";
 import { checkParcelStock, findMismatchedLine, packParcel } from "../features/orders/parcels.ts";
+import type { payouts } from "../features/orders/payouts.ts";
 import type { returns } from "../features/orders/returns.ts";
 import { unitsWrittenOff } from "../features/orders/write-off.ts";
 import type { ValueOf } from "../lib/codec.ts";
@@ -42,9 +43,13 @@ export type ChangeGroup = (typeof changeGroups)[number];
 
 /**
  * The changes of an order that a restore applies again. Metadata edits are left out: they move neither goods nor money.
+ * So are a payout program's outcomes, which describe other figures than those of the restored market.
  */
 export type CarriedChange =
-  | Exclude<RecordedEvent, { readonly kind: "order-changed" | "cancellation-refunded" }>
+  | Exclude<
+      RecordedEvent,
+      { readonly kind: "order-changed" | "cancellation-refunded" | "payment-erased" | "payout-recorded" }
+    >
   | ValueOf<typeof unitsReturned | typeof orderCancelled>;
 
 type WithoutId<Command> = Command extends unknown ? Omit<Command, "id"> : never;
@@ -56,6 +61,7 @@ type OrderCommand = WithoutId<
       | typeof amendments
       | typeof corrections
       | typeof fulfillments
+      | typeof payouts
     )["commands"]
   >
 >;
@@ -64,6 +70,8 @@ interface CarryOverContext {
   /** The restored market. `state` is the order's current state in that market. */
   readonly market: Market;
   readonly state: OrderState;
+  /** The orders of its purchase in the restored market. */
+  readonly purchase: readonly OrderNumber[];
   /** The order in the market that recorded the change. */
   readonly source: OrderState;
   /** All changes that the original command recorded, including the one that is being copied. */
@@ -355,6 +363,31 @@ function copyCancellation(
   };
 }
 
+/** The command passes the reference on to the order's heirs again. */
+function copyPayment(
+  { order, paid, texts, digest }: RecordedEvent<"payment-changed">,
+  { state, purchase }: CarryOverContext,
+): CopiedCommand {
+  const reference = textsUnlessErased(texts, state)?.reference;
+  const id = reference === undefined ? digest !== undefined && { digest } : { reference };
+  return {
+    command: {
+      kind: "set-payment",
+      order,
+      purchase,
+      sharers: [],
+      paid: paid ?? "provider",
+      ...(paid === "provider" && id),
+    },
+    isExact: true,
+  };
+}
+
+const copySettlement = (
+  { order, failedMinor }: RecordedEvent<"purchase-settled">,
+  { purchase }: CarryOverContext,
+): CopiedCommand => ({ command: { kind: "settle-by-hand", order, purchase, failedMinor }, isExact: true });
+
 const carryOverHandlers: { readonly [Change in CarriedChange as Change["kind"]]: CarryOverHandler<Change> } =
   {
     "order-fulfilled": { group: "fulfillments", copy: copyFulfillment },
@@ -367,6 +400,8 @@ const carryOverHandlers: { readonly [Change in CarriedChange as Change["kind"]]:
     "order-refunded": { group: "refunds", copy: copyRefund },
     "refund-reversed": { group: "refunds", target: positionOfRefund, copy: copyRefundReversal },
     "refund-corrected": { group: "refunds", target: positionOfRefund, copy: copyCorrection },
+    "payment-changed": { group: "refunds", copy: copyPayment },
+    "purchase-settled": { group: "refunds", copy: copySettlement },
     "units-returned": { group: "returns", location: ({ lines }) => lines[0]?.location, copy: copyReturn },
     "order-cancelled": { group: "cancellations", copy: copyCancellation },
   };

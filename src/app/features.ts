@@ -18,6 +18,7 @@ import { corrections } from "../features/orders/corrections.ts";
 import { exchanges } from "../features/orders/exchanges.ts";
 import { orders } from "../features/orders/feature.ts";
 import { fulfillments } from "../features/orders/fulfillments.ts";
+import { payouts } from "../features/orders/payouts.ts";
 import { returns } from "../features/orders/returns.ts";
 import { waitingLists } from "../features/waiting-lists/feature.ts";
 import { unitsWantedByWaitingLists } from "../features/waiting-lists/offers.ts";
@@ -46,4 +47,5 @@ export const features = [
   fulfillments,
   exchanges,
   itemDefaults,
+  payouts,
 ] as const;

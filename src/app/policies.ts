@@ -94,6 +94,9 @@ export const policies = {
     "cancel-fulfillment": [],
     "change-tracking": [],
     "annotate-order": [],
+    "set-payment": [],
+    "settle-by-hand": [],
+    "record-payout": [],
     "skip-orders": [],
 
     // Commands about holds, each with its list of policies.

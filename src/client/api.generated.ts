@@ -274,12 +274,21 @@ export interface components {
             readonly payoutNote?: string;
             /** @description The reference of its hold, if the order has another. */
             readonly holdReference?: string;
+            /**
+             * @description How it was paid, if a request has said so explicitly.
+             * @enum {string}
+             */
+            readonly paid?: "provider" | "elsewhere" | "unpaid";
+            /** @description The reference with which it was placed, if that was corrected. */
+            readonly originalReference?: string;
             readonly exchange?: {
                 /** @description The order whose units were returned for this one. */
                 readonly of: number;
                 readonly creditMinor: number;
                 /** @description What the buyer has to pay. If it is negative, it is to be refunded. */
                 readonly differenceMinor: number;
+                /** @description Only in `order-placed`: a difference that was paid elsewhere. `differenceMinor` is then 0. */
+                readonly paidElsewhereMinor?: number;
             };
             /**
              * @description Absent if nothing ships, or if the order is cancelled.
@@ -806,6 +815,51 @@ export interface components {
             /** @description The types of order that the market takes. */
             readonly sides?: readonly ("buy" | "sell")[];
         };
+        /**
+         * @example {
+         *       "paid": "elsewhere"
+         *     }
+         */
+        readonly PaymentChange: {
+            /**
+             * @description How the order, or an exchange's difference in either direction, was paid.
+             * @enum {string}
+             */
+            readonly paid: "provider" | "elsewhere" | "unpaid";
+            /** @description With `provider`: the payment's id. Without it, an exchange's order inherits its reference. */
+            readonly reference?: string;
+            /** @description Why the stock changes. The feed shows it. */
+            readonly note?: string;
+        };
+        /**
+         * @example {
+         *       "version": 1
+         *     }
+         */
+        readonly SettlementByHand: {
+            /** @description The purchase's `version` that you saw. */
+            readonly version: number;
+            /** @description Why the stock changes. The feed shows it. */
+            readonly note?: string;
+        };
+        /**
+         * @example {
+         *       "version": 1,
+         *       "outcome": "settled",
+         *       "amountMinor": 0
+         *     }
+         */
+        readonly PayoutOutcome: {
+            /** @description The purchase's `version` that you saw. */
+            readonly version: number;
+            /** @enum {string} */
+            readonly outcome: "settled" | "failed" | "refused" | "shortfall" | "unknown";
+            /** @enum {string} */
+            readonly reason?: "exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened";
+            readonly amountMinor: number;
+            /** @description The sum of all failed transfers that the program has seen. By default it stays as it was. */
+            readonly failedMinor?: number;
+        };
         readonly Product: {
             readonly name: string;
             /** @description The number of variants. */
@@ -1229,12 +1283,59 @@ export interface components {
             readonly orders: readonly number[];
             /** @description Their distinct references, oldest first. */
             readonly references: readonly string[];
-            /** @description Those that cost money but have no reference, as after an erasure. */
+            /** @description Those that cost money but have no reference, as after an erasure, unless they are unpaid or were paid elsewhere. */
             readonly unreferencedOrders: readonly number[];
             /** @description Orders that a restore dropped, or beyond the limit of 200. */
             readonly missingOrders: readonly number[];
-            /** @description The totals, less the refunds that were not paid elsewhere. Absent if orders are missing. */
+            /** @description The totals less the refunds, without what was paid elsewhere. It can be negative. Absent if orders are missing, a payment is shared, or the purchase was ever settled by hand. */
             readonly providerBalanceMinor?: number;
+            /** @description The position of its last change of money, or of its last outcome. */
+            readonly version?: number;
+            /** @description How each order was paid. */
+            readonly payments?: readonly {
+                readonly order: number;
+                /** @description Its total, or an exchange's difference, which may be negative. */
+                readonly amountMinor: number;
+                /**
+                 * @description `unstated` if it has no reference, or only an inherited one.
+                 * @enum {string}
+                 */
+                readonly paid: "provider" | "elsewhere" | "unpaid" | "unstated";
+                readonly reference?: string;
+            }[];
+            /** @description Up to 20 orders of other purchases that name one of its payments. */
+            readonly sharedWith?: readonly number[];
+            /** @description All refunds and negative differences that are not marked as paid elsewhere, whether paid yet or not. */
+            readonly payableMinor?: number;
+            /** @description The last settlement by hand. */
+            readonly settledByHand?: {
+                readonly at: string;
+                /** @description False if the purchase's money has changed since. */
+                readonly current: boolean;
+                /** @description The sum of all failed transfers that the program has seen. */
+                readonly failedMinor: number;
+            };
+            /** @description The latest outcome. */
+            readonly payout?: {
+                /** @enum {string} */
+                readonly outcome: "settled" | "failed" | "refused" | "shortfall" | "unknown";
+                readonly amountMinor: number;
+                readonly position: number;
+                readonly at: string;
+                /** @description False if the purchase's money has changed since. */
+                readonly current: boolean;
+                /** @description The sum of all failed transfers that the program has seen. */
+                readonly failedMinor: number;
+                /** @enum {string} */
+                readonly reason?: "exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened";
+                readonly byHand?: boolean;
+            };
+            /** @description Why staff must look at it. */
+            readonly need?: {
+                /** @enum {string} */
+                readonly reason: "failed" | "refused" | "shortfall" | "exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened" | "owed" | "unconfirmed";
+                readonly amountMinor: number;
+            };
         };
         /**
          * @example {
@@ -1455,6 +1556,8 @@ export interface components {
             readonly differenceMinor?: number;
             /** @description The id of the customer's offer from a waiting list. The new order takes its units at its prices; `lines` must match it. */
             readonly offer?: string;
+            /** @description Whether the difference, in either direction, is paid outside the payment provider, as in cash. */
+            readonly paidElsewhere?: boolean;
             /** @description Why the stock changes. The feed shows it. */
             readonly note?: string;
         };

@@ -307,8 +307,39 @@ export class BazaarClient {
   }
 
   /** Refund what the provider holds in excess for an order's `purchase` (docs/payouts.md). If it throws, call it again. */
-  async payOut(number: number, provider: PaymentProvider): Promise<Payout> {
-    return await payOut(() => this.purchase(number), provider);
+  async payOut(number: number, provider: PaymentProvider, { record }: O.PayoutOptions = {}): Promise<Payout> {
+    const send = (outcome: O.PayoutOutcome): Promise<O.OrderChangeResult> =>
+      this.#api.change(
+        "POST",
+        `/orders/${number}/purchase/outcome`,
+        outcome,
+        this.#api.newKey(),
+        reply.changedOrder,
+      );
+    return await payOut(() => this.purchase(number), provider, record ? send : undefined);
+  }
+
+  /** One page of the purchases whose money needs staff, the newest first. Requires the scope `read`. */
+  async purchasesInNeed(filter: O.PurchaseFilter = {}): Promise<O.PurchasesPage> {
+    return reply.purchases(await this.#api.readCurrent("/purchases", { ...filter }));
+  }
+
+  /** Say or correct how an order, or an exchange's difference, was paid. Requires the scope `checkout`. */
+  async setPayment(
+    number: number,
+    payment: O.PaymentChange,
+    key = this.#api.newKey(),
+  ): Promise<O.OrderChangeResult> {
+    return await this.#api.change("POST", `/orders/${number}/payment`, payment, key, reply.changedOrder);
+  }
+
+  /** Record that nothing is owed for an order's purchase. `payOut` never pays for it again. Requires the scope `checkout`. */
+  async settleByHand(
+    number: number,
+    seen: O.SettlementByHand,
+    key = this.#api.newKey(),
+  ): Promise<O.OrderChangeResult> {
+    return await this.#api.change("POST", `/orders/${number}/purchase/settle`, seen, key, reply.changedOrder);
   }
 
   /** Withdraw a refund, which can leave a debt. Prefer `correctRefund`. Requires the scope `checkout`. */

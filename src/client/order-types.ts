@@ -63,6 +63,31 @@ export type PurchaseResult =
   | { readonly kind: "found"; readonly purchase: Purchase; readonly facts: ReplyFacts }
   | { readonly kind: "missing"; readonly facts: ReplyFacts };
 
+export interface PurchaseFilter {
+  readonly customer?: string;
+  /** Also list refunds that no outcome confirms yet. */
+  readonly unconfirmed?: boolean;
+  /** The `next` of the previous page. */
+  readonly before?: number | string;
+  readonly limit?: number;
+}
+
+/** A page may be short or empty although it has a `next`. */
+export interface PurchasesPage {
+  readonly purchases: readonly Purchase[];
+  readonly next: string | undefined;
+  readonly facts: ReplyFacts;
+}
+
+export interface PayoutOptions {
+  /** Record the outcome in the market, which lists it for staff. Requires the scope `checkout`. */
+  readonly record?: boolean;
+}
+
+export type PayoutOutcome = Api["PayoutOutcome"];
+export type PaymentChange = Api["PaymentChange"];
+export type SettlementByHand = Api["SettlementByHand"];
+
 export type RefundReversal = Api["RefundReversal"];
 
 /** A request to exchange goods: the units to `return`, and the `lines` of the new order that replaces them. */

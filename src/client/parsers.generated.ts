@@ -189,12 +189,17 @@ export function parseOrderRefund(value: unknown) {
   };
 }
 
+export const optionalOfOrder_exchange = {
+  paidElsewhereMinor: f.integer,
+};
+
 export function parseOrder_exchange(value: unknown) {
   const from = f.fields(value, "Order.exchange");
   return {
     of: f.integer(from, "of"),
     creditMinor: f.integer(from, "creditMinor"),
     differenceMinor: f.integer(from, "differenceMinor"),
+    ...f.optionalFields(from, optionalOfOrder_exchange),
   };
 }
 
@@ -286,6 +291,8 @@ export const optionalOfOrder = {
   metadata: f.textMap,
   payoutNote: f.text,
   holdReference: f.text,
+  paid: f.word<"provider" | "elsewhere" | "unpaid">,
+  originalReference: f.text,
   exchange: f.nested(parseOrder_exchange),
   fulfillment: f.word<"unfulfilled" | "partial" | "fulfilled">,
   fulfillments: f.each(f.nested(parseFulfillment)),
@@ -722,8 +729,64 @@ export function parseSalesReport(value: unknown) {
   };
 }
 
+export const optionalOfPurchase_payments = {
+  reference: f.text,
+};
+
+export function parsePurchase_payments(value: unknown) {
+  const from = f.fields(value, "Purchase.payments");
+  return {
+    order: f.integer(from, "order"),
+    amountMinor: f.integer(from, "amountMinor"),
+    paid: f.word<"provider" | "elsewhere" | "unpaid" | "unstated">(from, "paid"),
+    ...f.optionalFields(from, optionalOfPurchase_payments),
+  };
+}
+
+export function parsePurchase_settledByHand(value: unknown) {
+  const from = f.fields(value, "Purchase.settledByHand");
+  return {
+    at: f.text(from, "at"),
+    current: f.flag(from, "current"),
+    failedMinor: f.integer(from, "failedMinor"),
+  };
+}
+
+export const optionalOfPurchase_payout = {
+  reason: f.word<"exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened">,
+  byHand: f.flag,
+};
+
+export function parsePurchase_payout(value: unknown) {
+  const from = f.fields(value, "Purchase.payout");
+  return {
+    outcome: f.word<"settled" | "failed" | "refused" | "shortfall" | "unknown">(from, "outcome"),
+    amountMinor: f.integer(from, "amountMinor"),
+    position: f.integer(from, "position"),
+    at: f.text(from, "at"),
+    current: f.flag(from, "current"),
+    failedMinor: f.integer(from, "failedMinor"),
+    ...f.optionalFields(from, optionalOfPurchase_payout),
+  };
+}
+
+export function parsePurchase_need(value: unknown) {
+  const from = f.fields(value, "Purchase.need");
+  return {
+    reason: f.word<"failed" | "refused" | "shortfall" | "exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened" | "owed" | "unconfirmed">(from, "reason"),
+    amountMinor: f.integer(from, "amountMinor"),
+  };
+}
+
 export const optionalOfPurchase = {
   providerBalanceMinor: f.integer,
+  version: f.integer,
+  payments: f.each(f.nested(parsePurchase_payments)),
+  sharedWith: f.each(f.integer),
+  payableMinor: f.integer,
+  settledByHand: f.nested(parsePurchase_settledByHand),
+  payout: f.nested(parsePurchase_payout),
+  need: f.nested(parsePurchase_need),
 };
 
 export function parsePurchase(value: unknown) {
@@ -1035,6 +1098,42 @@ export function parseUnitsRebooked(value: unknown) {
   const from = f.fields(value, "UnitsRebooked");
   return {
     kind: f.word<"units-rebooked">(from, "kind"),
+  };
+}
+
+export const optionalOfPaymentChanged_payment = {
+  reference: f.text,
+};
+
+export function parsePaymentChanged_payment(value: unknown) {
+  const from = f.fields(value, "PaymentChanged.payment");
+  return {
+    number: f.integer(from, "number"),
+    paid: f.word<"provider" | "elsewhere" | "unpaid" | "unstated">(from, "paid"),
+    ...f.optionalFields(from, optionalOfPaymentChanged_payment),
+  };
+}
+
+export function parsePaymentChanged(value: unknown) {
+  const from = f.fields(value, "PaymentChanged");
+  return {
+    kind: f.word<"payment-changed">(from, "kind"),
+    payment: f.nested(parsePaymentChanged_payment)(from, "payment"),
+  };
+}
+
+export function parsePurchaseSettled_settled(value: unknown) {
+  const from = f.fields(value, "PurchaseSettled.settled");
+  return {
+    number: f.integer(from, "number"),
+  };
+}
+
+export function parsePurchaseSettled(value: unknown) {
+  const from = f.fields(value, "PurchaseSettled");
+  return {
+    kind: f.word<"purchase-settled">(from, "kind"),
+    settled: f.nested(parsePurchaseSettled_settled)(from, "settled"),
   };
 }
 
@@ -1446,6 +1545,8 @@ export const changeParsers = {
   "order-changed": parseOrderChanged,
   "units-returned": parseUnitsReturned,
   "units-rebooked": parseUnitsRebooked,
+  "payment-changed": parsePaymentChanged,
+  "purchase-settled": parsePurchaseSettled,
   "hold-made": parseHoldMade,
   "hold-changed": parseHoldChanged,
   "hold-extended": parseHoldExtended,
@@ -1532,6 +1633,9 @@ export const refusalDetails = {
   "order-fulfilled": { parsers: {line: f.number}, required: ["line"] },
   "offer-mismatch": { parsers: {}, required: [] },
   "difference-changed": { parsers: {differenceMinor: f.number}, required: ["differenceMinor"] },
+  "purchase-changed": { parsers: {}, required: [] },
+  "payment-not-applicable": { parsers: {}, required: [] },
+  "order-erased": { parsers: {}, required: [] },
   "hold-not-found": { parsers: {}, required: [] },
   "hold-expired": { parsers: {}, required: [] },
   "hold-released": { parsers: {}, required: [] },

@@ -2,7 +2,8 @@
  * Compares what a payment provider holds for a purchase with what it should hold, and refunds the excess
  * (docs/payouts.md). It keeps no state, so it can run again, twice at once, or after a crash.
  */
-import type { Purchase, PurchaseResult } from "./order-types.ts";
+import { ClientFailure } from "./failure.ts";
+import type { OrderChangeResult, PayoutOutcome, Purchase, PurchaseResult } from "./order-types.ts";
 
 export interface ProviderRefund {
   readonly id: string;
@@ -31,56 +32,164 @@ export interface PaymentProvider {
 }
 
 export interface Payout {
-  /** All but `settled` need staff. `unknown` means that an order or its payment cannot be found. */
+  /** All but `settled` need staff. `unknown` means that the program cannot tell what is due. */
   readonly outcome: "settled" | "failed" | "refused" | "shortfall" | "unknown";
-  /** What the buyer has yet to get, or what the provider lacks in a `shortfall`. Otherwise 0. */
+  /** What the buyer has yet to get, what the provider lacks in a `shortfall`, or what is in doubt. Otherwise 0. */
   readonly amountMinor: number;
+  /** Why the outcome is `unknown`, or `exceeds-payments` with `refused`. */
+  readonly reason?: NonNullable<PayoutOutcome["reason"]>;
 }
+
+/** The result of one comparison. `payout` is the outcome unless the `transfer` is made. */
+interface Plan {
+  readonly payout: Payout;
+  readonly transfer?: { readonly payment: string; readonly amountMinor: number; readonly key: string };
+  readonly toAcknowledge?: readonly ProviderRefund[];
+}
+
+type Payments = readonly ProviderPayment[];
 
 /** Each round makes at most one transfer. This allows one for every order of the largest purchase, and conflicts. */
 const roundsMax = 400;
 
-const unknown: Payout = { outcome: "unknown", amountMinor: 0 };
+const settled: Payout = { outcome: "settled", amountMinor: 0 };
 
-const total = (refunds: readonly ProviderRefund[]): number =>
-  refunds.reduce((sum, { amountMinor }) => sum + amountMinor, 0);
+const unknown = (reason: NonNullable<Payout["reason"]>, amountMinor = 0): Payout => ({
+  outcome: "unknown",
+  amountMinor,
+  reason,
+});
 
-const heldMinor = ({ receivedMinor, refunds }: ProviderPayment): number =>
-  receivedMinor - total(refunds.filter(({ failed }) => !failed));
+const total = (parts: readonly { readonly amountMinor: number }[]): number =>
+  parts.reduce((sum, { amountMinor }) => sum + amountMinor, 0);
+
+const refundsOf = (payments: Payments): readonly ProviderRefund[] =>
+  payments.flatMap(({ refunds }) => refunds);
+const failuresOf = (payments: Payments): readonly ProviderRefund[] =>
+  refundsOf(payments).filter(({ failed }) => failed);
+const openFailuresOf = (payments: Payments): readonly ProviderRefund[] =>
+  failuresOf(payments).filter(({ acknowledged }) => !acknowledged);
+const received = (payments: Payments): number =>
+  payments.reduce((sum, { receivedMinor }) => sum + receivedMinor, 0);
+const refunded = (payments: Payments): number => total(refundsOf(payments).filter(({ failed }) => !failed));
+const held = (payments: Payments): number => received(payments) - refunded(payments);
+
+/**
+ * Compares what arrived with what was charged. A *surplus* is what a payment received beyond the charges of the orders
+ * that name it. Further payments, which only the program knows, pay for the other charges and have no surplus.
+ */
+function compareReceipts(purchase: Purchase, payments: Payments) {
+  // Older markets do not say what was charged.
+  if (purchase.payments === undefined) return { surplus: 0, isCovered: true, lacking: 0 };
+  const charges = purchase.payments.filter(
+    ({ paid, amountMinor }) => amountMinor > 0 && (paid === "provider" || paid === "unstated"),
+  );
+  const named = charges.filter(({ paid }) => paid === "provider");
+  // If the program translates references into other ids, only the sums can be compared.
+  const groups = named.every(({ reference }) => payments.some(({ id }) => id === reference))
+    ? purchase.references.map((id) => ({
+        own: payments.filter((payment) => payment.id === id),
+        charged: total(named.filter(({ reference }) => reference === id)),
+      }))
+    : [{ own: payments, charged: total(charges) }];
+  const surplus = groups.reduce((sum, { own, charged }) => sum + Math.max(0, received(own) - charged), 0);
+  const isCovered = groups.every(({ own, charged }) => held(own) <= charged);
+  return { surplus, isCovered, lacking: total(charges) - (received(payments) - surplus) };
+}
+
+function compare(purchase: Purchase, balanceMinor: number, payments: Payments): Plan {
+  const { surplus, isCovered, lacking } = compareReceipts(purchase, payments);
+  const [excess, failures] = [held(payments) - balanceMinor, openFailuresOf(payments)];
+  if (excess < 0) return { payout: { outcome: "shortfall", amountMinor: -excess }, toAcknowledge: failures };
+  // What never arrived has lowered the payouts, although the buyer may have paid it in another way.
+  if (excess === 0)
+    return { payout: lacking > 0 ? unknown("underpaid", lacking) : settled, toAcknowledge: failures };
+  // The surplus stays even when refunds cover it, because they may have been for something else.
+  // A failed transfer is never repeated, because staff may be paying it in another way.
+  const due = Math.min(excess, held(payments)) - surplus - total(failures);
+  const payment = payments.findLast((one) => held([one]) > 0);
+  const refused: Payout = { outcome: "refused", amountMinor: excess };
+  if (due > 0 && isCovered && payment !== undefined) {
+    // Programs that have seen the same refunds use the same key, whatever they pay, so only one of them succeeds.
+    const key = `payout-${payments[0]?.id}-${refundsOf(payments).length}`;
+    return {
+      payout: refused,
+      transfer: { payment: payment.id, amountMinor: Math.min(due, held([payment])), key },
+    };
+  }
+  if (payment === undefined) return { payout: { ...refused, reason: "exceeds-payments" } };
+  return { payout: surplus > 0 ? unknown("surplus", excess) : { outcome: "failed", amountMinor: excess } };
+}
+
+function planPayout(purchase: Purchase, payments: Payments | undefined, recordsOutcomes: boolean): Plan {
+  const { settledByHand, providerBalanceMinor, missingOrders } = purchase;
+  if (settledByHand !== undefined) {
+    // Only recorded outcomes tell which failures the settlement covers.
+    const known = (recordsOutcomes && payments) || [];
+    const amountMinor = Math.min(
+      total(openFailuresOf(known)),
+      total(failuresOf(known)) - settledByHand.failedMinor,
+    );
+    if (amountMinor > 0) return { payout: { outcome: "failed", amountMinor } };
+    return { payout: settledByHand.current ? settled : unknown("reopened") };
+  }
+  if (providerBalanceMinor === undefined)
+    return { payout: unknown(missingOrders.length > 0 ? "missing-order" : "shared") };
+  return payments ? compare(purchase, providerBalanceMinor, payments) : { payout: unknown("no-payment") };
+}
+
+type RecordOutcome = (outcome: PayoutOutcome) => Promise<OrderChangeResult>;
+
+/** Returns false if the purchase has changed meanwhile, so that it must be compared again. */
+async function tryToRecord(record: RecordOutcome, outcome: PayoutOutcome): Promise<boolean> {
+  const result = await record(outcome);
+  // One purchase that has reached its limit must not stop the payouts of all others.
+  if (result.kind !== "refused" || result.reason === "too-many-changes") return true;
+  if (result.reason === "purchase-changed") return false;
+  throw new ClientFailure("undecided", `the payout's outcome was not recorded: ${result.message}`, {
+    definite: true,
+    status: result.facts.status,
+    cause: result,
+  });
+}
+
+/** An erasure changes the references but not the version, and older markets have no version. */
+const fingerprint = ({ version, references, unreferencedOrders }: Purchase): string =>
+  JSON.stringify([version, references, unreferencedOrders]);
 
 export async function payOut(
   read: () => Promise<PurchaseResult>,
   provider: PaymentProvider,
+  record?: RecordOutcome,
 ): Promise<Payout> {
   let found = await read();
   let lastKey: string | undefined;
   for (let round = 0; round < roundsMax; round++) {
-    if (found.kind === "missing" || found.purchase.unreferencedOrders.length > 0) return unknown;
-    const { references } = found.purchase;
-    const payments = await provider.payments(found.purchase);
+    if (found.kind === "missing") return unknown("missing-order");
+    const before = found.purchase;
+    const payments = before.unreferencedOrders.length > 0 ? undefined : await provider.payments(before);
     // Read the market last. Against an older figure, the payment for a new exchange would look like an excess.
     found = await read();
-    if (found.kind === "missing" || found.purchase.providerBalanceMinor === undefined || !payments)
-      return unknown;
-    if (JSON.stringify(found.purchase.references) !== JSON.stringify(references)) continue;
+    if (found.kind === "missing" || fingerprint(found.purchase) !== fingerprint(before)) continue;
 
-    const excess =
-      payments.reduce((sum, one) => sum + heldMinor(one), 0) - found.purchase.providerBalanceMinor;
-    const refunds = payments.flatMap((payment) => payment.refunds);
-    const failures = refunds.filter(({ failed, acknowledged }) => failed && !acknowledged);
-    if (excess <= 0) {
-      for (const { id } of failures) await provider.acknowledge(id);
-      return { outcome: excess === 0 ? "settled" : "shortfall", amountMinor: Math.abs(excess) };
+    const {
+      payout,
+      transfer,
+      toAcknowledge = [],
+    } = planPayout(found.purchase, payments, record !== undefined);
+    if (transfer !== undefined && transfer.key !== lastKey) {
+      lastKey = transfer.key;
+      await provider.refund(transfer.payment, transfer.amountMinor, transfer.key);
+      continue;
     }
-    // A failed transfer is never repeated, because staff may be paying it in another way.
-    const due = excess - total(failures);
-    if (due <= 0) return { outcome: "failed", amountMinor: excess };
-    // Programs that have seen the same refunds use the same key, whatever they pay, so only one of them succeeds.
-    const key = `payout-${payments[0]?.id}-${refunds.length}`;
-    const payment = payments.findLast((one) => heldMinor(one) > 0);
-    if (key === lastKey || payment === undefined) return { outcome: "refused", amountMinor: excess };
-    lastKey = key;
-    await provider.refund(payment.id, Math.min(due, heldMinor(payment)), key);
+    for (const { id } of toAcknowledge) await provider.acknowledge(id);
+    const outcome = {
+      ...payout,
+      version: before.version ?? 0,
+      ...(payments && { failedMinor: total(failuresOf(payments)) }),
+    };
+    if (record === undefined || (await tryToRecord(record, outcome))) return payout;
+    found = await read();
   }
   throw new Error(
     `The payout did not end in ${roundsMax} rounds. Check the amounts that \`payments\` returns.`,

@@ -91,6 +91,9 @@ export const entries = pageOf("entries", parseEntries);
 export const ordersToShip = pageOf("orders", (data) =>
   list(data, "the list of orders").map(parsePackingOrder),
 );
+export const purchases = pageOf("purchases", (data) =>
+  list(data, "the list of purchases").map(parsePurchase),
+);
 export const orders = pageOf("orders", parseOrders);
 
 export const itemDefaults = dataOf(parseItemDefaults);

@@ -744,6 +744,15 @@ export type OrderEvent =
       readonly fulfillment: WithOrderNumber<Pick<Api["Fulfillment"], "id">>;
     }
   | {
+      readonly kind: "payment-changed";
+      readonly payment: {
+        readonly number: number;
+        readonly paid: "provider" | "elsewhere" | "unpaid" | "unstated";
+        readonly reference?: string;
+      };
+    }
+  | { readonly kind: "purchase-settled"; readonly settled: { readonly number: number } }
+  | {
       readonly kind: "tracking-changed";
       readonly fulfillment: WithOrderNumber<Pick<Api["Fulfillment"], "id" | "tracking">>;
     }

@@ -104,5 +104,8 @@ export const allocationsSince = 12;
  * - A webhook can name its events, and have many requests in flight. A change that it refuses can be retried or skipped.
  * - A patch of metadata that changes nothing, and has no note, records no change.
  * - An order's lines and their components store the skus that they had at the sale.
+ * - How an order was paid can be said later, and an exchange's difference can be paid elsewhere.
+ * - A purchase has a latest outcome: a payout program's, or a settlement by hand.
+ * - An erasure keeps a digest of each order's reference.
  */
 export const connectorsSince = 13;

@@ -6,6 +6,7 @@
 import { constant, list, optional, type ValueOf, varint } from "../../lib/codec.ts";
 import type { OrderNumber, Position } from "../../lib/units.ts";
 import { customerErased } from "../../market/changes/erased-rows.ts";
+import { paymentErased } from "../../market/changes/event-changes.ts";
 import { affectsNoItems, command } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { text } from "../../market/values/field-codecs.ts";
@@ -44,7 +45,7 @@ const forgetCustomerCommand = command({
   work: workPerTurn,
   replies: [],
   refusals: [],
-  changes: [customerErased],
+  changes: [customerErased, paymentErased],
   decide: (transaction, { customer, orders, changes, sharedNotes }) =>
     forgetCustomer(transaction, customer, orders, changes, sharedNotes === true),
   describe: ({ orders }) => `erase a customer from ${orders.length} orders, and from all other rows`,

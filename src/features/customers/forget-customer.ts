@@ -18,6 +18,7 @@ import {
   personalRowOf,
   withoutCustomer,
 } from "../../market/changes/erased-rows.ts";
+import { referenceDigest } from "../../market/changes/order-payment.ts";
 import { rowsOf } from "../../market/state/market.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
 import {
@@ -27,9 +28,10 @@ import {
   loadOrderState,
   putRow,
   recordChange,
+  recordEvent,
 } from "../../market/state/transaction.ts";
 import type { Table } from "../../market/tables/table.ts";
-import { customerId, resetPurchases } from "./purchases.ts";
+import { customerId, customerRules, resetPurchases } from "./purchases.ts";
 
 /**
  * With `erasesSharedNotes`, a note is erased if its command concerned the customer, whomever the note names. The command
@@ -54,8 +56,13 @@ export function forgetCustomer(
   const orders: OrderNumber[] = [];
   const placedAt = new Set<Position>();
   for (const number of listedOrders) {
-    const order = loadOrderState(transaction, number)?.order;
-    if (order === undefined || !isTheirs(order)) continue;
+    const state = loadOrderState(transaction, number);
+    if (state === undefined || !isTheirs(state.order)) continue;
+    const { order } = state;
+    if (customerRules.of(market).keepsPaymentDigests) {
+      const digest = order.reference !== undefined && { digest: referenceDigest(order.reference) };
+      recordEvent(transaction, state, { kind: "payment-erased", order: number, ...digest });
+    }
     eraseFromOrder(transaction, order, withoutCustomer(order));
     orders.push(number);
     placedAt.add(order.position);

@@ -14,7 +14,7 @@ import { type Table, table } from "../../market/tables/table.ts";
 import { customerKey } from "../../market/values/customer-key.ts";
 import { existingItemId, text } from "../../market/values/field-codecs.ts";
 import { foldName } from "../../market/values/names.ts";
-import { customerKeysSince, journalSince, stockSince } from "../../market/versions.ts";
+import { connectorsSince, customerKeysSince, journalSince, stockSince } from "../../market/versions.ts";
 import { type LimitKey, limitSubjectsOf, limitUsagePerUnit } from "./limit-subjects.ts";
 
 export const customerRules = defineRuleSet(
@@ -34,6 +34,8 @@ export const customerRules = defineRuleSet(
      * Otherwise they compare the exact text.
      */
     comparesCustomerKeys: false,
+    /** Whether an erasure records a digest of each reference, so that a shared payment stays shared. */
+    keepsPaymentDigests: false,
   },
   {
     [customerKeysSince]: {
@@ -41,6 +43,7 @@ export const customerRules = defineRuleSet(
       purchaseCountsKept: 900_000,
       comparesCustomerKeys: true,
     },
+    [connectorsSince]: { keepsPaymentDigests: true },
   },
 );
 

@@ -3,10 +3,11 @@
  * as if the return had happened. The return's refund is not paid out, but credited to the new order.
  */
 
-import { optional, type RecordOf, record, signed, varint } from "../../lib/codec.ts";
+import { constant, optional, type RecordOf, record, signed, varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
 import { grandTotal } from "../../market/changes/order-amounts.ts";
 import { orderPlaced, unitsReturned } from "../../market/changes/order-changes.ts";
+import { currentReference, isErased } from "../../market/changes/order-payment.ts";
 import { currentMetadata, metadataOwner } from "../../market/changes/shown-order.ts";
 import { command } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
@@ -22,7 +23,7 @@ import { isSameCustomer } from "../../market/values/customer-key.ts";
 import { hash } from "../../market/values/field-codecs.ts";
 import { inheritMetadata } from "../../market/values/metadata.ts";
 import { orderWork, unknownLinesWork } from "../../market/values/work.ts";
-import { balancesSince, correctionsSince } from "../../market/versions.ts";
+import { balancesSince, connectorsSince, correctionsSince } from "../../market/versions.ts";
 import { countPurchases } from "../customers/purchases.ts";
 import { findUncancelledOrder } from "./cancel-order.ts";
 import {
@@ -70,6 +71,8 @@ const exchangeBody = {
    * replacement order then takes the reserved units instead of free stock.
    */
   offer: optional(2048, hash),
+  /** Set if the difference, in either direction, does not go through the payment provider. */
+  paidElsewhere: optional(4096, constant(true)),
 };
 export type ExchangeRequest = RecordOf<typeof exchangeBody>;
 
@@ -115,7 +118,7 @@ export function planExchange(
  * Returns the reference and metadata that the new order inherits from the old order, if both have the same customer.
  */
 function inheritedReferenceAndMetadata(state: OrderState, request: ExchangeRequest) {
-  const { reference = state.order.reference } = request;
+  const { reference = isErased(state) ? undefined : currentReference(state) } = request;
   const isBeingErased = metadataOwner(state) !== state.order.customer;
   const metadata = inheritMetadata(isBeingErased ? undefined : currentMetadata(state), request.metadata);
   return { ...(reference !== undefined && { reference }), ...(metadata && { metadata }) };
@@ -164,12 +167,13 @@ function decideExchange(transaction: Transaction, request: ExchangeRequest & Off
 const exchangeCommand = command({
   kind: "exchange",
   code: 230,
-  since({ returned, offer, adjustments }) {
+  since({ returned, offer, adjustments, paidElsewhere }) {
     const isMissing = !returned.restock && returned.location !== undefined;
     return Math.max(
       minRulesForAdjustments(adjustments),
       isMissing ? balancesSince : 0,
       offer ? correctionsSince : 0,
+      paidElsewhere ? connectorsSince : 0,
     );
   },
   from: "client",

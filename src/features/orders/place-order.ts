@@ -218,11 +218,11 @@ type RequestedDetails = {
 };
 
 function buildOrderDetails(
-  { adjustments, metadata, holdReference, exchange }: RequestedDetails,
+  { adjustments, metadata, holdReference, exchange, paidElsewhere }: RequestedDetails,
   shipping: OrderDetails["shipping"],
 ): OrderDetails | undefined {
   if ((adjustments ?? metadata ?? holdReference ?? exchange ?? shipping) === undefined) return undefined;
-  const all = Object.entries({ adjustments, metadata, holdReference, exchange, shipping });
+  const all = Object.entries({ adjustments, metadata, holdReference, exchange, shipping, paidElsewhere });
   return Object.fromEntries(all.filter(([, value]) => value !== undefined));
 }
 

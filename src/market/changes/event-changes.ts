@@ -3,6 +3,8 @@
  * shown in the change feed.
  */
 
+import { list, varint } from "../../lib/codec.ts";
+import type { OrderNumber } from "../../lib/units.ts";
 import {
   eventFields,
   type OrderEvent,
@@ -109,6 +111,58 @@ export const orderChanged = change({
     renderEvent("changed", order, { metadata: metadataForApi(texts.metadata) ?? {} }),
 });
 
+export const paymentChanged = change({
+  kind: "payment-changed",
+  code: 72,
+  fields: eventFields.payment,
+  personal: "texts",
+  movements: () => [],
+  show: ({ order, paid = "unstated", texts }) =>
+    renderEvent("payment", order, { paid, reference: texts.reference }),
+});
+
+export const paymentErased = change({
+  kind: "payment-erased",
+  code: 73,
+  fields: eventFields.erased,
+  personal: undefined,
+  movements: () => [],
+  show: ({ order }) => ({ number: order }),
+  shownAs: () => [],
+});
+
+/** The feed omits outcomes, so that a payout program does not wake itself. */
+export const payoutRecorded = change({
+  kind: "payout-recorded",
+  code: 74,
+  fields: eventFields.payout,
+  personal: undefined,
+  movements: () => [],
+  show: ({ order }) => ({ number: order }),
+  shownAs: () => [],
+});
+
+export const purchaseSettled = change({
+  kind: "purchase-settled",
+  code: 75,
+  fields: eventFields.settled,
+  personal: undefined,
+  movements: () => [],
+  show: ({ order }) => renderEvent("settled", order, {}),
+});
+
+/** Makes payout programs compare these orders again. Old programs skip new kinds, so it is shown as refunds of 0. */
+export const payoutPrompted = change({
+  kind: "payout-prompted",
+  code: 76,
+  fields: { orders: list(varint<OrderNumber>(), 1) },
+  personal: undefined,
+  movements: () => [],
+  show: ({ orders }) => ({ number: orders[0] ?? 0 }),
+  shownAs: ({ orders }) =>
+    orders.map((order) => ({ kind: "order-refunded", order, refundMinor: 0, paidElsewhere: true })),
+});
+
 export const eventChanges = [
   orderFulfilled,
   fulfillmentCancelled,
@@ -118,6 +172,10 @@ export const eventChanges = [
   cancellationRefunded,
   trackingChanged,
   orderChanged,
+  paymentChanged,
+  paymentErased,
+  payoutRecorded,
+  purchaseSettled,
 ] as const;
 
 const eventKindNames = new Set(eventChanges.map(({ name }) => name));

@@ -108,6 +108,15 @@ export function stockMovementsOfReturn(
   );
 }
 
+/** Readers from before the mark pay or collect an exchange's `differenceMinor`, so the feed moves it to another field. */
+function withoutDifference(json: string): string {
+  const { exchange, ...order } = JSON.parse(json);
+  return JSON.stringify({
+    ...order,
+    exchange: { ...exchange, differenceMinor: 0, paidElsewhereMinor: exchange.differenceMinor },
+  });
+}
+
 /** The change for a new order. The feed shows the order as it was placed, without later changes. */
 export const orderPlaced = change({
   kind: "order-placed",
@@ -117,7 +126,8 @@ export const orderPlaced = change({
   movements: ({ order }) =>
     withCommittedUnits(tradeMovements(order, order.lines, 1), remainingCommittedParts({ order }), 1),
   show({ order }, renderer, { orderFields }) {
-    const shown = renderer.order({ order, cancellation: undefined });
+    const placed = renderer.order({ order, cancellation: undefined });
+    const shown = order.details?.paidElsewhere ? withoutDifference(placed) : placed;
     const details = orderFields === undefined ? shown : `${shown.slice(0, -1)},${orderFields}}`;
     return { number: order.number, details: `"order":${details}` };
   },

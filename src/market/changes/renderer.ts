@@ -17,9 +17,12 @@ import type { OrderLine } from "../tables/order-line.ts";
 import type { ItemRow, OrderChanges, OrderRow, OrderState } from "../tables/rows.ts";
 import { formatMinorUnits } from "../values/money.ts";
 import { createLinesSerializer } from "./lines-json.ts";
+import { currentReference } from "./order-payment.ts";
 import { historyForApi, lineUnitsForApi } from "./shown-order.ts";
 
-type Purchase = Pick<OrderRow, "shape" | "lines" | "totalMinor" | "reference" | "customer" | "at">;
+type Purchase = Pick<OrderRow, "shape" | "lines" | "totalMinor" | "customer" | "at"> & {
+  readonly reference?: string | undefined;
+};
 
 /**
  * The kind of caller that a reply is for. Only `staff` sees hidden items, and `public-without-figures` sees no sales
@@ -169,7 +172,8 @@ function createAudienceRenderer(
     const history = { ...changes, order };
     const status = history.cancellation === undefined ? "filled" : "cancelled";
     const shownLines = order.details?.shipping && linesWith(order, lineUnitsForApi(history));
-    return `"type":"${order.side}","status":"${status}",${purchase(order, shownLines)}${trailingJsonFields(historyForApi(history))}}`;
+    const current = history.events === undefined ? order : { ...order, reference: currentReference(history) };
+    return `"type":"${order.side}","status":"${status}",${purchase(current, shownLines)}${trailingJsonFields(historyForApi(history))}}`;
   };
   return {
     currency,

@@ -5,6 +5,7 @@ import type { OrderHistory, ReturnRow } from "../tables/rows.ts";
 import { type Metadata, metadataForApi } from "../values/metadata.ts";
 import type { BalanceStep } from "./balances/order-balances.ts";
 import { grandTotal, paidElsewhereTotal, refundedTotal, refundSteps } from "./order-amounts.ts";
+import { currentReference, statedWay } from "./order-payment.ts";
 import { countUnits, fulfillmentStateOf, unitsByLine } from "./order-units.ts";
 import { withBreakdowns } from "./refund-breakdown.ts";
 
@@ -183,6 +184,8 @@ export function historyForApi(history: OrderHistory): object {
     metadata: metadataForApi(currentMetadata(history)),
     payoutNote: payoutNote(history),
     holdReference,
+    paid: statedWay(history),
+    originalReference: currentReference(history) === order.reference ? undefined : order.reference,
     exchange: exchange && { ...exchange, differenceMinor: grandTotalMinor - exchange.creditMinor },
     fulfillment: fulfillmentStateOf(history),
     fulfillments: fulfillmentsForApi(history),

@@ -179,7 +179,7 @@ export function recordReturn(transaction: Transaction, row: ReturnRow): void {
 
 /**
  * Records an event of an order, such as a refund, and returns the order's new state. A command may record only one
- * event.
+ * event for each order.
  */
 export function recordEvent(
   transaction: Transaction,

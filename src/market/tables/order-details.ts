@@ -93,6 +93,8 @@ export const orderDetails = checked(
     exchange: optional(8, record("an exchange", { of: varint<OrderNumber>(), creditMinor: varint() })),
     /** The lines that need shipping. They are fixed when the order is placed, so that later item edits do not affect them. */
     shipping: optional(16, list(shippingLine, 1, linesPerOrder, "a number of lines")),
+    /** Set if the exchange's difference did not go through the payment provider. */
+    paidElsewhere: optional(64, constant(true)),
   }),
   (details) =>
     Object.keys(details).length === 0 ? "an order's details must have at least one field" : undefined,

@@ -1,6 +1,6 @@
 /**
  * Defines order events: the changes to an order after it was placed, such as shipments and refunds. Returns and the
- * cancellation are not events. A command records at most one event in the journal.
+ * cancellation are not events. A command records at most one event for each order.
  */
 
 import {
@@ -80,6 +80,29 @@ const allocatedRefund = record("an allocated refund", {
   allocation,
 });
 
+/** How an order's total, or an exchange's difference, was paid. */
+export const paymentWays = ["provider", "elsewhere", "unpaid"] as const;
+export type PaymentWay = (typeof paymentWays)[number];
+
+/** docs/payouts.md explains the outcomes and their reasons. */
+export const payoutOutcomes = ["settled", "failed", "refused", "shortfall", "unknown"] as const;
+export const payoutReasons = [
+  "exceeds-payments",
+  "surplus",
+  "underpaid",
+  "shared",
+  "no-payment",
+  "missing-order",
+  "reopened",
+] as const;
+
+export const outcomeFields = {
+  outcome: choice(payoutOutcomes),
+  /** The API's `reason`. In the rules, that name marks a refusal. */
+  cause: optional(1, choice(payoutReasons)),
+  amountMinor: varint(),
+};
+
 /** The fields of each kind of order event. `id` is the number of a fulfillment, counted from 1 within its order. */
 export const eventFields = {
   fulfilled: {
@@ -133,6 +156,18 @@ export const eventFields = {
   cancelled: { order: orderNumberField, paidElsewhere: flag(1), allocation },
   changed: { order: orderNumberField, texts: personalEventFields },
   tracked: { order: orderNumberField, id: varint(), texts: personalEventFields },
+  /** Unless `paid` is `provider`, the reference is an inherited one. `digest` is its `referenceDigest`. */
+  payment: {
+    order: orderNumberField,
+    texts: personalEventFields,
+    paid: optional(1, choice(paymentWays)),
+    digest: optional(2, varint()),
+  },
+  /** `digest` stands for the reference with which the order was placed. */
+  erased: { order: orderNumberField, digest: optional(1, varint()) },
+  /** `failedMinor` is the sum of all failed transfers so far. It reveals one that fails after a settlement by hand. */
+  payout: { order: orderNumberField, ...outcomeFields, failedMinor: varint() },
+  settled: { order: orderNumberField, failedMinor: varint() },
 };
 
 const positionAndTime = { position: varint<Position>(), at: varint() };
@@ -146,6 +181,10 @@ const orderEvent = union("an order's event", ({ kind }) => kind, [
   member("kind", "tracking-changed", 6, { ...eventFields.tracked, ...positionAndTime }),
   member("kind", "refund-corrected", 7, { ...eventFields.corrected, ...positionAndTime }),
   member("kind", "cancellation-refunded", 8, { ...eventFields.cancelled, ...positionAndTime }),
+  member("kind", "payment-changed", 72, { ...eventFields.payment, ...positionAndTime }),
+  member("kind", "payment-erased", 73, { ...eventFields.erased, ...positionAndTime }),
+  member("kind", "payout-recorded", 74, { ...eventFields.payout, ...positionAndTime }),
+  member("kind", "purchase-settled", 75, { ...eventFields.settled, ...positionAndTime }),
 ]);
 export type OrderEvent = CodecValue<typeof orderEvent>;
 export const orderEvents = list(orderEvent, 1);

@@ -31,6 +31,8 @@ export function buildOrderFilter(
     ...(reference !== undefined && { reference }),
     ...(q !== undefined && { search: { text: normalizeForSearch(q), items: itemsMatching(market, q) } }),
     ...(owed && { owed }),
+    ...(query.isPayment && { isPayment: true }),
+    ...(query.unsettled && { unsettled: true }),
     ...(fulfillment && { fulfillment }),
     ...(after !== undefined && { after: orderNumber(after) }),
     before: orderNumber(Math.min(before ?? market.nextOrder, market.nextOrder)),

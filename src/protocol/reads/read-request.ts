@@ -133,6 +133,10 @@ type OrdersQuery = ValueOf<typeof originalOrdersQuery> & {
   readonly uses?: CodecValue<typeof usedItemFilter>;
   /** Selects the orders with an open debt. Needs rules version 12. */
   readonly owed?: true;
+  /** With `reference`: selects only the orders whose current reference it is, or was until an erasure. Needs rules version 13. */
+  readonly isPayment?: true;
+  /** Selects the orders for which `isUnsettled` holds. Needs rules version 13. */
+  readonly unsettled?: true;
 };
 
 /**
@@ -161,6 +165,8 @@ const orderListEncodings = [
     uses: optional(2, usedItemFilter),
     search: optional(4, searchFilter),
     time: optional(8, timeAndStatusFilter),
+    isPayment: optional(16, constant(true)),
+    unsettled: optional(32, constant(true)),
     withinMs,
     ...orderFilterFields,
   }),
@@ -207,7 +213,7 @@ export type Query = ItemQuery | OrdersQuery | OneOf<typeof storeQueries> | Featu
 
 function queryEncodingName(query: Query): string {
   if (query.kind !== "orders") return query.kind;
-  if (query.owed) return "252";
+  if (query.owed || query.isPayment || query.unsettled) return "252";
   if (query.uses !== undefined) return "251";
   if (query.search !== undefined) return "240";
   return query.time !== undefined ? "13" : query.withinMs === undefined ? "4" : "7";

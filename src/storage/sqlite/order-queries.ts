@@ -14,7 +14,8 @@ import { periodRangeFinder } from "./indexes/clock-steps.ts";
 import { fulfillmentFinder } from "./indexes/fulfillment-index.ts";
 import { type DescendingList, intersectDescending } from "./indexes/intersect-descending.ts";
 import { orderFinder } from "./indexes/order-finder.ts";
-import { reversalFinder } from "./indexes/reversal-finder.ts";
+import { paymentFinder, uniteDescending } from "./indexes/payment-index.ts";
+import { refundFinder } from "./indexes/refund-finder.ts";
 import { searchFinder } from "./search/search-finder.ts";
 import { joinOrderDetailsSql, type OrderStateColumns, orderStateFromColumns } from "./tables/columns.ts";
 import { orderChangesLoader } from "./tables/tables.ts";
@@ -74,7 +75,8 @@ export function prepareOrderQueries(
     "SELECT 1 FROM state WHERE next_order > +$number AND NOT EXISTS (SELECT 1 FROM orders WHERE number = +$number) " +
       "AND NOT EXISTS (SELECT 1 FROM skipped_orders WHERE first <= +$number AND next > +$number)",
   );
-  const withReversal = reversalFinder(database);
+  const withReversal = refundFinder(database, "negative");
+  const { ofLaterReference, withMoneyChange } = paymentFinder(database);
   const finder = orderFinder(database);
   const { ofSearch, ofUsedItem } = searchFinder(database);
   const ofFulfillment = fulfillmentFinder(database);
@@ -101,11 +103,18 @@ export function prepareOrderQueries(
     reference,
     fulfillment,
     owed,
+    unsettled,
     asOf,
     after = -1 as OrderNumber,
   }: OrderFilter): DescendingList[] => {
     const found: DescendingList[] = [];
-    if (reference !== undefined) found.push((before) => finder.ofReference(reference, after, before));
+    if (reference !== undefined)
+      found.push((before) =>
+        uniteDescending(
+          finder.ofReference(reference, after, before),
+          ofLaterReference(reference, after, before),
+        ),
+      );
     if (customer !== undefined) found.push((before) => finder.ofCustomer(customer, after, before));
     // Use the search index only if the filter has no customer or reference. Those match so few orders that checking
     // each one is cheaper than scanning the index.
@@ -113,6 +122,7 @@ export function prepareOrderQueries(
       if (search !== undefined) found.push((before) => ofSearch(search, after, before));
       if (uses !== undefined) found.push((before) => ofUsedItem(uses, after, before));
       if (owed) found.push((before) => withReversal(after, before));
+      if (unsettled) found.push((before) => withMoneyChange(after, before));
     }
     if (item !== undefined) found.push((before) => finder.ofItem(item, after, before));
     if (fulfillment !== undefined) found.push(ofFulfillment(fulfillment, after, asOf));

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import Database from "better-sqlite3";
-import { reversalFinder } from "./indexes/reversal-finder.ts";
+import { refundFinder } from "./indexes/refund-finder.ts";
 import { allTablesSql } from "./tables/sql-schema.ts";
 
 test("the search for debts finds every reversal, and reads a bounded range for each candidate", (t) => {
   const statements: string[] = [];
   const database = new Database(":memory:", { verbose: (sql) => statements.push(String(sql)) });
   t.after(() => database.close());
-  const find = reversalFinder(database.exec(allTablesSql));
+  const find = refundFinder(database.exec(allTablesSql), "negative");
   // Each order has three events. Every seventh of the first 1,000 orders has a reversal.
   database.exec(`WITH RECURSIVE n(i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM n WHERE i < 8999)
     INSERT INTO order_events SELECT i / 3, i FROM n;

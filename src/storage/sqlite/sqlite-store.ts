@@ -324,7 +324,13 @@ export class SqliteStore implements Store {
    * each.
    */
   async orders(filter: OrderFilter, deadlineMs = Number.POSITIVE_INFINITY): Promise<OrdersPage> {
-    if (filter.fulfillment || filter.owed || (filter.search !== undefined && this.#buffer.hasOrderEvents)) {
+    if (
+      filter.fulfillment ||
+      filter.owed ||
+      filter.unsettled ||
+      (filter.reference !== undefined && this.#buffer.hasPaymentChanges) ||
+      (filter.search !== undefined && this.#buffer.hasOrderEvents)
+    ) {
       // Flush the write buffer first. A buffered change may have made an old order match this filter, and the
       // database's indexes can find that order only once the change is written.
       if (this.#isDiskFull) throw unavailableFailure("the disk is full");

@@ -66,6 +66,12 @@ export class WriteBuffer {
     return this.#groups.some(({ events }) => events.size > 0);
   }
 
+  get hasPaymentChanges(): boolean {
+    return this.#groups.some(({ events }) =>
+      [...events.values()].some((all) => all.some(({ kind }) => kind === "payment-changed")),
+    );
+  }
+
   get empty(): boolean {
     return this.#oldestGroup().state === undefined;
   }

@@ -286,6 +286,7 @@ function removeRowsBeyond(database: Database.Database, { nextOrder: orders, posi
     "returns",
     "return_details",
     "order_events",
+    "payment_events",
     "refunds",
     "erasures",
     "journal_keys",

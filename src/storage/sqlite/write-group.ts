@@ -16,6 +16,7 @@ import type { AppendOnlyRows, AppendOnlyTable } from "../store/row-ranges.ts";
 import { customerEraser } from "./erase.ts";
 import { fulfillmentWriter } from "./indexes/fulfillment-index.ts";
 import type { IndexWriter } from "./indexes/index-writer.ts";
+import { paymentEventWriter } from "./indexes/payment-index.ts";
 import type { RevenueWriter } from "./revenue/revenue-writer.ts";
 import { type SearchWriter, searchWriter } from "./search/search-writer.ts";
 import { isAboutHold, journalEntries, toColumn } from "./tables/binary-columns.ts";
@@ -109,6 +110,7 @@ export function appendOnlyWriters(
   const addErasure = database.prepare("INSERT INTO erasures VALUES (?)");
   const addDetails = database.prepare("INSERT INTO order_details VALUES (?, ?)");
   const addEvent = database.prepare("INSERT INTO order_events VALUES (?, ?)");
+  const indexPayment = paymentEventWriter(database);
   const addReturnDetails = database.prepare("INSERT INTO return_details VALUES (?, ?, ?)");
   const addRefund = database.prepare("INSERT INTO refunds VALUES (?, ?, ?)");
   const fulfillments = fulfillmentWriter(database);
@@ -168,6 +170,7 @@ export function appendOnlyWriters(
         }
         for (const event of orderEventsIn([row])) {
           addEvent.run(event.order, event.position);
+          indexPayment(event);
           if (event.kind === "order-refunded") addRefund.run(event.position, event.at, event.refundMinor);
           else if (event.kind === "refund-reversed")
             addRefund.run(event.position, event.at, -event.refundMinor);

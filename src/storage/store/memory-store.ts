@@ -215,7 +215,7 @@ export class MemoryStore implements Store {
     const { journal } = this.#rows;
     const events = this.#eventPositions.get(order.number)?.flatMap((at) => {
       const i = firstIndexWhere(0, journal.length, (each) => (journal[each] as JournalRow).position >= at);
-      return orderEventsIn(journal.slice(i, i + 1));
+      return orderEventsIn(journal.slice(i, i + 1)).filter((event) => event.order === order.number);
     });
     return {
       order,

@@ -3,12 +3,12 @@
  * these checks make the final decision.
  */
 
-import { refundSteps } from "../../market/changes/order-amounts.ts";
+import { currentDigest, currentReference, referenceDigest } from "../../market/changes/order-payment.ts";
 import { fulfillmentStateOf, unitsByLine } from "../../market/changes/order-units.ts";
-import { withAllocations } from "../../market/changes/refund-breakdown.ts";
+import { isUnsettled, owedAmount } from "../../market/changes/purchase.ts";
 import { currentMetadata, currentTracking } from "../../market/changes/shown-order.ts";
 import { linePartsOf } from "../../market/tables/order-line.ts";
-import type { OrderHistory, OrderRow } from "../../market/tables/rows.ts";
+import type { OrderHistory, OrderRow, OrderState } from "../../market/tables/rows.ts";
 import { isSameCustomer } from "../../market/values/customer-key.ts";
 import { foldForSearch, searchPattern } from "../../market/values/search-text.ts";
 import type { OrderFilter } from "./port.ts";
@@ -18,16 +18,13 @@ import type { OrderFilter } from "./port.ts";
  * and items.
  */
 export function matchesFilter(order: OrderRow, filter: OrderFilter): boolean {
-  const { item, uses, customer, reference, after, before, since, until } = filter;
+  const { item, uses, customer, after, before, since, until } = filter;
   return (
     (before === undefined || order.number < before) &&
     (after === undefined || order.number > after) &&
     (since === undefined || order.at >= since) &&
     (until === undefined || order.at < until) &&
     (customer === undefined || isSameCustomer(order.customer, customer)) &&
-    (reference === undefined ||
-      order.reference === reference ||
-      order.details?.holdReference === reference) &&
     (item === undefined || order.lines.some(({ id }) => id === item)) &&
     (uses === undefined || linePartsOf(order.lines).some(({ id }) => id === uses))
   );
@@ -35,17 +32,34 @@ export function matchesFilter(order: OrderRow, filter: OrderFilter): boolean {
 
 /**
  * Checks the conditions of an order filter that depend on what happened after the order was placed: `fulfillment`,
- * `search`, `owed` and `shippingMissed`. The caller checks `status`.
+ * `search`, `unsettled`, `owed` and `shippingMissed`. The caller checks `status`.
  */
-export function matchesHistory(history: OrderHistory, filter: OrderFilter): boolean {
+export function matchesHistory(history: OrderState, filter: OrderFilter): boolean {
   const { search, fulfillment, uses, shippingMissed, owed } = filter;
   const state = fulfillment && fulfillmentStateOf(history);
   return (
     (fulfillment === undefined || (state !== undefined && fulfillment.includes(state))) &&
-    (!owed || !!withAllocations(history.order, refundSteps(history)).at(-1)?.allocation.owedMinor) &&
+    (!owed || owedAmount(history) > 0) &&
+    (!filter.unsettled || isUnsettled(history)) &&
     (search === undefined || matchesSearch(history, search)) &&
     (uses === undefined || !shippingMissed || hasUnitsSoldWithoutShipping(history, uses))
   );
+}
+
+const referencesOf = (history: OrderHistory): readonly (string | undefined)[] => [
+  currentReference(history),
+  history.order.reference,
+  history.order.details?.holdReference,
+];
+
+/** Pass the whole history, also beyond `asOf`: an erasure there has already replaced the reference by its digest. */
+export function matchesReference(history: OrderHistory, { reference, isPayment }: OrderFilter): boolean {
+  if (reference === undefined) return true;
+  if (!isPayment) return referencesOf(history).includes(reference);
+  const current = currentReference(history);
+  return current === undefined
+    ? currentDigest(history) === referenceDigest(reference)
+    : current === reference;
 }
 
 function matchesSearch(history: OrderHistory, { text, items }: NonNullable<OrderFilter["search"]>): boolean {
@@ -55,7 +69,7 @@ function matchesSearch(history: OrderHistory, { text, items }: NonNullable<Order
     value !== undefined && pattern.test(foldForSearch(value));
   return (
     `${order.number}` === text ||
-    [order.customer, order.reference, order.details?.holdReference].some(hasText) ||
+    [order.customer, ...referencesOf(history)].some(hasText) ||
     order.lines.some(({ id, name }) => items.has(id) || hasText(name)) ||
     (currentMetadata(history) ?? []).some(({ value }) => hasText(value)) ||
     [...currentTracking(history).values()].some(hasText)
@@ -83,6 +97,17 @@ function hasUnitsSoldWithoutShipping(history: OrderHistory, item: number): boole
  */
 export function needsNoOrderContent(filter: OrderFilter): boolean {
   const { item, uses, customer, reference, since, until, search, fulfillment, owed } = filter;
-  const conditions = [item, uses, customer, reference, since, until, search, fulfillment, owed];
+  const conditions = [
+    item,
+    uses,
+    customer,
+    reference,
+    since,
+    until,
+    search,
+    fulfillment,
+    owed,
+    filter.unsettled,
+  ];
   return conditions.every((value) => value === undefined);
 }

@@ -9,7 +9,7 @@ import { withErasedEvents, withoutCustomer } from "../../market/changes/erased-r
 import { changesAsOf, withLaterChanges } from "../../market/changes/order-changes.ts";
 import type { OrderChanges, OrderRow, OrderState } from "../../market/tables/rows.ts";
 import { orderChangesCodec, orderRow, orderStateRow } from "../../market/tables/rows.ts";
-import { matchesFilter, matchesHistory } from "./order-matches.ts";
+import { matchesFilter, matchesHistory, matchesReference } from "./order-matches.ts";
 import type { OrderFilter, OrdersPage } from "./port.ts";
 
 /**
@@ -43,6 +43,7 @@ export class OrdersPageBuilder {
     const visible = changesAsOf(changes, this.#filter.asOf);
     if (
       !this.#matchesStatusFilter(order.number, visible) ||
+      !matchesReference({ ...changes, order }, this.#filter) ||
       !matchesHistory({ ...visible, order }, this.#filter)
     )
       return;

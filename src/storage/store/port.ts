@@ -101,7 +101,7 @@ export interface OrderFilter {
   readonly shippingMissed?: true;
   /** Selects the orders of this customer, in any spelling (market/values/customer-key.ts). */
   readonly customer?: string;
-  /** Selects the orders with this reference, either on the order itself or on the hold that it came from. */
+  /** Selects the orders with this reference, as their current or original one, or as that of their hold. */
   readonly reference?: string;
   /**
    * Selects the orders that contain one of `items`, or that match `text`, a result of `normalizeForSearch`. The text
@@ -113,6 +113,10 @@ export interface OrderFilter {
   readonly fulfillment?: readonly FulfillmentState[];
   /** Selects the orders in which a reversed refund has left a debt. */
   readonly owed?: true;
+  /** With `reference`: selects only the orders whose current reference it is, or was until an erasure. */
+  readonly isPayment?: true;
+  /** Selects the orders for which `isUnsettled` holds. */
+  readonly unsettled?: true;
   /** Order numbers above `after` and below `before`, both exclusive. */
   readonly after?: OrderNumber;
   readonly before?: OrderNumber;

@@ -106,9 +106,13 @@ export class TableReads {
     return this.query({ kind: "matching", ids, names: [], skus: [] }, "catalog");
   }
 
+  hasRules(since: number): boolean {
+    return hasRulesVersion(this.#services.replicas.rules, since);
+  }
+
   /** Runs a feature's query and decodes its rows. Returns no rows while the market's rules version is below `since`. */
   async readFeatureRows<Row>(query: FeatureQuery, codec: Codec<Row>, since: number): Promise<readonly Row[]> {
-    if (!hasRulesVersion(this.#services.replicas.rules, since)) return [];
+    if (!this.hasRules(since)) return [];
     return readRows((await this.query(query)).rows, codec);
   }
 
@@ -172,6 +176,22 @@ export class TableReads {
       for (const slice of slicesOfWork(orders, workToShow, 2 * workPerTurn)) yield setImmediate(slice);
       from = to;
       if (orders.length < rowsPerPage / 4 && span < spanMax) span *= 2;
+    }
+  }
+
+  /** Yields pages of up to `limit` selected orders, newest first. If there may be more, they lie below `next`. */
+  async *newestOrders(
+    selection: OrderSelection,
+    limit: number,
+  ): AsyncGenerator<{ readonly orders: readonly OrderState[]; readonly next: number | undefined }, void> {
+    for (
+      let before: number | undefined = selection.before ?? Number.MAX_SAFE_INTEGER;
+      before !== undefined;
+    ) {
+      const page: RowsResult = await this.#queryList(ordersQuery({ ...selection, before, limit }));
+      const orders = readOrders(page.rows);
+      before = orders.length === limit ? orders.at(-1)?.order.number : page.next;
+      yield { orders, next: before };
     }
   }
 

@@ -9,7 +9,7 @@ import { requestLimits } from "../../../market/values/request-limits.ts";
 import type { Freshness } from "../../../protocol/reads/read-request.ts";
 import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { minProtocolFor } from "../../../protocol/service.ts";
-import { renderChanges } from "../../http/pages/render-change-page.ts";
+import { type RenderedChange, renderChanges } from "../../http/pages/render-change-page.ts";
 import { tryDecode } from "../../http/reads/decoding.ts";
 import { failReadWith, uncachedHeaders, withLinearizableFreshness } from "../../http/reads/read-services.ts";
 import {
@@ -60,6 +60,14 @@ export function readOrderHistory({ context, http, parameter: order }: Call<Order
   );
 }
 
+/** A command may change several orders, and each shows only its own part. Both orders of an exchange show the new one. */
+function belongsTo(order: OrderNumber, { change, row }: RenderedChange): boolean {
+  const isOthers = "order" in change && typeof change.order === "number" && change.order !== order;
+  const isPrompt =
+    change.kind === "order-refunded" && row.changes.some(({ kind }) => kind === "payout-prompted");
+  return historyKinds.has(change.kind) && !isOthers && !isPrompt;
+}
+
 /**
  * Renders one order's changes as JSON, from a page of the change feed. Returns undefined if the rows cannot be decoded,
  * which the caller treats like a timeout.
@@ -69,13 +77,7 @@ function renderHistoryPage(
   order: OrderNumber,
   rows: Uint8Array,
 ): readonly string[] | undefined {
-  // An exchange returns units of one order and places another. The return must appear only in the first order's
-  // history.
   return tryDecode(() =>
-    [...renderChanges(renderer, rows)].flatMap(({ change, json }) =>
-      historyKinds.has(change.kind) && (change.kind !== "units-returned" || change.order === order)
-        ? json
-        : [],
-    ),
+    [...renderChanges(renderer, rows)].flatMap((each) => (belongsTo(order, each) ? each.json : [])),
   );
 }

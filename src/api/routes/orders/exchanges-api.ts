@@ -5,7 +5,7 @@ import { featureApi } from "../../http/feature-api.ts";
 import { allowOperators } from "../../http/request/caller.ts";
 import { rejectRequest } from "../../http/request/http-context.ts";
 import { noteField, route, submit } from "../../http/route.ts";
-import { integerIn } from "../../http/schemas/fields.ts";
+import { flag, integerIn } from "../../http/schemas/fields.ts";
 import {
   annotate,
   convert,
@@ -54,6 +54,12 @@ const exchangeFields = {
       ),
     ),
   ),
+  paidElsewhere: optional(
+    describe(
+      "Whether the difference, in either direction, is paid outside the payment provider, as in cash.",
+      flag,
+    ),
+  ),
   ...noteField,
 };
 
@@ -62,7 +68,11 @@ const newExchangeSchema = convert(object("an exchange", exchangeFields), (body) 
   if (returned instanceof Invalid) return returned;
   if (order instanceof Invalid) return order;
   const { side: _, ...purchase } = order;
-  const { differenceMinor, offer, note } = body;
+  const { differenceMinor, offer, note, paidElsewhere } = body;
+  if (paidElsewhere && purchase.reference !== undefined)
+    return invalid(
+      '"reference" names a payment at the provider, so it cannot be combined with "paidElsewhere"; put your text in "note"',
+    );
   if (offer && purchase.sourcing)
     return invalid(
       '"offer" cannot be combined with "from" or "split", because the offer already determines which locations the units come from; leave out "from" and "split"',
@@ -72,6 +82,7 @@ const newExchangeSchema = convert(object("an exchange", exchangeFields), (body) 
       returned,
       ...purchase,
       ...(offer && { offer }),
+      ...(paidElsewhere && { paidElsewhere }),
       ...(differenceMinor !== undefined && { expected: { differenceMinor } }),
     },
     note,
@@ -87,7 +98,12 @@ export const api = featureApi({
       parameter: orderPathParameter,
       body: annotate(newExchangeSchema, {
         title: "NewExchange",
-        not: writeOffWithLocationSchema,
+        not: {
+          anyOf: [
+            writeOffWithLocationSchema,
+            { required: ["paidElsewhere", "reference"], properties: { paidElsewhere: { const: true } } },
+          ],
+        },
         examples: [{ return: [{ line: 0, quantity: 1 }], lines: [{ id: 1, quantity: 1 }] }],
       }),
       reply: data(placedOrderReply),

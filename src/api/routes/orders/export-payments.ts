@@ -6,6 +6,7 @@
 import { sum } from "../../../market/changes/balances/line-shares.ts";
 import { collectedTaxes, type TaxWithBase } from "../../../market/changes/balances/taxable-amounts.ts";
 import { grandTotal, type RefundStep, refundSteps } from "../../../market/changes/order-amounts.ts";
+import { currentReference } from "../../../market/changes/order-payment.ts";
 import {
   type RefundBreakdown,
   withBreakdowns,
@@ -183,9 +184,10 @@ export async function* exportPayments(
   const table: PaymentsLayout = paymentsLayouts[name];
   const cell = (value: number | string): Cell => (typeof value === "string" ? value : { minor: value });
   const headings = table.headings.split(",");
-  const rows = ({ order }: OrderState, payment: Payment): readonly string[] =>
+  const rows = (state: OrderState, payment: Payment): readonly string[] =>
     table.rows(payment).map((values) => {
-      const texts = [currency, order.reference, payment.refundReference, order.customer];
+      const { order } = state;
+      const texts = [currency, currentReference(state), payment.refundReference, order.customer];
       const cells = values.map(cell).toSpliced(headings.length, 0, ...texts);
       return formatCsvLine([order.number, new Date(payment.at), payment.kind, ...cells]);
     });

@@ -30,7 +30,10 @@ export const orderConditions = {
     queryBoolean,
   ),
   customer: parameter("Only this customer's.", text),
-  reference: parameter("Only under this reference, the order's own or that of its hold.", text),
+  reference: parameter(
+    "Only under this reference, the order's current or original one, or that of its hold.",
+    text,
+  ),
   q: parameter(
     "Search for an order's number, a sku, a product, or part of an item's name, a customer, a reference, a value of metadata or a tracking text. `#17` finds only order 17.",
     searchText,

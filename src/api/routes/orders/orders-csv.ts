@@ -5,6 +5,7 @@
  */
 import type { ItemId } from "../../../lib/units.ts";
 import { remainingUnits } from "../../../market/changes/order-changes.ts";
+import { currentReference } from "../../../market/changes/order-payment.ts";
 import { currencyDecimals } from "../../../market/definition/currency.ts";
 import { defaultLocation } from "../../../market/items/item-stock.ts";
 import { exportedSku, type OrderLine } from "../../../market/tables/order-line.ts";
@@ -91,8 +92,10 @@ export function createOrderCsvFormatter(
   }: CsvOptions = {},
 ): (state: OrderState) => string {
   const formatCsvLine = csvLineFormatter(decimals, style);
-  return ({ order, cancellation, returns }) => {
-    const { number, position, at, side, lines, reference, customer } = order;
+  return (state) => {
+    const { order, cancellation, returns } = state;
+    const { number, position, at, side, lines, customer } = order;
+    const reference = currentReference(state);
     const status = cancellation === undefined ? ["filled", ""] : ["cancelled", new Date(cancellation.at)];
     const remaining = hasReturns ? remainingUnits(order, { ...(returns && { returns }) }) : [];
     let rows = "";

@@ -4,7 +4,7 @@ import type { OrderNumber } from "../../../lib/units.ts";
 import { orderNumber } from "../../../lib/units.ts";
 import { fulfillmentStates } from "../../../market/changes/order-units.ts";
 import { adjustmentKinds } from "../../../market/tables/order-details.ts";
-import { refundableParts } from "../../../market/tables/order-events.ts";
+import { paymentWays, refundableParts } from "../../../market/tables/order-events.ts";
 import { describeValue, malformed, problem } from "../../http/request/problem.ts";
 import { anyText } from "../../http/schemas/fields.ts";
 import { annotate, describe } from "../../http/schemas/reader.ts";
@@ -243,11 +243,24 @@ export const orderOptionalFields = {
   metadata: metadataReply,
   payoutNote: describe("`metadata.payout`, if it was set after the order was placed.", string),
   holdReference: describe("The reference of its hold, if the order has another.", string),
-  exchange: reply({
-    of: describe("The order whose units were returned for this one.", integer),
-    creditMinor: integer,
-    differenceMinor: describe("What the buyer has to pay. If it is negative, it is to be refunded.", integer),
-  }),
+  paid: describe("How it was paid, if a request has said so explicitly.", stringEnum(...paymentWays)),
+  originalReference: describe("The reference with which it was placed, if that was corrected.", string),
+  exchange: reply(
+    {
+      of: describe("The order whose units were returned for this one.", integer),
+      creditMinor: integer,
+      differenceMinor: describe(
+        "What the buyer has to pay. If it is negative, it is to be refunded.",
+        integer,
+      ),
+    },
+    {
+      paidElsewhereMinor: describe(
+        "Only in `order-placed`: a difference that was paid elsewhere. `differenceMinor` is then 0.",
+        integer,
+      ),
+    },
+  ),
   fulfillment: describe(
     "Absent if nothing ships, or if the order is cancelled.",
     stringEnum(...fulfillmentStates),

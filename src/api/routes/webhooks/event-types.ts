@@ -24,6 +24,8 @@ const subjects: Readonly<
   "fulfillment-cancelled": "order",
   "tracking-changed": "order",
   "refund-reversed": "order",
+  "payment-changed": "order",
+  "purchase-settled": "order",
   "units-returned": "order",
   "change-carried": "order",
   "item-added": "market",
@@ -44,6 +46,9 @@ const subjects: Readonly<
   "access-changed": "market",
   "customer-erased": "market",
   acted: "hidden",
+  "payment-erased": "hidden",
+  "payout-recorded": "hidden",
+  "payout-prompted": "hidden",
   "refund-corrected": "hidden",
   "cancellation-refunded": "hidden",
 };

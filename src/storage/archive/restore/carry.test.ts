@@ -63,6 +63,8 @@ const oneOfEachKind = [
   { kind: "reverse-refund", refundId: 2 },
   { kind: "return-units", lines, restock: true },
   { kind: "cancel" },
+  { kind: "set-payment", paid: "provider", reference: "pi-1", purchase: [], sharers: [] },
+  { kind: "settle-by-hand", purchase: [] },
 ].map((fields) => ({ ...fields, id: idempotencyKeyId(0), order: 0 }) as unknown as Command);
 
 test("restoring to an earlier time keeps the shipments, refunds and returns that were later recorded for the restored orders", async () => {

@@ -10,6 +10,8 @@ import {
   textsUnlessErased,
 } from "../../../app/carried-changes.ts";
 import { present } from "../../../lib/assert.ts";
+import { collectPurchase, numbersOf } from "../../../market/changes/purchase.ts";
+import { hasOrder } from "../../../market/state/order-numbers.ts";
 import { findLocation } from "../../../market/stock/locations.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { type LaterChange, readChangeOrigins, type UncarriedChange } from "./later-changes.ts";
@@ -113,7 +115,10 @@ export async function applyCarriedChange(
   const state = present((await store.ordersNumbered([order]))[0], "a surviving order");
   const origins = later.target === undefined ? [] : await readChangeOrigins(restored, order);
   const target = [...origins].find(([, origin]) => origin === later.target)?.[0];
-  const context = { market, state, source: later.source, changes, target };
+  const { states } = await collectPurchase(order, async (number) =>
+    hasOrder(market, number) ? (await store.ordersNumbered([number]))[0] : undefined,
+  );
+  const context = { market, state, purchase: numbersOf(states), source: later.source, changes, target };
   const { command, isExact, rules } = carryOverHandlerFor(change).copy(change, context);
   // The copy of an exchange lacks the new order. If that was another customer's, erasing them would miss the note.
   const isShared = changes.some(

@@ -3,7 +3,7 @@
  * order. An inverted index of substrings would be faster to query, but would cost more to write than the order itself.
  *
  * - `order_texts` has a row for each block of consecutive orders. Its `items` and `texts` have one line for each order.
- * - `event_texts` has the tracking texts and changed metadata, including values that have since been replaced.
+ * - `event_texts` has the tracking texts, corrected references and changed metadata, even if since replaced.
  * - `journal_customers` has a hash of each customer mentioned in a journal row.
  * - `search_mark` records the last journal row that `event_texts` and `journal_customers` cover.
  *
@@ -55,6 +55,7 @@ export function orderItemIdsText({ lines }: OrderRow): string {
 
 /** An order event's searchable text, for the table `event_texts`. An event whose text is empty gets no row there. */
 export function eventSearchText(event: OrderEvent): string {
+  if (event.kind === "payment-changed") return (event.texts.reference ?? "").toLowerCase();
   const { tracking = "", metadata } = "texts" in event ? event.texts : {};
   return (tracking + metadataText(metadata)).toLowerCase();
 }

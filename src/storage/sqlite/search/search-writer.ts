@@ -157,9 +157,10 @@ function journalIndexer(database: Database.Database): (rows: readonly JournalRow
         if (customer !== undefined) customers.add([position, customerHash(customer)]);
       }
     }
-    for (const event of orderEventsIn(rows)) {
-      const text = eventSearchText(event);
-      if (text !== "") texts.add([event.position, text]);
+    for (const row of rows) {
+      // If a command has several events with a text, they all have the same one.
+      const text = orderEventsIn([row]).map(eventSearchText).find(Boolean);
+      if (text !== undefined) texts.add([row.position, text]);
     }
     customers.end();
     texts.end();

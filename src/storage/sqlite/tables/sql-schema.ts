@@ -117,6 +117,7 @@ CREATE TABLE IF NOT EXISTS erasures (
  * Tables for data that only some orders and returns have. `order_events` indexes the journal rows that contain an
  * order's events. `refunds` holds a copy of each refund in the journal that involved no return of goods.
  * `return_details` serves earlier versions, which do not read returns from the journal.
+ * payment-index.ts explains `payment_events`.
  */
 const detailTablesSql = `
 CREATE TABLE IF NOT EXISTS order_details (
@@ -133,6 +134,13 @@ CREATE TABLE IF NOT EXISTS refunds (
   at INTEGER NOT NULL,
   refund_minor INTEGER NOT NULL
 ) STRICT;
+CREATE TABLE IF NOT EXISTS payment_events (
+  number INTEGER NOT NULL,
+  position INTEGER NOT NULL,
+  digest INTEGER,
+  PRIMARY KEY (number, position)
+) STRICT, WITHOUT ROWID;
+CREATE INDEX IF NOT EXISTS payment_events_by_digest ON payment_events (digest, number) WHERE digest IS NOT NULL;
 CREATE TABLE IF NOT EXISTS order_events (
   number INTEGER NOT NULL,
   position INTEGER NOT NULL,

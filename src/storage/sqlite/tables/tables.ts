@@ -237,7 +237,8 @@ export function orderChangesLoader(database: Database.Database): (state: OrderSt
   return (state) => {
     const rows = (select.all(state.order.number) as JournalColumns[]).map(journalFromColumns);
     const journal = (selectEvents.all(state.order.number) as JournalColumns[]).map(journalFromColumns);
-    return withLaterChanges(state, { returns: returnsIn(rows), events: orderEventsIn(journal) });
+    const events = orderEventsIn(journal).filter(({ order }) => order === state.order.number);
+    return withLaterChanges(state, { returns: returnsIn(rows), events });
   };
 }
 

@@ -1,25 +1,29 @@
-/** Finds the orders that may have a debt. Only a reversal opens one, and every release stores that as a negative refund. */
+/**
+ * Finds the orders that may have a refund without goods. The `negative` ones lead to all debts: only a reversal opens
+ * one, and every release stores that as a negative refund.
+ */
 import type Database from "better-sqlite3";
 
 /** How many events of orders are examined for one candidate, at most. */
 const eventsPerStep = 256;
 
 /** The result lists order numbers between `after` and `before`, newest first. */
-export function reversalFinder(
+export function refundFinder(
   database: Database.Database,
+  which: "all" | "negative",
 ): (after: number, before: number) => Iterable<number> {
   const range = "number > +? AND number < +? ORDER BY number DESC";
   const endOfStep = database
     .prepare(`SELECT number FROM order_events WHERE ${range} LIMIT 1 OFFSET ${eventsPerStep}`)
     .pluck();
-  const withNegativeRefund = database
+  const withRefund = database
     .prepare(`SELECT DISTINCT number FROM order_events
-      CROSS JOIN refunds USING (position) WHERE refund_minor < 0 AND ${range}`)
+      CROSS JOIN refunds USING (position) WHERE ${which === "negative" ? "refund_minor < 0 AND" : ""} ${range}`)
     .pluck();
   return function* (after, before) {
     for (let start = before; ; ) {
       const end = endOfStep.get(after, start) as number | undefined;
-      yield* withNegativeRefund.all(end ?? after, start) as number[];
+      yield* withRefund.all(end ?? after, start) as number[];
       if (end === undefined) return;
       // The last order is always a candidate, so that the caller can check its time limit.
       yield end;

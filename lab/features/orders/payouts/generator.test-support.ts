@@ -1,0 +1,41 @@
+/** Generates random statements about payments, and outcomes of payouts, for property tests. */
+import fc from "fast-check";
+import type { payouts } from "../../../../src/features/orders/payouts.ts";
+import { orderNumber } from "../../../../src/lib/units.ts";
+import { type CommandGenerator, earlyOrderNumber, requestId } from "../../generator.test-support.ts";
+
+/** The rules pick the purchase's orders from this list, and refuse the command if it lacks one. */
+const purchase = Array.from({ length: 8 }, (_, number) => orderNumber(number));
+
+const target = fc.tuple(requestId, earlyOrderNumber).map(([id, order]) => ({ id, order, purchase }));
+
+const payments = [
+  { paid: "provider", reference: "pi-1" },
+  { paid: "provider", reference: "pi-2" },
+  { paid: "provider" },
+  { paid: "elsewhere" },
+  { paid: "unpaid" },
+] as const;
+
+const outcomes = [
+  { outcome: "settled", amountMinor: 0 },
+  { outcome: "settled", amountMinor: 0, purchaseVersion: 1 },
+  { outcome: "failed", amountMinor: 5, failedMinor: 5 },
+  { outcome: "unknown", cause: "no-payment", amountMinor: 0 },
+] as const;
+
+export const generator: CommandGenerator<typeof payouts> = {
+  "set-payment": {
+    weight: 2,
+    arbitrary: fc
+      .tuple(target, fc.constantFrom(...payments))
+      .map(([named, payment]) => ({ kind: "set-payment", ...named, ...payment, sharers: [] })),
+  },
+  "settle-by-hand": { weight: 1, arbitrary: target.map((named) => ({ kind: "settle-by-hand", ...named })) },
+  "record-payout": {
+    weight: 1,
+    arbitrary: fc
+      .tuple(target, fc.constantFrom(...outcomes))
+      .map(([named, outcome]) => ({ kind: "record-payout", ...named, ...outcome })),
+  },
+};

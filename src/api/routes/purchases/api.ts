@@ -1,0 +1,145 @@
+/** The HTTP routes for a purchase, which is an order with all its exchanges: its figures, payments and outcomes. */
+
+import type { OrderNumber } from "../../../lib/units.ts";
+import { numbersOf, type PurchaseOrders } from "../../../market/changes/purchase.ts";
+import { paymentWays } from "../../../market/tables/order-events.ts";
+import { TableReads } from "../../http/exports/table-reads.ts";
+import { featureApi } from "../../http/feature-api.ts";
+import { failureResponder } from "../../http/handler-failure.ts";
+import { uncachedHeaders } from "../../http/reads/read-services.ts";
+import { allowOperators } from "../../http/request/caller.ts";
+import { addPositionHeader, respondData, respondProblem } from "../../http/request/http-context.ts";
+import { orderNotFound, readTimedOut } from "../../http/request/problem.ts";
+import { type Call, route, submit } from "../../http/route.ts";
+import { data, integer, page, reply, string, stringEnum } from "../../http/schemas/replies.ts";
+import { orderChangeCounter, orderRouteOptions } from "../orders/amendments-api.ts";
+import { orderPathParameter } from "../orders/schemas.ts";
+import { listPurchases, purchaseFilters } from "./list-purchases.ts";
+import { readPurchase, readSharers } from "./read-purchase.ts";
+import { outcomeBody, paymentBody, purchaseReply, settlementBody } from "./schemas.ts";
+import { purchaseForApi } from "./shown-purchase.ts";
+
+/** Reads the purchase of the order in the path. It has no orders if that order does not exist. */
+function withPurchase(
+  call: Call<OrderNumber, unknown, unknown>,
+  use: (purchase: PurchaseOrders, reads: TableReads) => void | Promise<void>,
+): void {
+  void TableReads.open(call.context)
+    .then(async (reads) => await use(await readPurchase(reads, call.parameter), reads))
+    .catch(failureResponder(call, readTimedOut));
+}
+
+const obstacleMessages = {
+  "sell-order": "This is a sell order, for which the customer paid nothing. Check the order's number.",
+  "no-reference":
+    'This order has no earlier one whose payment it could inherit. Send the payment\'s id as "reference".',
+  "negative-difference":
+    'This exchange owes the buyer money, so the buyer had nothing to pay. Send "elsewhere" if they got it in another way, or "provider" to have it paid out.',
+};
+
+export const api = featureApi({
+  routes: [
+    route("GET /orders/:number/purchase", {
+      summary: "What the payment provider should hold for an order and all its exchanges, at one moment.",
+      allow: allowOperators("read", "checkout"),
+      parameter: orderPathParameter,
+      query: {},
+      reply: data(purchaseReply),
+      errors: ["order-not-found"],
+      handle: (call) =>
+        withPurchase(call, async (purchase, reads) => {
+          const { context, http, parameter } = call;
+          const headers = addPositionHeader(uncachedHeaders(context, http, false), reads.position);
+          if (purchase.states.length === 0) return respondProblem(http, orderNotFound(parameter), headers);
+          const shown = purchaseForApi(purchase, await readSharers(reads, purchase));
+          return respondData(http, JSON.stringify(shown), headers);
+        }),
+    }),
+    route("GET /purchases", {
+      summary:
+        "List the purchases whose money needs staff, newest first. A page may be short or empty although more follow.",
+      allow: allowOperators("read"),
+      query: purchaseFilters,
+      reply: page(purchaseReply),
+      handle: (call) => void listPurchases(call).catch(failureResponder(call, readTimedOut)),
+    }),
+    route("POST /orders/:number/payment", {
+      ...orderRouteOptions,
+      summary: "Say or correct how an order was paid. Orders that inherited its reference get the new one.",
+      body: paymentBody,
+      changes: { commands: ["set-payment"], counter: orderChangeCounter },
+      handle: (call) =>
+        withPurchase(call, async (found, reads) => {
+          const { note, ...payment } = call.body;
+          const orders = {
+            order: call.parameter,
+            purchase: numbersOf(found.states),
+            sharers: await readSharers(reads, found),
+          };
+          submit(call, { kind: "set-payment", ...orders, ...payment }, { note });
+        }),
+    }),
+    route("POST /orders/:number/purchase/settle", {
+      ...orderRouteOptions,
+      summary: "Record that staff have settled a purchase by hand. No program pays its refunds afterwards.",
+      body: settlementBody,
+      changes: { commands: ["settle-by-hand"], counter: orderChangeCounter },
+      handle: (call) =>
+        withPurchase(call, ({ states }) => {
+          const { note, version: purchaseVersion } = call.body;
+          submit(
+            call,
+            { kind: "settle-by-hand", order: call.parameter, purchase: numbersOf(states), purchaseVersion },
+            { note },
+          );
+        }),
+    }),
+    route("POST /orders/:number/purchase/outcome", {
+      ...orderRouteOptions,
+      summary:
+        "Record a payout program's latest outcome for a purchase. Read its `version` before you read the provider.",
+      body: outcomeBody,
+      changes: { commands: ["record-payout"], counter: orderChangeCounter },
+      handle: (call) =>
+        withPurchase(call, ({ states }) => {
+          const { version: purchaseVersion, reason, ...outcome } = call.body;
+          submit(call, {
+            kind: "record-payout",
+            order: call.parameter,
+            purchase: numbersOf(states),
+            purchaseVersion,
+            ...outcome,
+            ...(reason && { cause: reason }),
+          });
+        }),
+    }),
+  ],
+  refusals: {
+    "purchase-changed": {
+      status: 409,
+      meaning: "The purchase has had a refund, an exchange, a correction or an outcome since it was read.",
+      message:
+        "This purchase has changed since it was read, so nothing was recorded. Read it again, check its figures, and send a new request.",
+    },
+    "payment-not-applicable": {
+      status: 422,
+      meaning: "The order cannot have been paid in this way.",
+      message: ({ obstacle }) => obstacleMessages[obstacle],
+    },
+    "order-erased": {
+      status: 409,
+      meaning: "The order's customer was erased, so it takes no reference.",
+      message:
+        "This order's customer was erased, and a new reference could never be erased. Pay what is owed yourself, and settle the purchase by hand.",
+    },
+  },
+  changes: {
+    "payment-changed": {
+      payment: reply(
+        { number: integer, paid: stringEnum(...paymentWays, "unstated") },
+        { reference: string },
+      ),
+    },
+    "purchase-settled": { settled: reply({ number: integer }) },
+  },
+});

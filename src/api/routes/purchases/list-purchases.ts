@@ -1,0 +1,74 @@
+/** `GET /purchases`: the purchases whose money needs staff. A replica finds candidates, and each is checked as a whole. */
+import { isUnsettled, linkedOrders } from "../../../market/changes/purchase.ts";
+import type { OrderState } from "../../../market/tables/rows.ts";
+import { isSameCustomer } from "../../../market/values/customer-key.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import { connectorsSince } from "../../../market/versions.ts";
+import { TableReads } from "../../http/exports/table-reads.ts";
+import { respondPage } from "../../http/pages/next-link.ts";
+import { uncachedHeaders } from "../../http/reads/read-services.ts";
+import { addPositionHeader, rejectRequest } from "../../http/request/http-context.ts";
+import { rulesVersionProblem } from "../../http/request/problem.ts";
+import type { Call } from "../../http/route.ts";
+import type { ValuesOf } from "../../http/schemas/reader.ts";
+import { limit, parameter, queryBoolean } from "../../http/schemas/url.ts";
+import { orderConditions } from "../orders/order-conditions.ts";
+import { readPurchase, readSharers } from "./read-purchase.ts";
+import { purchaseForApi } from "./shown-purchase.ts";
+
+/** After this time, a page ends with the purchases found so far. */
+const pageTimeLimitMs = 1_000;
+
+export const purchaseFilters = {
+  customer: orderConditions.customer,
+  unconfirmed: parameter("If true, also those with refunds that no outcome confirms yet.", queryBoolean),
+  before: orderConditions.before,
+  limit,
+};
+type Filter = ValuesOf<typeof purchaseFilters>;
+
+/** Returns the order's purchase if that needs staff. A purchase is listed once, in the place of its newest candidate. */
+async function listedPurchase(
+  reads: TableReads,
+  state: OrderState,
+  { customer, unconfirmed }: Filter,
+): Promise<object | undefined> {
+  // A customer's payment may also have to pay the refunds of an order that was handed on to somebody else.
+  const isCandidate = (each: OrderState): boolean =>
+    customer === undefined
+      ? isUnsettled(each)
+      : isSameCustomer(each.order.customer, customer) && (isUnsettled(each) || linkedOrders(each).length > 0);
+  if (!isCandidate(state)) return undefined;
+  const purchase = await readPurchase(reads, state.order.number);
+  if (purchase.states.findLast(isCandidate)?.order.number !== state.order.number) return undefined;
+  const shown = purchaseForApi(purchase, await readSharers(reads, purchase), unconfirmed);
+  return shown.need && shown;
+}
+
+async function readPage(reads: TableReads, filter: Filter, isLate: () => boolean): Promise<object> {
+  const { customer, before, limit = requestLimits.pageDefault } = filter;
+  const selection = {
+    ...(customer === undefined ? { unsettled: true as const } : { customer }),
+    ...(before !== undefined && { before }),
+  };
+  const data: object[] = [];
+  for await (const { orders, next } of reads.newestOrders(selection, requestLimits.pageDefault)) {
+    for (const state of orders) {
+      const shown = await listedPurchase(reads, state, filter);
+      if (shown !== undefined) data.push(shown);
+      if (data.length === limit || isLate()) return { data, next: `${state.order.number}` };
+    }
+    if (next !== undefined && isLate()) return { data, next: `${next}` };
+  }
+  return { data };
+}
+
+export async function listPurchases({ context, http, query }: Call<undefined, Filter>): Promise<void> {
+  const reads = await TableReads.open(context);
+  const early = rulesVersionProblem(context.replicas.rules, connectorsSince, "this list");
+  if (early !== undefined && query.customer === undefined) return rejectRequest(http, early);
+  const untilMs = context.now() + pageTimeLimitMs;
+  const page = await readPage(reads, query, () => context.now() >= untilMs);
+  const headers = addPositionHeader(uncachedHeaders(context, http, false), reads.position);
+  return respondPage(http, JSON.stringify(page), headers, "before");
+}

@@ -1,0 +1,141 @@
+/** The requests and replies of the routes for purchases. */
+import { purchaseOrdersMax, sharersMax } from "../../../market/changes/purchase.ts";
+import { paymentWays, payoutOutcomes, payoutReasons } from "../../../market/tables/order-events.ts";
+import { noteField } from "../../http/route.ts";
+import { integerIn, oneOfWords, text } from "../../http/schemas/fields.ts";
+import { annotate, convert, describe, invalid, object, optional } from "../../http/schemas/reader.ts";
+import {
+  array,
+  boolean,
+  integer,
+  namedSchema,
+  reply,
+  string,
+  stringEnum,
+  timestamp,
+} from "../../http/schemas/replies.ts";
+
+export const needReasons = [
+  "failed",
+  "refused",
+  "shortfall",
+  ...payoutReasons,
+  "owed",
+  "unconfirmed",
+] as const;
+
+const failedMinorMeaning = "The sum of all failed transfers that the program has seen.";
+
+const outcomeFacts = {
+  at: timestamp,
+  current: describe("False if the purchase's money has changed since.", boolean),
+  failedMinor: describe(failedMinorMeaning, integer),
+};
+
+const payment = reply(
+  {
+    order: integer,
+    amountMinor: describe("Its total, or an exchange's difference, which may be negative.", integer),
+    paid: describe(
+      "`unstated` if it has no reference, or only an inherited one.",
+      stringEnum(...paymentWays, "unstated"),
+    ),
+  },
+  { reference: string },
+);
+
+export const purchaseReply = namedSchema(
+  "Purchase",
+  reply(
+    {
+      orders: describe("The first order and those of its exchanges, oldest first.", array(integer)),
+      references: describe("Their distinct references, oldest first.", array(string)),
+      unreferencedOrders: describe(
+        "Those that cost money but have no reference, as after an erasure, unless they are unpaid or were paid elsewhere.",
+        array(integer),
+      ),
+      missingOrders: describe(
+        `Orders that a restore dropped, or beyond the limit of ${purchaseOrdersMax}.`,
+        array(integer),
+      ),
+    },
+    {
+      providerBalanceMinor: describe(
+        "The totals less the refunds, without what was paid elsewhere. It can be negative. Absent if orders are missing, a payment is shared, or the purchase was ever settled by hand.",
+        integer,
+      ),
+      version: describe("The position of its last change of money, or of its last outcome.", integer),
+      payments: describe("How each order was paid.", array(payment)),
+      sharedWith: describe(
+        `Up to ${sharersMax} orders of other purchases that name one of its payments.`,
+        array(integer),
+      ),
+      payableMinor: describe(
+        "All refunds and negative differences that are not marked as paid elsewhere, whether paid yet or not.",
+        integer,
+      ),
+      settledByHand: describe("The last settlement by hand.", reply(outcomeFacts)),
+      payout: describe(
+        "The latest outcome.",
+        reply(
+          {
+            outcome: stringEnum(...payoutOutcomes),
+            amountMinor: integer,
+            position: integer,
+            ...outcomeFacts,
+          },
+          { reason: stringEnum(...payoutReasons), byHand: boolean },
+        ),
+      ),
+      need: describe(
+        "Why staff must look at it.",
+        reply({ reason: stringEnum(...needReasons), amountMinor: integer }),
+      ),
+    },
+  ),
+);
+
+export const paymentBody = annotate(
+  convert(
+    object("a payment", {
+      paid: describe(
+        "How the order, or an exchange's difference in either direction, was paid.",
+        oneOfWords(...paymentWays),
+      ),
+      reference: optional(
+        describe(
+          "With `provider`: the payment's id. Without it, an exchange's order inherits its reference.",
+          text,
+        ),
+      ),
+      ...noteField,
+    }),
+    (body) =>
+      body.paid === "provider" || body.reference === undefined
+        ? body
+        : invalid('"reference" names a payment at the provider; leave it out, or put your text in "note"'),
+  ),
+  {
+    title: "PaymentChange",
+    not: { required: ["paid", "reference"], properties: { paid: { enum: ["elsewhere", "unpaid"] } } },
+    examples: [{ paid: "elsewhere" }],
+  },
+);
+
+const version = describe("The purchase's `version` that you saw.", integerIn(0));
+
+export const settlementBody = annotate(object("a settlement", { version, ...noteField }), {
+  title: "SettlementByHand",
+  examples: [{ version: 1 }],
+});
+
+export const outcomeBody = annotate(
+  object("an outcome", {
+    version,
+    outcome: oneOfWords(...payoutOutcomes),
+    reason: optional(oneOfWords(...payoutReasons)),
+    amountMinor: integerIn(0),
+    failedMinor: optional(describe(`${failedMinorMeaning} By default it stays as it was.`, integerIn(0))),
+  }),
+  { title: "PayoutOutcome", examples: [{ version: 1, outcome: "settled", amountMinor: 0 }] },
+);

@@ -1,0 +1,110 @@
+/** Works out a purchase's figures for the API, and whether it needs staff. Undefined fields are not serialized. */
+import { sum } from "../../../market/changes/balances/line-shares.ts";
+import { paidElsewhereTotal, refundableAmount, refundSteps } from "../../../market/changes/order-amounts.ts";
+import { chargedAmount, currentReference, paymentWay } from "../../../market/changes/order-payment.ts";
+import {
+  lastMoneyChange,
+  lastSettlementByHand,
+  latestOutcome,
+  numbersOf,
+  owedAmount,
+  type PurchaseOrders,
+  parentOf,
+  purchaseVersion,
+} from "../../../market/changes/purchase.ts";
+import { referencesOf } from "./read-purchase.ts";
+import type { needReasons } from "./schemas.ts";
+
+function figuresOf({ states, missingOrders }: PurchaseOrders, sharedWith: readonly number[]) {
+  const payments = states.map((state) => ({
+    order: state.order.number,
+    amountMinor: chargedAmount(state),
+    paid: paymentWay(state, parentOf(states, state)) ?? ("unstated" as const),
+    reference: currentReference(state),
+  }));
+  // An exchange's credit counts as refunded in the old order, and as paid in the new one.
+  const balanceMinor =
+    sum(states.map((state) => refundableAmount(state) + paidElsewhereTotal(state))) -
+    sum(payments.map(({ paid, amountMinor }) => (paid === "elsewhere" ? amountMinor : 0)));
+  const refunds = states
+    .flatMap(refundSteps)
+    .filter((step) => !step.isPaidElsewhere && step.exchangedFor === undefined);
+  const throughProvider = payments.filter(({ paid }) => paid === "provider" || paid === "unstated");
+  const [settlement, payout] = [lastSettlementByHand(states), latestOutcome(states)];
+  return {
+    orders: numbersOf(states),
+    references: referencesOf(states),
+    unreferencedOrders: throughProvider
+      .filter((one) => one.amountMinor > 0 && !one.reference)
+      .map(({ order }) => order),
+    missingOrders,
+    // Without this figure, every version of the client pays nothing.
+    providerBalanceMinor:
+      missingOrders.length + sharedWith.length > 0 || settlement ? undefined : balanceMinor,
+    version: purchaseVersion(states),
+    payments,
+    sharedWith,
+    payableMinor:
+      sum(refunds.map(({ refundMinor }) => refundMinor)) +
+      sum(throughProvider.map(({ amountMinor }) => Math.max(0, -amountMinor))),
+    settledByHand: settlement && {
+      at: new Date(settlement.at).toISOString(),
+      current: settlement.position > lastMoneyChange(states),
+      failedMinor: settlement.failedMinor,
+    },
+    payout: payout && {
+      ...payout,
+      at: new Date(payout.at).toISOString(),
+      byHand: payout.byHand || undefined,
+    },
+  };
+}
+type Figures = ReturnType<typeof figuresOf>;
+
+interface Need {
+  readonly reason: (typeof needReasons)[number];
+  readonly amountMinor: number;
+}
+
+/** What the market can tell without a program. */
+function evidentNeed(figures: Figures): Need | undefined {
+  const { payableMinor: amountMinor, providerBalanceMinor = 0, settledByHand } = figures;
+  if (settledByHand) return settledByHand.current ? undefined : { reason: "reopened", amountMinor: 0 };
+  if (figures.missingOrders.length > 0) return { reason: "missing-order", amountMinor };
+  if (amountMinor === 0) return undefined;
+  if (figures.sharedWith.length > 0) return { reason: "shared", amountMinor };
+  if (figures.unreferencedOrders.length > 0) return { reason: "no-payment", amountMinor };
+  return providerBalanceMinor < 0
+    ? { reason: "exceeds-payments", amountMinor: -providerBalanceMinor }
+    : undefined;
+}
+
+/** What the program has reported. If it could not compare the figures, all that is payable is in doubt. */
+function reportedNeed({ payout, payableMinor }: Figures): Need | undefined {
+  if (payout === undefined || payout.outcome === "settled") return undefined;
+  const reason = payout.reason ?? (payout.outcome === "unknown" ? "no-payment" : payout.outcome);
+  const amountMinor = payout.amountMinor || payableMinor;
+  // The market knows better whether these still apply.
+  const isEvident = reason === "shared" || reason === "missing-order" || reason === "reopened";
+  return isEvident || amountMinor === 0 ? undefined : { reason, amountMinor };
+}
+
+function needOf(figures: Figures, owedMinor: number): Need | undefined {
+  const { payout, payableMinor, settledByHand } = figures;
+  if (owedMinor > 0 && !settledByHand) return { reason: "owed", amountMinor: owedMinor };
+  if (payout?.current && payout.outcome === "settled") return undefined;
+  const [reported, evident] = [reportedNeed(figures), evidentNeed(figures)];
+  const need = payout?.current ? (reported ?? evident) : (evident ?? reported);
+  return need ?? (payableMinor > 0 ? { reason: "unconfirmed", amountMinor: payableMinor } : undefined);
+}
+
+/** A shop need not record outcomes, so an unconfirmed refund counts as a need only on request. */
+export function purchaseForApi(
+  purchase: PurchaseOrders,
+  sharedWith: readonly number[],
+  withUnconfirmed = false,
+) {
+  const figures = figuresOf(purchase, sharedWith);
+  const need = needOf(figures, sum(purchase.states.map(owedAmount)));
+  return { ...figures, need: need?.reason !== "unconfirmed" || withUnconfirmed ? need : undefined };
+}

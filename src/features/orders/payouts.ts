@@ -1,0 +1,252 @@
+/**
+ * Records the two facts that payouts need beside the refunds: how an order was paid, and a purchase's latest outcome.
+ * The rules can read only the orders that a command names, so the front-end lists those of the purchase.
+ */
+import { present } from "../../lib/assert.ts";
+import { choice, list, optional, type RecordOf, varint } from "../../lib/codec.ts";
+import type { OrderNumber } from "../../lib/units.ts";
+import {
+  paymentChanged,
+  payoutPrompted,
+  payoutRecorded,
+  purchaseSettled,
+} from "../../market/changes/event-changes.ts";
+import {
+  chargedAmount,
+  currentDigest,
+  currentReference,
+  isErased,
+  paymentWay,
+  referenceDigest,
+} from "../../market/changes/order-payment.ts";
+import {
+  latestOutcome,
+  linkedOrders,
+  parentOf,
+  purchaseOrdersMax,
+  purchaseVersion,
+  sharersMax,
+} from "../../market/changes/purchase.ts";
+import { affectsNoItems, command, excludeFromRetryHash } from "../../market/core/command.ts";
+import type { Feature } from "../../market/core/feature.ts";
+import { hasOrder } from "../../market/state/order-numbers.ts";
+import { refusal } from "../../market/state/reply.ts";
+import {
+  loadOrderState,
+  recordChange,
+  recordEvent,
+  type Transaction,
+} from "../../market/state/transaction.ts";
+import {
+  eventsOfKind,
+  outcomeFields,
+  type PaymentWay,
+  paymentWays,
+} from "../../market/tables/order-events.ts";
+import type { OrderState } from "../../market/tables/rows.ts";
+import { isSameCustomer } from "../../market/values/customer-key.ts";
+import { orderFields } from "../../market/values/field-codecs.ts";
+import { unknownLinesWork } from "../../market/values/work.ts";
+import { connectorsSince } from "../../market/versions.ts";
+import { checkEventLimit, erasureFieldsFor, eventCommandDefaults, tooManyEvents } from "./amendments.ts";
+import { missingOrCancelledRefusals, toOrderStateReply } from "./replies.ts";
+
+/** Maximum number of a program's outcomes per order. It allows several for each refund that an order can have. */
+const outcomesMax = 1_000;
+
+/** The front-end looks such a list up, so it may differ in a retry. */
+const foundOrders = (max: number) =>
+  excludeFromRetryHash(list(varint<OrderNumber>(), 0, max, "a number of orders"));
+
+const purchaseBody = {
+  order: varint<OrderNumber>(),
+  purchase: foundOrders(purchaseOrdersMax),
+  /** The `purchaseVersion` that the caller saw. */
+  purchaseVersion: optional(16, varint()),
+};
+type PurchaseRequest = RecordOf<typeof purchaseBody>;
+
+const purchaseCommandDefaults = {
+  ...eventCommandDefaults,
+  since: connectorsSince,
+  loads: ({ order, purchase }: PurchaseRequest) => ({ orders: [order, ...purchase] }),
+  work: ({ purchase }: PurchaseRequest) => unknownLinesWork * Math.max(1, purchase.length),
+  affects: affectsNoItems,
+  refusals: [missingOrCancelledRefusals[0], tooManyEvents, refusal("purchase-changed", 72, {})],
+} as const;
+
+/** Returns the named order, and all orders of its purchase, oldest first. */
+function loadPurchase(transaction: Transaction, request: PurchaseRequest) {
+  const { order, purchase } = request;
+  const named = loadOrderState(transaction, order);
+  if (named === undefined) return { reason: "order-not-found", order } as const;
+  const states: OrderState[] = [];
+  const linked = new Set([order]);
+  for (const number of linked) {
+    if (!hasOrder(transaction.market, number) || states.length === purchaseOrdersMax) continue;
+    if (number !== order && !purchase.includes(number)) return { reason: "purchase-changed" } as const;
+    const state = present(loadOrderState(transaction, number), "an order of the purchase");
+    states.push(state);
+    for (const other of linkedOrders(state)) linked.add(other);
+  }
+  states.sort((a, b) => a.order.number - b.order.number);
+  const isStale =
+    request.purchaseVersion !== undefined && request.purchaseVersion !== purchaseVersion(states);
+  return isStale ? ({ reason: "purchase-changed" } as const) : { named, states };
+}
+
+const replyWith = (transaction: Transaction, { order }: PurchaseRequest) =>
+  toOrderStateReply(present(loadOrderState(transaction, order), "the changed order"));
+
+interface PaymentId {
+  readonly reference?: string | undefined;
+  readonly digest?: number | undefined;
+}
+
+/** An exchange's order without a payment of its own has its parent's reference, unless that is another customer's. */
+function inheritedId({ order: { customer } }: OrderState, parent: OrderState | undefined): PaymentId {
+  if (parent === undefined) return {};
+  const isSame =
+    customer === undefined
+      ? parent.order.customer === undefined
+      : isSameCustomer(parent.order.customer, customer);
+  return isSame ? { reference: currentReference(parent), digest: currentDigest(parent) } : {};
+}
+
+function recordPayment(
+  transaction: Transaction,
+  state: OrderState,
+  paid: PaymentWay | undefined,
+  { reference, digest }: PaymentId,
+): OrderState {
+  const { number: order, customer } = state.order;
+  return recordEvent(transaction, state, {
+    kind: "payment-changed",
+    order,
+    texts: {
+      ...erasureFieldsFor(transaction, customer),
+      ...(reference !== undefined && !isErased(state) && { reference }),
+    },
+    ...(paid && { paid }),
+    ...(digest !== undefined && { digest }),
+  });
+}
+
+/** Passes the reference of the `corrected` order on to the orders that inherited the old one. */
+function correctHeirs(transaction: Transaction, states: readonly OrderState[], corrected: OrderState): void {
+  for (const state of states) {
+    if (state.order.details?.exchange?.of !== corrected.order.number) continue;
+    const [way, id] = [paymentWay(state, corrected), inheritedId(state, corrected)];
+    if (way !== "provider" && id.digest !== currentDigest(state))
+      correctHeirs(transaction, states, recordPayment(transaction, state, way, id));
+  }
+}
+
+/** Why an order cannot have been paid in this way. */
+function paymentObstacle(state: OrderState, way: PaymentWay | undefined) {
+  if (state.order.side !== "buy") return "sell-order";
+  if (way === undefined && state.order.details?.exchange === undefined) return "no-reference";
+  return way === "unpaid" && chargedAmount(state) < 0 ? "negative-difference" : undefined;
+}
+
+const setPayment = command({
+  ...purchaseCommandDefaults,
+  kind: "set-payment",
+  code: 72,
+  body: {
+    ...purchaseBody,
+    paid: choice(paymentWays),
+    reference: orderFields.reference,
+    /** Stands for an erased reference when a restore carries the change. */
+    digest: optional(32, varint()),
+    /** Orders of other purchases that name a payment of this one. The change may unblock their payouts. */
+    sharers: foundOrders(sharersMax),
+  },
+  refusals: [
+    ...purchaseCommandDefaults.refusals,
+    refusal("payment-not-applicable", 73, {
+      obstacle: choice(["sell-order", "no-reference", "negative-difference"]),
+    }),
+    refusal("order-erased", 74, {}),
+  ],
+  changes: [paymentChanged, payoutPrompted],
+  decide(transaction, request) {
+    const found = loadPurchase(transaction, request);
+    if (found.reason !== undefined) return found;
+    const [{ named, states }, { order, paid, reference, sharers }] = [found, request];
+    const digest = reference === undefined ? request.digest : referenceDigest(reference);
+    const way = paid === "provider" && digest === undefined ? undefined : paid;
+    const obstacle = paymentObstacle(named, way);
+    if (obstacle !== undefined) return { reason: "payment-not-applicable", obstacle } as const;
+    // No later erasure could find this reference.
+    if (reference !== undefined && isErased(named)) return { reason: "order-erased" } as const;
+    const tooMany = checkEventLimit(named, "payment-changed");
+    if (tooMany !== undefined) return tooMany;
+    const parent = parentOf(states, named);
+    const id = way === "provider" ? { reference, digest } : inheritedId(named, parent);
+    const isRedundant = way === paymentWay(named, parent) && id.digest === currentDigest(named);
+    if (!isRedundant || transaction.actor?.note !== undefined) {
+      correctHeirs(transaction, states, recordPayment(transaction, named, way, id));
+      recordChange(transaction, payoutPrompted, { orders: [order, ...sharers] });
+    }
+    return replyWith(transaction, request);
+  },
+  describe: ({ order, paid }) => `set the payment of order ${order} to "${paid}"`,
+});
+
+const settleByHand = command({
+  ...purchaseCommandDefaults,
+  kind: "settle-by-hand",
+  code: 73,
+  /** Only a restore sends `failedMinor`, because it does not carry the outcome from which that is taken. */
+  body: { ...purchaseBody, failedMinor: optional(32, varint()) },
+  changes: [purchaseSettled, payoutPrompted],
+  decide(transaction, request) {
+    const found = loadPurchase(transaction, request);
+    if (found.reason !== undefined) return found;
+    const tooMany = checkEventLimit(found.named, "purchase-settled");
+    if (tooMany !== undefined) return tooMany;
+    const { failedMinor = latestOutcome(found.states)?.failedMinor ?? 0 } = request;
+    for (const state of found.states)
+      recordEvent(transaction, state, { kind: "purchase-settled", order: state.order.number, failedMinor });
+    recordChange(transaction, payoutPrompted, { orders: [request.order] });
+    return replyWith(transaction, request);
+  },
+  describe: ({ order }) => `settle the purchase of order ${order} by hand`,
+});
+
+const recordPayout = command({
+  ...purchaseCommandDefaults,
+  kind: "record-payout",
+  code: 74,
+  body: { ...purchaseBody, ...outcomeFields, failedMinor: optional(32, varint()) },
+  changes: [payoutRecorded],
+  decide(transaction, request) {
+    const found = loadPurchase(transaction, request);
+    if (found.reason !== undefined) return found;
+    const last = latestOutcome(found.states);
+    const { outcome, cause, amountMinor, failedMinor = last?.failedMinor ?? 0 } = request;
+    const isSame =
+      outcome === last?.outcome &&
+      cause === last.reason &&
+      amountMinor === last.amountMinor &&
+      failedMinor === last.failedMinor;
+    // After an erasure the program cannot find the payment, so what it found before is all that is known.
+    const knowsLess = cause === "no-payment" && found.states.some(isErased);
+    if (last?.current && (isSame || knowsLess)) return replyWith(transaction, request);
+    if (eventsOfKind(found.named, "payout-recorded").length >= outcomesMax)
+      return { reason: "too-many-changes" } as const;
+    const fields = { outcome, ...(cause && { cause }), amountMinor, failedMinor };
+    for (const state of found.states)
+      recordEvent(transaction, state, { kind: "payout-recorded", order: state.order.number, ...fields });
+    return replyWith(transaction, request);
+  },
+  describe: ({ order, outcome }) => `record the payout of order ${order} as ${outcome}`,
+});
+
+export const payouts = {
+  name: "payouts",
+  tables: [],
+  commands: [setPayment, settleByHand, recordPayout],
+  queries: [],
+} as const satisfies Feature;

@@ -1,0 +1,50 @@
+/** How an order was paid: what it was placed with, unless staff have said otherwise since. */
+import { hash128 } from "../../lib/hash128.ts";
+import { eventsOfKind, type PaymentWay } from "../tables/order-events.ts";
+import type { OrderHistory } from "../tables/rows.ts";
+import { grandTotal } from "./order-amounts.ts";
+
+const encoder = new TextEncoder();
+
+/** 53 bits of a reference's hash. They outlast an erasure, so that a payment of two purchases is still recognized. */
+export function referenceDigest(reference: string): number {
+  const [low, high] = hash128(encoder.encode(reference));
+  return (high >>> 11) * 2 ** 32 + (low >>> 0);
+}
+
+const lastStatement = (history: OrderHistory, before = Number.POSITIVE_INFINITY) =>
+  eventsOfKind(history, "payment-changed").findLast(({ position }) => position < before);
+
+/** The order's reference after its last correction. */
+export const currentReference = (history: OrderHistory): string | undefined =>
+  (lastStatement(history)?.texts ?? history.order).reference;
+
+/** The digest of the order's reference, even of an erased one: now, or just `before` a position. */
+export function currentDigest(history: OrderHistory, before?: number): number | undefined {
+  const [stated, { reference }] = [lastStatement(history, before), history.order];
+  if (stated !== undefined) return stated.digest;
+  return reference === undefined
+    ? eventsOfKind(history, "payment-erased")[0]?.digest
+    : referenceDigest(reference);
+}
+
+/** Erasures under rules before version 13 left no trace, and do not count. */
+export const isErased = (history: OrderHistory): boolean =>
+  eventsOfKind(history, "payment-erased").length > 0;
+
+/** What a request has said explicitly. */
+export function statedWay(history: OrderHistory): PaymentWay | undefined {
+  const stated = lastStatement(history);
+  return stated ? stated.paid : history.order.details?.paidElsewhere && "elsewhere";
+}
+
+/** Like `statedWay`, but a reference counts as `provider` unless it is inherited. `parent` was exchanged for this order. */
+export function paymentWay(history: OrderHistory, parent: OrderHistory | undefined): PaymentWay | undefined {
+  const [stated, digest] = [statedWay(history), currentDigest(history)];
+  if (stated !== undefined || lastStatement(history) !== undefined || digest === undefined) return stated;
+  return parent && digest === currentDigest(parent, history.order.position) ? undefined : "provider";
+}
+
+/** The order's total, or an exchange's difference, which may be negative. */
+export const chargedAmount = ({ order }: OrderHistory): number =>
+  grandTotal(order) - (order.details?.exchange?.creditMinor ?? 0);

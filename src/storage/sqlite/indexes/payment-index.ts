@@ -1,0 +1,57 @@
+/**
+ * The table `payment_events` lists the events about payments and payouts. It finds corrected and erased references,
+ * which the sorted runs cannot take, because their order numbers must ascend. A checkout writes nothing to it.
+ */
+import type Database from "better-sqlite3";
+import { referenceDigest } from "../../../market/changes/order-payment.ts";
+import type { OrderEvent } from "../../../market/tables/order-events.ts";
+import { refundFinder } from "./refund-finder.ts";
+
+/** Returns a function that indexes an event, if it belongs in the table. */
+export function paymentEventWriter(database: Database.Database): (event: OrderEvent) => void {
+  const add = database.prepare("INSERT INTO payment_events VALUES (?, ?, ?)");
+  return (event) => {
+    if ("digest" in event) add.run(event.order, event.position, event.digest);
+    else if (event.kind === "payment-changed" || event.kind === "payout-recorded")
+      add.run(event.order, event.position, null);
+  };
+}
+
+/** Yields each number of these descending lists once, in descending order. */
+export function* uniteDescending(...lists: readonly Iterable<number>[]): Iterable<number> {
+  const cursors = lists.map((list) => list[Symbol.iterator]());
+  const advance = (cursor: Iterator<number>): number => cursor.next().value ?? -1;
+  const heads = cursors.map(advance);
+  for (let top = Math.max(...heads); top >= 0; top = Math.max(...heads)) {
+    yield top;
+    for (const [i, cursor] of cursors.entries()) if (heads[i] === top) heads[i] = advance(cursor);
+  }
+}
+
+/** The results list order numbers between `after` and `before`, newest first. The caller checks each order. */
+export function paymentFinder(database: Database.Database) {
+  const numbersIn = (table: string, condition = "TRUE") => {
+    const select = database
+      .prepare(
+        `SELECT number FROM ${table} WHERE ${condition} AND number > +? AND number < +? ORDER BY number DESC LIMIT 1`,
+      )
+      .pluck();
+    return function* (after: number, before: number, ...values: readonly number[]): Iterable<number> {
+      const below = (bound: number) => select.get(...values, after, bound) as number | undefined;
+      for (let number = below(before); number !== undefined; number = below(number)) yield number;
+    };
+  };
+  const withDigest = numbersIn("payment_events", "digest = +?");
+  const sources = [
+    numbersIn("cancellations"),
+    numbersIn("returns"),
+    numbersIn("payment_events"),
+    refundFinder(database, "all"),
+  ];
+  return {
+    ofLaterReference: (reference: string, after: number, before: number): Iterable<number> =>
+      withDigest(after, before, referenceDigest(reference)),
+    withMoneyChange: (after: number, before: number): Iterable<number> =>
+      uniteDescending(...sources.map((find) => find(after, before))),
+  };
+}
