@@ -39,6 +39,7 @@ import { refuseHiddenItemPolicy, refuseHiddenLinesPolicy } from "../features/acc
 import { checkBeforeLatePayment } from "../features/holds/payments.ts";
 import { acceptShownNames } from "../features/holds/shown-names.ts";
 import { importLock } from "../features/imports/import-lock.ts";
+import { refuseChangedOrder } from "../features/orders/if-revision.ts";
 import { releaseOffersOfErasedCustomer } from "../features/waiting-lists/erasure.ts";
 import { exchangeForOffer } from "../features/waiting-lists/exchange-offer.ts";
 import {
@@ -78,24 +79,25 @@ export const policies = {
   commands: {
     // Commands about orders, each with its list of policies.
     place: [waitingListPriority, saleAdmission, reduceEntriesOnPurchase],
-    cancel: [],
-    "return-units": [],
+    cancel: [refuseChangedOrder],
+    "return-units": [refuseChangedOrder],
     exchange: [
+      refuseChangedOrder,
       acceptShownNames,
       exchangeForOffer,
       waitingListPriorityOnExchange,
       saleAdmissionOnExchange,
       reduceEntriesOnPurchase,
     ],
-    refund: [],
-    "reverse-refund": [],
-    "correct-refund": [],
-    fulfill: [],
-    "cancel-fulfillment": [],
-    "change-tracking": [],
-    "annotate-order": [],
-    "set-payment": [],
-    "settle-by-hand": [],
+    refund: [refuseChangedOrder],
+    "reverse-refund": [refuseChangedOrder],
+    "correct-refund": [refuseChangedOrder],
+    fulfill: [refuseChangedOrder],
+    "cancel-fulfillment": [refuseChangedOrder],
+    "change-tracking": [refuseChangedOrder],
+    "annotate-order": [refuseChangedOrder],
+    "set-payment": [refuseChangedOrder],
+    "settle-by-hand": [refuseChangedOrder],
     "record-payout": [],
     "skip-orders": [],
 

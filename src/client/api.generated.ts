@@ -267,6 +267,8 @@ export interface components {
             readonly olderRefundSteps?: number;
             /** @description Refunds without goods. */
             readonly refunds?: readonly components["schemas"]["OrderRefund"][];
+            /** @description How often the order has changed, for `ifRevision`. Absent: 0. */
+            readonly revision?: number;
             readonly metadata?: {
                 readonly [key: string]: string;
             };
@@ -501,6 +503,8 @@ export interface components {
             readonly refundMinor?: number;
             /** @description Whether the buyer got the money without your payment provider: as cash, a bank transfer or a chargeback. */
             readonly paidElsewhere?: boolean;
+            /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, nothing happens. */
+            readonly ifRevision?: number;
             /** @description Why the stock changes. The feed shows it. */
             readonly note?: string;
         };
@@ -828,6 +832,8 @@ export interface components {
             readonly paid: "provider" | "elsewhere" | "unpaid";
             /** @description With `provider`: the payment's id. Without it, an exchange's order inherits its reference. */
             readonly reference?: string;
+            /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, nothing happens. */
+            readonly ifRevision?: number;
             /** @description Why the stock changes. The feed shows it. */
             readonly note?: string;
         };
@@ -839,6 +845,8 @@ export interface components {
         readonly SettlementByHand: {
             /** @description The purchase's `version` that you saw. */
             readonly version: number;
+            /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, nothing happens. */
+            readonly ifRevision?: number;
             /** @description Why the stock changes. The feed shows it. */
             readonly note?: string;
         };
@@ -1231,6 +1239,8 @@ export interface components {
              */
             readonly fulfillment?: "unfulfilled" | "partial" | "fulfilled";
             readonly fulfillments?: readonly components["schemas"]["Fulfillment"][];
+            /** @description How often the order has changed, for `ifRevision`. Absent: 0. */
+            readonly revision?: number;
             /** @description With `location`: the units that this location packs, as a body for the request that ships them. Its parts may include some to fetch from elsewhere. Absent if the location only supplies parts for a bundle that another one packs. */
             readonly parcel?: {
                 readonly lines: readonly {
@@ -1309,6 +1319,7 @@ export interface components {
             readonly payableMinor?: number;
             /** @description The last settlement by hand. */
             readonly settledByHand?: {
+                /** Format: date-time */
                 readonly at: string;
                 /** @description False if the purchase's money has changed since. */
                 readonly current: boolean;
@@ -1321,6 +1332,7 @@ export interface components {
                 readonly outcome: "settled" | "failed" | "refused" | "shortfall" | "unknown";
                 readonly amountMinor: number;
                 readonly position: number;
+                /** Format: date-time */
                 readonly at: string;
                 /** @description False if the purchase's money has changed since. */
                 readonly current: boolean;
@@ -1361,6 +1373,8 @@ export interface components {
             readonly paidElsewhere?: boolean;
             /** @description Marks the refund of what the correction frees as paid elsewhere. Default: false. */
             readonly freedPaidElsewhere?: boolean;
+            /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, nothing happens. */
+            readonly ifRevision?: number;
             /** @description Why the stock changes. The feed shows it. */
             readonly note?: string;
         };
@@ -1441,6 +1455,8 @@ export interface components {
             }[];
             /** @description For example the carrier and the parcel's number. */
             readonly tracking?: string;
+            /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, nothing happens. */
+            readonly ifRevision?: number;
             /** @description Why the stock changes. The feed shows it. */
             readonly note?: string;
         };
@@ -1453,6 +1469,8 @@ export interface components {
         readonly TrackingChange: {
             readonly id: number;
             readonly tracking: string | null;
+            /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, nothing happens. */
+            readonly ifRevision?: number;
             /** @description Why the stock changes. The feed shows it. */
             readonly note?: string;
         };
@@ -1474,6 +1492,8 @@ export interface components {
             readonly reference?: string;
             /** @description Whether the buyer got the money without your payment provider: as cash, a bank transfer or a chargeback. */
             readonly paidElsewhere?: boolean;
+            /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, nothing happens. */
+            readonly ifRevision?: number;
             /** @description Why the stock changes. The feed shows it. */
             readonly note?: string;
         };
@@ -1484,6 +1504,8 @@ export interface components {
          */
         readonly RefundReversal: {
             readonly refundId: number;
+            /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, nothing happens. */
+            readonly ifRevision?: number;
             /** @description Why the stock changes. The feed shows it. */
             readonly note?: string;
         };
@@ -1558,6 +1580,8 @@ export interface components {
             readonly offer?: string;
             /** @description Whether the difference, in either direction, is paid outside the payment provider, as in cash. */
             readonly paidElsewhere?: boolean;
+            /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, nothing happens. */
+            readonly ifRevision?: number;
             /** @description Why the stock changes. The feed shows it. */
             readonly note?: string;
         };
@@ -1573,6 +1597,8 @@ export interface components {
             readonly metadata: {
                 readonly [key: string]: string | null;
             };
+            /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, nothing happens. */
+            readonly ifRevision?: number;
             /** @description Why the stock changes. The feed shows it. */
             readonly note?: string;
         };

@@ -27,7 +27,7 @@ export type Fulfillment = Api["Fulfillment"];
 /** A request to record a shipment. Without `lines`, all remaining units of the order are shipped. */
 export type FulfillmentWish = Api["NewFulfillment"];
 
-export type FulfillmentCancellation = Pick<Fulfillment, "id"> & Pick<FulfillmentWish, "note">;
+export type FulfillmentCancellation = Pick<Fulfillment, "id"> & Pick<FulfillmentWish, "note" | "ifRevision">;
 
 /** An order without prices or other amounts, as warehouse staff see it. */
 export type PackingOrder = Api["PackingOrder"];

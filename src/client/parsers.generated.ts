@@ -288,6 +288,7 @@ export const optionalOfOrder = {
   owedMinor: f.integer,
   olderRefundSteps: f.integer,
   refunds: f.each(f.nested(parseOrderRefund)),
+  revision: f.integer,
   metadata: f.textMap,
   payoutNote: f.text,
   holdReference: f.text,
@@ -450,6 +451,7 @@ export const optionalOfPackingOrder = {
   metadata: f.textMap,
   fulfillment: f.word<"unfulfilled" | "partial" | "fulfilled">,
   fulfillments: f.each(f.nested(parseFulfillment)),
+  revision: f.integer,
   parcel: f.nested(parsePackingOrder_parcel),
 };
 
@@ -1610,6 +1612,7 @@ export const refusalDetails = {
   "side-not-allowed": { parsers: {type: f.text}, required: ["type"] },
   "nothing-to-write-off": { parsers: {}, required: [] },
   "already-cancelled": { parsers: {order: f.number}, required: ["order"] },
+  "order-changed": { parsers: {revision: f.number, changes: f.each(f.text)}, required: ["revision","changes"] },
   "return-ambiguous": { parsers: {line: f.number, fulfilled: f.number, unfulfilled: f.number}, required: ["line","fulfilled","unfulfilled"] },
   "refund-too-large": { parsers: {requested: f.number, available: f.number}, required: ["requested","available"] },
   "return-too-large": { parsers: {line: f.number, requested: f.number, available: f.number}, required: ["line","requested","available"] },

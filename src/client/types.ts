@@ -343,7 +343,7 @@ export interface DryRun {
   readonly dryRun?: boolean;
 }
 
-export type Cancellation = Pick<ReturnWish, "note" | "restock" | "paidElsewhere" | "dryRun">;
+export type Cancellation = Pick<ReturnWish, "note" | "restock" | "paidElsewhere" | "ifRevision" | "dryRun">;
 
 /** The result of cancelling an order: the cancelled `order`, or a refusal. */
 export type CancelResult = ({ readonly kind: "cancelled"; readonly order: Order } | Refused) & Concluded;

@@ -107,5 +107,6 @@ export const allocationsSince = 12;
  * - How an order was paid can be said later, and an exchange's difference can be paid elsewhere.
  * - A purchase has a latest outcome: a payout program's, or a settlement by hand.
  * - An erasure keeps a digest of each order's reference.
+ * - A change of an order can require that the order is still as its sender saw it.
  */
 export const connectorsSince = 13;

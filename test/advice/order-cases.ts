@@ -116,6 +116,11 @@ export const orderCases: Cases = {
     await a.refused(/record a new refund/);
     await a.order("refunds", { refundMinor: 5 });
   },
+  "order-changed": async (a) => {
+    await a.ok("PATCH /orders/:number", { metadata: { address: "2 New Street" } });
+    await a.refused(/Read the order again, and send its `revision`/, { ifRevision: 0 });
+    await a.retry({ ifRevision: (await a.ok("GET /orders/:number")).revision });
+  },
   "already-corrected": after(
     (a) => a.ok(a.route, a.body),
     corrected(

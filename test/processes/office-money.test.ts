@@ -187,13 +187,16 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
     assert.match(await review("a cancellation"), /Refund€72\.88.*2 × Pen: back into stock at south/);
     await api("POST", `orders/${number}/refunds`, { refundMinor: 288 });
     await press("Cancel the order");
-    await dialog.getByText("The amounts have changed").waitFor();
+    await dialog.getByText("a refund was recorded").waitFor();
+    await press("Close");
+    await page.getByRole("cell", { name: "€2.88", exact: true }).first().waitFor();
+    await page.getByRole("button", { name: "Cancel the order" }).click();
     assert.match(await review(), /Refund€70\.00/);
     assert.equal((await save("Cancel the order")).refundMinor, 7_000);
   });
 
   await t.test(
-    "a change that overtakes the request is reported, and a retry reports its own amount",
+    "a change that overtakes the request refuses it, and a retry reports its own amount",
     async () => {
       const number = await buy(["Poster"], []);
       const refund = (refundMinor: number) => api("POST", `orders/${number}/refunds`, { refundMinor });
@@ -212,8 +215,9 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
       await open(`/orders/${number}`, "Cancel the order");
       assert.match(await review(), /Refund€8\.00/);
       await page.route("**/cancel", (route) => refund(300).then(() => route.continue()), { times: 1 });
-      await save("Cancel the order");
-      assert.match((await status.textContent()) ?? "", /Refund €5\.00 .* differ from the review/);
+      await press("Cancel the order");
+      await dialog.getByText("since you saw it: a refund was recorded. This was not saved.").waitFor();
+      assert.equal((await api("GET", `orders/${number}`)).status, "filled");
     },
   );
 
@@ -371,6 +375,33 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
       assert.equal((await save("Correct")).paidElsewhereMinor, 6_160);
     },
   );
+
+  await t.test("a parcel is recorded only for the order that the page or the list showed", async () => {
+    const [number, other] = [await buy(["Pen"], [], 3), await buy(["Pen"], [])];
+    const order = `orders/${number}`;
+    await enter(order, "Mark as fulfilled", { Pen: "1" });
+    await api("POST", `${order}/fulfillments`, { lines: [{ line: 0, quantity: 1 }] });
+    await press("Mark as fulfilled");
+    await dialog.getByText("since you saw it: a parcel was recorded.").waitFor();
+    await page.goto(`${market.url}/office#/ship`);
+    for (const each of [number, other])
+      await page.getByLabel(`Select order #${each}`, { exact: true }).check();
+    await api("PATCH", order, { metadata: { address: "2 New Street" } });
+    await api("PATCH", `orders/${other}`, { metadata: { payout: "A transfer failed." } });
+    await page.getByRole("button", { name: "Mark as fulfilled" }).click();
+    await press("Mark as fulfilled");
+    await page.getByText("1 order fulfilled, 1 skipped.").waitFor();
+    await page.getByText(new RegExp(`#${number} was not marked .* address or notes were changed`)).waitFor();
+    await assertAccessible(page, "a skipped parcel");
+    assert.equal((await api("GET", order)).fulfillments.length, 1);
+
+    // The refresh brings an order that has no such button any more.
+    await enter(order, "Mark as fulfilled", {});
+    await api("POST", `${order}/fulfillments`, { note: "By a colleague" });
+    await page.getByText("By a colleague").waitFor();
+    await press("Mark as fulfilled");
+    await dialog.getByText("a parcel was recorded.").waitFor();
+  });
 
   await t.test("drawn returns and refunds record the rows that they showed", async () => {
     const random = seededRandom(testSeed);

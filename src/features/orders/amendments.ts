@@ -24,6 +24,7 @@ import {
 } from "../../market/values/metadata.ts";
 import { unknownLinesWork } from "../../market/values/work.ts";
 import { allocationsSince, correctionsSince, integritySince } from "../../market/versions.ts";
+import { ifRevisionField } from "./if-revision.ts";
 import { allocationField, orderRules } from "./order-request.ts";
 import { missingOrCancelledRefusals, orderStateReply, refundTooLarge, toOrderStateReply } from "./replies.ts";
 
@@ -74,6 +75,7 @@ const refundCommand = command({
     reference: orderFields.reference,
     ...refundTarget,
     ...paidElsewhereField(64),
+    ...ifRevisionField,
   },
   affects: affectsNoItems,
   refusals: [...missingOrCancelledRefusals, refundTooLarge, tooManyEvents, lineNotFound],
@@ -132,6 +134,7 @@ const reverseRefund = command({
   code: 242,
   since: correctionsSince,
   body: { order: varint<OrderNumber>(), ...refundIdFields },
+  later: { code: 84, body: ifRevisionField },
   affects: affectsNoItems,
   refusals: namedRefundRefusals,
   changes: [refundReversed],
@@ -186,6 +189,7 @@ const annotateCommand = command({
   kind: "annotate-order",
   code: 220,
   body: { order: varint<OrderNumber>(), metadata: metadataChange },
+  later: { code: 85, body: ifRevisionField },
   affects: affectsNoItems,
   refusals: [missingOrCancelledRefusals[0], metadataTooLarge, tooManyEvents],
   changes: [orderChanged],

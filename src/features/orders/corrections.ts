@@ -30,6 +30,7 @@ import {
   lineNotFound,
   namedRefundRefusals,
 } from "./amendments.ts";
+import { ifRevisionField } from "./if-revision.ts";
 import { refundTooLarge, toOrderStateReply } from "./replies.ts";
 
 /** What the request leaves out stays as it was, except that the amount of a reversed refund becomes its debt. */
@@ -43,6 +44,7 @@ const correctionBody = {
   of: optional(16, choice([...refundableParts, "order"])),
   line: refundTarget.line,
   ...paidElsewhereField(64),
+  ...ifRevisionField,
 };
 type CorrectionRequest = RecordOf<typeof correctionBody>;
 

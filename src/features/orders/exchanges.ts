@@ -26,6 +26,7 @@ import { orderWork, unknownLinesWork } from "../../market/values/work.ts";
 import { balancesSince, connectorsSince, correctionsSince } from "../../market/versions.ts";
 import { countPurchases } from "../customers/purchases.ts";
 import { findUncancelledOrder } from "./cancel-order.ts";
+import { ifRevisionField } from "./if-revision.ts";
 import {
   addLineItemsToWriteSet,
   checkSingleLineOrder,
@@ -73,6 +74,7 @@ const exchangeBody = {
   offer: optional(2048, hash),
   /** Set if the difference, in either direction, does not go through the payment provider. */
   paidElsewhere: optional(4096, constant(true)),
+  ...ifRevisionField,
 };
 export type ExchangeRequest = RecordOf<typeof exchangeBody>;
 

@@ -17,6 +17,7 @@ import { orderWork, unknownLinesWork } from "../../market/values/work.ts";
 import { allocationsSince, integritySince } from "../../market/versions.ts";
 import { cancelOrder } from "./cancel-order.ts";
 import { decodeOrderRequests } from "./encoded-orders.ts";
+import { ifRevisionField } from "./if-revision.ts";
 import {
   addLineItemsToWriteSet,
   checkSingleLineOrder,
@@ -75,7 +76,7 @@ const cancelCommand = command({
     paidElsewhere !== undefined ? allocationsSince : writeOff ? integritySince : 1,
   from: "client",
   body: { order: varint<OrderNumber>() },
-  later: { code: 150, body: { ...writeOffField(1), ...paidElsewhereField(2) } },
+  later: { code: 150, body: { ...writeOffField(1), ...paidElsewhereField(2), ...ifRevisionField } },
   loads: ({ order }) => ({ orders: [order] }),
   affects: ({ order }, writeSet) => writeSet.addItemsOfOrder(order),
   work: unknownLinesWork,

@@ -30,6 +30,7 @@ import { requestLimits } from "../../market/values/request-limits.ts";
 import { balancesSince, correctionsSince, integritySince } from "../../market/versions.ts";
 import { checkEventLimit, erasureFieldsFor, eventCommandDefaults, tooManyEvents } from "./amendments.ts";
 import { findUncancelledOrder } from "./cancel-order.ts";
+import { ifRevisionField } from "./if-revision.ts";
 import {
   checkParcelStock,
   findMismatchedLine,
@@ -131,6 +132,7 @@ const fulfillCommand = command({
     parts: optional(16, pickedParts),
     /** `once` ignores the fulfillments up to this id. The sender has seen that they are other parcels. */
     onceAfter: optional(32, varint()),
+    ...ifRevisionField,
   },
   problem: ({ lines = [] }) =>
     hasDuplicateLine(lines) ? "a fulfilment lists the same line twice" : undefined,
@@ -186,6 +188,7 @@ const cancelFulfillment = command({
   kind: "cancel-fulfillment",
   code: 211,
   body: { order: varint<OrderNumber>(), fulfillment: varint() },
+  later: { code: 86, body: ifRevisionField },
   affects: ({ order }, writeSet) => writeSet.addItemsOfOrder(order),
   refusals: [
     ...missingOrCancelledRefusals,
@@ -216,7 +219,7 @@ const changeTracking = command({
   kind: "change-tracking",
   code: 246,
   since: correctionsSince,
-  body: { order: varint<OrderNumber>(), fulfillment: varint(), tracking: trackingField },
+  body: { order: varint<OrderNumber>(), fulfillment: varint(), tracking: trackingField, ...ifRevisionField },
   affects: affectsNoItems,
   refusals: [...missingOrCancelledRefusals, unknownFulfillment, tooManyEvents],
   changes: [trackingChanged],

@@ -49,6 +49,7 @@ import { orderFields } from "../../market/values/field-codecs.ts";
 import { unknownLinesWork } from "../../market/values/work.ts";
 import { connectorsSince } from "../../market/versions.ts";
 import { checkEventLimit, erasureFieldsFor, eventCommandDefaults, tooManyEvents } from "./amendments.ts";
+import { ifRevisionField } from "./if-revision.ts";
 import { missingOrCancelledRefusals, toOrderStateReply } from "./replies.ts";
 
 /** Maximum number of a program's outcomes per order. It allows several for each refund that an order can have. */
@@ -161,6 +162,7 @@ const setPayment = command({
     digest: optional(32, varint()),
     /** Orders of other purchases that name a payment of this one. The change may unblock their payouts. */
     sharers: foundOrders(sharersMax),
+    ...ifRevisionField,
   },
   refusals: [
     ...purchaseCommandDefaults.refusals,
@@ -199,7 +201,7 @@ const settleByHand = command({
   kind: "settle-by-hand",
   code: 73,
   /** Only a restore sends `failedMinor`, because it does not carry the outcome from which that is taken. */
-  body: { ...purchaseBody, failedMinor: optional(32, varint()) },
+  body: { ...purchaseBody, failedMinor: optional(32, varint()), ...ifRevisionField },
   changes: [purchaseSettled, payoutPrompted],
   decide(transaction, request) {
     const found = loadPurchase(transaction, request);

@@ -43,6 +43,7 @@ import {
 } from "../../market/versions.ts";
 import { countPurchases } from "../customers/purchases.ts";
 import { findUncancelledOrder } from "./cancel-order.ts";
+import { ifRevisionField } from "./if-revision.ts";
 import { allocationField, orderRules } from "./order-request.ts";
 import { checkWriteOff, restockAtParcelOrigin, writeOffAtShelf, writeOffTooLarge } from "./parcels.ts";
 import {
@@ -309,6 +310,7 @@ const returnUnitsCommand = command({
      */
     exchangedFor: optional(16, varint<OrderNumber>()),
     ...paidElsewhereField(32),
+    ...ifRevisionField,
   },
   problem: validateReturnRequest,
   loads: ({ order }) => ({ orders: [order] }),

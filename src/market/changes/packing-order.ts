@@ -8,6 +8,7 @@ import type { OrderHistory } from "../tables/rows.ts";
 import { metadataForApi } from "../values/metadata.ts";
 import { amountsPaidPerLine } from "./balances/line-shares.ts";
 import { grandTotal, refundableAmount } from "./order-amounts.ts";
+import { revisionForApi } from "./order-revision.ts";
 import { committedParts, fulfillmentStateOf, unitsByLine } from "./order-units.ts";
 import { currentMetadata, fulfillmentsForApi, lineUnitsForApi } from "./shown-order.ts";
 
@@ -64,6 +65,7 @@ export function packingOrder(history: OrderHistory) {
     fullyRefunded: isFullyRefunded(history),
     fulfillment: fulfillmentStateOf(history),
     fulfillments: fulfillmentsForApi(history),
+    revision: revisionForApi(history),
   };
 }
 

@@ -6,6 +6,7 @@ import { type Metadata, metadataForApi } from "../values/metadata.ts";
 import type { BalanceStep } from "./balances/order-balances.ts";
 import { grandTotal, paidElsewhereTotal, refundedTotal, refundSteps } from "./order-amounts.ts";
 import { currentReference, statedWay } from "./order-payment.ts";
+import { revisionForApi } from "./order-revision.ts";
 import { countUnits, fulfillmentStateOf, unitsByLine } from "./order-units.ts";
 import { withBreakdowns } from "./refund-breakdown.ts";
 
@@ -154,7 +155,9 @@ export function lineUnitsForApi(history: OrderHistory): readonly object[] {
 export function historyForApi(history: OrderHistory): object {
   const { order, cancellation, returns = [] } = history;
   const cancelledAt = cancellation && toIsoTime(cancellation.at);
-  if (order.side === "sell") return { cancelledAt, metadata: metadataForApi(currentMetadata(history)) };
+  const revision = revisionForApi(history);
+  if (order.side === "sell")
+    return { cancelledAt, metadata: metadataForApi(currentMetadata(history)), revision };
   const { adjustments, holdReference, exchange } = order.details ?? {};
   const [grandTotalMinor, refundedMinor] = [grandTotal(order), refundedTotal(history)];
   const { ofReturns, withoutGoods, ofCancellation, last, older } = refundsForApi(history);
@@ -189,5 +192,6 @@ export function historyForApi(history: OrderHistory): object {
     exchange: exchange && { ...exchange, differenceMinor: grandTotalMinor - exchange.creditMinor },
     fulfillment: fulfillmentStateOf(history),
     fulfillments: fulfillmentsForApi(history),
+    revision,
   };
 }

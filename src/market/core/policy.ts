@@ -12,6 +12,8 @@ import type { WriteSet } from "./write-set.ts";
  * command runs, in the same transaction. The type `C` lists the command's fields that the policy needs.
  */
 export interface Policy<C extends AnyCommand, Refusals = never> {
+  /** The rules version that the command needs for the fields that only this policy reads. */
+  since?(command: C): number;
   readonly refusals: readonly Refusals[];
   /** The kinds of change that the policy itself may add to the change feed. */
   readonly changes?: readonly ChangeKind[];
@@ -72,8 +74,10 @@ export interface AnyPolicyTable extends Omit<PolicyTable, "commands"> {
 }
 
 function withPolicy(inner: CommandKind, policy: PolicyFor<AnyCommand>): CommandKind {
+  const [own, added] = [inner.since, policy.since];
   return {
     ...inner,
+    since: added ? (command) => Math.max(typeof own === "number" ? own : own(command), added(command)) : own,
     refusals: [...inner.refusals, ...policy.refusals],
     changes: [...inner.changes, ...(policy.changes ?? [])],
     decide: (transaction, command) =>

@@ -210,7 +210,9 @@ function Dialog(props: DialogProps & { closed(): void }): JSX.Element {
         sent.delete(key);
         setReview(undefined);
       }
-      setFailure((error as Error).message);
+      const isOutdated = error instanceof RequestRefusedError && error.details.reason === "order-changed";
+      const advice = isOutdated ? " This was not saved. Close the dialog to see the order as it is now." : "";
+      setFailure((error as Error).message + advice);
     }
     setBusy(false);
   };

@@ -30,6 +30,7 @@ import { netPayment, returnedUnitsOfLine } from "./refund-preview.ts";
 import { RefundDialog, RefundList, UnsettledMoney } from "./refunds.tsx";
 import { CancelDialog, ReturnUnitsDialog } from "./returns.tsx";
 import { Fulfillments, unitsText } from "./shipping.tsx";
+import { ShownOrder, useFrozenUnderDialog } from "./shown-order.tsx";
 
 const refreshMs = 5_000;
 
@@ -166,14 +167,20 @@ function historyEventText(
 
 export function OrderPage({ id }: { readonly id: string }): JSX.Element {
   const { money, trace } = useOffice();
-  const loaded = useApiGet<Order>(`orders/${id}`, refreshMs);
+  const loaded = useFrozenUnderDialog(useApiGet<Order>(`orders/${id}`, refreshMs));
   const history = useApiGet<readonly FeedChange[]>(`orders/${id}/history`, refreshMs);
   return (
     <div class="stack">
-      {loaded.data === undefined ? <Heading title={`Order #${id}`} /> : <OrderActions order={loaded.data} />}
+      {loaded.data === undefined ? (
+        <Heading title={`Order #${id}`} />
+      ) : (
+        <ShownOrder order={loaded.data}>
+          <OrderActions order={loaded.data} />
+        </ShownOrder>
+      )}
       <WhenLoaded loaded={loaded}>
         {(order) => (
-          <>
+          <ShownOrder order={order}>
             <UnsettledMoney order={order} />
             <div class="card">
               <DescriptionList
@@ -233,7 +240,7 @@ export function OrderPage({ id }: { readonly id: string }): JSX.Element {
                 )}
               </WhenLoaded>
             </Section>
-          </>
+          </ShownOrder>
         )}
       </WhenLoaded>
     </div>

@@ -13,7 +13,7 @@ import {
   recordedRefund,
 } from "./refund-preview.ts";
 
-/** Computes a preview. Its `save` computes it again, and sends its request only if the result is the same. */
+/** Computes a preview that depends on prices. Its `save` computes it again, and sends its request only if the result is the same. */
 export async function prepare<Preview extends { path: string; body: object; shown: object }>(
   { request }: Office,
   compute: () => Promise<Preview>,
@@ -85,7 +85,7 @@ export async function reviewRefund(
   asked: RefundRequest,
   message: string,
 ): Promise<PreparedChange> {
-  const { order, shown, save } = await prepare(office, () => previewRefund(office, number, kind, asked));
+  const { order, shown, path, body } = await previewRefund(office, number, kind, asked);
   const instruction = (refund: RecordedRefund): string =>
     type === "buy" ? payoutInstruction(office, refund) : `Reclaim ${office.money(refund.refundMinor)}.`;
   return {
@@ -94,8 +94,8 @@ export async function reviewRefund(
       (kind === "correction" || shown.paidElsewhere) && <p>{instruction(shown)}</p>,
     ],
     async run() {
-      // The API cannot refuse a change that arrives between the last reading and this request.
-      const recorded = recordedRefund(order, await save());
+      // Until the market has adopted rules 13, the request has no precondition.
+      const recorded = recordedRefund(order, (await office.request<Order>("POST", path, body)).data);
       const differs = !isSame({ ...shown, ...recorded }, shown);
       return `${message} ${instruction(recorded)}${differs ? " The recorded amounts differ from the review: see Refunds." : ""}`;
     },

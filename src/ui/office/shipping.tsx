@@ -5,10 +5,10 @@ import { Section } from "../shared/parts.tsx";
 import { formatDateTime } from "./days.ts";
 import type { FormValues } from "./form-values.ts";
 import { DialogButton, Field } from "./forms.tsx";
-import { type Api, useApiGet, useOffice } from "./office.ts";
+import { type Api, useApiGet, useOffice, useReloadedOnChange } from "./office.ts";
 import { Badge, DataTable } from "./pieces.tsx";
 
-type Order = Pick<Api["PackingOrder"], "number" | "lines" | "fulfillments">;
+type Order = Pick<Api["PackingOrder"], "number" | "lines" | "fulfillments" | "revision">;
 
 export const unshippedLines = ({ lines }: Order) =>
   lines.flatMap((each, line) => (each.unfulfilled ? { ...each, line, quantity: each.unfulfilled } : []));
@@ -51,7 +51,10 @@ export function Fulfillments({ order }: { readonly order: Order }): JSX.Element 
   const { request, may, caller } = useOffice();
   const path = `to-ship/${order.number}/fulfillments`;
   const locationField = renderLocationField(useLocationOptions());
-  const { parts = [] } = useApiGet<Api["PackingOrder"]>(`to-ship/${order.number}`).data ?? {};
+  const packing = useReloadedOnChange(`${order.number} ${order.revision}`, () =>
+    request<Api["PackingOrder"]>("GET", `to-ship/${order.number}`),
+  );
+  const parts = packing.data?.data.parts ?? [];
   const isAllHere = pickedFrom(parts).location === localStorage.getItem(packingLocationKey(caller));
   const open = unshippedLines(order);
   const fulfill = async ({ tracking, location, ...values }: FormValues): Promise<string> => {

@@ -10,7 +10,7 @@ import { splitAddress } from "./address.ts";
 import { formatDateTime } from "./days.ts";
 import type { FormValues } from "./form-values.ts";
 import { DialogButton, FilterForm } from "./forms.tsx";
-import { type Api, useApiGet, useApiList, useOffice, withQuery } from "./office.ts";
+import { type Api, type RequestRefusedError, useApiGet, useApiList, useOffice, withQuery } from "./office.ts";
 import { DataTable, DescriptionList, ExportButton, Heading, Link, Pager, WhenLoaded } from "./pieces.tsx";
 import {
   Fulfillments,
@@ -21,6 +21,7 @@ import {
   unshippedLines,
   useLocationOptions,
 } from "./shipping.tsx";
+import { requestAsShown, ShownOrder } from "./shown-order.tsx";
 import { TrackingImport } from "./tracking-import.tsx";
 
 type Order = Api["PackingOrder"];
@@ -101,7 +102,9 @@ function OrderParcels({ number }: { readonly number: string }): JSX.Element {
                 ]}
               />
             </div>
-            <Fulfillments order={order} />
+            <ShownOrder order={order}>
+              <Fulfillments order={order} />
+            </ShownOrder>
             <PickList orders={[order]} />
           </>
         )}
@@ -112,7 +115,8 @@ function OrderParcels({ number }: { readonly number: string }): JSX.Element {
 
 function UnshippedOrders(): JSX.Element {
   const locations = useLocationOptions();
-  const { query, request, may, caller, go } = useOffice();
+  const office = useOffice();
+  const { query, may, caller, go } = office;
   const [remembered, remember] = useState(localStorage.getItem(packingLocationKey(caller)) ?? "");
   const location = query.get("location") ?? remembered;
   // The list does not refresh by itself, so that no order is added between printing it and marking it shipped.
@@ -121,6 +125,8 @@ function UnshippedOrders(): JSX.Element {
     rowsPerPage,
   );
   const [numbers, select] = useState<readonly number[]>([]);
+  /** Why orders of the last selection were not fulfilled. */
+  const [skipped, setSkipped] = useState<readonly string[]>([]);
   const chooseLocation = (name: string): void => {
     localStorage.setItem(packingLocationKey(caller), name);
     remember(name);
@@ -134,23 +140,28 @@ function UnshippedOrders(): JSX.Element {
   // Orders are removed from this set as they are fulfilled, so that a retry resumes with the order that failed.
   const packed = selected.filter((order) => parcelOf(order, location));
   const left = new Set(packed);
+  const changed: string[] = [];
   const run = async (values: FormValues): Promise<string> => {
     for (const order of left) {
       const { lines, parts = [] } = parcelOf(order, location) ?? {};
       const from = values.location
         ? { location: values.location }
         : locations.length > 0 && pickedFrom(parts);
-      await request("POST", `to-ship/${order.number}/fulfillments`, { lines, ...from }).catch(
-        ({ message }: Error) => {
-          throw new Error(
-            `Fulfilling order #${order.number} failed, which leaves ${plural(left.size, "order")} to do. ${message}`,
-          );
-        },
-      );
+      await requestAsShown(office, order)("POST", `to-ship/${order.number}/fulfillments`, {
+        lines,
+        ...from,
+      }).catch(({ message, details }: RequestRefusedError) => {
+        if (details.reason === "order-changed")
+          return changed.push(`Order #${order.number} was not marked as fulfilled. ${message}`);
+        throw new Error(
+          `Fulfilling order #${order.number} failed, which leaves ${plural(left.size, "order")} to do. ${message}`,
+        );
+      });
       left.delete(order);
+      setSkipped((shown) => (`${shown}` === `${changed}` ? shown : [...changed]));
     }
     select([]);
-    return `${plural(packed.length, "order")} fulfilled.`;
+    return `${plural(packed.length - changed.length, "order")} fulfilled${changed.length > 0 ? `, ${changed.length} skipped` : ""}.`;
   };
   const labelsPath = withQuery("orders", { format: "csv", shipping: "true", location });
   const choice = ({ number }: Order): JSX.Element => (
@@ -196,6 +207,14 @@ function UnshippedOrders(): JSX.Element {
           </DialogButton>
         )}
       </Heading>
+      {skipped.length > 0 && (
+        <div class="card stack unsettled" role="alert">
+          <strong>Check these parcels before they leave.</strong>
+          {skipped.map((text) => (
+            <p key={text}>{text}</p>
+          ))}
+        </div>
+      )}
       <div class="filters">
         {(locations.length > 0 || location !== "") && (
           <Select

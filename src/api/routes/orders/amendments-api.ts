@@ -5,7 +5,7 @@ import { refundableParts } from "../../../market/tables/order-events.ts";
 import { metadataLimits } from "../../../market/values/metadata.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { allowOperators } from "../../http/request/caller.ts";
-import { noteField, route, submit } from "../../http/route.ts";
+import { route, submit } from "../../http/route.ts";
 import { flag, integerIn, oneOfWords, text } from "../../http/schemas/fields.ts";
 import {
   annotate,
@@ -19,6 +19,7 @@ import {
 import { data, integer } from "../../http/schemas/replies.ts";
 import { metadataChangeField } from "./detail-fields.ts";
 import { dryRunQuery, submitOrDryRun } from "./dry-run.ts";
+import { orderChangeFields } from "./if-revision.ts";
 import { lineUnitsFields, paidElsewhereFields } from "./return-fields.ts";
 import { orderPathParameter, orderReply } from "./schemas.ts";
 
@@ -56,7 +57,7 @@ const refundBody = convert(
       ),
     ),
     ...paidElsewhereFields,
-    ...noteField,
+    ...orderChangeFields,
   }),
   withOnePart,
 );
@@ -79,7 +80,7 @@ const correctionBody = convert(
     freedPaidElsewhere: optional(
       describe("Marks the refund of what the correction frees as paid elsewhere. Default: false.", flag),
     ),
-    ...noteField,
+    ...orderChangeFields,
   }),
   withOnePart,
 );
@@ -89,14 +90,17 @@ export const api = featureApi({
     route("PATCH /orders/:number", {
       ...orderRouteOptions,
       summary: "Change an order's metadata. Keys that are not named stay, and `null` removes one.",
-      body: annotate(object("a change of an order", { metadata: metadataChangeField, ...noteField }), {
-        title: "OrderChange",
-        examples: [{ metadata: { note: "Wrap it as a gift." } }],
-      }),
+      body: annotate(
+        object("a change of an order", { metadata: metadataChangeField, ...orderChangeFields }),
+        {
+          title: "OrderChange",
+          examples: [{ metadata: { note: "Wrap it as a gift." } }],
+        },
+      ),
       changes: { commands: ["annotate-order"], counter: orderChangeCounter },
       handle(call) {
-        const { note, metadata } = call.body;
-        submit(call, { kind: "annotate-order", order: call.parameter, metadata }, { note });
+        const { note, ...change } = call.body;
+        submit(call, { kind: "annotate-order", order: call.parameter, ...change }, { note });
       },
     }),
     route("POST /orders/:number/refunds", {
@@ -139,14 +143,14 @@ export const api = featureApi({
       ...orderRouteOptions,
       summary:
         "Withdraw a refund without saying what is right, which can leave a debt. Prefer `refunds/correct`.",
-      body: annotate(object("a reversal", { refundId: integerIn(1), ...noteField }), {
+      body: annotate(object("a reversal", { refundId: integerIn(1), ...orderChangeFields }), {
         title: "RefundReversal",
         examples: [{ refundId: 1 }],
       }),
       changes: { commands: ["reverse-refund"], counter: orderChangeCounter },
       handle(call) {
-        const { note, refundId } = call.body;
-        submit(call, { kind: "reverse-refund", order: call.parameter, refundId }, { note });
+        const { note, ...reversal } = call.body;
+        submit(call, { kind: "reverse-refund", order: call.parameter, ...reversal }, { note });
       },
     }),
   ],

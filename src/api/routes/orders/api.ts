@@ -9,7 +9,7 @@ import { allowOperators, allowScopesOrOpenMarket } from "../../http/request/call
 import { rejectRequest } from "../../http/request/http-context.ts";
 import type { WriteCounterDefinition } from "../../http/request/metrics.ts";
 import { getWriteOutcomeCounts } from "../../http/request/metrics.ts";
-import { noteField, replySchemasByMediaType, route, submit } from "../../http/route.ts";
+import { replySchemasByMediaType, route, submit } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { object } from "../../http/schemas/reader.ts";
 import { anyError, array, data, page, rawJsonSchema } from "../../http/schemas/replies.ts";
@@ -19,6 +19,7 @@ import { debtWarning } from "./debt-warning.ts";
 import { dryRunQuery, submitOrDryRun } from "./dry-run.ts";
 import { exportOrders, orderExportParameters, orderExportProblem } from "./export-orders.ts";
 import { createFailedOrderReporter } from "./failed-order-events.ts";
+import { orderChangeFields, preconditionOf, preconditionRefusals } from "./if-revision.ts";
 import { batchBody, orderBody } from "./order-body.ts";
 import { OrderLists, orderFilters } from "./order-lists.ts";
 import { lookUpOrder } from "./order-reads.ts";
@@ -136,7 +137,7 @@ export const api = featureApi({
       allow: allowOperators("checkout"),
       parameter: orderPathParameter,
       query: dryRunQuery,
-      body: object("a cancellation", { restock: restockField, ...paidElsewhereFields, ...noteField }),
+      body: object("a cancellation", { restock: restockField, ...paidElsewhereFields, ...orderChangeFields }),
       reply: data(orderReply),
       changes: {
         commands: ["cancel"],
@@ -148,6 +149,7 @@ export const api = featureApi({
           order: call.parameter,
           ...buildWriteOffField(call.body.restock),
           ...(call.body.paidElsewhere && { paidElsewhere: true }),
+          ...preconditionOf(call.body),
         }),
     }),
   ],
@@ -169,7 +171,7 @@ export const api = featureApi({
     returned: { show: renderChangedOrder },
     "order-state": { show: renderChangedOrder },
   },
-  refusals: orderRefusals,
+  refusals: { ...orderRefusals, ...preconditionRefusals },
   changes: {
     "order-placed": { order: orderReply },
     "order-cancelled": { order: orderReply },

@@ -4,7 +4,7 @@ import { parseHash } from "../../../lib/hash128.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { allowOperators } from "../../http/request/caller.ts";
 import { rejectRequest } from "../../http/request/http-context.ts";
-import { noteField, route, submit } from "../../http/route.ts";
+import { route, submit } from "../../http/route.ts";
 import { flag, integerIn } from "../../http/schemas/fields.ts";
 import {
   annotate,
@@ -21,6 +21,7 @@ import {
 import { data, integer } from "../../http/schemas/replies.ts";
 import { invalidTicketError, withAdmission } from "../waiting-room/ticket.ts";
 import { orderCounter } from "./api.ts";
+import { orderChangeFields, preconditionOf } from "./if-revision.ts";
 import {
   amountFields,
   lineList,
@@ -60,7 +61,7 @@ const exchangeFields = {
       flag,
     ),
   ),
-  ...noteField,
+  ...orderChangeFields,
 };
 
 const newExchangeSchema = convert(object("an exchange", exchangeFields), (body) => {
@@ -83,6 +84,7 @@ const newExchangeSchema = convert(object("an exchange", exchangeFields), (body) 
       ...purchase,
       ...(offer && { offer }),
       ...(paidElsewhere && { paidElsewhere }),
+      ...preconditionOf(body),
       ...(differenceMinor !== undefined && { expected: { differenceMinor } }),
     },
     note,

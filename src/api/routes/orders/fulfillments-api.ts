@@ -5,7 +5,7 @@ import type { OrderHistory } from "../../../market/tables/rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { describeValue } from "../../http/request/problem.ts";
-import { type AnyCall, noteField, route, submit } from "../../http/route.ts";
+import { type AnyCall, route, submit } from "../../http/route.ts";
 import { anyText, integerIn, text } from "../../http/schemas/fields.ts";
 import {
   annotate,
@@ -19,6 +19,7 @@ import {
 import { integer, nullable, string } from "../../http/schemas/replies.ts";
 import { quantityErrorFields, unitsText } from "../items/refusals.ts";
 import { orderChangeCounter, orderRouteOptions } from "./amendments-api.ts";
+import { orderChangeFields, preconditionOf } from "./if-revision.ts";
 import { distinctLinesSchema, lineUnitsFields } from "./return-fields.ts";
 
 const pickedPart = convert(
@@ -53,7 +54,7 @@ const newFulfillmentSchema = object("a fulfillment", {
     ),
   ),
   tracking: optionalOrNull(describe("For example the carrier and the parcel's number.", text)),
-  ...noteField,
+  ...orderChangeFields,
 });
 
 const fulfillmentBody = annotate(newFulfillmentSchema, {
@@ -62,7 +63,7 @@ const fulfillmentBody = annotate(newFulfillmentSchema, {
 });
 
 const trackingBody = annotate(
-  object("a change of tracking", { id: integerIn(1), tracking: nullable(text), ...noteField }),
+  object("a change of tracking", { id: integerIn(1), tracking: nullable(text), ...orderChangeFields }),
   {
     title: "TrackingChange",
     examples: [{ id: 1, tracking: "DHL 0035" }],
@@ -96,13 +97,22 @@ export function fulfillmentRoutes(root: "/orders" | "/to-ship", { show, ...view 
     route(`POST ${root}/:number/fulfillments/cancel`, {
       ...onParcel,
       summary: "Undo a fulfillment that was recorded by mistake. Its units are committed again.",
-      body: annotate(object("a cancellation of a fulfillment", { id: integerIn(1), ...noteField }), {
+      body: annotate(object("a cancellation of a fulfillment", { id: integerIn(1), ...orderChangeFields }), {
         examples: [{ id: 1 }],
       }),
       changes: { commands: ["cancel-fulfillment"], counter: orderChangeCounter },
       handle(call) {
         const { note, id } = call.body;
-        send(call, { kind: "cancel-fulfillment", order: call.parameter, fulfillment: id }, note);
+        send(
+          call,
+          {
+            kind: "cancel-fulfillment",
+            order: call.parameter,
+            fulfillment: id,
+            ...preconditionOf(call.body),
+          },
+          note,
+        );
       },
     }),
     route(`POST ${root}/:number/fulfillments/tracking`, {
@@ -113,7 +123,7 @@ export function fulfillmentRoutes(root: "/orders" | "/to-ship", { show, ...view 
       handle(call) {
         const { note, id, tracking } = call.body;
         const change = { order: call.parameter, fulfillment: id, ...(tracking !== null && { tracking }) };
-        send(call, { kind: "change-tracking", ...change }, note);
+        send(call, { kind: "change-tracking", ...change, ...preconditionOf(call.body) }, note);
       },
     }),
   ];

@@ -2,11 +2,12 @@
 
 import { featureApi } from "../../http/feature-api.ts";
 import { allowOperators } from "../../http/request/caller.ts";
-import { noteField, route } from "../../http/route.ts";
+import { route } from "../../http/route.ts";
 import { annotate, convert, Invalid, object } from "../../http/schemas/reader.ts";
 import { data, integer, string } from "../../http/schemas/replies.ts";
 import { quantityErrorFields, quote, unitsText } from "../items/refusals.ts";
 import { dryRunQuery, submitOrDryRun } from "./dry-run.ts";
+import { orderChangeFields, preconditionOf } from "./if-revision.ts";
 import {
   paidElsewhereFields,
   readReturn,
@@ -17,13 +18,20 @@ import {
 import { orderPathParameter, orderReply, returnInFeed } from "./schemas.ts";
 
 const returnBody = convert(
-  object("a return", { lines: returnedLines, ...returnFields, ...paidElsewhereFields, ...noteField }),
+  object("a return", { lines: returnedLines, ...returnFields, ...paidElsewhereFields, ...orderChangeFields }),
   (body) => {
     const returned = readReturn(body.lines, body);
     const { note, paidElsewhere } = body;
     return returned instanceof Invalid
       ? returned
-      : { returned: { ...returned, ...(paidElsewhere !== undefined && { paidElsewhere }) }, note };
+      : {
+          returned: {
+            ...returned,
+            ...(paidElsewhere !== undefined && { paidElsewhere }),
+            ...preconditionOf(body),
+          },
+          note,
+        };
   },
 );
 

@@ -240,6 +240,7 @@ export const orderOptionalFields = {
       ),
     ),
   ),
+  revision: describe("How often the order has changed, for `ifRevision`. Absent: 0.", integer),
   metadata: metadataReply,
   payoutNote: describe("`metadata.payout`, if it was set after the order was placed.", string),
   holdReference: describe("The reference of its hold, if the order has another.", string),

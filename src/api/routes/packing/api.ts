@@ -45,7 +45,7 @@ import { importParcels } from "./import-parcels.ts";
 import { parcelRowsMax } from "./parcel-file.ts";
 
 const itemUnitsFields = { id: integer, name: string, quantity: integer };
-const { metadata, fulfillment, fulfillments } = orderOptionalFields;
+const { metadata, fulfillment, fulfillments, revision } = orderOptionalFields;
 
 const partsReply = array(reply({ line: integer, ...itemUnitsFields, location: string }, soldSkuField));
 
@@ -67,7 +67,7 @@ const packingReply = namedSchema(
       ),
       fullyRefunded: describe("The buyer has got the whole payment back.", boolean),
     },
-    { customer: string, metadata, fulfillment, fulfillments, parcel: parcelReply },
+    { customer: string, metadata, fulfillment, fulfillments, revision, parcel: parcelReply },
   ),
 );
 

@@ -86,10 +86,16 @@ export const api = featureApi({
       changes: { commands: ["settle-by-hand"], counter: orderChangeCounter },
       handle: (call) =>
         withPurchase(call, ({ states }) => {
-          const { note, version: purchaseVersion } = call.body;
+          const { note, version: purchaseVersion, ...precondition } = call.body;
           submit(
             call,
-            { kind: "settle-by-hand", order: call.parameter, purchase: numbersOf(states), purchaseVersion },
+            {
+              kind: "settle-by-hand",
+              order: call.parameter,
+              purchase: numbersOf(states),
+              purchaseVersion,
+              ...precondition,
+            },
             { note },
           );
         }),

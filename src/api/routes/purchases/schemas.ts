@@ -1,7 +1,6 @@
 /** The requests and replies of the routes for purchases. */
 import { purchaseOrdersMax, sharersMax } from "../../../market/changes/purchase.ts";
 import { paymentWays, payoutOutcomes, payoutReasons } from "../../../market/tables/order-events.ts";
-import { noteField } from "../../http/route.ts";
 import { integerIn, oneOfWords, text } from "../../http/schemas/fields.ts";
 import { annotate, convert, describe, invalid, object, optional } from "../../http/schemas/reader.ts";
 import {
@@ -14,6 +13,7 @@ import {
   stringEnum,
   timestamp,
 } from "../../http/schemas/replies.ts";
+import { orderChangeFields } from "../orders/if-revision.ts";
 
 export const needReasons = [
   "failed",
@@ -108,7 +108,7 @@ export const paymentBody = annotate(
           text,
         ),
       ),
-      ...noteField,
+      ...orderChangeFields,
     }),
     (body) =>
       body.paid === "provider" || body.reference === undefined
@@ -124,7 +124,7 @@ export const paymentBody = annotate(
 
 const version = describe("The purchase's `version` that you saw.", integerIn(0));
 
-export const settlementBody = annotate(object("a settlement", { version, ...noteField }), {
+export const settlementBody = annotate(object("a settlement", { version, ...orderChangeFields }), {
   title: "SettlementByHand",
   examples: [{ version: 1 }],
 });

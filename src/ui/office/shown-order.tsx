@@ -1,0 +1,38 @@
+/** Makes every action on an order apply to the order as the page showed it. The market refuses it otherwise. */
+import type { ComponentChildren, JSX } from "preact";
+import { useRef } from "preact/hooks";
+import { connectorsSince } from "../../market/versions.ts";
+import { type Office, OfficeContext, type Order, type SendRequest, useOffice } from "./office.ts";
+
+type Shown = Pick<Order, "number" | "revision">;
+
+/** Adds the precondition to each change of this order, and to its dry run. */
+export function requestAsShown(
+  { request, caller: { rules = 0 } }: Office,
+  { number, revision = 0 }: Shown,
+): SendRequest {
+  if (rules < connectorsSince) return request;
+  const ownPath = new RegExp(`^(orders|to-ship)/${number}\\b`);
+  return (method, path, body) =>
+    request(method, path, body && ownPath.test(path) ? { ...body, ifRevision: revision } : body);
+}
+
+/** The requests of all `children` carry the precondition, so that no dialog can forget it. */
+export function ShownOrder(props: {
+  readonly order: Shown;
+  readonly children: ComponentChildren;
+}): JSX.Element {
+  const office = useOffice();
+  return (
+    <OfficeContext.Provider value={{ ...office, request: requestAsShown(office, props.order) }}>
+      {props.children}
+    </OfficeContext.Provider>
+  );
+}
+
+/** Holds back refreshes while a dialog is open. One that removed the dialog's button would close it without a word. */
+export function useFrozenUnderDialog<Data>(data: Data): Data {
+  const shown = useRef(data);
+  if (!document.querySelector("dialog[open]")) shown.current = data;
+  return shown.current;
+}
