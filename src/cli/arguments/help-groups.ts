@@ -19,7 +19,7 @@ export const upFlagGroups: HelpGroups = {
   "Several hosts": "log join create-on host-name host-address host-ports",
   Capacity: "orders frontends catalogs cache warm-up keep-alive log-keep log-segment",
   Output: "print log-level access-log",
-  Teaching: "dialect protocol addresses control lab",
+  Teaching: "dialect protocol exact addresses control lab",
 };
 
 /** Sorts named entries into the groups. Those that no group names come last, under "Other". */

@@ -41,6 +41,7 @@ test("flag values are parsed into their declared types, and omitted flags get th
     "allow-origin": [],
     "guard-sells": false,
     standalone: false,
+    exact: false,
     "warm-up": false,
     office: false,
     "no-token": false,
