@@ -1,11 +1,14 @@
 /** Every route at its documented limit, for `delays.ts`. The cases run in this order, and each can run alone. */
 import assert from "node:assert/strict";
+import { eventually } from "../lab/harness/wait.ts";
+import type { Webhook } from "../src/client/types.ts";
 import { type DelayCase, delayCase, requestCase } from "./delay-case.ts";
 import {
   type Data,
   everyLine,
   fullAdjustments,
   fullMetadata,
+  loneItem,
   regularCustomer,
   repeat,
   type Shop,
@@ -268,6 +271,24 @@ async function addWebhooks(shop: Shop, count: number): Promise<readonly Data[]> 
   return await shop.data("GET /webhooks");
 }
 
+const failingChangeCase = (action: "retry" | "skip"): DelayCase =>
+  delayCase(`POST /webhooks/:id/${action}`, "1,000 pending changes, and the removal", async (shop) => {
+    const { id } = await shop.data("POST /webhooks", { url: `${shop.receiverUrl}picky`, concurrency: 64 });
+    const count = shop.scaled(1_000);
+    await shop.text("POST /orders/batch", {
+      orders: times(2 * count, () => ({ name: loneItem, quantity: 1 })),
+    });
+    const findFailing = async (): Promise<string | undefined> => {
+      const { pending = 0, failing } = (await shop.data<readonly Webhook[]>("GET /webhooks")).at(-1) ?? {};
+      return pending >= count ? failing?.[0]?.change : undefined;
+    };
+    const change = await eventually("the failing changes", findFailing, 120_000);
+    return async () => {
+      await shop.data(`POST /webhooks/${id}/${action}`, { change });
+      await shop.data(`DELETE /webhooks/${id}`);
+    };
+  });
+
 const accessCases = [
   requestCase("GET /access"),
   requestCase("PATCH /access", "", () => ({ body: { requestsPerBuyer: 1_000 } })),
@@ -275,6 +296,8 @@ const accessCases = [
   requestCase("GET /keys", "200 keys", after("manyKeys", { atLeast: 195 })),
   keyCase("POST /keys/:id/resume"),
   keyCase("DELETE /keys/:id"),
+  failingChangeCase("retry"),
+  failingChangeCase("skip"),
   requestCase("POST /webhooks", "the 20th", async (shop) => {
     await addWebhooks(shop, 19);
     return { body: { url: shop.receiverUrl } };

@@ -76,7 +76,7 @@ export const everyLine = times(100, (line) => ({ line, quantity: 1 }));
 
 export class Shop {
   readonly market: Market;
-  /** An address on this machine that accepts every delivery of a webhook. */
+  /** An address on this machine that accepts every delivery of a webhook. Its path `picky` refuses every other order. */
   readonly receiverUrl: string;
   readonly #scale: number;
 

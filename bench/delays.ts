@@ -35,7 +35,10 @@ const cases = [...routeCases, ...subcommandCases, ...growingCases].filter((each)
 );
 assert.ok(cases.length > 0, `No case matches --only ${values.only}.`);
 
-const receiver = createServer((request, response) => request.resume().on("end", () => response.end()));
+const receiver = createServer((request, response) => {
+  const isRefused = request.url === "/picky" && /[02468]$/.test(`${request.headers["webhook-id"]}`);
+  request.resume().on("end", () => response.writeHead(isRefused ? 500 : 200).end());
+});
 await once(receiver.listen(0, "127.0.0.1").unref(), "listening");
 const archive = new TemporaryDirectory("delays");
 const market = await Market.start({

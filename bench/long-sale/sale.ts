@@ -16,6 +16,7 @@ import type { AddressInfo } from "node:net";
 import { join, resolve } from "node:path";
 import { call, dataOf } from "../../lab/harness/http.ts";
 import { eventually } from "../../lab/harness/wait.ts";
+import { concurrencyMax } from "../../src/features/webhooks/limits.ts";
 import { present } from "../../src/lib/assert.ts";
 import { mainThreadSeconds, memoryMiB, processorSeconds, processTree } from "../processes.ts";
 import { bazaarWithApiKeys, type Server } from "../servers.ts";
@@ -36,6 +37,7 @@ export interface SaleOptions {
   readonly onTenth: (tenth: Tenth) => void;
 }
 
+const receiverAnswerMs = 100;
 const memorySampleEveryMs = 5_000;
 /** The market's `secondsPerItem`, keyed by the tenth after which it is set. */
 const secondsPerItemAfter: Readonly<Record<number, number>> = { 4: 30, 6: 1_800 };
@@ -99,7 +101,12 @@ async function measureSale(
   const load = describeLoad(options);
   if (!options.isPlain) {
     await send("PATCH", "/stocks/1", { maxPerCustomer: Math.ceil((2 * load.checkouts) / load.buyers) });
-    await send("POST", "/webhooks", { url: webhookUrl });
+    const body = { url: webhookUrl, types: ["order.placed"], concurrency: concurrencyMax };
+    const added = await call(`${url}/webhooks`, { token, body });
+    // Versions up to 0.7 refuse these options.
+    if (added.status === 400 && options.entry !== undefined)
+      await send("POST", "/webhooks", { url: webhookUrl });
+    else dataOf(added);
   }
   await market.awaitPreferredLeader();
 
@@ -164,7 +171,7 @@ export async function runSale(options: SaleOptions): Promise<SaleResult> {
   const { name, entry, isPlain, archiveKeepDays } = options;
   const directory = new TemporaryDirectory("long-sale");
   const receiver = createServer((request, response) =>
-    request.resume().on("end", () => response.writeHead(204).end()),
+    request.resume().on("end", () => setTimeout(() => response.writeHead(204).end(), receiverAnswerMs)),
   );
   let server: Server | undefined;
   try {
