@@ -298,12 +298,14 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
   });
 
   await t.test(
-    "the back office shows a failing webhook's last error, and lets staff remove a customer from a waiting list",
+    "the back office retries and skips a webhook's failing change, and lets staff remove a customer from a waiting list",
     async () => {
       await show("Webhooks");
       await click("Add a webhook");
       // The webhook points at the market's own port, so deliveries fail on the untrusted certificate.
       await dialog.getByLabel("Address").fill(`${market.url}/nothing`);
+      await dialog.getByLabel("Event types").fill("item.added, order.placed");
+      await dialog.getByLabel("Concurrency").fill("8");
       await click("Add it", dialog);
       await page
         .getByRole("region", { name: "New secret" })
@@ -314,10 +316,19 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
       await click("Change address");
       await dialog.getByLabel("Address").fill(`${market.url}/moved`);
       await click("Change it", dialog);
-      await row(/moved.*Last error: .* failing/).waitFor();
+      await row(
+        /moved.*item.added, order.placed · 8 at a time.*Last error: .* failing.*(up to date|behind)/,
+      ).waitFor();
       await looksRight("webhooks");
       await show("Overview");
       await page.getByRole("alert").getByText("Changes are not reaching").waitFor();
+      await show("Webhooks");
+      await click("Retry");
+      await told("is sent again");
+      await click("Skip");
+      await click("Skip it", dialog);
+      await told("is skipped");
+      await row(/-item-added-/).waitFor({ state: "detached" });
       await show("Waiting lists");
       await click("Remove");
       await looksRight("waiting lists");
