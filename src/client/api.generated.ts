@@ -1090,6 +1090,8 @@ export interface components {
             readonly reference?: string;
             /** @description The place among the entries that wait for the same stock. 1 is the first. */
             readonly place?: number;
+            /** @description In the list: the duration of its offer, in seconds. */
+            readonly expiresIn?: number;
         };
         /**
          * @example {

@@ -1430,6 +1430,7 @@ export const optionalOfWaitingListEntry = {
   customer: f.text,
   reference: f.text,
   place: f.integer,
+  expiresIn: f.integer,
 };
 
 export function parseWaitingListEntry(value: unknown) {

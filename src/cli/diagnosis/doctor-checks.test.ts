@@ -66,7 +66,8 @@ const healthyFacts: DoctorFacts = {
 
 test("a healthy market passes all applicable checks of the `doctor` command", () => {
   const passed = ["processes", "access", "tls", "disks", "limits", "archive", "sales", "webhooks"];
-  assert.deepEqual(diagnose(healthyFacts), { findings: [], unchecked: [], passed });
+  const webhooks = [{ id: 4, status: "active", failing: [] }];
+  assert.deepEqual(diagnose(healthyFacts), { findings: [], unchecked: [], passed, webhooks });
 });
 
 test("`doctor` reports a warning about a sale's settings as a notice, the lowest severity", () => {

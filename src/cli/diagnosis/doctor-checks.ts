@@ -18,6 +18,7 @@ import {
   problemTopics,
 } from "../../ui/model/problems.ts";
 import { diskUsageText, pendingUpgradeNote } from "../output/status-text.ts";
+import { type WebhookFacts, webhookProblems } from "./webhook-checks.ts";
 
 export interface DoctorFacts {
   readonly cluster: ClusterStatus;
@@ -39,9 +40,9 @@ export interface DoctorFacts {
   readonly retiredItems: readonly { readonly name: string; readonly hidden?: boolean }[] | string;
   /** Warnings about the settings of sales. A market reports none until it has adopted rules version 10. */
   readonly saleWarnings: readonly Readonly<Record<"title" | "meaning" | "advice", string>>[] | string;
-  readonly webhooks:
-    | readonly { readonly id: number; readonly status: string; readonly error?: string }[]
-    | string;
+  readonly webhooks: readonly WebhookFacts[] | string;
+  /** The durations of waiting lists' offers, or an error message. They are read only if a webhook gets offers late. */
+  readonly offerSeconds?: readonly number[] | string;
 }
 
 /** What `doctor --json` prints. */
@@ -51,6 +52,8 @@ export interface DoctorReport {
   /** The topics that `doctor` could not check, because it could not gather the data for them. */
   readonly unchecked: readonly { readonly topic: ProblemTopic; readonly reason: string }[];
   readonly passed: readonly ProblemTopic[];
+  /** How far each webhook is. Absent if there is none. */
+  readonly webhooks?: readonly Pick<WebhookFacts, "id" | "status" | "behindSeconds" | "failing">[];
 }
 
 type Check = (facts: DoctorFacts) => readonly Problem[];
@@ -61,7 +64,6 @@ const thresholds = {
   /** Warn if the 99th percentile of log write latency exceeds this. Checked only after at least `writes` writes. */
   writeSeconds: 0.1,
   writes: 1_000,
-  webhookLagSeconds: 600,
   purchaseCounts: 950_000,
 } as const;
 
@@ -358,31 +360,19 @@ const checkPurchaseTableCapacity: Check = (facts) =>
       remedy: { advice: "Retire the items of past sales, or remove their maxPerCustomer." },
     }));
 
-/** Reports webhooks whose deliveries fail. The report omits the webhook's URL, because its path may be a secret. */
-const checkFailingWebhooks: Check = ({ webhooks }) =>
-  (typeof webhooks === "string" ? [] : webhooks)
-    .filter(({ status }) => status !== "active")
-    .map(({ id, status, error }) => ({
-      topic: "webhooks",
-      severity: "warning",
-      title:
-        status === "failed" ? `Nothing is delivered to webhook ${id}` : `Deliveries to webhook ${id} fail`,
-      meaning: `The reason: ${error}.`,
-      remedy: {
-        advice: `Check its receiver, then run \`bazaar webhook resume ${id}\`. If it is not needed: \`bazaar webhook remove ${id}\`.`,
-      },
-    }));
+/** A market of version 0.7 reports the lag only as a metric. */
+function webhooksWithLag(facts: DoctorFacts): readonly WebhookFacts[] {
+  const lags = gaugeSamples(facts, "bazaar_webhook_lag_seconds");
+  return (typeof facts.webhooks === "string" ? [] : facts.webhooks).map((webhook) => {
+    const lag = lags.find(({ labels }) => labels?.webhook === `${webhook.id}`);
+    return { ...(lag && { behindSeconds: Math.floor(lag.value) }), ...webhook };
+  });
+}
 
-const checkLaggingWebhooks: Check = (facts) =>
-  gaugeSamples(facts, "bazaar_webhook_lag_seconds")
-    .filter(({ value }) => value > thresholds.webhookLagSeconds)
-    .map(({ labels, value }) => ({
-      topic: "webhooks",
-      severity: "warning",
-      title: `Webhook ${labels?.webhook} is behind`,
-      meaning: `Its oldest undelivered change is ${Math.round(value / 60)} minutes old.`,
-      remedy: { advice: "Check that its receiver is reachable and responds quickly." },
-    }));
+const checkWebhooks: Check = (facts) =>
+  webhooksWithLag(facts).flatMap((webhook) =>
+    webhookProblems(webhook, typeof facts.offerSeconds === "object" ? facts.offerSeconds : []),
+  );
 
 const checks: readonly Check[] = [
   ({ cluster }) => findProblems(cluster),
@@ -405,8 +395,7 @@ const checks: readonly Check[] = [
     checkArchiveDisk,
     checkOpenFilesLimit,
     checkPurchaseTableCapacity,
-    checkFailingWebhooks,
-    checkLaggingWebhooks,
+    checkWebhooks,
     checkPublicSalesFigures,
     checkVisibleRetiredItems,
     checkSaleSettings,
@@ -453,6 +442,7 @@ function uncheckedTopics(facts: DoctorFacts): DoctorReport["unchecked"] {
     ["archive", !hasReportingReplica && "No order replica is reporting the archive's status."],
     ["sales", facts.cluster.leader === null && "Only a leader knows whether sales are paused."],
     ["webhooks", facts.webhooks],
+    ["webhooks", facts.offerSeconds],
   ] as const;
   return reasons.flatMap(([topic, reason]) => (typeof reason === "string" ? [{ topic, reason }] : []));
 }
@@ -475,9 +465,16 @@ export function diagnose(facts: DoctorFacts): DoctorReport {
   // Do not list the topic "archive" as passed while a replica reports an archive problem, such as a failing full
   // backup. That holds even if the problem's cause is listed under another topic.
   if (facts.cluster.processes.some(({ archive }) => archive?.problem !== undefined)) named.add("archive");
+  const webhooks = webhooksWithLag(facts).map(({ id, status, behindSeconds, failing = [] }) => ({
+    id,
+    status,
+    ...(behindSeconds !== undefined && { behindSeconds }),
+    failing,
+  }));
   return {
     findings,
     unchecked,
     passed: problemTopics.filter((topic) => !named.has(topic) && isTopicApplicable(topic, facts.cluster)),
+    ...(webhooks.length > 0 && { webhooks }),
   };
 }

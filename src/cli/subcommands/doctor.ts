@@ -5,6 +5,7 @@
 
 import { stat } from "node:fs/promises";
 import { resolve } from "node:path";
+import type { components } from "../../client/api.generated.ts";
 import { type ExitCode, exitCodes } from "../../lib/command-line/command-failure.ts";
 import type { EffectiveSetting } from "../../lib/command-line/setting.ts";
 import { askStatus, askSupervisorOrThrow } from "../../processes/supervisor/control/control-client.ts";
@@ -18,22 +19,61 @@ import { rewriteCommandHints } from "../arguments/invocation.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { type DoctorFacts, type DoctorReport, diagnose } from "../diagnosis/doctor-checks.ts";
 import { failedMarketAdvice } from "../diagnosis/stopped-market.ts";
+import { offerLagSeconds } from "../diagnosis/webhook-checks.ts";
 import { shopPaths } from "../new-shop/shop-files.ts";
 
 /** The timeout for API requests. It is needed because a paused front-end accepts the connection, but never answers. */
 const replyTimeoutMs = 10_000;
 
-/** Returns the `data` of an API reply, or an error message. */
-async function fetchData<Data>(data: string, path: string): Promise<Data | string> {
+/** Lists are read only up to this length, because `doctor` may run during a sale. */
+const listedRowsMax = 10_000;
+
+type Api = components["schemas"];
+
+interface Reply<Data> {
+  readonly data: Data;
+  readonly next?: string | null;
+}
+
+/** Returns an API reply, or an error message. */
+async function fetchReply<Data>(data: string, path: string): Promise<Reply<Data> | string> {
   if (readCourseClusterFile(data) !== undefined) return "A published protocol has no such route.";
   try {
     const response = await requestAsOperator(data, path, { signal: AbortSignal.timeout(replyTimeoutMs) });
-    return response.ok
-      ? ((await response.json()) as { readonly data: Data }).data
-      : await errorMessageOf(response);
+    return response.ok ? ((await response.json()) as Reply<Data>) : await errorMessageOf(response);
   } catch (error) {
     return error instanceof Error ? error.message : String(error);
   }
+}
+
+async function fetchData<Data>(data: string, path: string): Promise<Data | string> {
+  const reply = await fetchReply<Data>(data, path);
+  return typeof reply === "string" ? reply : reply.data;
+}
+
+async function fetchRows<Row>(data: string, path: string): Promise<readonly Row[] | string> {
+  const rows: Row[] = [];
+  for (let cursor = ""; ; ) {
+    const page = await fetchReply<readonly Row[]>(data, `${path}?limit=1000${cursor}`);
+    if (typeof page === "string") return page;
+    rows.push(...page.data);
+    if (!page.next || rows.length >= listedRowsMax) return rows;
+    cursor = `&after=${page.next}`;
+  }
+}
+
+/** Returns the durations of the offers that waiting customers will get, and of the open ones. */
+async function fetchOfferSeconds(data: string): Promise<readonly number[] | string> {
+  const entries = await fetchRows<Api["WaitingListEntry"]>(data, "-/waiting-list");
+  if (typeof entries === "string") return entries;
+  const holds = await fetchRows<Api["Hold"]>(data, "holds");
+  if (typeof holds === "string") return holds;
+  return [
+    ...entries.flatMap(({ expiresIn }) => expiresIn ?? []),
+    ...holds
+      .filter(({ offer }) => offer)
+      .map(({ at, expiresAt }) => Math.round((Date.parse(expiresAt) - Date.parse(at)) / 1_000)),
+  ];
 }
 
 /**
@@ -57,9 +97,11 @@ async function gatherFacts(data: string): Promise<DoctorFacts> {
     fetchData<DoctorFacts["retiredItems"]>(data, "-/items?retired=true&limit=1000"),
     fetchData<DoctorFacts["saleWarnings"]>(data, "-/sale-warnings"),
   ]);
+  const areOffersLate = typeof webhooks !== "string" && webhooks.some((one) => offerLagSeconds(one) > 0);
   const parsed = readClusterFile(resolve(data));
   return {
     ...{ cluster, keys, webhooks, access, retiredItems, saleWarnings },
+    offerSeconds: areOffersLate ? await fetchOfferSeconds(data) : [],
     metrics: metrics.kind === "metrics" ? metrics.processes : [],
     isArchiveBesideData: await isArchiveOnDataDisk(data, cluster),
     isStaging: parsed?.kind === "valid" && parsed.file.isStaging === true,
@@ -67,7 +109,11 @@ async function gatherFacts(data: string): Promise<DoctorFacts> {
   };
 }
 
-function reportText({ findings, unchecked, passed }: DoctorReport): string {
+function reportText({ findings, unchecked, passed, webhooks = [] }: DoctorReport): string {
+  const lags = webhooks.map(({ id, behindSeconds, failing = [] }) => {
+    const lag = behindSeconds === undefined ? "has an unknown lag" : `is ${behindSeconds} s behind`;
+    return `webhook ${id} ${lag}${failing.length > 0 ? `; failing changes: ${failing.length}` : ""}`;
+  });
   const entries: readonly (readonly (string | undefined)[])[] = [
     ...findings.map(({ severity, topic, title, meaning, advice }) => [
       severity,
@@ -76,6 +122,7 @@ function reportText({ findings, unchecked, passed }: DoctorReport): string {
       ...(advice?.split("\n") ?? []),
     ]),
     ...unchecked.map(({ topic, reason }) => ["unchecked", `${topic}: ${reason}`]),
+    ...(lags.length === 0 ? [] : [["lag", ...lags]]),
     ...(passed.length === 0 ? [] : [["ok", passed.join(", ")]]),
   ];
   const paragraphs = entries.map(([label = "", ...lines]) =>

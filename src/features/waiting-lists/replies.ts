@@ -8,7 +8,12 @@ import { defineHoldChange } from "../holds/replies.ts";
 import { type EntryRow, entryRow } from "./tables.ts";
 
 /** Formats a waiting-list entry as JSON for an HTTP response. `place` is its place in line, counted from 1. */
-export function renderEntry(entry: EntryRow, status: "waiting" | "left", place?: number): string {
+export function renderEntry(
+  entry: EntryRow,
+  status: "waiting" | "left",
+  place?: number,
+  expiresIn?: number,
+): string {
   const { hold, name, quantity, customer, reference, at } = entry;
   const createdAt = new Date(at).toISOString();
   return JSON.stringify({
@@ -20,6 +25,7 @@ export function renderEntry(entry: EntryRow, status: "waiting" | "left", place?:
     reference,
     createdAt,
     place,
+    expiresIn,
   });
 }
 

@@ -93,6 +93,7 @@ const entryReply = namedSchema(
       customer: string,
       reference: string,
       place: describe("The place among the entries that wait for the same stock. 1 is the first.", integer),
+      expiresIn: describe("In the list: the duration of its offer, in seconds.", integer),
     },
   ),
 );
@@ -191,7 +192,7 @@ const routes: readonly Route<HoldLimits>[] = [
             views.flatMap(({ waiting }) => waiting ?? []),
             more,
             size,
-            ({ entry, place }) => renderEntry(entry, "waiting", place),
+            ({ entry, place }) => renderEntry(entry, "waiting", place, entry.ticks),
             ({ entry }) => rankOf(entry),
           ),
         respondPage,

@@ -1,0 +1,104 @@
+/** What `doctor` says about a webhook. It never shows the URL, whose path may be a secret. */
+import type { components } from "../../client/api.generated.ts";
+import { pendingChangesMax } from "../../features/webhooks/progress.ts";
+import type { Problem } from "../../ui/model/problems.ts";
+
+export type WebhookFacts = Omit<components["schemas"]["Webhook"], "url" | "delivered" | "addedAt">;
+
+/** The threshold of the alert in docs/alerts.yml. */
+const lagSecondsMax = 600;
+const listedFailuresMax = 5;
+
+/** Matches the id of a change in the sequence of a hold or an order. All other changes share one with the erasures. */
+const holdOrOrderChange =
+  /^\d+-(hold|order|refund|payment|fulfillment|tracking|units-returned|change-carried)-/;
+
+const warning = (title: string, meaning: string, advice: string): Problem => ({
+  topic: "webhooks",
+  severity: "warning",
+  title,
+  meaning,
+  remedy: { advice },
+});
+
+const retryOrSkip = (id: number, change: string): string =>
+  `Fix its receiver, then run \`bazaar webhook retry ${id} ${change}\`.\nTo give that change up: \`bazaar webhook skip ${id} ${change}\`.`;
+
+function checkFailures({ id, status, error, concurrency, failing = [] }: WebhookFacts): Problem | undefined {
+  if (status === "active") return undefined;
+  const listed = failing.slice(0, listedFailuresMax).map((one) => `${one.change} (${one.error})`);
+  if (failing.length > listed.length) listed.push(`and ${failing.length - listed.length} more`);
+  const [first] = failing;
+  const changes = first
+    ? ` Failing: ${listed.join(", ")}.${concurrency ? "" : " All later changes wait."}`
+    : "";
+  const resume = `\`bazaar webhook resume ${id}\`. If the webhook is not needed: \`bazaar webhook remove ${id}\`.`;
+  return warning(
+    status === "failed" ? `Nothing is delivered to webhook ${id}` : `Deliveries to webhook ${id} fail`,
+    `The reason: ${error}.${changes}`,
+    first && status === "failing"
+      ? `${retryOrSkip(id, first.change)}\nTo retry all: ${resume}`
+      : `Check its receiver, then run ${resume}`,
+  );
+}
+
+function checkErasures({
+  id,
+  status,
+  concurrency,
+  excludeTypes,
+  failing = [],
+}: WebhookFacts): Problem | undefined {
+  if (status === "failed" || excludeTypes?.includes("customer.erased")) return undefined;
+  const blocker = failing.find(({ change }) => concurrency === undefined || !holdOrOrderChange.test(change));
+  return (
+    blocker &&
+    warning(
+      `Erasures cannot reach webhook ${id}`,
+      `${blocker.change} fails (${blocker.error}), and holds up the sequence that carries customer.erased.`,
+      retryOrSkip(id, blocker.change) +
+        (blocker.change.includes("customer-erased")
+          ? " Then erase that customer in the receiver yourself."
+          : ""),
+    )
+  );
+}
+
+function checkPendingBound({ id, pending = 0 }: WebhookFacts): Problem | undefined {
+  if (pending < pendingChangesMax) return undefined;
+  return warning(
+    `Webhook ${id} sends no new changes`,
+    `${pending.toLocaleString("en-US")} changes fail or wait for their sequence, which is the limit.`,
+    "Retry or skip the failing changes. `bazaar webhook list --json` shows all of them.",
+  );
+}
+
+function checkLag({ id, behindSeconds = 0 }: WebhookFacts): Problem | undefined {
+  if (behindSeconds <= lagSecondsMax) return undefined;
+  return warning(
+    `Webhook ${id} is behind`,
+    `Its oldest undelivered change is ${Math.round(behindSeconds / 60)} minutes old.`,
+    "Check that its receiver is reachable and responds quickly. A webhook with fewer --types or more --concurrency is faster (docs/webhooks.md).",
+  );
+}
+
+/** How late a waiting list's offers reach this webhook; 0 if it gets none. */
+export const offerLagSeconds = ({ types, excludeTypes, behindSeconds = 0 }: WebhookFacts): number =>
+  types?.includes("hold.offered") === false || excludeTypes?.includes("hold.offered") ? 0 : behindSeconds;
+
+function checkOffers(webhook: WebhookFacts, offerSeconds: readonly number[]): Problem | undefined {
+  const lag = offerLagSeconds(webhook);
+  const expiring = offerSeconds.filter((seconds) => seconds <= lag);
+  if (lag === 0 || expiring.length === 0) return undefined;
+  return warning(
+    `Offers would expire before they reach webhook ${webhook.id}`,
+    `It is ${lag} s behind, and the shortest offer of a waiting list lasts ${Math.min(...expiring)} s.`,
+    "Pause the offers until it has caught up (docs/waiting-lists.md), or give them their own webhook: `bazaar webhook add URL --types hold.offered --concurrency 64`.",
+  );
+}
+
+/** `offerSeconds` has the durations of open offers, and of those that waiting customers will get. */
+export const webhookProblems = (webhook: WebhookFacts, offerSeconds: readonly number[]): readonly Problem[] =>
+  [checkFailures, checkErasures, checkPendingBound, checkLag, checkOffers].flatMap(
+    (check) => check(webhook, offerSeconds) ?? [],
+  );
