@@ -206,6 +206,15 @@ async function submitForm(form: Locator): Promise<string> {
   return shown;
 }
 
+/** Places an order, and returns the id of a change that the newest webhook fails to deliver. */
+async function makeFailingChange(url: string): Promise<string> {
+  dataOf(await call(`${url}/orders`, { body: { name: "FishCo", quantity: 1 } }));
+  return await eventually(
+    "a failing change",
+    async () => JSON.parse((await call(`${url}/webhooks`)).body).data.at(-1).failing?.[0].change,
+  );
+}
+
 test("the API's reference lists every operation, and each of its examples succeeds", { skip }, async (t) => {
   const { page, wrong } = await openApiReference(t, market().url);
   // The example's webhook URL is an external one. Replace it, so that the test sends nothing to another machine.
@@ -254,6 +263,8 @@ test("the API's reference lists every operation, and each of its examples succee
       );
       await form.getByLabel("id", { exact: true }).fill(present(/"id": "?(\w+)/.exec(made)?.[1], "an id"));
     }
+    if (/webhooks.*(retry|skip)/.test(name))
+      await form.getByLabel("Body").fill(JSON.stringify({ change: await makeFailingChange(market().url) }));
     await submitForm(form);
   }
   const changes = operationForm(page, "GET /changes");

@@ -1,5 +1,6 @@
 /** Tests webhook deliveries to the example receiver in docs/webhooks.md, while real processes are killed. */
 import assert from "node:assert/strict";
+import { rmSync } from "node:fs";
 import { createServer } from "node:http";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
@@ -7,8 +8,9 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { call, dataOf } from "../../lab/harness/http.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { startReceiver } from "../../src/api/routes/webhooks/receiver-example.test-support.ts";
+import { BazaarClient } from "../../src/client/index.ts";
 import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
-import { registerCleanup, runSuccessfully, shareMarket } from "./market.test-support.ts";
+import { registerCleanup, runSuccessfully, shareMarket, startMarket } from "./market.test-support.ts";
 
 interface ChangeFeedPage {
   readonly data: readonly { readonly id: string }[];
@@ -121,4 +123,81 @@ test("a webhook receiver that was down and has moved gets every change once and 
   assert.equal(Number(dropped), (await changeIdsAfter(url, after)).length);
   assert.equal((await market.run("webhook", "list")).stdout, "no webhooks\n");
   assert.equal(await market.findReplicaDifferences("--deep"), "");
+});
+
+test("a concurrent webhook keeps its refused orders through a restart and a restore, until they are skipped or retried", async (t) => {
+  const market = await startMarket(t, { standalone: true, words: ["--allow-private-webhooks"] });
+  const client = new BazaarClient({ url: market.url });
+  registerCleanup(t, () => client.close());
+  const refused = new Set(["placed-0", "placed-1", "placed-2", "placed-3"]);
+  const accepted = new Set<string>();
+  const port = await choosePort();
+  const server = createServer((request, response) => {
+    const name = `${request.headers["webhook-id"]}`.replace(/^\d+-order-/, "");
+    // The long pause leaves the retries to the operator.
+    if (refused.has(name)) response.writeHead(422, { "retry-after": "600" });
+    else accepted.add(name);
+    response.end();
+  }).listen(port, "127.0.0.1");
+  t.after(() => server.close().closeAllConnections());
+  const post = async (path: string, body = {}): Promise<unknown> =>
+    dataOf(await call(market.url + path, { body }));
+  const order = (): Promise<unknown> => post("/orders", { name: "FishCo", quantity: 1 });
+  const arrival = (name: string): Promise<boolean> => eventually(name, () => accepted.has(name), 30_000);
+  const failing = async (): Promise<readonly string[]> =>
+    (await client.webhooks())[0]?.failing?.map(({ change }) => change) ?? [];
+
+  const types = ["order.placed", "order.cancelled", "hold.offered"];
+  const added = await client.addWebhook({ url: `http://127.0.0.1:${port}/`, types, concurrency: 8 });
+  assert.ok(added.kind === "changed");
+  const { id } = added.webhook;
+  for (const _ of refused) await order();
+  await post("/orders/0/cancel");
+  await order();
+  await arrival("placed-4");
+  await eventually("the failing changes", async () => (await failing()).length === refused.size);
+  const changes = await failing();
+  const [first = "", second = "", third = "", fourth = ""] = changes;
+  assert.match(
+    (await market.run("webhook", "list")).stdout,
+    new RegExp(`${first} fails since .*: status 422`),
+  );
+  const { stdout } = await market.run("doctor");
+  for (const part of [`${first} \\(status 422\\)`, `webhook skip ${id} ${first}`, `${id} is \\d+ s behind`])
+    assert.match(stdout, new RegExp(part));
+
+  await market.stop();
+  await market.up();
+  assert.deepEqual(await failing(), changes);
+  await order();
+  await arrival("placed-5");
+
+  await post("/stocks", { name: "Rare", priceMinor: 1, quantity: 0 });
+  await post("/waiting-list", { name: "Rare", customer: "ada", expiresIn: 1 });
+  await runSuccessfully(market, "backup", market.file("backup"));
+  await market.stop();
+  rmSync(market.data, { recursive: true });
+  await runSuccessfully(market, "restore", market.file("backup"), "--orders", "1");
+  await market.up();
+  assert.deepEqual(await failing(), changes);
+  await order();
+  await eventually("a lag", async () => ((await client.webhooks())[0]?.behindSeconds ?? 0) > 0);
+  assert.partialDeepStrictEqual(JSON.parse((await market.run("doctor", "--json")).stdout), {
+    findings: [{ title: `Offers would expire before they reach webhook ${id}` }],
+    webhooks: [{ id, status: "failed", failing: [{ change: first, error: "status 422" }] }],
+  });
+  await client.resumeWebhook(id);
+  await arrival("placed-6");
+
+  assert.ok(!accepted.has("cancelled-0"));
+  await runSuccessfully(market, "webhook", "skip", `${id}`, first);
+  assert.equal((await client.skipDelivery(id, second)).kind, "changed");
+  await arrival("cancelled-0");
+  refused.delete("placed-2");
+  await runSuccessfully(market, "webhook", "retry", `${id}`, third);
+  refused.delete("placed-3");
+  assert.equal((await client.retryDelivery(id, fourth)).kind, "changed");
+  await Promise.all([arrival("placed-2"), arrival("placed-3")]);
+  await eventually("an active webhook", async () => (await client.webhooks())[0]?.status === "active");
+  assert.partialDeepStrictEqual(await client.retryDelivery(id, first), { reason: "change-not-failing" });
 });
