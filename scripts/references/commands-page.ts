@@ -43,7 +43,7 @@ const guides: Readonly<Record<string, string>> = {
   key: "docs/access.md",
   access: "docs/access.md",
   webhook: "docs/webhooks.md",
-  "forget-customer": "docs/backups.md#erase-a-customer",
+  "forget-customer": "docs/erasure.md",
   lesson: "docs/course/README.md",
 };
 

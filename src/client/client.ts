@@ -633,13 +633,15 @@ export class BazaarClient {
 
   /**
    * Erase a customer's name, references and metadata from their orders and holds. Requires the scope `admin`. The call
-   * is safe to repeat.
+   * is safe to repeat. For a purchase that names no customer, as after an earlier erasure, give its order or its hold.
    */
-  async forgetCustomer(customer: string): Promise<T.ForgetResult> {
+  async forgetCustomer(
+    customer: string | { readonly order: number } | { readonly hold: string },
+  ): Promise<T.ForgetResult> {
     let orders = 0;
     const unshipped: number[] = [];
     for (let after = "0"; ; ) {
-      const wish = { customer, after };
+      const wish = { ...(typeof customer === "object" ? customer : { customer }), after };
       const part = await this.#api.change(
         "POST",
         "/customers/forget",

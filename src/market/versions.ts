@@ -108,5 +108,6 @@ export const allocationsSince = 12;
  * - A purchase has a latest outcome: a payout program's, or a settlement by hand.
  * - An erasure keeps a digest of each order's reference.
  * - A change of an order can require that the order is still as its sender saw it.
+ * - The texts of a purchase that names no customer can be erased.
  */
 export const connectorsSince = 13;

@@ -76,6 +76,9 @@ export interface ArchiveWarning {
  */
 export interface ArchiveStatus extends Partial<ArchiveSurvey> {
   readonly location: string;
+  /** The retention period, and the newest archived mark, which identifies this replica's timeline. Absent up to 0.7. */
+  readonly keepDays?: number;
+  readonly mark?: string;
   /** The age of the oldest command that this replica has not yet seen in the archive. */
   readonly lagMs: number;
   /** See `OperatedLog.unarchivedRatio`. */

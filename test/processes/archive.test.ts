@@ -1,10 +1,21 @@
 /** Tests an archive in a directory. test/archive tests archives in S3 and on several hosts. */
 import assert from "node:assert/strict";
-import { existsSync, globSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  existsSync,
+  globSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { call, dataOf, metricTotal } from "../../lab/harness/http.ts";
 import { bazaar } from "../../lab/harness/processes.ts";
+import { parseSegmentKey } from "../../src/storage/archive/objects/segment.ts";
+import { markOf } from "../../src/storage/archive/timelines/marks.ts";
 import {
   checkRestoreAfterTotalLoss,
   restoreAndStart,
@@ -162,4 +173,37 @@ test("orders continue while the archive is unavailable, and the archive catches 
   await waitForArchiveReport(market, ({ gaps, isRestorable }) => isRestorable && gaps?.length === 1);
   assert.equal(await restorable(), `${orders}`);
   assert.match((await market.run("status")).stdout, /^The archive has a gap/m);
+});
+
+test("the operator removes the timeline that data which was put back has abandoned", async (t) => {
+  const [archive, older] = [join(temporaryDirectory(t), "archive"), temporaryDirectory(t)];
+  const market = await startMarket(t, { standalone: true, words: ["--archive", archive] });
+  const sell = () => call(`${market.url}/orders`, { body: { name: "FishCo", quantity: 1, type: "sell" } });
+  await waitUntilArchiveCaughtUp(market);
+  await market.stop();
+  cpSync(market.data, older, { recursive: true });
+  await market.up();
+  await Promise.all([sell(), sell()]);
+  await market.stop();
+  rmSync(market.data, { recursive: true });
+  cpSync(older, market.data, { recursive: true });
+  const last =
+    parseSegmentKey(globSync("*/log/*/*/*.gz", { cwd: archive }).sort().at(-1)?.slice(33) ?? "") ??
+    assert.fail();
+  await market.up({
+    standalone: true,
+    words: [
+      "--archive",
+      archive,
+      "--ignore-archived",
+      `${readdirSync(archive).find((name) => name.length === 32)}@${last.last}`,
+    ],
+  });
+  await sell();
+  await waitUntilArchiveCaughtUp(market);
+  const remove = (...flags: string[]) => market.run("archive", "remove", markOf(last), ...flags);
+  assert.match((await remove()).stderr, /its market may still run/);
+  assert.match((await remove("--quiet-for", "0", "--dry-run")).stdout, /2 orders.*Nothing was removed/s);
+  assert.match((await remove("--quiet-for", "0")).stdout, /The timeline is removed/);
+  assert.match((await bazaar("restore", archive, "--check")).stdout, /items, 1 order/);
 });

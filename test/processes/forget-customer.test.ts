@@ -34,4 +34,17 @@ test("an erased customer is gone from every replica, even one that was down duri
   });
   await call(`${market.url}/orders`, { body: { name: "Mug", quantity: 2, type: "buy", customer: "cy" } });
   assert.match((await market.run("forget-customer", "cy")).stderr, /#1200\..* return the unshipped units/);
+
+  await call(`${market.url}/holds`, {
+    body: { name: "FishCo", quantity: 1, customer: "di", reference: "basket" },
+  });
+  const [, hold = ""] = /--hold (\w+)/.exec((await market.run("forget-customer", "di")).stderr) ?? [];
+  await call(`${market.url}/holds/${hold}`, {
+    method: "PATCH",
+    body: { metadata: { address: "Elm Street" } },
+  });
+  await call(`${market.url}/holds/${hold}/confirm`, { body: {} });
+  assert.match((await market.run("forget-customer", "--hold", hold)).stdout, /erased from 1 order/);
+  assert.doesNotMatch((await call(`${market.url}/changes?after=1000&limit=1000`)).body, /Elm Street/);
+  assert.equal(await market.findReplicaDifferences("--deep"), "");
 });

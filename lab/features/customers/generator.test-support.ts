@@ -1,6 +1,6 @@
 /**
  * Generates `forget-customer` commands for property tests. They erase Ann or Bob, the customers that the generated
- * orders and holds use.
+ * orders and holds use, or the rows that name nobody.
  */
 
 import fc from "fast-check";
@@ -10,11 +10,18 @@ import { orderNumber, position } from "../../../src/lib/units.ts";
 import type { CommandGenerator } from "../generator.test-support.ts";
 
 const forgetCommand = fc
-  .tuple(fc.constantFrom("Ann", "Bob"), fc.boolean())
+  .tuple(fc.constantFrom("Ann", "Bob", ""), fc.boolean())
   .map(([customer, sharedNotes]): CommandOf<"forget-customer"> => {
     const orders = Array.from({ length: 9 }, (_, number) => orderNumber(number));
     const changes = Array.from({ length: 40 }, (_, at) => position(at + 1));
-    return { kind: "forget-customer", customer, orders, changes, ...(sharedNotes && { sharedNotes }) };
+    return {
+      kind: "forget-customer",
+      customer,
+      orders,
+      changes,
+      ...(sharedNotes && { sharedNotes }),
+      ...(customer === "" && { ownerless: changes }),
+    };
   });
 
 export const generator: CommandGenerator<typeof customers> = {

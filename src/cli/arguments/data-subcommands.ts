@@ -124,11 +124,21 @@ export const dataSubcommands = {
     ],
   }),
   archive: subcommand({
-    summary: "take a full copy for the archive now, or acknowledge its warnings",
-    operands: ["copy|acknowledge"],
-    flags: { data },
+    summary: "take a full copy for the archive now, acknowledge its warnings, or remove a timeline",
+    operands: ["copy|acknowledge|remove", "[TIMELINE]"],
+    flags: {
+      "dry-run": toggle("for `remove`: only show what would be removed"),
+      "quiet-for": integer(
+        "SECONDS",
+        [0, integerMax],
+        "for `remove`: refuse a timeline that was written within this time; less may miss a running market",
+        4 * archiveWriteIntervalSecondsMax,
+      ),
+      data,
+    },
     notes: [
-      "Both actions apply to the archive of this host. `copy` needs a running market, and waits until the copy is verified.",
+      "All actions apply to the archive of this host. `copy` needs a running market, and waits until the copy is verified.",
+      "`remove` deletes an abandoned timeline for good. It needs a running market and, for S3, the credentials. If it is interrupted, run it again.",
     ],
   }),
   // This subcommand maintains the archive. Do not rename it: after an upgrade, replicas that still run the older

@@ -250,3 +250,16 @@ test("a point-in-time restore warns if it makes hidden items visible again", asy
   await shop.run(hide("Rope"), addItem("Later"), hide("Later"));
   assert.match((await shop.restore(moment)).restoreOutput, /visible again: 1, such as "Rope"/);
 });
+
+test("a point-in-time restore repeats the erasure of a purchase that names no customer", async (t) => {
+  const shop = await ArchivedShop.create(t, latestRules);
+  await shop.run({ ...buy(), reference: "kept" }, { ...buy(), reference: "erased" });
+  const [moment, ownerless] = [Date.now(), [shop.state.market.position]];
+  await shop.run({ kind: "forget-customer", customer: "", orders: [orderNumber(1)], changes: [], ownerless });
+  const { store } = (await shop.restore(moment)).state;
+  const orders = await Promise.all([0, 1].map((number) => store.order(orderNumber(number))));
+  assert.deepEqual(
+    orders.map((state) => state?.order.reference),
+    ["kept", undefined],
+  );
+});

@@ -1,5 +1,5 @@
-/** `archive`: requests a full copy, or acknowledges the archive's warnings on this host. */
-import { resolve } from "node:path";
+/** `archive`: requests a full copy, acknowledges the archive's warnings on this host, or removes a timeline. */
+import { basename, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
   CommandFailure,
@@ -12,12 +12,18 @@ import { isoTime } from "../../lib/iso-time.ts";
 import { askStatus, NotRunning } from "../../processes/supervisor/control/control-client.ts";
 import type { ArchiveStatus } from "../../protocol/archive.ts";
 import { isBackupSourceFailure } from "../../protocol/recovery-advice.ts";
+import { ownArchiveFolder } from "../../storage/archive/comparison/compare-archive.ts";
+import { openArchive, restoreRetries } from "../../storage/archive/objects/location.ts";
+import { ArchiveFailure } from "../../storage/archive/objects/objects.ts";
+import { formatMarketList, summarizeMarket } from "../../storage/archive/restore/market-summary.ts";
 import { isCopyRequested, requestCopy } from "../../storage/archive/shipping/copy-request.ts";
 import {
   acknowledgeLosses,
   acknowledgeWarnings,
   openArchiveNotes,
+  withdrawWarning,
 } from "../../storage/archive/shipping/local-notes.ts";
+import { planRemoval, removeTimeline } from "../../storage/archive/timelines/remove-timeline.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { readMarketOrigin } from "../restore/backup-origin.ts";
 
@@ -25,12 +31,19 @@ const pollMs = 250;
 /** `archive copy` fails if the replicas keep reporting a problem with the archive for this long. */
 const problemTimeoutMs = 15_000;
 
-export async function run({ data }: FlagsOf<"archive">, [action = ""]: readonly string[]): Promise<ExitCode> {
-  if (action === "copy") await requestFullCopyAndWait(resolve(data));
+export async function run(
+  flags: FlagsOf<"archive">,
+  [action = "", timeline]: readonly string[],
+): Promise<ExitCode> {
+  const { data } = flags;
+  if (action === "remove") await removeAbandonedTimeline(flags, timeline);
+  else if (timeline !== undefined || flags["dry-run"])
+    throw usageFailure("Only `archive remove` takes a timeline or --dry-run.");
+  else if (action === "copy") await requestFullCopyAndWait(resolve(data));
   else if (action === "acknowledge") await acknowledgeArchiveWarnings(resolve(data));
   else
     throw usageFailure(
-      `\`archive\` needs the action \`copy\` or \`acknowledge\`, not ${quoteForMessage(action)}.`,
+      `\`archive\` needs the action \`copy\`, \`acknowledge\` or \`remove\`, not ${quoteForMessage(action)}.`,
     );
   return exitCodes.ok;
 }
@@ -55,6 +68,52 @@ async function requestFullCopyAndWait(data: string): Promise<void> {
     }
   }
   process.stdout.write("The archive has a new full copy.\n");
+}
+
+/** `named` is the timeline's id or location. The running market says which timeline is its own. */
+async function removeAbandonedTimeline(flags: FlagsOf<"archive">, named: string | undefined): Promise<void> {
+  if (named === undefined)
+    throw usageFailure(
+      "`archive remove` needs a timeline.",
+      "`bazaar restore ARCHIVE --check` lists the timelines.",
+    );
+  const [data, id] = [resolve(flags.data), basename(named)];
+  const notRemoved = (reason: string): CommandFailure =>
+    new CommandFailure(exitCodes.failure, `The timeline ${quoteForMessage(id)} is not removed.`, [reason]);
+  const {
+    location,
+    keepDays,
+    mark: ownMark,
+  } = (await localArchiveReports(data)).find(({ mark }) => mark) ?? {};
+  if (location === undefined || keepDays === undefined)
+    throw notRemoved(
+      "No order replica on this host has reported its own timeline. Start the market with this version and --archive, and wait until `bazaar status` shows a full copy.",
+    );
+  const { cluster, market } = readMarketOrigin(data);
+  try {
+    const folder = ownArchiveFolder(
+      { storage: openArchive(location, process.env, restoreRetries), location },
+      cluster,
+    );
+    const request = { id, ownMark, keepDays, quietMs: 1_000 * flags["quiet-for"], nowMs: Date.now() };
+    const plan = await planRemoval(folder.objects, request);
+    if ("obstacle" in plan) throw notRemoved(plan.obstacle);
+    const summary = await summarizeMarket(
+      { id, location: `${folder.location}/${id}`, objects: plan.timeline.objects },
+      market,
+    );
+    process.stdout.write(
+      `${formatMarketList([summary])}\nFiles that only this timeline has: ${plan.keys.length}.\n`,
+    );
+    if (flags["dry-run"]) return void process.stdout.write("Nothing was removed.\n");
+    await removeTimeline(folder.objects, plan);
+    await withdrawWarning(openArchiveNotes(data), `abandoned-${plan.timeline.id}`);
+    process.stdout.write("The timeline is removed.\n");
+  } catch (error) {
+    throw error instanceof ArchiveFailure
+      ? notRemoved(`${location}: ${error.message}. Fix that, and run the command again.`)
+      : error;
+  }
 }
 
 /** Returns the archive reports of this host's replicas. */

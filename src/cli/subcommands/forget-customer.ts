@@ -4,7 +4,7 @@
  */
 
 import type { customerSubcommands } from "../../features/customers/subcommands.ts";
-import { type ExitCode, exitCodes } from "../../lib/command-line/command-failure.ts";
+import { type ExitCode, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
 import type { FlagValues } from "../../lib/command-line/flags.ts";
 import { requestJsonAsOperator } from "../../processes/supervisor/control/running-market.ts";
 
@@ -16,13 +16,24 @@ interface ErasureReply {
 
 export async function run(
   flags: FlagValues<(typeof customerSubcommands)["forget-customer"]["flags"]>,
-  [customer = ""]: readonly string[],
+  [customer]: readonly string[],
 ): Promise<ExitCode> {
+  const { order, hold } = flags;
+  if ([customer, order, hold].filter((each) => each !== undefined).length !== 1)
+    throw usageFailure("`forget-customer` needs exactly one of CUSTOMER, --order and --hold.");
+  const active: readonly { readonly id: string }[] =
+    customer && !flags.json
+      ? await requestJsonAsOperator(
+          flags.data,
+          { method: "GET", path: `holds?${new URLSearchParams({ customer })}` },
+          "Nothing was erased. Run the command again.",
+        )
+      : [];
   let orders = 0;
   const unshipped: number[] = [];
   let after: string | undefined = "0";
   while (after !== undefined) {
-    const request = { method: "POST", path: "customers/forget", body: { customer, after } };
+    const request = { method: "POST", path: "customers/forget", body: { customer, order, hold, after } };
     const data: ErasureReply = await requestJsonAsOperator(
       flags.data,
       request,
@@ -35,15 +46,19 @@ export async function run(
   process.stdout.write(
     flags.json
       ? `${JSON.stringify({ orders, ...(unshipped.length > 0 && { unshipped }) })}\n`
-      : `${customer} is erased from ${orders} ${orders === 1 ? "order" : "orders"}, and from their holds\n`,
+      : `${customer ?? "Personal data"} is erased from ${orders} ${orders === 1 ? "order" : "orders"}, and from their holds\n`,
   );
   if (unshipped.length > 0 && !flags.json)
     console.error(
       `These orders of the customer have units that are not yet shipped: #${unshipped.join(", #")}. Their metadata, including any address, is now erased. Unless you have the address elsewhere, cancel each order of which nothing has left. Of the others, return the unshipped units. Pay out the refunds that they then show.`,
     );
-  if (orders === 0 && !flags.json)
+  for (const { id } of active)
     console.error(
-      "No order matches this name, so check its spelling. Names are case-sensitive, except for e-mail addresses. Any holds and waiting-list entries under this name were erased.",
+      `The customer's hold ${id} can still be paid, which may store an address again. Once its order has shipped, run \`bazaar forget-customer --hold ${id}\`.`,
+    );
+  if (orders === 0 && customer !== undefined && !flags.json)
+    console.error(
+      "No order matches this name, so check its spelling. Names are case-sensitive, except for e-mail addresses. Any holds and waiting-list entries under this name were erased. To erase what was stored after an earlier erasure, use --order or --hold.",
     );
   return exitCodes.ok;
 }

@@ -12,7 +12,7 @@ import type { Feature } from "../../market/core/feature.ts";
 import { text } from "../../market/values/field-codecs.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { workPerTurn } from "../../market/values/work.ts";
-import { balancesSince, journalSince } from "../../market/versions.ts";
+import { balancesSince, connectorsSince, journalSince } from "../../market/versions.ts";
 import { forgetCustomer } from "./forget-customer.ts";
 import {
   customerRules,
@@ -27,8 +27,16 @@ import { customerSubcommands } from "./subcommands.ts";
 const forgetCustomerCommand = command({
   kind: "forget-customer",
   code: 19,
-  since: ({ sharedNotes }) => (sharedNotes ? balancesSince : journalSince),
-  later: { code: 142, body: { sharedNotes: optional(1, constant(true)) } },
+  since: ({ sharedNotes, ownerless }) =>
+    ownerless ? connectorsSince : sharedNotes ? balancesSince : journalSince,
+  later: {
+    code: 142,
+    body: {
+      sharedNotes: optional(1, constant(true)),
+      /** If present, `customer` is empty. The command erases the rows that were created at these positions, and name nobody. */
+      ownerless: optional(2, list(varint<Position>())),
+    },
+  },
   from: "frontend",
   body: {
     customer: text("a customer"),
@@ -46,8 +54,8 @@ const forgetCustomerCommand = command({
   replies: [],
   refusals: [],
   changes: [customerErased, paymentErased],
-  decide: (transaction, { customer, orders, changes, sharedNotes }) =>
-    forgetCustomer(transaction, customer, orders, changes, sharedNotes === true),
+  decide: (transaction, { customer, orders, changes, sharedNotes, ownerless }) =>
+    forgetCustomer(transaction, customer, orders, changes, sharedNotes === true, ownerless),
   describe: ({ orders }) => `erase a customer from ${orders.length} orders, and from all other rows`,
 });
 
@@ -66,10 +74,13 @@ export const customers = {
   rewind: {
     repeat({ nextOrder, position }, later) {
       if (later.kind !== forgetCustomerCommand.name) return undefined;
-      const { kind, customer, orders, changes, sharedNotes } = later as ValueOf<typeof forgetCustomerCommand>;
+      const { kind, customer, orders, changes, sharedNotes, ownerless } = later as ValueOf<
+        typeof forgetCustomerCommand
+      >;
       const earlier = {
         orders: orders.filter((number) => number < nextOrder),
         changes: changes.filter((at) => at <= position),
+        ...(ownerless && { ownerless: ownerless.filter((at) => at <= position) }),
       };
       return { kind, ...{ customer, ...earlier }, ...(sharedNotes && { sharedNotes }) };
     },

@@ -36,6 +36,8 @@ import { customerId, customerRules, resetPurchases } from "./purchases.ts";
 /**
  * With `erasesSharedNotes`, a note is erased if its command concerned the customer, whomever the note names. The command
  * says so, and not the rules, so that it does the same when a restore repeats it in a market with older rules.
+ *
+ * With `ownerless`, the rows that were created at those positions are erased instead, unless they name a customer.
  */
 export function forgetCustomer(
   transaction: Transaction,
@@ -43,15 +45,19 @@ export function forgetCustomer(
   listedOrders: readonly OrderNumber[],
   listedChanges: readonly Position[],
   erasesSharedNotes: boolean,
+  ownerless?: readonly Position[],
 ): void {
   const { market, positionBefore } = transaction;
   const { schema } = market;
   const id = customerId(market, customer);
+  const listed = ownerless && new Set(ownerless);
   const isTheirs = (row: PersonalRow | undefined): row is PersonalRow =>
     // Match the customer's rows, except those that the current log entry has created: they did not exist when the
     // erasure was requested.
-    row?.customer !== undefined &&
-    customerId(market, row.customer) === id &&
+    row !== undefined &&
+    (row.customer === undefined
+      ? listed?.has(row.position) === true
+      : !listed && customerId(market, row.customer) === id) &&
     (row.rank ?? row.position) <= positionBefore;
   const orders: OrderNumber[] = [];
   const placedAt = new Set<Position>();
@@ -71,7 +77,9 @@ export function forgetCustomer(
   for (const personal of schema.featureTables.filter(
     ({ isPersonal }) => isPersonal,
   ) as Table<PersonalRow>[]) {
-    for (const row of rowsOf(market, personal).all(isTheirs, customer)) {
+    const table = rowsOf(market, personal);
+    for (const row of ownerless?.map((at) => table.get(at)).filter(isTheirs) ??
+      table.all(isTheirs, customer)) {
       putRow(transaction, personal, withoutCustomer(row));
       rows.add(row.position);
     }
@@ -97,7 +105,7 @@ export function forgetCustomer(
     eraseFromJournal(transaction, row, eraseFromJournalRow(schema, row, found));
     changes.push(position);
   }
-  resetPurchases(transaction, id);
+  if (!listed) resetPurchases(transaction, id);
   if (orders.length + rows.size > 0)
     recordChange(transaction, customerErased, erasureFields({ orders, rows, changes }));
 }

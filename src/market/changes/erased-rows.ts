@@ -67,6 +67,14 @@ export function withoutCustomer<Row extends Omit<PersonalRow, "position">>(
   return kept as Omit<Row, "customer" | "reference">;
 }
 
+/** Whether `withoutCustomer` would remove anything. */
+export const hasPersonalTexts = (row: object): boolean =>
+  Object.entries(row).some(([name, value]) =>
+    name === "details" || name === "marks"
+      ? (value?.metadata ?? value?.holdReference) !== undefined
+      : value !== undefined && personalFieldNames.has(name),
+  );
+
 /**
  * Returns a copy of an order's state in which the events (such as shipments) at the `erased` positions have no personal
  * texts. Events are copies of journal rows, so they must be erased along with those rows.

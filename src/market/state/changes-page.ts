@@ -29,6 +29,8 @@ export interface ChangesFilter {
   readonly key?: Hash128;
   /** Selects only the commands that placed or changed this order. The order must exist. */
   readonly order?: OrderNumber;
+  /** Selects only the changes of the personal rows, such as holds, that were created at these positions. This is a scan. */
+  readonly subjects?: readonly number[];
   /** The page ends once it has this many changes. All changes of a position are on the same page. */
   readonly limit: number;
 }
@@ -78,7 +80,7 @@ export function changeSourcesForOrder(
  */
 export function buildChangesPage(
   schema: StateSchema,
-  { after, through, item, customer, key, limit }: ChangesFilter,
+  { after, through, item, customer, key, subjects, limit }: ChangesFilter,
   sources: ChangeSources,
   isTimeUp: () => boolean,
 ): ChangesPage {
@@ -97,17 +99,16 @@ export function buildChangesPage(
     (customer === undefined ||
       (change.kind !== "order-cancelled" &&
         isSameCustomer(personalRowOf(schema, change)?.customer, customer)));
+  const isSelected = (change: AnyChange): boolean =>
+    (item === undefined || schema.movements(change).some(({ id }) => id === item)) &&
+    (subjects === undefined ||
+      (!isActorRecord(change) && subjects.includes(personalRowOf(schema, change)?.position ?? 0)));
   for (const row of mergeByPosition(schema, sources)) {
     if (row.position > through) break;
     last = row.position;
-    const ofItem =
-      item === undefined
-        ? row
-        : withActorRecord(
-            row,
-            filterChangesInRow(row, (change) => schema.movements(change).some(({ id }) => id === item)),
-          );
-    const shown = (customer ?? key) === undefined ? ofItem : filterChangesInRow(ofItem, matches);
+    const selected =
+      (item ?? subjects) === undefined ? row : withActorRecord(row, filterChangesInRow(row, isSelected));
+    const shown = (customer ?? key) === undefined ? selected : filterChangesInRow(selected, matches);
     if (shown.changes.length > 0) {
       schema.changeRow.write(body, shown);
       rows++;

@@ -7,7 +7,12 @@ import type Database from "better-sqlite3";
 import { schema } from "../../app/schema.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import type { JournalRow } from "../../market/changes/change.ts";
-import { eraseFromJournalRow, erasuresIn, withoutCustomer } from "../../market/changes/erased-rows.ts";
+import {
+  eraseFromJournalRow,
+  erasuresIn,
+  hasPersonalTexts,
+  withoutCustomer,
+} from "../../market/changes/erased-rows.ts";
 import { orderHash } from "../../market/tables/rows.ts";
 import { spellingRemover } from "./indexes/customer-spellings.ts";
 import { searchEraser } from "./search/search-eraser.ts";
@@ -29,7 +34,7 @@ const fillerSql = (column: string): string =>
 
 /**
  * Returns a function that carries out the customer erasures recorded in the given journal rows. Call it inside a
- * transaction. Rows whose customer was already erased stay as they are.
+ * transaction. Rows without personal texts stay as they are.
  *
  * Every text is first overwritten in place with filler of the same length. Otherwise copies would survive: when rows
  * become shorter, SQLite moves other rows within the page, and leaves their old bytes in the page's unused space.
@@ -64,12 +69,13 @@ export function customerEraser(
       const shorten: (() => void)[] = [];
       for (const number of orders) {
         const columns = selectOrder.get(number) as OrderColumns | undefined;
-        if (columns === undefined || (columns.customer ?? columns.reference) === null) continue;
+        if (columns === undefined) continue;
+        const order = orderFromColumns(columns);
+        if (!hasPersonalTexts(order)) continue;
         removeFromIndex(columns);
         if (columns.customer !== null) removeSpelling(columns.customer, number);
         overwriteOrder.run(number);
         shorten.push(() => eraseOrder.run(number));
-        const order = orderFromColumns(columns);
         const after = withoutCustomer(order);
         search.order(after);
         overwriteDetails.run(number);

@@ -32,17 +32,33 @@ function UnshippedWarning({ customer }: { readonly customer: string }): JSX.Elem
   );
 }
 
-export function EraseCustomer({ customer }: { readonly customer: string }): JSX.Element {
+export function EraseCustomer({ order }: { readonly order: Api["Order"] }): JSX.Element {
+  const { customer, number, fulfillment = "fulfilled" } = order;
   const { request } = useOffice();
   const erase = async (): Promise<string> => {
     let [orders, after]: [number, string | undefined] = [0, undefined];
     do {
-      const body: object = { customer, after };
+      const body: object = customer === undefined ? { order: number, after } : { customer, after };
       const { data } = await request<{ orders: number; next?: string }>("POST", "customers/forget", body);
       [orders, after] = [orders + data.orders, data.next];
     } while (after !== undefined);
-    return `The customer is erased from ${plural(orders, "order")}.`;
+    return `${customer === undefined ? "Personal data" : "The customer"} is erased from ${plural(orders, "order")}.`;
   };
+  if (customer === undefined)
+    return (
+      <DialogButton label="Erase personal data" submit="Erase for good" kind="danger" isQuiet run={erase}>
+        <p>
+          This order names no customer. Its references, metadata, tracking and notes are removed, and so are
+          those of its hold and its exchanges. The orders and their sums stay. This cannot be undone.
+        </p>
+        {fulfillment !== "fulfilled" && (
+          <p role="alert">
+            <strong>This order is not yet shipped.</strong> Ship or cancel it first, because an address in its
+            metadata is erased too.
+          </p>
+        )}
+      </DialogButton>
+    );
   return (
     <DialogButton label="Erase the customer" submit="Erase for good" kind="danger" isQuiet run={erase}>
       <p>

@@ -124,7 +124,7 @@ function OrderNotes({ order: { number, metadata = {} } }: { readonly order: Orde
 
 function OrderActions({ order }: { readonly order: Order }): JSX.Element {
   const { request, may } = useOffice();
-  const { number, customer } = order;
+  const { number } = order;
   const isOpen = may("checkout") && order.status === "filled" && orderStatusLabel(order) !== "returned";
   const save = async (): Promise<void> => {
     const { data: history } = await request("GET", `orders/${number}/history`);
@@ -137,7 +137,7 @@ function OrderActions({ order }: { readonly order: Order }): JSX.Element {
       {may("checkout") && order.type === "buy" && netPayment(order) > 0 && <RefundDialog order={order} />}
       {isOpen && !order.lines.some(({ fulfilled }) => fulfilled) && <CancelDialog order={order} />}
       <ActionButton label="Export as JSON" run={save} />
-      {may("admin") && customer !== undefined && <EraseCustomer customer={customer} />}
+      {may("admin") && <EraseCustomer order={order} />}
     </Heading>
   );
 }

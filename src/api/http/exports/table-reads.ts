@@ -31,6 +31,11 @@ export interface Period {
 
 export type OrderSelection = Omit<Extract<ListQuery, { kind: "orders" }>, "kind" | "limit" | "withinMs">;
 
+export type ChangeSelection = Pick<
+  Extract<ListQuery, { kind: "changes" }>,
+  "customer" | "key" | "order" | "subjects"
+>;
+
 export const isInPeriod = ({ since = 0, until = Number.POSITIVE_INFINITY }: Period, at: number): boolean =>
   at >= since && at < until;
 
@@ -265,17 +270,17 @@ export class TableReads {
   }
 
   /**
-   * Reads one page of the changes that name this customer. `next` is the position at which the following page begins,
+   * Reads one page of the selected changes. `next` is the position at which the following page begins,
    * if there is one.
    */
-  async readCustomerChanges(
-    customer: string,
+  async readSelectedChanges(
+    selection: ChangeSelection,
     after: number,
     limit: number,
   ): Promise<{ readonly rows: readonly ChangeRow<JournalChange>[]; readonly next: number | undefined }> {
     const query = {
       kind: "changes",
-      customer,
+      ...selection,
       after,
       limit,
       withinMs: requestTimeouts.readDeadlineMs,

@@ -6,12 +6,12 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { schema } from "../../../app/schema.ts";
-import type { OrderNumber, Position } from "../../../lib/units.ts";
+import { type OrderNumber, orderNumber, type Position } from "../../../lib/units.ts";
 import type { PersonalRow } from "../../../market/changes/change.ts";
 import { personalRowOf } from "../../../market/changes/erased-rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { balancesSince, customerKeysSince } from "../../../market/versions.ts";
-import { TableReads, TableUnavailable } from "../../http/exports/table-reads.ts";
+import { balancesSince, connectorsSince, customerKeysSince } from "../../../market/versions.ts";
+import { TableReads, TableRefused, TableUnavailable } from "../../http/exports/table-reads.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import type { ReadServices } from "../../http/reads/read-services.ts";
 import { allowOperators } from "../../http/request/caller.ts";
@@ -23,33 +23,29 @@ import {
   respondProblem,
 } from "../../http/request/http-context.ts";
 import { changeFeedLimits, listLimits } from "../../http/request/limits.ts";
-import { outcomeUnknown, problem, readTimedOut } from "../../http/request/problem.ts";
+import {
+  malformed,
+  outcomeUnknown,
+  problem,
+  readTimedOut,
+  rulesVersionProblem,
+} from "../../http/request/problem.ts";
 import { actorForCommands, route } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
-import { text } from "../../http/schemas/fields.ts";
+import { integerIn, text } from "../../http/schemas/fields.ts";
 import { annotate, describe, field, mustBe, object, optional } from "../../http/schemas/reader.ts";
 import { array, data, integer, reply, string } from "../../http/schemas/replies.ts";
 import { allDigits } from "../../http/schemas/url.ts";
 import { submitCommand } from "../../http/writes/submit-command.ts";
+import { holdId } from "../holds/schemas.ts";
+import type { CustomerRecords } from "./customer-records.ts";
+import { findOwnerlessRecords, type NamedPurchase } from "./ownerless-records.ts";
 
 interface ErasureRequest {
+  /** Empty if `purchase` is given. */
   readonly customer: string;
+  readonly purchase?: NamedPurchase | undefined;
   readonly after: number;
-}
-
-interface CustomerRecords {
-  readonly orders: ReadonlySet<OrderNumber>;
-  /** The subset of `orders` that still have units to ship. */
-  readonly unshipped: readonly OrderNumber[];
-  /**
-   * The positions of the change-feed records that name the customer, except those for placing or cancelling an order.
-   * Exchanges to the customer are included.
-   */
-  readonly changes: ReadonlySet<Position>;
-  /** The position after which the next request continues the search. Undefined if the search is complete. */
-  readonly next: number | undefined;
-  /** The market's position at the time of the search. */
-  readonly position: Position;
 }
 
 const erasureCursor = field({ type: "string", pattern: allDigits.source }, (value) =>
@@ -63,7 +59,17 @@ const permissionRevokedProblem = problem(
   "The caller's permission was revoked while the request was in progress. Nothing happened.",
 );
 
-const erasureRequestSchema = object("this request", { customer: text, after: optional(erasureCursor) });
+const erasureRequestSchema = object("this request", {
+  customer: optional(text),
+  order: optional(
+    describe(
+      "Instead of `customer`: an order that names none. Its hold and exchanges are included.",
+      integerIn(0, Number.MAX_SAFE_INTEGER),
+    ),
+  ),
+  hold: optional(describe("Instead of `customer`: a hold that names none. Its order is included.", holdId)),
+  after: optional(erasureCursor),
+});
 
 export const api = featureApi({
   routes: [
@@ -86,9 +92,18 @@ export const api = featureApi({
         ),
       ),
       hasPosition: true,
-      errors: ["outcome-unknown"],
-      handle: ({ context, http, body: { customer, after = 0 } }) =>
-        void eraseCustomer(context, http, { customer, after }),
+      errors: ["outcome-unknown", "order-not-found", "hold-not-found"],
+      handle({ context, http, body: { customer, order, hold, after = 0 } }) {
+        if ([customer, order, hold].filter((each) => each !== undefined).length !== 1)
+          return respondProblem(
+            http,
+            malformed("customer must be a text, unless order or hold replaces it; give exactly one of them"),
+          );
+        const purchase = order === undefined ? hold && { hold } : { order: orderNumber(order) };
+        const tooEarly = purchase && rulesVersionProblem(context.replicas.rules, connectorsSince);
+        if (tooEarly !== undefined) return respondProblem(http, tooEarly);
+        void eraseCustomer(context, http, { customer: customer ?? "", purchase, after });
+      },
     }),
   ],
   changes: {
@@ -105,23 +120,33 @@ export const api = featureApi({
 async function eraseCustomer(
   context: RouteContext,
   http: NodeHttpContext,
-  { customer, after }: ErasureRequest,
+  { customer, purchase, after }: ErasureRequest,
 ): Promise<void> {
   const comparesKeys = hasRulesVersion(context.replicas.rules, customerKeysSince);
   // Newer rules versions also erase other spellings of the customer's name. Older ones erase only exact matches.
   const isErased = (row: PersonalRow): boolean => comparesKeys || row.customer === customer;
-  const found = await findCustomerRecords(context, { customer, after }, isErased).catch((error: unknown) => {
-    if (error instanceof TableUnavailable) return undefined;
+  const search = purchase
+    ? findOwnerlessRecords(context, purchase, after)
+    : findCustomerRecords(context, { customer, after }, isErased);
+  const found = await search.catch((error: unknown) => {
+    if (error instanceof TableUnavailable) return readTimedOut;
+    if (error instanceof TableRefused) return error.problem;
     throw error;
   });
-  if (found === undefined) return respondProblem(http, readTimedOut);
-  const { orders, unshipped, changes, next } = found;
+  if ("reason" in found) return respondProblem(http, found);
+  const { orders, unshipped, changes, ownerless, next } = found;
   let { position } = found;
   // The first request (`after` is 0) always submits an erasure, even if the search found nothing. The market's tables
   // may name the customer even if no order or change does.
   if (orders.size + changes.size > 0 || after === 0) {
     const by = actorForCommands(context, http);
-    const command = { customer, orders: [...orders], changes: [...changes], ...(by && { by }) };
+    const command = {
+      customer,
+      orders: [...orders],
+      changes: [...changes],
+      ...(ownerless && { ownerless }),
+      ...(by && { by }),
+    };
     const later = hasRulesVersion(context.replicas.rules, balancesSince) && ({ sharedNotes: true } as const);
     const done = await submitCommand(context, { kind: "forget-customer", ...command, ...later });
     if (done?.kind === "refused") return respondProblem(http, permissionRevokedProblem);
@@ -160,7 +185,7 @@ async function findCustomerRecords(
   const untilMs = services.now() + listLimits.continueMs;
   let next: number | undefined = after;
   while (next !== undefined && orders.size + changes.size === 0 && services.now() < untilMs) {
-    const page = await reads.readCustomerChanges(customer, next, requestLimits.erasedRows);
+    const page = await reads.readSelectedChanges({ customer }, next, requestLimits.erasedRows);
     next = page.next;
     for (const row of page.rows) {
       for (const change of row.changes) {

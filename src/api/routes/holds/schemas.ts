@@ -143,7 +143,7 @@ export const holdFilters = {
   after: parameter("The cursor, which `Link` sets.", queryInteger(0)),
 };
 
-const holdId = field(
+export const holdId = field(
   { extends: secret },
   (value) => (typeof value === "string" && parseHash(value)) || mustBe("a hold's id", value),
 );

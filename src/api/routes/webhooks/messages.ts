@@ -5,7 +5,7 @@
  */
 import { schema } from "../../../app/schema.ts";
 import { type Position, position } from "../../../lib/units.ts";
-import { personalRowOf } from "../../../market/changes/erased-rows.ts";
+import { hasPersonalTexts, personalRowOf } from "../../../market/changes/erased-rows.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
 import { type ChangePage, type RenderedChange, renderChanges } from "../../http/pages/render-change-page.ts";
 import { changeFeedLimits } from "../../http/request/limits.ts";
@@ -34,11 +34,13 @@ interface RecentPage {
 }
 
 /**
- * Whether a change in the feed contains a customer's personal data. A note attached to the change also counts as
+ * Whether a change in the feed contains erasable texts, with or without a customer. Its note also counts as
  * personal data, because erasing a customer erases the notes of the commands that concerned them.
  */
 const hasPersonalData = ({ row, change }: RenderedChange): boolean =>
-  personalRowOf(schema, change)?.customer !== undefined ||
+  hasPersonalTexts(personalRowOf(schema, change) ?? {}) ||
+  // A cancellation shows its order with the texts of all earlier events.
+  change.kind === "order-cancelled" ||
   row.changes.some((each) => each.kind === "acted" && each.note?.reference !== undefined);
 
 function toMessage({ id, kind, row, json }: RenderedChange): WebhookMessage {

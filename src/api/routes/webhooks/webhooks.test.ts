@@ -181,9 +181,10 @@ test("a receiver that answered 410 Gone gets nothing until its webhook is resume
   assert.deepEqual(ids, [first, second, second, second, third]);
 });
 
-for (const [status, what] of [
-  [500, "a repeated attempt"],
-  [204, "a change that has waited"],
+for (const [status, what, customer] of [
+  [500, "a repeated attempt", "erased-ada"],
+  [204, "a change that has waited", "erased-ada"],
+  [500, "orders that name no customer", undefined],
 ] as const) {
   test(`a webhook delivery omits the data of a customer who was erased before it was sent, even if a follower lags: ${what}`, async (t) => {
     const world = await startWorldForTest(t, { allowsPrivateWebhooks: true, replicas: 2 });
@@ -202,13 +203,14 @@ for (const [status, what] of [
     assert.ok(follower !== undefined);
     await addWebhook(world, `http://127.0.0.1:${(server.address() as AddressInfo).port}/`);
     // Place the orders in one batch, so that the delivery reads all of them in one page, before the erasure.
-    const order = { ...oneFishOrder, customer: "erased-ada", reference: "erased-basket" };
+    const order = { ...oneFishOrder, customer, reference: "erased-basket" };
     await world.post("/orders/batch", { orders: [order, order, { ...oneFishOrder, customer: "bob" }] });
     await until("the first attempt", () => first !== undefined);
-    assert.match(bodies[0] ?? "", /erased-ada/);
+    assert.match(bodies[0] ?? "", /erased-basket/);
 
     const beforeErasure = world.market.position;
-    assert.equal((await world.post("/customers/forget", { customer: "erased-ada" })).status, 200);
+    for (const subject of customer ? [{ customer }] : [{ order: 0 }, { order: 1 }])
+      assert.equal((await world.post("/customers/forget", subject)).status, 200);
     follower.laggingPosition = beforeErasure;
     const asked = t.mock.method(world.market, "rows");
     first?.writeHead(status).end();

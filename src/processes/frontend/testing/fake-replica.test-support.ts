@@ -80,6 +80,8 @@ export class FakeMarket {
   readonly #storedRows = new StoredRowCache(schema);
   /** The maximum number of rows per answer. Tests lower it to simulate a page that does not fit into one answer. */
   rowsMax = Number.POSITIVE_INFINITY;
+  /** What each entry would have written to a store. */
+  readonly rowChanges: ReturnType<typeof apply>["rows"][] = [];
   /** How often each command was received, keyed by its encoding. */
   readonly commandCounts = new Map<string, number>();
   /** Callbacks that run after each batch of submitted commands is applied. */
@@ -140,6 +142,7 @@ export class FakeMarket {
 
   #apply(commands: Parameters<typeof apply>[1]["commands"]) {
     const { replies, rows, items } = apply(this.#market, { at: this.wallClock, commands }, this.#storedRows);
+    this.rowChanges.push(rows);
     this.#orders.push(...rows.orders);
     this.#cancellations.push(...rows.cancellations);
     this.#journal.push(...rows.journal);
@@ -266,6 +269,7 @@ export class FakeMarket {
         ...(item !== undefined && { item }),
         ...(query.customer !== undefined && { customer: query.customer }),
         ...(query.key && { key: query.key }),
+        ...(query.subjects && { subjects: query.subjects }),
       },
       query.order !== undefined
         ? changeSourcesForOrder(present(this.#storedRows.order(query.order), "the order"), after, (at) =>

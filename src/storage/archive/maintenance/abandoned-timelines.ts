@@ -22,8 +22,7 @@ export async function reportAbandonedTimelines(
     await raiseWarning(notes, name, {
       title: "keeps an abandoned history for longer than --archive-keep",
       meaning: `${folder}/${id} ended at ${isoTime(untilMs)}. It is never pruned, so it keeps customers that were erased since.`,
-      advice:
-        "To remove it, give --archive a new location, and delete the old one once you no longer need to restore from it.",
+      advice: `Once you no longer need to restore from it, run \`bazaar archive remove ${id}\`.`,
     });
     await writeNote(notes, `${name}.json`, true);
   }

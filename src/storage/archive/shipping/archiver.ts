@@ -12,6 +12,7 @@ import {
 import { isBackupSourceFailure } from "../../../protocol/recovery-advice.ts";
 import { listCopies } from "../objects/full-copy.ts";
 import type { MarketObjects } from "../objects/objects.ts";
+import { markOf } from "../timelines/marks.ts";
 import { isCopyRequested } from "./copy-request.ts";
 import { readForkNote } from "./fork-note.ts";
 import { readAcknowledgedLosses, readNote, readUnacknowledgedWarnings, writeNote } from "./local-notes.ts";
@@ -47,6 +48,7 @@ interface LagNote {
 export class Archiver {
   readonly shipper: Shipper;
   readonly #location: string;
+  readonly #keepDays: number;
   readonly #owner: ArchiverOwner;
   readonly #dependencies: ArchiverDependencies;
   readonly #maintenance: MaintenanceSchedule;
@@ -66,6 +68,7 @@ export class Archiver {
     ports: ArchiverDependencies,
   ) {
     this.#location = location;
+    this.#keepDays = keepDays;
     this.#owner = host;
     this.#dependencies = ports;
     this.#maintenance = new MaintenanceSchedule(keepDays, ports);
@@ -86,6 +89,8 @@ export class Archiver {
     const problem = this.shipper.problem ?? this.#maintenance.problem;
     return {
       location: this.#location,
+      keepDays: this.#keepDays,
+      ...(this.shipper.lastSegment && { mark: markOf(this.shipper.lastSegment) }),
       lagMs: Math.round(this.shipper.lagMs),
       unarchivedRatio: this.#owner.log.unarchivedRatio,
       ...this.#maintenance.survey,

@@ -2,26 +2,30 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { present } from "../../../lib/assert.ts";
-import { byDepth } from "../../../lib/depth.test-support.ts";
+import { byDepth, isFullDepth } from "../../../lib/depth.test-support.ts";
 import { formatHash } from "../../../lib/hash128.ts";
 import { dayMs } from "../../../lib/iso-time.ts";
 import { integerBetween, seededRandom } from "../../../lib/random.ts";
 import { openMemoryStore } from "../../store/memory-store.ts";
 import { listArchiveInventory } from "../maintenance/inventory.ts";
+import { openArchive } from "../objects/location.ts";
+import { MockS3 } from "../objects/mock-s3.test-support.ts";
 import { MemoryObjects } from "../objects/objects.test-support.ts";
-import { listKeys, type MarketObjects } from "../objects/objects.ts";
+import { listKeys, type MarketObjects, objectsInFolder } from "../objects/objects.ts";
 import { decodeSegment, encodeSegment, listSegments } from "../objects/segment.ts";
 import { readCurrentMetadata } from "../restore/find-market.ts";
 import { findIntactCopy, replayArchive } from "../restore/replay.ts";
 import { acknowledgeWarnings, readUnacknowledgedWarnings } from "../shipping/local-notes.ts";
 import { ForkingShop } from "./forking-shop.test-support.ts";
+import { markOf } from "./marks.ts";
+import { planRemoval, removeTimeline } from "./remove-timeline.ts";
 import { listTimelines } from "./timelines.ts";
 
 const firstSeed = Number(process.env.BAZAAR_TEST_SEED ?? 1);
 
-async function openShop(t: TestContext): Promise<ForkingShop> {
+async function openShop(t: TestContext, objects: MarketObjects = new MemoryObjects()): Promise<ForkingShop> {
   t.mock.timers.enable({ apis: ["Date"], now: 1e12 });
-  return (await new ForkingShop(t, new MemoryObjects(), "a".repeat(32)).start()).sell(2).archive();
+  return (await new ForkingShop(t, objects, "a".repeat(32)).start()).sell(2).archive();
 }
 
 /** Asserts that the folder has exactly one history for each shop, with only that shop's entries, and its newest state. */
@@ -47,8 +51,38 @@ async function assertEachRestores(folder: MarketObjects, shops: readonly Forking
   assert.deepEqual(restored.sort(), [...shops.keys()]);
 }
 
+const lastMark = ({ leader }: ForkingShop): string => markOf(present(leader.lastSegment, "a segment"));
+
+const timelineOf = async (shop: ForkingShop) =>
+  present(
+    (await listTimelines(shop.objects, true)).find(({ marks }) => marks.has(lastMark(shop))),
+    "a timeline",
+  );
+
+const planFor = (own: ForkingShop, id: string) =>
+  planRemoval(own.objects, { id, ownMark: lastMark(own), keepDays: 1, quietMs: 60_000, nowMs: Date.now() });
+
+/** Removes a shop's timeline, with an interruption after each deletion. No step may take anything from the `kept` shops. */
+async function removeStepByStep(removed: ForkingShop, kept: readonly ForkingShop[]): Promise<void> {
+  const own = present(kept[0], "a shop");
+  const filesIn = async ({ objects }: { objects: MarketObjects }) => [
+    ...(await listKeys(objects, "copies/")),
+    ...(await listKeys(objects, "log/")),
+  ];
+  const keptFiles = () => Promise.all(kept.map(async (shop) => filesIn(await timelineOf(shop))));
+  const [{ id }, before] = [await timelineOf(removed), await keptFiles()];
+  for (let plan = await planFor(own, id); "keys" in plan; plan = await planFor(own, id)) {
+    if (plan.keys.length === 1) await removeTimeline(own.objects, plan);
+    else await own.objects.delete(present(plan.keys[0], "a key"));
+    for (const [i, files] of (await keptFiles()).entries())
+      assert.ok(before[i]?.every((key) => files.includes(key)));
+  }
+  await assertEachRestores(own.objects, kept);
+  assert.deepEqual(new Set(await filesIn(own)), new Set((await keptFiles()).flat()));
+}
+
 for (let seed = firstSeed; seed < firstSeed + byDepth(1, 4, 200); seed++)
-  test(`every history of a drawn tree of logs restores exactly, with BAZAAR_TEST_SEED=${seed}`, async (t) => {
+  test(`every history of a drawn tree of logs restores exactly, also while others are removed, with BAZAAR_TEST_SEED=${seed}`, async (t) => {
     const random = seededRandom(seed);
     const upTo = (most: number): number => integerBetween(random, 1, most);
     const first = await openShop(t);
@@ -95,6 +129,12 @@ for (let seed = firstSeed; seed < firstSeed + byDepth(1, 4, 200); seed++)
       t.mock.timers.tick(2 * dayMs);
     }
     await assertEachRestores(first.objects, shops);
+    while (shops.length > 1 && (seed === firstSeed || isFullDepth)) {
+      await removeStepByStep(present(shops.splice(upTo(shops.length) - 1, 1)[0], "a shop"), shops);
+      for (const shop of shops) await shop.sell(1).archive();
+      await assertEachRestores(first.objects, shops);
+      t.mock.timers.tick(2 * dayMs);
+    }
   });
 
 test("shared objects expire only when every history has an old enough copy of its own", async (t) => {
@@ -172,4 +212,49 @@ test("a marker that a bucket's expiry rule has removed is renewed, and only a lo
   assert.equal(await warningsWithout("markers/"), 0);
   assert.deepEqual(await listKeys(shop.objects, "markers/"), markers);
   assert.equal(await warningsWithout(""), 1);
+});
+
+test("after a timeline is removed from S3, the other keeps its token, and what they shared expires", async (t) => {
+  const s3 = await MockS3.start();
+  t.after(() => s3.close());
+  const shop = await openShop(t, objectsInFolder(openArchive("s3://bucket/shop", s3.environment), "market/"));
+  const preview = await (await shop.copy().start()).sell(2).archive();
+  const earlier = [...s3.stored.keys()].filter((key) => /\/(log|copies)\//.test(key));
+  t.mock.timers.tick(60_000);
+  shop.origin = { ...shop.origin, tokenHash: "changed" };
+  await shop.sell(1).archive();
+  const plan = await planFor(shop, lastMark(preview));
+  assert.ok("keys" in plan);
+  await removeTimeline(shop.objects, plan);
+  assert.equal((await readCurrentMetadata((await timelineOf(shop)).objects))?.tokenHash, "changed");
+  for (let day = 0; day < 4; day++) {
+    t.mock.timers.tick(dayMs);
+    await shop.sell(1).archive();
+  }
+  await assertEachRestores(shop.objects, [shop]);
+  assert.deepEqual(
+    earlier.filter((key) => s3.stored.has(key)),
+    [],
+  );
+});
+
+test("a timeline stays if it is in use, or if the running market may need it", async (t) => {
+  const shop = await openShop(t);
+  const assertStays = async (id: string, reason: RegExp): Promise<void> => {
+    const plan = await planFor(shop, id);
+    assert.match("obstacle" in plan ? plan.obstacle : "", reason);
+  };
+  const shared = lastMark(shop);
+  const preview = await (await shop.copy().start()).sell(2).archive();
+  const past = lastMark(await shop.sell(1).archive());
+  await assertStays(past, /timeline of the running market/);
+  await assertStays(shared, /no such timeline/);
+  await assertStays(lastMark(preview), /may still run/);
+  const lost = present((await shop.sell(5).archive()).leader.lastSegment, "a segment");
+  await shop.sell(1).archive();
+  await shop.objects.delete(lost.key);
+  t.mock.timers.tick(60_000);
+  await assertStays(past, /cannot be restored/);
+  await shop.sell(1).archive();
+  await assertStays(past, /own past/);
 });
