@@ -67,7 +67,7 @@ export const testGroups: readonly TestGroup[] = [
   // - record-label: office.test.ts visits the same screens.
   defineTestGroup("variants", /^test\/processes\/(forget-customer|orders-first|record-label)\./, 600_000),
   defineTestGroup("unit", /^(src|published|lab|scripts|bench|test\/(advice|frozen))\//, 300_000),
-  defineTestGroup("histories", /^test\/sim\/histories\./, 1_200_000),
+  defineTestGroup("histories", /^test\/sim\/(webhook-)?histories\./, 1_200_000),
   defineTestGroup("engine-histories", /^test\/sim\/engine-histories\./, 1_200_000),
   defineTestGroup("simulator", /^test\/sim\//, 600_000),
   defineTestGroup("archives", /^test\/archive\//, 900_000),

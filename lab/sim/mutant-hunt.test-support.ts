@@ -5,6 +5,7 @@
 import { readFileSync } from "node:fs";
 import { hasMailOrderShop } from "../features/fulfillments/simulation.ts";
 import { sellsScarceGoods } from "../features/waiting-room/simulation.ts";
+import { hasWebhooks, webhookSeed } from "../features/webhooks/seeds.ts";
 import { hasArchive } from "./market/disposable-hosts.ts";
 import { hasStaleCacheScenario } from "./market/overtaken-orders.ts";
 import { applyMutant, type Mutant, mutantEdits } from "./mutant.ts";
@@ -43,10 +44,12 @@ function* tasksForMutant({ from, seeds, seconds }: HuntOptions, mutant: string |
     needsScarceGoods,
     needsOvertakenOrders,
     needsShipping,
+    needsWebhooks,
   }: Partial<Mutant> = mutant === undefined ? {} : mutantNamed(mutant);
   const log = needsEngine ? ({ log: "engine" } as const) : {};
   for (let seed = from; seed < from + seeds; seed++) {
     if (needsArchive && !hasArchive(seed)) continue;
+    if (needsWebhooks && !hasWebhooks(seed)) continue;
     if (needsShipping && !hasMailOrderShop(seed)) continue;
     if (
       (!needsScarceGoods || sellsScarceGoods(seed)) &&
@@ -75,7 +78,9 @@ export async function huntMutant(mutant: string | undefined, options: HuntOption
   // First verify that the mutant still applies to the source. Otherwise every worker would crash, and that would look
   // like a detection.
   if (mutant !== undefined) mutatedSources(mutant);
-  const result = await findFailingSeed(tasksForMutant(options, mutant), mutant, options);
+  const needsWebhooks = mutant !== undefined && mutantNamed(mutant).needsWebhooks;
+  const search = needsWebhooks ? { ...options, from: webhookSeed(options.from) } : options;
+  const result = await findFailingSeed(tasksForMutant(search, mutant), mutant, search);
   if (mutant === undefined || result.caught === undefined) return result;
   const again = { ...options, from: result.caught.seed, seeds: 1, workers: 1 };
   return confirmCatch(mutant, result, await findFailingSeed(tasksForMutant(again, mutant), undefined, again));

@@ -31,6 +31,8 @@ export interface Mutant extends SourceEdit {
   readonly needsOvertakenOrders?: true;
   /** Set if this bug shows only in simulated runs that include a shop that ships its orders. */
   readonly needsShipping?: true;
+  /** Set if this bug shows only in simulated runs with webhooks. The seeds are then counted from the start of their range. */
+  readonly needsWebhooks?: true;
 }
 
 /** Deliberate bugs, keyed by name. */

@@ -51,10 +51,16 @@ export const replacedFiles: Readonly<Record<string, string>> = {
   "lib/threads/start-thread.ts": replacementUrl("store-threads.ts"),
   "processes/frontend/connections/http-listener.ts": replacementUrl("http-listener.ts"),
   "api/routes/access/verify-token.ts": replacementUrl("verify-token.ts"),
+  "api/routes/webhooks/address-guard.ts": replacementUrl("webhook-addresses.ts"),
+  "api/routes/webhooks/allowed-connection.ts": replacementUrl("webhook-addresses.ts"),
+  "api/routes/webhooks/receiver-pool.ts": replacementUrl("receiver-pool.ts"),
   "processes/frontend/cache/leased-reads.ts": replacementUrl("leased-reads.ts"),
   "replication/raft/step.ts": replacementUrl("raft-step.ts"),
   "market/core/apply.ts": replacementUrl("apply.ts"),
 };
+
+/** Production files that are imported on demand during a run. Loading them then would take real time. */
+const preloadedFiles: ReadonlySet<string> = new Set(["api/routes/webhooks/deliveries.ts"]);
 
 const replacedGlobals = [
   "setTimeout",
@@ -83,7 +89,7 @@ function withStaticImports(file: string, text: string): string {
   const imports: string[] = [];
   const body = text.replace(/\bawait import\("([^"]+)"\)/g, (original, specifier: string) => {
     const path = posix.join(file, "..", specifier).replace(/\.js$/, ".ts");
-    const url = replacedPackages[specifier] ?? replacedFiles[path];
+    const url = preloadedFiles.has(path) ? specifier : (replacedPackages[specifier] ?? replacedFiles[path]);
     if (url === undefined) return original;
     const name = `simulatedModule${imports.length}`;
     imports.push(`import * as ${name} from "${url}"; `);

@@ -24,13 +24,11 @@ export interface Bundle {
 }
 
 /**
- * Files left out of the bundle, because they need SQLite, Redis, DNS or real files. Production code imports them only on
+ * Files left out of the bundle, because they need SQLite, Redis or real files. Production code imports them only on
  * demand, and never in a simulated market.
  */
 const excludedFiles = [
-  "address-guard.ts",
   "bootstrap-file.ts",
-  "deliveries.ts",
   "html-pages.ts",
   "lost-database.ts",
   "openapi.ts",

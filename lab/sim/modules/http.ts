@@ -257,7 +257,10 @@ export class Agent {
   destroy(): void {}
 }
 
-type RequestOptions = Pick<Request, "method" | "headers"> & { readonly port: number; readonly path: string };
+type RequestOptions = Pick<Request, "method" | "headers"> & {
+  readonly port: number | string;
+  readonly path: string;
+};
 
 class ClientRequest extends EventEmitter {
   readonly #options: RequestOptions;
@@ -270,7 +273,8 @@ class ClientRequest extends EventEmitter {
   }
 
   end(body = ""): this {
-    const { port, method, path: url, headers = {} } = this.#options;
+    const { method, path: url, headers = {} } = this.#options;
+    const port = Number(this.#options.port);
     const [client, server] = [currentMachine(), currentNetwork().machineAt(port)];
     this.#roundTrip = new HttpRoundTrip(client, server, { method, url, headers, body }, (outcome) =>
       this.#finish(outcome),
@@ -295,7 +299,11 @@ class ClientRequest extends EventEmitter {
       return;
     }
     const { status: statusCode, headers, body } = outcome;
-    const response = Object.assign(new EventEmitter(), { statusCode, rawHeaders: [...headers].flat() });
+    const response = Object.assign(new EventEmitter(), {
+      statusCode,
+      headers: Object.fromEntries(headers),
+      rawHeaders: [...headers].flat(),
+    });
     this.emit("response", response);
     response.emit("data", Buffer.from(body));
     response.emit("end");
@@ -305,7 +313,7 @@ class ClientRequest extends EventEmitter {
 /** Node's `request`. `onResponse` must add its listeners at once. */
 export function request(
   options: RequestOptions,
-  onResponse: (response: EventEmitter) => void,
+  onResponse: (response: EventEmitter) => void = () => {},
 ): ClientRequest {
   return new ClientRequest(options).once("response", onResponse);
 }

@@ -24,9 +24,9 @@ export class LazyDeliveries {
 
   async #load(): Promise<void> {
     this.#loading = true;
-    const [{ Deliveries: Loaded }, { allowsAllAddresses, publicAddressCheck: allowsPublicAddresses }] =
-      await Promise.all([import("./deliveries.ts"), import("./address-guard.ts")]);
-    const allows = this.#owner.allowsPrivate ? allowsAllAddresses : allowsPublicAddresses();
+    const { Deliveries: Loaded } = await import("./deliveries.ts");
+    const { allowsAllAddresses, publicAddressCheck } = await import("./address-guard.ts");
+    const allows = this.#owner.allowsPrivate ? allowsAllAddresses : publicAddressCheck();
     if (!this.#stopped) this.#deliveries = new Loaded({ ...this.#owner, connections: { allows } });
   }
 

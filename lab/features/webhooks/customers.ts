@@ -1,0 +1,58 @@
+/** Customers who check out, and are mostly erased soon afterwards, while their changes are still being delivered. */
+import { present } from "../../../src/lib/assert.ts";
+import type { ItemDefinition } from "../../../src/market/definition/definition.ts";
+import type { Clients } from "../../sim/market/clients.ts";
+import { replyPosition } from "../../sim/market/retried-write.ts";
+import { jsonRequest } from "../../sim/market/writes.ts";
+import { requestJson, sendUntilAnswered } from "./requests.ts";
+
+export const pennant: ItemDefinition = { name: "Pennant", priceMinor: 900, quantity: 40 };
+
+const clientId = 7_000_000;
+const holdSeconds = 1_800;
+
+/** Holds a pennant, and releases or buys it. Most orders are cancelled, so that the stock lasts. */
+export async function checkOut(clients: Clients, customer: string): Promise<void> {
+  const { schedule } = clients;
+  const basket = {
+    lines: [{ name: pennant.name, quantity: 1 }],
+    customer,
+    reference: `basket of ${customer}`,
+    metadata: { recipient: customer },
+    expiresIn: holdSeconds,
+  };
+  const held = await sendUntilAnswered(clients, jsonRequest("POST", "/holds", basket), "insufficient-stock");
+  if (held === undefined) return;
+  const path = `/holds/${JSON.parse(held.body).data.id}`;
+  if (schedule.chance(0.2)) {
+    await requestJson(clients, { method: "DELETE", url: path });
+    return;
+  }
+  const number = await sendRecorded(clients, "order", `${path}/confirm`);
+  if (schedule.chance(0.4))
+    await requestJson(clients, jsonRequest("PATCH", `/orders/${number}`, { metadata: { bell: customer } }));
+  if (schedule.chance(0.8)) await sendRecorded(clients, "cancel", `/orders/${number}/cancel`);
+}
+
+/** Records the operation for the general checkers, which must explain every order. Resolves to the order's number. */
+async function sendRecorded(clients: Clients, op: "order" | "cancel", path: string): Promise<number> {
+  const start = clients.http.nowNs;
+  const reply = present(await sendUntilAnswered(clients, jsonRequest("POST", path, {})), "a reply");
+  const number: number = JSON.parse(reply.body).data.number;
+  const asked = { client: clientId, op, side: "buy", lines: [{ item: pennant.name, quantity: 1 }] } as const;
+  clients.record({
+    ...asked,
+    start,
+    end: clients.http.nowNs,
+    status: 200,
+    position: replyPosition(reply),
+    number,
+  });
+  return number;
+}
+
+export async function erase(clients: Clients, customer: string, after?: string): Promise<void> {
+  const request = jsonRequest("POST", "/customers/forget", { customer, after });
+  const { data } = await requestJson<{ readonly next?: string }>(clients, request);
+  if (data.next !== undefined) await erase(clients, customer, data.next);
+}

@@ -1,0 +1,127 @@
+/**
+ * Runs with webhooks (seeds.ts) have a strict one and two concurrent ones. The front-ends deliver the changes of all
+ * clients to them with the production code. After the faults, everything must arrive, and all requests are judged.
+ */
+import { assert, present } from "../../../src/lib/assert.ts";
+import type { Machine } from "../../sim/machines/machine.ts";
+import type { Participant, Simulation, SimulationContext } from "../../sim/market/simulated-feature.ts";
+import { webhookRequestWatchers } from "../../sim/modules/receiver-pool.ts";
+import { operatorToken } from "../waiting-room/storefront.ts";
+import { checkOut, erase, pennant } from "./customers.ts";
+import { findDeliveryViolation } from "./model-deliveries.ts";
+import type { SentRequest, WebhookOptions } from "./model-record.ts";
+import { Operator } from "./operator.ts";
+import { Receiver } from "./receiver.ts";
+import { readFeed } from "./requests.ts";
+import { hasWebhooks } from "./seeds.ts";
+import { situations, type WebhookSituation } from "./situations.ts";
+
+/** Claims expire sooner than in production, so that front-ends take over from each other within a run. */
+const webhookClaimTicks = 6;
+const senderPauseMs = 9_000;
+const senderFaultChance = 0.003;
+const firstReceiverPort = 9_000;
+const customerPauseMsMax = 1_500;
+const erasureChance = 0.7;
+
+const filters: readonly WebhookOptions[] = [
+  { types: ["order.placed"] },
+  // Only unwanted changes link this hold to its order.
+  { types: ["hold.made", "order.cancelled", "order.changed"] },
+  { excludeTypes: ["hold.ended", "item.changed"] },
+  { types: ["hold.made", "hold.ended", "order.placed"], excludeTypes: ["customer.erased"] },
+];
+
+export const simulation: Simulation = {
+  // `join` declares the situations, because other ranges of seeds cannot reach them.
+  situations: [],
+  items: (seed) => (hasWebhooks(seed) ? [pennant] : []),
+  rules: (seed) => (hasWebhooks(seed) ? { webhookClaimTicks } : {}),
+  frontendSettings: (seed) =>
+    hasWebhooks(seed) ? { localToken: operatorToken, allowsPrivateWebhooks: true } : {},
+  join: (context) =>
+    hasWebhooks(context.seed)
+      ? new WebhookParticipant({ ...context, reached: context.cluster.coverage.declare(situations) })
+      : {},
+};
+
+class WebhookParticipant implements Participant {
+  readonly ownItems = [pennant.name];
+  readonly slowsShoppers = 3;
+  readonly #context: SimulationContext<WebhookSituation>;
+  readonly #operators: readonly Operator[];
+  readonly #erasedMs = new Map<string, number>();
+  #customerCount = 0;
+
+  constructor(context: SimulationContext<WebhookSituation>) {
+    const { schedule } = context.clients;
+    this.#context = context;
+    this.#operators = [
+      schedule.chance(0.5) ? {} : schedule.pick(filters),
+      { concurrency: schedule.pick([4, 64]) },
+      { concurrency: schedule.pick([1, 2, 16]), ...schedule.pick(filters) },
+    ].map((options, i) => new Operator(context, new Receiver(context, firstReceiverPort + i), options));
+    webhookRequestWatchers.set(schedule, (sender, url, body) => this.#onRequest(sender, url, body));
+  }
+
+  start(): void {
+    const customers = [this.#runCustomers(), this.#runCustomers()];
+    for (const operator of this.#operators)
+      void Promise.all([...customers, operator.receiver.run(), operator.run()]).then(() => operator.drain());
+  }
+
+  unfinished(): string | undefined {
+    const operator = this.#operators.find(({ unfinished }) => unfinished !== undefined);
+    return operator && `${operator.name}: ${operator.unfinished}`;
+  }
+
+  async readEverything(): Promise<void> {
+    // Holds may still expire, so the feed is read after the last request that is judged.
+    const webhooks = this.#operators.map(({ name, record }) => ({ name, record }));
+    const feed = await readFeed(this.#context.clients);
+    for (const { name, record } of webhooks) {
+      const violation = findDeliveryViolation(record, feed, this.#erasedMs);
+      assert(violation === undefined, () => `${name}: ${violation}`);
+    }
+  }
+
+  async #runCustomers(): Promise<void> {
+    const { clients, reached } = this.#context;
+    const { schedule, http } = clients;
+    while (!clients.isStopped) {
+      const customer = `erasable-${++this.#customerCount}`;
+      await checkOut(clients, customer);
+      await http.wait(schedule.random() * customerPauseMsMax);
+      if (!schedule.chance(erasureChance)) continue;
+      await erase(clients, customer);
+      this.#erasedMs.set(customer, schedule.now);
+      reached("a customer was erased beside webhooks");
+    }
+  }
+
+  #onRequest(machine: Machine, url: string, body: string): () => void {
+    const { nemesis, reached } = this.#context;
+    const { schedule, name, generation } = machine;
+    const { requests } = present(
+      this.#operators.find(({ receiver }) => url.startsWith(receiver.origin)),
+      `a receiver at ${url}`,
+    );
+    if (requests.at(-1)?.sender.startsWith(name) === false) reached("another front-end took over a webhook");
+    const request: SentRequest = {
+      sender: `${name}/${generation}`,
+      body,
+      change: JSON.parse(body).data,
+      sentMs: schedule.now,
+      endedMs: Number.POSITIVE_INFINITY,
+    };
+    requests.push(request);
+    schedule.trace(() => `${name} sends ${request.change.id} to ${url}`);
+    if (schedule.chance(senderFaultChance))
+      nemesis.later(0, () =>
+        schedule.chance(0.5) ? nemesis.kill(machine) : nemesis.pause(machine, senderPauseMs),
+      );
+    return () => {
+      request.endedMs = schedule.now;
+    };
+  }
+}

@@ -1,0 +1,36 @@
+/**
+ * Wraps the production `ReceiverPool`, so that a run can see when a front-end sends a webhook's request, and when it
+ * stops waiting for the answer. A receiver can see neither.
+ */
+import type { AttemptResult, ReceiverOptions } from "../../../src/api/routes/webhooks/receiver.ts";
+import { ReceiverPool as ProductionPool } from "../../../src/api/routes/webhooks/receiver-pool.ts";
+import type { Machine } from "../machines/machine.ts";
+import type { Schedule } from "../machines/schedule.ts";
+import { currentMachine } from "./clock.ts";
+
+/** Called for each request. The function that it returns is called when the request has ended. */
+type RequestWatcher = (sender: Machine, url: string, body: string) => () => void;
+
+export const webhookRequestWatchers: WeakMap<Schedule, RequestWatcher> = new WeakMap();
+
+export class ReceiverPool {
+  readonly #url: string;
+  readonly #pool: ProductionPool;
+
+  constructor(url: string, options: ReceiverOptions) {
+    this.#url = url;
+    this.#pool = new ProductionPool(url, options);
+  }
+
+  async post(body: string, headers: Readonly<Record<string, string>>): Promise<AttemptResult> {
+    const sender = currentMachine();
+    const onEnd = webhookRequestWatchers.get(sender.schedule)?.(sender, this.#url, body);
+    const result = await this.#pool.post(body, headers);
+    onEnd?.();
+    return result;
+  }
+
+  close(): void {
+    this.#pool.close();
+  }
+}
