@@ -656,7 +656,7 @@ export interface components {
             readonly id: number;
             readonly url: string;
             /**
-             * @description `failing`: a change has failed, and is retried. `failed`: nothing is sent until `resume`. Both come with `error` and `failingSince`.
+             * @description `failing`: a change has failed, and is retried. `failed`: nothing is sent until `resume`, `retry` or `skip`. Both come with `error` and `failingSince`.
              * @enum {string}
              */
             readonly status: "active" | "failing" | "failed";
@@ -675,9 +675,9 @@ export interface components {
             readonly failingSince?: string;
             /** @description The changes whose last attempt has failed, oldest first. */
             readonly failing?: readonly components["schemas"]["FailingChange"][];
-            /** @description With `failing`: these changes, and the others that later ones have passed. At 1,000, the webhook waits. */
+            /** @description With `failing`: these changes, those behind them, and others that later changes have passed. At 1,000, the webhook waits. */
             readonly pending?: number;
-            /** @description In the list: the age of the oldest change that has not been delivered. With `concurrency`, those in `pending` do not count. */
+            /** @description In the list: the age of the oldest change that has not been delivered. With `concurrency`, failing changes and those behind them do not count. */
             readonly behindSeconds?: number;
             /**
              * Format: date-time
@@ -1544,9 +1544,9 @@ export interface components {
             /** @description By default the returned units' price, with their share of discounts and tax, less their share of earlier refunds. */
             readonly refundMinor?: number;
             readonly lines: readonly components["schemas"]["LineToBuy"][];
-            /** @description Your own label, by which orders can be listed. */
+            /** @description The id of the payment for the difference. Default: the old order's reference. */
             readonly reference?: string;
-            /** @description Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers). */
+            /** @description Default: the old order's customer. */
             readonly customer?: string;
             /** @description The shop's key-value strings, at most 2048 bytes with their keys. */
             readonly metadata?: {

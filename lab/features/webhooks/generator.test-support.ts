@@ -22,7 +22,7 @@ const progress = fc
   .tuple(fc.integer({ min: 1, max: 40 }).map(position), changeId, fc.array(changeId, { maxLength: 1 }))
   .map(([at, id, settled]) => ({
     next: { position: at, index: 1 },
-    pending: [{ place: { position: at, index: 0 }, id, error: "status 500" }],
+    pending: [{ place: { position: at, index: 0 }, id, error: "status 500", isHeldUp: false }],
     settled,
     intervention: position(0),
   }));

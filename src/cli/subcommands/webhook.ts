@@ -66,8 +66,7 @@ function formatProgress(webhook: Webhook): string {
     .map(({ change, error, since }) => `${change} fails since ${since}: ${error}`);
   if (failing.length > lines.length)
     lines.push(`${failing.length - lines.length} more fail; --json lists all`);
-  if (pending > failing.length)
-    lines.push(`changes that wait behind them, or are in flight: ${pending - failing.length}`);
+  if (pending > failing.length) lines.push(`further pending changes: ${pending - failing.length}`);
   if (failing.length > 0) lines.push(`run \`webhook retry ${id} CHANGE\` or \`webhook skip ${id} CHANGE\``);
   return `${[`webhook ${id} gets ${describeEvents(webhook)}${lag}`, ...lines].join("\n  ")}\n`;
 }

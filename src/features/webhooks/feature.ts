@@ -214,6 +214,8 @@ const webhooksQuery = query({
   code: 10,
   fields: {},
   row: webhookRow,
+  // A webhook whose pending changes all fail takes up to 150 kB. One that was cut off would count as removed.
+  bytesMax: 3 * 1024 * 1024,
   run: (market) => rowsOf(market, webhooksTable).all(),
 });
 

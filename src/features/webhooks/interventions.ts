@@ -1,7 +1,7 @@
 /** What the operator can do about changes that a webhook's receiver refuses. */
 import type { Position } from "../../lib/units.ts";
 import type { Market } from "../../market/state/market.ts";
-import { progressOf, withProgress } from "./progress.ts";
+import { type PendingChange, progressOf, withProgress } from "./progress.ts";
 import { stoppedByRestoreError, type WebhookRow, webhookRules } from "./tables.ts";
 
 /** Clears the receiver's failure, but not a restore's pause: the original market may still be delivering. */
@@ -10,18 +10,30 @@ function withoutReceiverFailure(row: WebhookRow): WebhookRow {
   return failure?.error === stoppedByRestoreError ? row : cleared;
 }
 
-/** Retries or skips the failing change `id`, or without one all failing changes. `now` is the command's position. */
-export function intervene(row: WebhookRow, action: "retry" | "skip", now: Position, id?: string): WebhookRow {
+/** Replaces each failing change with what `edit` returns. `now` is the command's position. */
+function editFailing(
+  row: WebhookRow,
+  now: Position,
+  edit: (change: PendingChange) => readonly PendingChange[],
+): WebhookRow {
   const progress = progressOf(row);
-  const pending = progress.pending.flatMap((change) => {
-    if (change.failure === undefined || (id ?? change.id) !== change.id) return change;
-    return action === "skip" ? [] : { ...change, retry: now };
-  });
+  const pending = progress.pending.flatMap((change) =>
+    change.failure === undefined ? change : edit(change),
+  );
   return withProgress(withoutReceiverFailure(row), { ...progress, pending, intervention: now });
 }
 
-/** Gives a webhook that is resumed or moved a fresh start. */
+/** Retries or skips the failing change `id`. */
+export const intervene = (row: WebhookRow, action: "retry" | "skip", now: Position, id: string): WebhookRow =>
+  editFailing(row, now, (change) => {
+    if (change.id !== id) return [change];
+    return action === "skip" ? [] : [{ ...change, retry: now }];
+  });
+
+/** Gives a webhook that is resumed or moved a fresh start, without the errors and the backoff of its changes. */
 export const retryAll = (row: WebhookRow, market: Market): WebhookRow =>
   webhookRules.of(market).recordsWebhookInterventions
-    ? intervene(row, "retry", market.position)
+    ? editFailing(row, market.position, ({ failure: _, ...change }) => [
+        { ...change, retry: market.position },
+      ])
     : withoutReceiverFailure(row);

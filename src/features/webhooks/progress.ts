@@ -2,7 +2,7 @@
  * How far a webhook's receiver has got. A change is *settled* once the receiver has accepted it, does not want it, or
  * the operator has skipped it. Progress only grows: no report, however late, makes a settled change pending again.
  */
-import { type CodecValue, list, optional, record, varint } from "../../lib/codec.ts";
+import { type CodecValue, flag, list, optional, record, varint } from "../../lib/codec.ts";
 import { type Position, position } from "../../lib/units.ts";
 import { text } from "../../market/values/field-codecs.ts";
 
@@ -23,6 +23,8 @@ const pendingChange = record("a pending change", {
   id: changeId,
   /** Why the last attempt failed, and when the first one did. Absent if the change waits, or is in flight. */
   failure: optional(1, record("a change's failure", { error: text("an error"), at: varint() })),
+  /** Whether it waits behind a failing change. */
+  isHeldUp: flag(4),
   /** The position of the last command that asked for an immediate retry. */
   retry: optional(2, varint<Position>()),
 });
@@ -41,16 +43,21 @@ export type WebhookProgress = CodecValue<typeof webhookProgress>;
 /** What a front-end knows beyond the progress that it has last read. So a change that stays pending is logged once. */
 export const progressReport = record("a report of progress", {
   next: place,
-  /** The unsettled changes before `next` that this progress does not list, or lists with another error. */
+  /** The unsettled changes before `next` that the last read progress does not list, or lists differently. */
   pending: list(
-    record("a reported change", { place, id: changeId, error: optional(1, text("an error")) }),
+    record("a reported change", {
+      place,
+      id: changeId,
+      error: optional(1, text("an error")),
+      isHeldUp: flag(2),
+    }),
     0,
     pendingChangesMax,
     "a number of pending changes",
   ),
-  /** The ids of its pending changes that are settled now. */
+  /** The ids that the last read progress lists as pending, and that are settled now. */
   settled: list(changeId, 0, pendingChangesMax, "a number of settled changes"),
-  /** Its `intervention`. */
+  /** The `intervention` of the last read progress. */
   intervention: varint<Position>(),
 });
 export type ProgressReport = CodecValue<typeof progressReport>;
@@ -92,10 +99,15 @@ export function mergeProgress(
     comparePlaces(stored.next, report.next) < 0 &&
     report.next.position <= now.position &&
     kept.length + added.length <= pendingChangesMax;
-  const errors = new Map(report.pending.map(({ id, error }) => [id, error]));
+  const reported = new Map(report.pending.map((change) => [change.id, change]));
   const pending = [...kept, ...(advances ? added : [])].map((change) => {
-    const error = errors.get(change.id);
-    return error === undefined ? change : { ...change, failure: { error, at: change.failure?.at ?? now.at } };
+    const isLate = report.intervention < (change.retry ?? 0);
+    const { error, isHeldUp = change.isHeldUp } = (isLate ? undefined : reported.get(change.id)) ?? {};
+    return {
+      ...change,
+      isHeldUp,
+      ...(error !== undefined && { failure: { error, at: change.failure?.at ?? now.at } }),
+    };
   });
   return { ...stored, next: advances ? report.next : stored.next, pending };
 }

@@ -11,6 +11,8 @@ import type { Market } from "../state/market.ts";
 
 interface QueryBehaviour<Query, Row> {
   readonly row: Codec<Row>;
+  /** The size at which a reply is cut off, if the usual page is too small for all rows. */
+  readonly bytesMax?: number;
   /** Runs the query. The returned rows must fit into one reply. */
   run(market: Market, query: Query): readonly Row[];
 }
@@ -28,6 +30,6 @@ export function query<const Kind extends string, F extends AnyFields, Row>(
     Row
   >,
 ): QueryKind<QueryOf<Kind, F>, Row> {
-  const { kind, code, fields, row, run } = description;
-  return { ...(member("kind", kind, code, fields) as Member<never>), row, run };
+  const { kind, code, fields, ...behaviour } = description;
+  return { ...(member("kind", kind, code, fields) as Member<never>), ...behaviour };
 }

@@ -105,11 +105,11 @@ export function runQuery(
         .answers([query.key])
         .then(([answer]) => (answer === undefined ? emptyPage : encodeRow(answer.position, varint().write)));
     default: {
-      const { run, row } = present(
+      const { run, row, bytesMax } = present(
         schema.queries.find(({ name }) => name === query.kind),
         "a feature's query",
       );
-      return encodeRows(run(market, query), row.write);
+      return encodeRows(run(market, query), row.write, bytesMax);
     }
   }
 }

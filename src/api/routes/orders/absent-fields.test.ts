@@ -16,7 +16,7 @@ test("a request that spells out what it lacks is a repeat of the request that om
     ["POST /holds", mug, texts],
     [`POST /holds/${hold.id}/confirm`, {}, ["metadata", "adjustments"]],
     ["POST /orders/0/fulfillments", {}, ["tracking", "note"]],
-    ["POST /orders/0/exchange", { lines: [mug], return: [{ line: 0, quantity: 1 }] }, texts],
+    ["POST /orders/0/exchange", { lines: [mug], return: [{ line: 0, quantity: 1 }] }, ["ticket"]],
     ["POST /orders/1/cancel", {}, ["note"]],
     [
       "POST /stocks",
@@ -54,6 +54,11 @@ test("null drops no safeguard, filter or amount, and still removes what it remov
     ["POST /holds/release", { name: "Mug" }, ["customer", "ids"]],
     ["POST /orders/0/fulfillments", {}, ["lines"]],
     ["PATCH /stocks/Mug", { onHand: 1 }, ["expected", "sku"]],
+    [
+      "POST /orders/0/exchange",
+      { lines: [mug], return: [{ line: 0, quantity: 1 }] },
+      ["customer", "reference", "metadata"],
+    ],
     ["PATCH /orders/0", {}, ["metadata"]],
   ] as const)
     for (const name of names) {

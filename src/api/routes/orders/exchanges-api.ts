@@ -5,7 +5,7 @@ import { featureApi } from "../../http/feature-api.ts";
 import { allowOperators } from "../../http/request/caller.ts";
 import { rejectRequest } from "../../http/request/http-context.ts";
 import { route, submit } from "../../http/route.ts";
-import { flag, integerIn } from "../../http/schemas/fields.ts";
+import { flag, integerIn, text } from "../../http/schemas/fields.ts";
 import {
   annotate,
   convert,
@@ -21,15 +21,9 @@ import {
 import { data, integer } from "../../http/schemas/replies.ts";
 import { invalidTicketError, withAdmission } from "../waiting-room/ticket.ts";
 import { orderCounter } from "./api.ts";
+import { metadataField } from "./detail-fields.ts";
 import { orderChangeFields, preconditionOf } from "./if-revision.ts";
-import {
-  amountFields,
-  lineList,
-  linesSchema,
-  orderTextFields,
-  purchaseFields,
-  readOrder,
-} from "./order-body.ts";
+import { amountFields, lineList, linesSchema, purchaseFields, readOrder } from "./order-body.ts";
 import { readReturn, returnedLines, returnFields, writeOffWithLocationSchema } from "./return-fields.ts";
 import { orderPathParameter, placedOrderReply, secret } from "./schemas.ts";
 
@@ -37,7 +31,12 @@ const exchangeFields = {
   return: returnedLines,
   ...returnFields,
   lines: publishAs(lineList, { extends: linesSchema("buy") }),
-  ...orderTextFields,
+  // An absent text is inherited, so `null` could not mean "none".
+  reference: optional(
+    describe("The id of the payment for the difference. Default: the old order's reference.", text),
+  ),
+  customer: optional(describe("Default: the old order's customer.", text)),
+  metadata: optional(metadataField),
   ...purchaseFields,
   ...amountFields,
   differenceMinor: optional(

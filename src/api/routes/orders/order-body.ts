@@ -38,7 +38,7 @@ const itemFields = {
   minPriceMinor: optional(price),
 };
 const lineFields = { ...itemFields, id: optional(itemIdentifierFields.id) };
-export const orderTextFields = {
+const orderTextFields = {
   reference: optionalOrNull(describe("Your own label, by which orders can be listed.", text)),
   customer: optionalOrNull(
     describe(

@@ -4,7 +4,7 @@ import { type TestContext, test } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { type Command, encodeCommand } from "../../../app/schema.ts";
 import { seededRandom } from "../../../lib/random.ts";
-import { itemId, position, sessionId } from "../../../lib/units.ts";
+import { itemId, orderNumber, position, sessionId } from "../../../lib/units.ts";
 import { createRenderer } from "../../../market/changes/renderer.ts";
 import { FakeMarket } from "../../../processes/frontend/testing/fake-replica.test-support.ts";
 import { stocks } from "../../../processes/frontend/testing/fake-world.test-support.ts";
@@ -64,6 +64,8 @@ function start(t: TestContext, answer: (order: number) => AttemptResult) {
     pending: () => row().progress?.pending ?? [],
     resolve: (action: "retry" | "skip", change = "") =>
       submit({ kind: "resolve-delivery", id: id(), webhook: row().id, change, action }),
+    cancel: (number: number) => submit({ kind: "cancel", id: id(), order: orderNumber(number) }),
+    move: () => submit({ kind: "move-webhook", id: id(), webhook: row().id, url: "http://moved/" }),
     restart() {
       delivery.stop();
       delivery = begin();
@@ -142,4 +144,50 @@ test("a late report undoes neither a skip nor a retry", async (t) => {
   submit(late);
   await pass(1_000);
   assert.deepEqual([seen.accepted, pending()], [[1], []]);
+});
+
+test("a change behind a refused one is pending, even if no later change has passed it", async (t) => {
+  const { order, cancel, pass, pending } = start(t, () => refused);
+  order(1);
+  cancel(0);
+  await pass(1);
+  assert.deepEqual(
+    pending().map(({ id, failure, isHeldUp }) => [id, failure?.error ?? isHeldUp]),
+    [
+      ["4-order-placed-0", "status 500"],
+      ["5-order-cancelled-0", true],
+    ],
+  );
+});
+
+test("a steady stream of refused orders starves neither a good order nor the retry of an old one", async (t) => {
+  let isMended = false;
+  const { order, pass, seen } = start(t, (number) =>
+    (number === 0 && isMended) || number === 12 ? accepted : refused,
+  );
+  for (let i = 0; i < 60; i++) {
+    order(1);
+    await pass(10);
+    isMended = i >= 30;
+  }
+  assert.deepEqual(seen.accepted, [12]);
+  // Every second probe takes the retry that has been due longest, so 60 failing changes take turns for about an hour.
+  await pass(3_600);
+  assert.deepEqual(seen.accepted, [12, 0]);
+});
+
+test("a move forgets the old receiver's errors and backoff, also if a report comes late", async (t) => {
+  const { order, pass, seen, pending, move, restart, submit, report } = start(t, () => refused);
+  order(1);
+  await pass(600);
+  move();
+  submit(report());
+  assert.deepEqual(
+    pending().map(({ failure }) => failure),
+    [undefined],
+  );
+  restart();
+  seen.requests = 0;
+  await pass(1);
+  assert.equal(seen.requests, 2);
 });

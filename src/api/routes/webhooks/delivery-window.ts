@@ -131,17 +131,34 @@ export class DeliveryWindow {
 
   report(): ProgressReport {
     const { next: storedNext, pending: listed, intervention } = this.#stored;
-    // Changes that were only read ahead are not reported.
-    const next =
-      this.changes.find(({ place }) => comparePlaces(this.#lastTried, place) < 0)?.place ?? this.#cursor;
-    const isNews = ({ id, place, failure }: QueuedChange): boolean =>
-      comparePlaces(storedNext, place) <= 0 || failure?.error !== this.#storedById.get(id)?.failure?.error;
-    const pending = this.changes
-      .filter((change) => comparePlaces(change.place, next) < 0 && isNews(change))
-      .map(({ place, id, failure }) => ({ place, id, ...(failure && { error: failure.error }) }));
+    const heldUp = this.#heldUpChanges();
+    // Changes that were only read ahead, and wait for their turn, are not reported.
+    const readAhead = this.changes.find(
+      (one) => comparePlaces(this.#lastTried, one.place) < 0 && !heldUp.has(one),
+    );
+    const next = readAhead?.place ?? this.#cursor;
+    const pending = this.changes.flatMap((change) => {
+      const [{ place, id, failure }, isHeldUp] = [change, heldUp.has(change)];
+      const stored = this.#storedById.get(id);
+      const isNews =
+        comparePlaces(storedNext, place) <= 0 ||
+        failure?.error !== stored?.failure?.error ||
+        isHeldUp !== stored?.isHeldUp;
+      return isNews && comparePlaces(place, next) < 0
+        ? { place, id, isHeldUp, ...(failure && { error: failure.error }) }
+        : [];
+    });
     const open = new Set(this.changes.map(({ id }) => id));
     const settled = listed.filter(({ id, place }) => comparePlaces(place, this.#cursor) < 0 && !open.has(id));
     return { next, pending, settled: settled.map(({ id }) => id), intervention };
+  }
+
+  /** The changes that wait behind a failing one, while other sequences pass. */
+  #heldUpChanges(): ReadonlySet<QueuedChange> {
+    if (this.#options.concurrency === undefined) return new Set();
+    const heldUp = new Set(this.changes.flatMap(({ failure, successors }) => (failure ? successors : [])));
+    for (const { successors } of heldUp) for (const successor of successors) heldUp.add(successor);
+    return heldUp;
   }
 
   #isSettledInMarket(id: string, place: Place): boolean {

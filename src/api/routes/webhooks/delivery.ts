@@ -135,7 +135,7 @@ export class Delivery {
       change.failure &&= { ...change.failure, at: this.#owner.wallClock() };
     }
     this.#failure = undefined;
-    this.#throttle.reset();
+    this.#throttle.reset(changes.length > 0);
     this.#startAttempts();
   }
 
@@ -177,7 +177,7 @@ export class Delivery {
     if (this.#stopped) return;
     if (!this.#window.isFull) this.#onRoom?.();
     const nowMs = this.#owner.now();
-    const atMs = Math.min(this.#startDue("retry", nowMs), this.#startDue("first", nowMs));
+    const atMs = Math.min(...this.#throttle.turns.map((kind) => this.#startDue(kind, nowMs)));
     if (atMs >= (this.#nextAttempt?.atMs ?? Number.POSITIVE_INFINITY)) return;
     clearTimeout(this.#nextAttempt?.timer);
     const timer = setTimeout(
@@ -190,7 +190,7 @@ export class Delivery {
     this.#nextAttempt = { atMs, timer };
   }
 
-  /** Starts the attempts of one kind that are due. Returns when the next one will be. */
+  /** Starts the attempts of one kind that are due. Returns the monotonic time at which the next is due, or Infinity. */
   #startDue(kind: AttemptKind, nowMs: number): number {
     const throttle = this.#throttle;
     if (throttle.earliestMs(kind) > nowMs) return throttle.earliestMs(kind);
@@ -198,9 +198,9 @@ export class Delivery {
       ({ blockers, attempt, failure }) =>
         blockers === 0 && !attempt && kind === (failure ? "retry" : "first"),
     );
-    const due = ready.filter(({ dueMs }) => dueMs <= nowMs);
-    // A probe takes the newest change or failure, so that a run of bad orders does not look like an outage for long.
-    if (throttle.isProbing(kind)) due.reverse().sort((a, b) => (b.failure?.at ?? 0) - (a.failure?.at ?? 0));
+    const due = ready.filter(({ dueMs }) => dueMs <= nowMs).sort((a, b) => a.dueMs - b.dueMs);
+    if (throttle.prefersNewest(kind))
+      due.reverse().sort((a, b) => (b.failure?.at ?? 0) - (a.failure?.at ?? 0));
     for (const change of due) {
       if (throttle.earliestMs(kind) > nowMs) break;
       throttle.begin(kind);

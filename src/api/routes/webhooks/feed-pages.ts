@@ -82,7 +82,7 @@ export async function countDropped(
 
 /**
  * Returns the age of the oldest change that a webhook lacks, in seconds, or undefined if no replica answers.
- * While other changes pass a failing one, the pending changes do not count. `now` has the market's position.
+ * With concurrency, failing changes and those behind them do not count. `now` has the market's position.
  */
 export async function secondsBehind(
   source: FeedSource,
@@ -90,8 +90,10 @@ export async function secondsBehind(
   now: { readonly position: Position; readonly at: number },
 ): Promise<number | undefined> {
   const [{ next, pending }, { options = {} }] = [progressOf(webhook), webhook];
-  const isPassing = options.concurrency !== undefined && pending.some(({ failure }) => failure);
-  const first = isPassing ? next : (pending[0]?.place ?? next);
+  const oldest = pending.find(
+    ({ failure, isHeldUp }) => options.concurrency === undefined || !(failure || isHeldUp),
+  );
+  const first = oldest?.place ?? next;
   let last: RenderedChange | undefined;
   const isComplete = await scanFeed(
     source,

@@ -11,6 +11,8 @@ export const webhookLimits = {
   idleMs: 500,
   /** How many changes are read in one page. */
   page: 100,
+  /** A longer change is not kept in memory while it waits, but is read again. */
+  keptCharacters: 8_192,
   /** A removal stops counting its undelivered changes here, so that it is answered soon. */
   countedChanges: 10_000,
   /**

@@ -10,6 +10,7 @@ import type { Renderer } from "../../../market/changes/renderer.ts";
 import { type ChangePage, type RenderedChange, renderChanges } from "../../http/pages/render-change-page.ts";
 import { changeFeedLimits } from "../../http/request/limits.ts";
 import { eventType } from "./event-types.ts";
+import { webhookLimits } from "./limits.ts";
 
 export interface WebhookMessage {
   /** The change's id, the same in all attempts. */
@@ -48,9 +49,11 @@ function toMessage({ id, kind, row, json }: RenderedChange): WebhookMessage {
   return { id, body: `{"type":"${eventType(kind)}","timestamp":"${timestamp}","data":${json}}` };
 }
 
-/** Returns a change's message, unless an erasure could change it. */
+/** Returns a change's message, unless an erasure could change it, or it is too large to keep. */
 export const lastingMessage = (change: RenderedChange): WebhookMessage | undefined =>
-  hasPersonalData(change) ? undefined : toMessage(change);
+  hasPersonalData(change) || change.json.length > webhookLimits.keptCharacters
+    ? undefined
+    : toMessage(change);
 
 /** Reads changes again just before they are sent. It reads one page at a time, which concurrent attempts share. */
 export class FreshMessages {

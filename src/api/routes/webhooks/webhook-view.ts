@@ -24,11 +24,15 @@ export function renderWebhook(
   const failing = pending.flatMap(({ id: change, failure: own }) =>
     own === undefined ? [] : { change, error: own.error, since: isoTime(own.at) },
   );
-  const failure = row.failure ?? pending.find((change) => change.failure)?.failure;
+  const failures = [row, ...pending].flatMap((one) => one.failure ?? []);
+  const [failure] = failures;
   const status = failure === undefined ? "active" : row.failure?.isFinal ? "failed" : "failing";
   return JSON.stringify({
     ...{ id, url, secret, status, ...options },
-    ...(failure && { error: failure.error, failingSince: isoTime(failure.at) }),
+    ...(failure && {
+      error: failure.error,
+      failingSince: isoTime(Math.min(...failures.map((one) => one.at))),
+    }),
     ...(failing.length > 0 && { failing, pending: pending.length }),
     ...{
       delivered,
@@ -55,7 +59,7 @@ export const webhookFields = {
   id: integer,
   url: string,
   status: describe(
-    "`failing`: a change has failed, and is retried. `failed`: nothing is sent until `resume`. Both come with `error` and `failingSince`.",
+    "`failing`: a change has failed, and is retried. `failed`: nothing is sent until `resume`, `retry` or `skip`. Both come with `error` and `failingSince`.",
     stringEnum("active", "failing", "failed"),
   ),
   delivered: describe(
@@ -77,12 +81,12 @@ export const failureFields = {
   failingSince: timestamp,
   failing: describe("The changes whose last attempt has failed, oldest first.", array(failingChange)),
   pending: describe(
-    "With `failing`: these changes, and the others that later ones have passed. At 1,000, the webhook waits.",
+    "With `failing`: these changes, those behind them, and others that later changes have passed. At 1,000, the webhook waits.",
     integer,
   ),
 };
 const behindSeconds = describe(
-  "In the list: the age of the oldest change that has not been delivered. With `concurrency`, those in `pending` do not count.",
+  "In the list: the age of the oldest change that has not been delivered. With `concurrency`, failing changes and those behind them do not count.",
   integer,
 );
 export const overlapEndsAt = describe(
