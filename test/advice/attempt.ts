@@ -141,6 +141,12 @@ export class Attempt {
     if (route.includes("/webhooks/")) await create("POST /webhooks", { url: `${this.world.url}/hook` });
     if (/webhooks.*(retry|skip)/.test(route)) await this.#awaitFailingChange();
     this.body = this.validBody();
+    if (route.includes("/purchase/")) await this.readPurchase();
+  }
+
+  /** Puts the purchase's current version into the request. */
+  async readPurchase(): Promise<void> {
+    Object.assign(this.body, { version: (await this.ok("GET /orders/:number/purchase")).version });
   }
 
   /** The webhook's URL is no route of the market, so every delivery gets 404. */
@@ -168,6 +174,8 @@ function validBodies(attempt: Attempt): readonly (readonly [routes: RegExp, body
     [/exchange/, { ...units, return: firstLine(1) }],
     [/refunds$/, { refundMinor: 1 }],
     [/correct/, { refundId: 1, refundMinor: 5 }],
+    [/payment$/, { paid: "provider", reference: name }],
+    [/outcome$/, { outcome: "failed", amountMinor: 1 }],
     [/reverse/, { refundId: 1 }],
     [/fulfillments.cancel/, { id: 1 }],
     [/tracking/, { id: 1, tracking: "DHL 1" }],

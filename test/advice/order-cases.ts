@@ -15,6 +15,8 @@ async function changeOnce(a: Attempt, i: number): Promise<void> {
   await a.ok(a.route, a.body);
   const next = (fields: object): unknown => Object.assign(a.body, fields);
   if (a.route.startsWith("PATCH")) next({ metadata: { gift: `${i}` } });
+  if (a.route.endsWith("payment")) next({ reference: `pi_${i}` });
+  if (a.route.endsWith("settle")) await a.readPurchase();
   if (a.route.endsWith("tracking")) next({ tracking: `UPS ${i}` });
   if (a.route.endsWith("correct")) next({ refundId: i + 1, refundMinor: 10 + i });
   if (a.route.endsWith("reverse")) {
@@ -61,6 +63,23 @@ export const orderCases: Cases = {
     await a.refused(/setting them to null/, { lines: undefined, metadata: { e: text } });
     await a.retry({ metadata: { a: null, e: text } });
   },
+  "purchase-changed on payment": "It needs an exchange between the front-end's read and its command.",
+  "purchase-changed": unblocked(
+    (a) => a.order("cancel"),
+    /Read it again/,
+    (a) => a.readPurchase(),
+  ),
+  "payment-not-applicable": corrected(
+    () => ({ reference: undefined }),
+    /Send the payment's id as "(\w+)"/,
+    (a, field) => ({ [field]: a.name }),
+  ),
+  "order-erased": async (a) => {
+    await a.ok("POST /customers/forget", { customer: a.name });
+    await a.refused(/settle the purchase by hand/);
+    await a.order("purchase/settle", { version: (await a.ok("GET /orders/:number/purchase")).version });
+  },
+  "too-many-changes on outcome": "It takes 1,000 different outcomes.",
   "too-many-changes": {
     isLong: true,
     async steps(a) {

@@ -20,7 +20,8 @@ export interface FeedChange
 export function checkFeed(orders: ReadonlyMap<number, Order>, changes: readonly FeedChange[]): void {
   const payments = changes.flatMap(({ id, kind, refund, reversal, returned, order }) => {
     const shown = kind === "order-cancelled" ? order : (refund ?? reversal ?? returned);
-    if (shown === undefined) return [];
+    // A refund of 0 without an id only wakes payout programs.
+    if (shown === undefined || (refund?.refundMinor === 0 && refund.refundId === undefined)) return [];
     const amountMinor = refund?.reference === undefined ? shown.refundMinor : 0;
     const payout: Payout = [shown.refundId, reversal ? 0 - amountMinor : amountMinor];
     return { id, number: shown.number, payout };

@@ -17,6 +17,7 @@ import { hasLinkedItems } from "../items/locations/simulation.ts";
 import { hasSaleDates } from "../items/simulation.ts";
 import { sellsScarceGoods } from "../waiting-room/simulation.ts";
 import { operatorToken, withOperatorToken } from "../waiting-room/storefront.ts";
+import { Bookkeeper } from "./bookkeeper.ts";
 import { drawParcelTable, drawRound } from "./draw-actions.ts";
 import { type Action, type ReplyData, shopItemNames, shopItems } from "./model-actions.ts";
 import { checkFeed, type FeedChange } from "./model-feed.ts";
@@ -51,6 +52,7 @@ const situations: Readonly<Record<string, string>> = {
 const offerExchangedSituation = "units were exchanged for an offer";
 const freedSituation = "a correction freed money";
 const paidElsewhereSituation = "a refund was paid elsewhere";
+const bookkeepingSituation = "a payment or an outcome was recorded";
 const importRepeatedSituation = "a parcel was imported again";
 
 /**
@@ -86,6 +88,7 @@ export const simulation: Simulation = {
     freedSituation,
     paidElsewhereSituation,
     importRepeatedSituation,
+    bookkeepingSituation,
   ],
   items: (seed) => (hasMailOrderShop(seed) ? items : []),
   locations: (seed) => (hasMailOrderShop(seed) ? [{ name: "annex", sells: true }] : []),
@@ -103,6 +106,7 @@ const retryMs = 300;
 const timeoutStepMs = 500;
 const repeatChance = 0.1;
 const importChance = 0.3;
+const bookkeepingChance = 0.3;
 const yearMs = 365 * 86_400_000;
 
 const isRetryableReply = ({ status, body }: Reply): boolean =>
@@ -114,10 +118,12 @@ class MailOrderParticipant implements Participant {
   readonly slowsShoppers = 3;
   readonly #context: SimulationContext<string>;
   readonly #shopModel = new ShopModel();
+  readonly #bookkeeper: Bookkeeper;
   #isRunning = true;
 
   constructor(scene: SimulationContext<string>) {
     this.#context = scene;
+    this.#bookkeeper = new Bookkeeper(scene.clients, (request, key) => this.#sendUntilAnswered(request, key));
   }
 
   start(): void {
@@ -134,6 +140,7 @@ class MailOrderParticipant implements Participant {
     const report = `/reports/sales?from=${day(-yearMs)}&to=${day(yearMs)}`;
     await Promise.all([
       this.#checkStockLevels(),
+      this.#bookkeeper.checkEverything(),
       ...["unfulfilled", "partial", "fulfilled"].map(async (state) =>
         shop.checkOrderList(state, await this.#readOrders(`/orders?fulfillment=${state}&limit=1000`)),
       ),
@@ -163,9 +170,17 @@ class MailOrderParticipant implements Participant {
       }
       if (schedule.chance(importChance)) await this.#importParcels();
       await this.#checkStockLevels();
-      await http.wait(schedule.random() * roundPauseMsMax);
+      await Promise.all([this.#keepBooks(), http.wait(schedule.random() * roundPauseMsMax)]);
     }
     this.#isRunning = false;
+  }
+
+  async #keepBooks(): Promise<void> {
+    const { clients, reached } = this.#context;
+    const numbers = [...this.#shopModel.orders.keys()];
+    if (numbers.length === 0 || !clients.schedule.chance(bookkeepingChance)) return;
+    await this.#bookkeeper.workOn(clients.schedule.pick(numbers));
+    reached(bookkeepingSituation);
   }
 
   async #sendAction(

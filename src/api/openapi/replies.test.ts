@@ -71,6 +71,11 @@ test("every route has a successful reply that matches its OpenAPI description", 
   await call(`POST ${order}/refunds/correct`, { refundId: 2, refundMinor: 700 });
   const replacement = await call(`POST ${order}/exchange`, { return: lines, lines: [wine] });
   await call(`POST /orders/${replacement.number}/cancel`, {});
+  await call(`POST ${order}/payment`, { paid: "provider", reference: "pi_1" });
+  const seen = async () => ({ version: (await call(`GET ${order}/purchase`)).version });
+  await call(`POST ${order}/purchase/settle`, await seen());
+  await call(`POST ${order}/purchase/outcome`, { ...(await seen()), outcome: "failed", amountMinor: 1 });
+  await read("/purchases");
   await read("/to-ship", packing);
   await call("POST /to-ship/import", `order_number,tracking\n${number},UPS 2\n`);
   await call("POST /orders/batch", { orders: [wine, { name: "Rare", quantity: 1 }] });

@@ -180,7 +180,7 @@ const setPayment = command({
     const way = paid === "provider" && digest === undefined ? undefined : paid;
     const obstacle = paymentObstacle(named, way);
     if (obstacle !== undefined) return { reason: "payment-not-applicable", obstacle } as const;
-    // No later erasure could find this reference.
+    // A payment's id would link the order to its erased customer again.
     if (reference !== undefined && isErased(named)) return { reason: "order-erased" } as const;
     const tooMany = checkEventLimit(named, "payment-changed");
     if (tooMany !== undefined) return tooMany;

@@ -60,7 +60,7 @@ export function readOrderHistory({ context, http, parameter: order }: Call<Order
   );
 }
 
-/** A command may change several orders, and each shows only its own part. Both orders of an exchange show the new one. */
+/** A command may change several orders, and each shows only its own part. */
 function belongsTo(order: OrderNumber, { change, row }: RenderedChange): boolean {
   const isOthers = "order" in change && typeof change.order === "number" && change.order !== order;
   const isPrompt =

@@ -136,7 +136,7 @@ export const api = featureApi({
       status: 409,
       meaning: "The order's customer was erased, so it takes no reference.",
       message:
-        "This order's customer was erased, and a new reference could never be erased. Pay what is owed yourself, and settle the purchase by hand.",
+        "This order's customer was erased, so it stores no new reference. Pay what is owed yourself, and settle the purchase by hand.",
     },
   },
   changes: {

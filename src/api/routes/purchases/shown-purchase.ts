@@ -98,7 +98,7 @@ function needOf(figures: Figures, owedMinor: number): Need | undefined {
   return need ?? (payableMinor > 0 ? { reason: "unconfirmed", amountMinor: payableMinor } : undefined);
 }
 
-/** A shop need not record outcomes, so an unconfirmed refund counts as a need only on request. */
+/** A shop need not record outcomes, so an unconfirmed refund counts only on request, or after an outcome that needed staff. */
 export function purchaseForApi(
   purchase: PurchaseOrders,
   sharedWith: readonly number[],
@@ -106,5 +106,9 @@ export function purchaseForApi(
 ) {
   const figures = figuresOf(purchase, sharedWith);
   const need = needOf(figures, sum(purchase.states.map(owedAmount)));
-  return { ...figures, need: need?.reason !== "unconfirmed" || withUnconfirmed ? need : undefined };
+  const wasOpen = figures.payout !== undefined && figures.payout.outcome !== "settled";
+  return {
+    ...figures,
+    need: need?.reason !== "unconfirmed" || withUnconfirmed || wasOpen ? need : undefined,
+  };
 }

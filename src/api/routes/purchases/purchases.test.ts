@@ -1,0 +1,209 @@
+/** The remedies of docs/payouts.md, and what the market shows meanwhile. test/payouts.test.ts draws whole histories. */
+import assert from "node:assert/strict";
+import { describe, type TestContext, test } from "node:test";
+import { BazaarClient, type PaymentProvider } from "../../../client/index.ts";
+import { bodyWithLines, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
+
+async function openShop(t: TestContext, received: Record<string, number>) {
+  const shop = await shopFor(t);
+  for (const [name, priceMinor] of Object.entries({ Teapot: 64, Vase: 84, Cup: 18 }))
+    await shop.add(name, { priceMinor, quantity: 50 });
+  const market = new BazaarClient({ url: shop.world.url });
+  t.after(() => market.close());
+  const transfers: {
+    id: string;
+    payment: string;
+    amountMinor: number;
+    failed: boolean;
+    acknowledged: boolean;
+  }[] = [];
+  const transfer = (i: number) => transfers[i] ?? assert.fail(`transfer ${i} was not made`);
+  const provider: PaymentProvider = {
+    payments: async ({ references }) =>
+      references.map((id) => ({
+        id,
+        receivedMinor: received[id] ?? 0,
+        refunds: structuredClone(transfers.filter(({ payment }) => payment === id)),
+      })),
+    refund: async (payment, amountMinor) =>
+      transfers.push({ id: `${transfers.length}`, payment, amountMinor, failed: false, acknowledged: false }),
+    acknowledge: async (id) => Object.assign(transfer(Number(id)), { acknowledged: true }),
+  };
+  return {
+    ...shop,
+    provider,
+    transfer,
+    buy: (name: string, reference?: string, customer = "ann") =>
+      shop.ok("POST /orders", { name, quantity: 1, reference, customer }),
+    exchange: (number: number, name: string, more = {}) =>
+      shop.ok(`POST /orders/${number}/exchange`, {
+        return: [{ line: 0, quantity: 1 }],
+        ...bodyWithLines({ [name]: 1 }),
+        ...more,
+      }),
+    cancel: (number: number) => shop.ok(`POST /orders/${number}/cancel`, {}),
+    state: (number: number, paid: string, reference?: string) =>
+      shop.ok(`POST /orders/${number}/payment`, { paid, reference }),
+    async settle(number: number): Promise<void> {
+      const { version } = await shop.ok(`GET /orders/${number}/purchase`);
+      assert.equal((await market.settleByHand(number, { version })).kind, "changed");
+    },
+    /** Runs the program, and checks its outcome and the amounts of all transfers so far. */
+    async pays(
+      number: number,
+      expected: string,
+      amounts: readonly number[],
+      through = provider,
+    ): Promise<void> {
+      const {
+        outcome,
+        reason = outcome,
+        amountMinor,
+      } = await market.payOut(number, through, { record: true });
+      assert.deepEqual(
+        [`${reason} ${amountMinor}`, transfers.map((one) => one.amountMinor)],
+        [expected, amounts],
+      );
+    },
+    async lists(expected: readonly string[], filter = {}): Promise<void> {
+      const found: string[] = [];
+      for (let before: string | undefined = "999"; before !== undefined; ) {
+        const { purchases, next } = await market.purchasesInNeed({ ...filter, before, limit: 1 });
+        found.push(...purchases.map(({ orders, need }) => `${orders}: ${need?.reason} ${need?.amountMinor}`));
+        before = next;
+      }
+      assert.deepEqual(found, expected);
+    },
+  };
+}
+
+describe("purchases", { concurrency: true }, () => {
+  test("a shared payment stays shared after an erasure, and a correction wakes the other purchases", async (t) => {
+    const { ok, refused, buy, cancel, state, pays, lists } = await openShop(t, { p: 64 });
+    await buy("Teapot", "p");
+    await buy("Teapot", "p", "copy");
+    await cancel(1);
+    await ok("POST /orders/0/refunds", { refundMinor: 1 });
+    await lists(["1: shared 64", "0: shared 1"]);
+    await ok("POST /customers/forget", { customer: "copy" });
+    await pays(0, "shared 0", []);
+    await refused("order-erased", "POST /orders/1/payment", { paid: "provider", reference: "q" });
+    await state(1, "unpaid");
+    await lists(["0: unconfirmed 1"]);
+    await buy("Teapot", "p");
+    await state(2, "unpaid");
+    assert.partialDeepStrictEqual((await ok("GET /changes?after=0")).slice(-3), [
+      { kind: "payment-changed", payment: { number: 2, paid: "unpaid" } },
+      ...[2, 0].map((number) => ({ kind: "order-refunded", refund: { number, refundMinor: 0 } })),
+    ]);
+    await pays(0, "settled 0", [1]);
+    await pays(1, "settled 0", [1]);
+    await lists([], { unconfirmed: true });
+  });
+
+  test("a corrected id reaches inherited references, and a repeated request does not bring it back", async (t) => {
+    const { ok, buy, exchange, state } = await openShop(t, {});
+    await buy("Teapot", "typo");
+    await exchange(0, "Cup", { paidElsewhere: true });
+    await exchange(1, "Cup");
+    await exchange(2, "Vase", { reference: "own" });
+    const correct = () =>
+      ok("POST /orders/0/payment", { paid: "provider", reference: "p" }, { "idempotency-key": "k" });
+    const first = await correct();
+    await state(0, "provider", "q");
+    await exchange(3, "Vase");
+    assert.deepEqual(await correct(), first);
+    assert.partialDeepStrictEqual(
+      await ok("GET /orders?reference=q"),
+      [2, 1, 0].map((number) => ({ number, reference: "q", originalReference: "typo" })),
+    );
+    const { references, providerBalanceMinor } = await ok("GET /orders/4/purchase");
+    assert.deepEqual([references, providerBalanceMinor], [["q", "own"], 64 + 66]);
+    const history = await ok("GET /orders/1/history");
+    assert.partialDeepStrictEqual(history[0].order.exchange, { differenceMinor: 0, paidElsewhereMinor: -46 });
+    assert.deepEqual(
+      history.slice(2).map(({ payment }: { payment: object }) => payment),
+      ["p", "q"].map((reference) => ({ number: 1, paid: "elsewhere", reference })),
+    );
+    await ok("POST /customers/forget", { customer: "ann" });
+    assert.doesNotMatch(
+      JSON.stringify([await ok("GET /orders"), await ok("GET /changes?after=0")]),
+      /"(p|q|typo)"/,
+    );
+  });
+
+  test("a difference that nobody has explained is reported until its payment is named", async (t) => {
+    const { buy, exchange, cancel, state, pays, lists } = await openShop(t, { p: 64, late: 20 });
+    await buy("Teapot", "p");
+    await exchange(0, "Vase");
+    await cancel(1);
+    await pays(1, "underpaid 20", [64]);
+    await lists(["0,1: underpaid 20"]);
+    await state(1, "provider", "late");
+    await pays(1, "settled 0", [64, 20]);
+  });
+
+  test("a surplus is never paid, also when other refunds cover it", async (t) => {
+    const { buy, cancel, pays, provider } = await openShop(t, { p: 82 });
+    await buy("Teapot", "p");
+    await cancel(0);
+    await pays(0, "surplus 82", []);
+    await provider.refund("p", 30, "dashboard");
+    await pays(0, "surplus 18", [30, 34]);
+  });
+
+  test("a failed negative difference can be paid elsewhere, and a late outcome does not hide the failure", async (t) => {
+    const { buy, exchange, state, pays, provider, transfer } = await openShop(t, { p: 64 });
+    await buy("Teapot", "p");
+    await exchange(0, "Cup");
+    await pays(1, "settled 0", [46]);
+    await pays(1, "failed 46", [46], {
+      ...provider,
+      async payments(purchase) {
+        const stale = await provider.payments(purchase);
+        transfer(0).failed = true;
+        await pays(1, "failed 46", [46]);
+        return stale;
+      },
+    });
+    await state(1, "elsewhere");
+    await pays(1, "settled 0", [46]);
+  });
+
+  test("a settlement by hand ends payouts, and a later failure or refund reopens it", async (t) => {
+    const { ok, buy, exchange, cancel, state, settle, pays, lists, transfer } = await openShop(t, {
+      card: 20,
+    });
+    await buy("Teapot");
+    await state(0, "elsewhere");
+    await exchange(0, "Vase", { reference: "card" });
+    await ok("POST /orders/1/refunds", { refundMinor: 80 });
+    await pays(1, "exceeds-payments 60", [20]);
+    await settle(1);
+    await pays(0, "settled 0", [20]);
+    transfer(0).failed = true;
+    await pays(0, "failed 20", [20]);
+    await lists(["0,1: failed 20"]);
+    await settle(1);
+    await pays(0, "settled 0", [20]);
+    await cancel(1);
+    await lists(["0,1: reopened 0"]);
+    await pays(0, "reopened 0", [20]);
+  });
+
+  test("open refunds are named before an erasure, and stay listed after it", async (t) => {
+    const { ok, buy, cancel, settle, pays, lists, transfer } = await openShop(t, { a: 64, b: 64, c: 64 });
+    for (const reference of ["a", "b", "c"]) await cancel((await buy("Teapot", reference)).number);
+    await pays(0, "settled 0", [64]);
+    await pays(1, "settled 0", [64, 64]);
+    transfer(1).failed = true;
+    await pays(1, "failed 64", [64, 64]);
+    await lists(["1: failed 64"]);
+    await lists(["2: unconfirmed 64", "1: failed 64"], { customer: "ann", unconfirmed: true });
+    await ok("POST /customers/forget", { customer: "ann" });
+    for (const number of [0, 1, 2]) await pays(number, "no-payment 0", [64, 64]);
+    await lists(["2: no-payment 64", "1: failed 64"]);
+    for (const number of [1, 2]) await settle(number);
+    await lists([], { unconfirmed: true });
+  });
+});
