@@ -65,6 +65,7 @@ export type PurchaseResult =
 
 export interface PurchaseFilter {
   readonly customer?: string;
+  readonly order?: number;
   /** Also list refunds that no outcome confirms yet. */
   readonly unconfirmed?: boolean;
   /** The `next` of the previous page. */

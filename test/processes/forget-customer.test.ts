@@ -33,7 +33,15 @@ test("an erased customer is gone from every replica, even one that was down duri
     body: { name: "Mug", priceMinor: 100, quantity: 2, requiresShipping: true },
   });
   await call(`${market.url}/orders`, { body: { name: "Mug", quantity: 2, type: "buy", customer: "cy" } });
-  assert.match((await market.run("forget-customer", "cy")).stderr, /#1200\..* return the unshipped units/);
+  await call(`${market.url}/orders/1200/refunds`, { body: { refundMinor: 7 } });
+  assert.match(
+    (await market.run("forget-customer", "cy", "--if-settled")).stderr,
+    /Nothing was erased.*#1200: no-payment, 7/s,
+  );
+  assert.match(
+    (await market.run("forget-customer", "cy")).stderr,
+    /#1200: no-payment.*\n.*\n.*#1200\..* return the unshipped units/,
+  );
 
   await call(`${market.url}/holds`, {
     body: { name: "FishCo", quantity: 1, customer: "di", reference: "basket" },

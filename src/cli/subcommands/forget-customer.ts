@@ -4,9 +4,15 @@
  */
 
 import type { customerSubcommands } from "../../features/customers/subcommands.ts";
-import { type ExitCode, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
+import {
+  CommandFailure,
+  type ExitCode,
+  exitCodes,
+  usageFailure,
+} from "../../lib/command-line/command-failure.ts";
 import type { FlagValues } from "../../lib/command-line/flags.ts";
 import { requestJsonAsOperator } from "../../processes/supervisor/control/running-market.ts";
+import { describeOpenRefund, findOpenRefunds, type OpenRefund } from "../diagnosis/open-refunds.ts";
 
 interface ErasureReply {
   readonly orders: number;
@@ -14,10 +20,37 @@ interface ErasureReply {
   readonly next?: string;
 }
 
-export async function run(
-  flags: FlagValues<(typeof customerSubcommands)["forget-customer"]["flags"]>,
-  [customer]: readonly string[],
-): Promise<ExitCode> {
+type Flags = FlagValues<(typeof customerSubcommands)["forget-customer"]["flags"]>;
+
+/** The filter of `GET /purchases` for what is to be erased, or `undefined` for a hold without an order. */
+async function purchaseFilter(
+  { data, order, hold }: Flags,
+  customer: string | undefined,
+): Promise<Record<string, string> | undefined> {
+  if (customer !== undefined) return { customer };
+  const request = { method: "GET", path: `holds/${encodeURIComponent(hold ?? "")}` };
+  const number = order ?? (await requestJsonAsOperator<{ readonly order?: number }>(data, request)).order;
+  return number === undefined ? undefined : { order: `${number}` };
+}
+
+/** Names the open refunds while their references are still known. With `--if-settled`, they prevent the erasure. */
+async function checkRefunds(flags: Flags, customer: string | undefined): Promise<readonly OpenRefund[]> {
+  const filter = await purchaseFilter(flags, customer);
+  const open = filter ? await findOpenRefunds(flags.data, filter) : [];
+  const lines = open?.map(describeOpenRefund) ?? ["This market is too old to list its open refunds."];
+  if (flags["if-settled"] && lines.length > 0)
+    throw new CommandFailure(exitCodes.failure, "Nothing was erased, because refunds may be unpaid.", [
+      ...lines,
+      "Settle them as docs/payouts.md says, or leave out --if-settled.",
+    ]);
+  if (open?.length && !flags.json)
+    console.error(
+      `${lines.join("\n")}\nNo program can pay these after the erasure. Check them at your provider, and settle them by hand (docs/payouts.md).`,
+    );
+  return open ?? [];
+}
+
+export async function run(flags: Flags, [customer]: readonly string[]): Promise<ExitCode> {
   const { order, hold } = flags;
   if ([customer, order, hold].filter((each) => each !== undefined).length !== 1)
     throw usageFailure("`forget-customer` needs exactly one of CUSTOMER, --order and --hold.");
@@ -29,6 +62,7 @@ export async function run(
           "Nothing was erased. Run the command again.",
         )
       : [];
+  const openRefunds = await checkRefunds(flags, customer);
   let orders = 0;
   const unshipped: number[] = [];
   let after: string | undefined = "0";
@@ -45,7 +79,7 @@ export async function run(
   }
   process.stdout.write(
     flags.json
-      ? `${JSON.stringify({ orders, ...(unshipped.length > 0 && { unshipped }) })}\n`
+      ? `${JSON.stringify({ orders, ...(unshipped.length > 0 && { unshipped }), ...(openRefunds.length > 0 && { openRefunds }) })}\n`
       : `${customer ?? "Personal data"} is erased from ${orders} ${orders === 1 ? "order" : "orders"}, and from their holds\n`,
   );
   if (unshipped.length > 0 && !flags.json)

@@ -1,5 +1,5 @@
 /** Declares the subcommand `forget-customer`. */
-import { integer, text } from "../../lib/command-line/flags.ts";
+import { integer, text, toggle } from "../../lib/command-line/flags.ts";
 import { data, json, type Subcommand } from "../../lib/command-line/subcommand.ts";
 
 export const customerSubcommands = {
@@ -16,6 +16,7 @@ export const customerSubcommands = {
         "ID",
         "instead of CUSTOMER: erase the texts of this hold, which names no customer, and of its order",
       ),
+      "if-settled": toggle("erase nothing while a refund is unsettled or not yet confirmed"),
       data,
       json,
     },

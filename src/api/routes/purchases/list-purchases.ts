@@ -11,8 +11,8 @@ import { addPositionHeader, rejectRequest } from "../../http/request/http-contex
 import { rulesVersionProblem } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";
-import { limit, parameter, queryBoolean } from "../../http/schemas/url.ts";
-import { orderConditions } from "../orders/order-conditions.ts";
+import { limit, parameter, queryBoolean, queryInteger } from "../../http/schemas/url.ts";
+import { orderConditions, toOrderSelection } from "../orders/order-conditions.ts";
 import { readPurchase, readSharers } from "./read-purchase.ts";
 import { purchaseForApi } from "./shown-purchase.ts";
 
@@ -21,6 +21,7 @@ const pageTimeLimitMs = 1_000;
 
 export const purchaseFilters = {
   customer: orderConditions.customer,
+  order: parameter("Only the purchase of this order.", queryInteger(0, 10 ** 15 - 1)),
   unconfirmed: parameter("If true, also those with refunds that no outcome confirms yet.", queryBoolean),
   before: orderConditions.before,
   limit,
@@ -31,13 +32,16 @@ type Filter = ValuesOf<typeof purchaseFilters>;
 async function listedPurchase(
   reads: TableReads,
   state: OrderState,
-  { customer, unconfirmed }: Filter,
+  { customer, order, unconfirmed }: Filter,
 ): Promise<object | undefined> {
-  // A customer's payment may also have to pay the refunds of an order that was handed on to somebody else.
-  const isCandidate = (each: OrderState): boolean =>
-    customer === undefined
-      ? isUnsettled(each)
-      : isSameCustomer(each.order.customer, customer) && (isUnsettled(each) || linkedOrders(each).length > 0);
+  const isCandidate = (each: OrderState): boolean => {
+    if (order !== undefined) return each.order.number === order && each.order.side === "buy";
+    if (customer === undefined) return isUnsettled(each);
+    // A customer's payment may also have to pay the refunds of an order that was handed on to somebody else.
+    return (
+      isSameCustomer(each.order.customer, customer) && (isUnsettled(each) || linkedOrders(each).length > 0)
+    );
+  };
   if (!isCandidate(state)) return undefined;
   const purchase = await readPurchase(reads, state.order.number);
   if (purchase.states.findLast(isCandidate)?.order.number !== state.order.number) return undefined;
@@ -46,10 +50,14 @@ async function listedPurchase(
 }
 
 async function readPage(reads: TableReads, filter: Filter, isLate: () => boolean): Promise<object> {
-  const { customer, before, limit = requestLimits.pageDefault } = filter;
+  const { customer, order, before, limit = requestLimits.pageDefault } = filter;
   const selection = {
-    ...(customer === undefined ? { unsettled: true as const } : { customer }),
-    ...(before !== undefined && { before }),
+    ...((customer ?? order) === undefined && { unsettled: true as const }),
+    ...toOrderSelection({
+      ...(customer !== undefined && { customer }),
+      ...(order !== undefined && { q: `#${order}` }),
+      ...(before !== undefined && { before }),
+    }),
   };
   const data: object[] = [];
   for await (const { orders, next } of reads.newestOrders(selection, requestLimits.pageDefault)) {
@@ -66,7 +74,7 @@ async function readPage(reads: TableReads, filter: Filter, isLate: () => boolean
 export async function listPurchases({ context, http, query }: Call<undefined, Filter>): Promise<void> {
   const reads = await TableReads.open(context);
   const early = rulesVersionProblem(context.replicas.rules, connectorsSince, "this list");
-  if (early !== undefined && query.customer === undefined) return rejectRequest(http, early);
+  if (early !== undefined && (query.customer ?? query.order) === undefined) return rejectRequest(http, early);
   const untilMs = context.now() + pageTimeLimitMs;
   const page = await readPage(reads, query, () => context.now() >= untilMs);
   const headers = addPositionHeader(uncachedHeaders(context, http, false), reads.position);

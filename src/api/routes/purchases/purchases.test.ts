@@ -199,6 +199,7 @@ describe("purchases", { concurrency: true }, () => {
     transfer(1).failed = true;
     await pays(1, "failed 64", [64, 64]);
     await lists(["1: failed 64"]);
+    await lists(["1: failed 64"], { order: 1, unconfirmed: true });
     await lists(["2: unconfirmed 64", "1: failed 64"], { customer: "ann", unconfirmed: true });
     await ok("POST /customers/forget", { customer: "ann" });
     for (const number of [0, 1, 2]) await pays(number, "no-payment 0", [64, 64]);

@@ -87,3 +87,31 @@ test("restoring to an earlier time keeps the shipments, refunds and returns that
   await fc.assert(property, { numRuns: byDepth(40, 100, 3_000), examples: [[[], oneOfEachKind]] });
   assert.deepEqual(seen, new Set(carriedKinds));
 });
+
+test("a carried payment and settlement reach the exchanges that the restore keeps", async () => {
+  const commands = [
+    {
+      kind: "exchange",
+      order: 0,
+      returned: { lines, restock: true },
+      shape: "single",
+      lines: [named("Rope", 1)],
+    },
+    {
+      kind: "set-payment",
+      order: 0,
+      paid: "provider",
+      reference: "pi-1",
+      purchase: [0, 1, 2, 3],
+      sharers: [],
+    },
+    { kind: "settle-by-hand", order: 0, purchase: [0, 1, 2, 3] },
+  ].map((fields) => ({ ...fields, id: idempotencyKeyId(0) }) as unknown as Command);
+  const [moment, newest] = [await marketAfter(commands.slice(0, 1)), await marketAfter(commands)];
+  await carryOverChanges(moment, await findLaterChanges(moment, newest, moment.market.position), new Set());
+  const [heir] = await moment.store.ordersNumbered([orderNumber(moment.market.nextOrder - 1)]);
+  assert.partialDeepStrictEqual(heir, {
+    order: { details: { exchange: { of: 0 } } },
+    events: [{ texts: { reference: "pi-1" } }, { kind: "purchase-settled" }],
+  });
+});
