@@ -860,10 +860,17 @@ export interface components {
         readonly PayoutOutcome: {
             /** @description The purchase's `version` that you saw. */
             readonly version: number;
-            /** @enum {string} */
+            /**
+             * @description What the comparison with the provider found. All but `settled` need staff.
+             * @enum {string}
+             */
             readonly outcome: "settled" | "failed" | "refused" | "shortfall" | "unknown";
-            /** @enum {string} */
+            /**
+             * @description Why the outcome is `unknown` or `refused`.
+             * @enum {string}
+             */
             readonly reason?: "exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened";
+            /** @description What is owed, lacking or in doubt. */
             readonly amountMinor: number;
             /** @description The sum of all failed transfers that the program has seen. By default it stays as it was. */
             readonly failedMinor?: number;
@@ -1330,8 +1337,12 @@ export interface components {
             };
             /** @description The latest outcome. */
             readonly payout?: {
-                /** @enum {string} */
+                /**
+                 * @description What the comparison with the provider found. All but `settled` need staff.
+                 * @enum {string}
+                 */
                 readonly outcome: "settled" | "failed" | "refused" | "shortfall" | "unknown";
+                /** @description What is owed, lacking or in doubt. */
                 readonly amountMinor: number;
                 readonly position: number;
                 /** Format: date-time */
@@ -1340,14 +1351,22 @@ export interface components {
                 readonly current: boolean;
                 /** @description The sum of all failed transfers that the program has seen. */
                 readonly failedMinor: number;
-                /** @enum {string} */
+                /**
+                 * @description Why the outcome is `unknown` or `refused`.
+                 * @enum {string}
+                 */
                 readonly reason?: "exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened";
+                /** @description Whether staff recorded it. */
                 readonly byHand?: boolean;
             };
             /** @description Why staff must look at it. */
             readonly need?: {
-                /** @enum {string} */
-                readonly reason: "failed" | "refused" | "shortfall" | "exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened" | "owed" | "unconfirmed";
+                /**
+                 * @description What is wrong.
+                 * @enum {string}
+                 */
+                readonly reason: "failed" | "refused" | "shortfall" | "exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened" | "owed" | "noted" | "unconfirmed";
+                /** @description What is owed, lacking or in doubt. */
                 readonly amountMinor: number;
             };
         };

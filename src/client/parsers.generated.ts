@@ -775,7 +775,7 @@ export function parsePurchase_payout(value: unknown) {
 export function parsePurchase_need(value: unknown) {
   const from = f.fields(value, "Purchase.need");
   return {
-    reason: f.word<"failed" | "refused" | "shortfall" | "exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened" | "owed" | "unconfirmed">(from, "reason"),
+    reason: f.word<"failed" | "refused" | "shortfall" | "exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened" | "owed" | "noted" | "unconfirmed">(from, "reason"),
     amountMinor: f.integer(from, "amountMinor"),
   };
 }

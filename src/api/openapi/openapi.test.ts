@@ -126,7 +126,7 @@ describe("the OpenAPI document", () => {
       if (get)
         assert.equal(
           "Link" in get.responses[200].headers,
-          get.parameters.some(({ name }) => name === "after"),
+          get.parameters.some(({ name }) => name === "after" || name === "before"),
           path,
         );
   });
@@ -180,11 +180,17 @@ describe("the OpenAPI document", () => {
           requestBody.content,
         );
         const given = example(schema, "", "FishCo");
-        const body = typeof given === "string" ? given : JSON.stringify(given);
         const hold = path.startsWith("/holds/{") ? (await world.post("/holds", fishOrder)).body.data.id : "";
         const order = path.includes("{number}")
           ? (await world.post("/orders", fishOrder)).body.data.number
           : 0;
+        // Like an id in the path, a version must be read from the market.
+        if (path.includes("/purchase/")) {
+          const { data } = (await world.get(`/orders/${order}/purchase`, { headers: localTokenHeaders }))
+            .body;
+          Object.assign(given as object, { version: Reflect.get(data, "version") });
+        }
+        const body = typeof given === "string" ? given : JSON.stringify(given);
         if (path.includes("/fulfillments/"))
           await world.post(`/orders/${order}/fulfillments`, {}, localTokenHeaders);
         if (path.includes("/refunds/")) await world.post(`/orders/${order}/cancel`, {}, localTokenHeaders);

@@ -19,7 +19,7 @@ export const currentMetadata = (history: OrderHistory): Metadata | undefined =>
   (eventsOfKind(history, "order-changed").at(-1)?.texts ?? history.order.details)?.metadata;
 
 /** The metadata key `payout`, if a change of the order has set it. The first metadata may come from the buyer's hold. */
-function payoutNote(history: OrderHistory): string | undefined {
+export function payoutNote(history: OrderHistory): string | undefined {
   const noteIn = (metadata?: Metadata) => metadata?.find(({ key }) => key === "payout")?.value;
   const notes = eventsOfKind(history, "order-changed").map(({ texts }) => noteIn(texts.metadata));
   return notes.some((note) => note !== noteIn(history.order.details?.metadata)) ? notes.at(-1) : undefined;

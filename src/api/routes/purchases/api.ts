@@ -2,7 +2,6 @@
 
 import type { OrderNumber } from "../../../lib/units.ts";
 import { numbersOf, type PurchaseOrders } from "../../../market/changes/purchase.ts";
-import { paymentWays } from "../../../market/tables/order-events.ts";
 import { TableReads } from "../../http/exports/table-reads.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { failureResponder } from "../../http/handler-failure.ts";
@@ -11,12 +10,13 @@ import { allowOperators } from "../../http/request/caller.ts";
 import { addPositionHeader, respondData, respondProblem } from "../../http/request/http-context.ts";
 import { orderNotFound, readTimedOut } from "../../http/request/problem.ts";
 import { type Call, route, submit } from "../../http/route.ts";
-import { data, integer, page, reply, string, stringEnum } from "../../http/schemas/replies.ts";
+import { describe } from "../../http/schemas/reader.ts";
+import { data, integer, page, reply, string } from "../../http/schemas/replies.ts";
 import { orderChangeCounter, orderRouteOptions } from "../orders/amendments-api.ts";
 import { orderPathParameter } from "../orders/schemas.ts";
 import { listPurchases, purchaseFilters } from "./list-purchases.ts";
 import { readPurchase, readSharers } from "./read-purchase.ts";
-import { outcomeBody, paymentBody, purchaseReply, settlementBody } from "./schemas.ts";
+import { outcomeBody, paidField, paymentBody, purchaseReply, settlementBody } from "./schemas.ts";
 import { purchaseForApi } from "./shown-purchase.ts";
 
 /** Reads the purchase of the order in the path. It has no orders if that order does not exist. */
@@ -141,11 +141,13 @@ export const api = featureApi({
   },
   changes: {
     "payment-changed": {
-      payment: reply(
-        { number: integer, paid: stringEnum(...paymentWays, "unstated") },
-        { reference: string },
+      payment: describe(
+        "How the order was paid.",
+        reply({ number: integer, paid: paidField }, { reference: string }),
       ),
     },
-    "purchase-settled": { settled: reply({ number: integer }) },
+    "purchase-settled": {
+      settled: describe("An order whose purchase was settled by hand.", reply({ number: integer })),
+    },
   },
 });

@@ -187,7 +187,7 @@ describe("purchases", { concurrency: true }, () => {
     await settle(1);
     await pays(0, "settled 0", [20]);
     await cancel(1);
-    await lists(["0,1: reopened 0"]);
+    await lists(["0,1: reopened 4"]);
     await pays(0, "reopened 0", [20]);
   });
 
@@ -201,6 +201,8 @@ describe("purchases", { concurrency: true }, () => {
     await lists(["1: failed 64"]);
     await lists(["1: failed 64"], { order: 1, unconfirmed: true });
     await lists(["2: unconfirmed 64", "1: failed 64"], { customer: "ann", unconfirmed: true });
+    await ok("PATCH /orders/2", { metadata: { payout: "A transfer failed." } });
+    await lists(["2: noted 64", "1: failed 64"]);
     await ok("POST /customers/forget", { customer: "ann" });
     for (const number of [0, 1, 2]) await pays(number, "no-payment 0", [64, 64]);
     await lists(["2: no-payment 64", "1: failed 64"]);

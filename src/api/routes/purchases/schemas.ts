@@ -21,9 +21,13 @@ export const needReasons = [
   "shortfall",
   ...payoutReasons,
   "owed",
+  "noted",
   "unconfirmed",
 ] as const;
 
+const outcomeMeaning = "What the comparison with the provider found. All but `settled` need staff.";
+const reasonMeaning = "Why the outcome is `unknown` or `refused`.";
+const amountMeaning = "What is owed, lacking or in doubt.";
 const failedMinorMeaning = "The sum of all failed transfers that the program has seen.";
 
 const outcomeFacts = {
@@ -32,14 +36,16 @@ const outcomeFacts = {
   failedMinor: describe(failedMinorMeaning, integer),
 };
 
+export const paidField = describe(
+  "`unstated` if it has no reference, or only an inherited one.",
+  stringEnum(...paymentWays, "unstated"),
+);
+
 const payment = reply(
   {
     order: integer,
     amountMinor: describe("Its total, or an exchange's difference, which may be negative.", integer),
-    paid: describe(
-      "`unstated` if it has no reference, or only an inherited one.",
-      stringEnum(...paymentWays, "unstated"),
-    ),
+    paid: paidField,
   },
   { reference: string },
 );
@@ -79,17 +85,23 @@ export const purchaseReply = namedSchema(
         "The latest outcome.",
         reply(
           {
-            outcome: stringEnum(...payoutOutcomes),
-            amountMinor: integer,
+            outcome: describe(outcomeMeaning, stringEnum(...payoutOutcomes)),
+            amountMinor: describe(amountMeaning, integer),
             position: integer,
             ...outcomeFacts,
           },
-          { reason: stringEnum(...payoutReasons), byHand: boolean },
+          {
+            reason: describe(reasonMeaning, stringEnum(...payoutReasons)),
+            byHand: describe("Whether staff recorded it.", boolean),
+          },
         ),
       ),
       need: describe(
         "Why staff must look at it.",
-        reply({ reason: stringEnum(...needReasons), amountMinor: integer }),
+        reply({
+          reason: describe("What is wrong.", stringEnum(...needReasons)),
+          amountMinor: describe(amountMeaning, integer),
+        }),
       ),
     },
   ),
@@ -132,9 +144,9 @@ export const settlementBody = annotate(object("a settlement", { version, ...orde
 export const outcomeBody = annotate(
   object("an outcome", {
     version,
-    outcome: oneOfWords(...payoutOutcomes),
-    reason: optional(oneOfWords(...payoutReasons)),
-    amountMinor: integerIn(0),
+    outcome: describe(outcomeMeaning, oneOfWords(...payoutOutcomes)),
+    reason: optional(describe(reasonMeaning, oneOfWords(...payoutReasons))),
+    amountMinor: describe(amountMeaning, integerIn(0)),
     failedMinor: optional(describe(`${failedMinorMeaning} By default it stays as it was.`, integerIn(0))),
   }),
   { title: "PayoutOutcome", examples: [{ version: 1, outcome: "settled", amountMinor: 0 }] },

@@ -1,7 +1,15 @@
 /** Works out a purchase's figures for the API, and whether it needs staff. Undefined fields are not serialized. */
+
+import { present } from "../../../lib/assert.ts";
 import { sum } from "../../../market/changes/balances/line-shares.ts";
 import { paidElsewhereTotal, refundableAmount, refundSteps } from "../../../market/changes/order-amounts.ts";
-import { chargedAmount, currentReference, paymentWay } from "../../../market/changes/order-payment.ts";
+import { changesAsOf } from "../../../market/changes/order-changes.ts";
+import {
+  chargedAmount,
+  currentReference,
+  paymentWay,
+  statedWay,
+} from "../../../market/changes/order-payment.ts";
 import {
   lastMoneyChange,
   lastSettlementByHand,
@@ -12,8 +20,28 @@ import {
   parentOf,
   purchaseVersion,
 } from "../../../market/changes/purchase.ts";
+import { payoutNote } from "../../../market/changes/shown-order.ts";
+import type { OrderState } from "../../../market/tables/rows.ts";
 import { referencesOf } from "./read-purchase.ts";
 import type { needReasons } from "./schemas.ts";
+
+/** The refunds and negative differences that are not marked as paid elsewhere. */
+function payableAmount(states: readonly OrderState[]): number {
+  const refunds = states
+    .flatMap(refundSteps)
+    .filter((step) => !step.isPaidElsewhere && step.exchangedFor === undefined);
+  const charges = states.filter((state) => statedWay(state) !== "elsewhere").map(chargedAmount);
+  return sum(refunds.map(({ refundMinor }) => refundMinor)) - sum(charges.filter((amount) => amount < 0));
+}
+
+/** What has become payable since the last settlement by hand. */
+function newlyPayableAmount(states: readonly OrderState[]): number {
+  const { position } = present(lastSettlementByHand(states), "a settlement");
+  const then = states
+    .filter(({ order }) => order.position < position)
+    .map((state) => ({ order: state.order, ...changesAsOf(state, position) }));
+  return Math.max(0, payableAmount(states) - payableAmount(then));
+}
 
 function figuresOf({ states, missingOrders }: PurchaseOrders, sharedWith: readonly number[]) {
   const payments = states.map((state) => ({
@@ -26,9 +54,6 @@ function figuresOf({ states, missingOrders }: PurchaseOrders, sharedWith: readon
   const balanceMinor =
     sum(states.map((state) => refundableAmount(state) + paidElsewhereTotal(state))) -
     sum(payments.map(({ paid, amountMinor }) => (paid === "elsewhere" ? amountMinor : 0)));
-  const refunds = states
-    .flatMap(refundSteps)
-    .filter((step) => !step.isPaidElsewhere && step.exchangedFor === undefined);
   const throughProvider = payments.filter(({ paid }) => paid === "provider" || paid === "unstated");
   const [settlement, payout] = [lastSettlementByHand(states), latestOutcome(states)];
   return {
@@ -44,9 +69,7 @@ function figuresOf({ states, missingOrders }: PurchaseOrders, sharedWith: readon
     version: purchaseVersion(states),
     payments,
     sharedWith,
-    payableMinor:
-      sum(refunds.map(({ refundMinor }) => refundMinor)) +
-      sum(throughProvider.map(({ amountMinor }) => Math.max(0, -amountMinor))),
+    payableMinor: payableAmount(states),
     settledByHand: settlement && {
       at: new Date(settlement.at).toISOString(),
       current: settlement.position > lastMoneyChange(states),
@@ -67,9 +90,12 @@ interface Need {
 }
 
 /** What the market can tell without a program. */
-function evidentNeed(figures: Figures): Need | undefined {
+function evidentNeed(figures: Figures, states: readonly OrderState[]): Need | undefined {
   const { payableMinor: amountMinor, providerBalanceMinor = 0, settledByHand } = figures;
-  if (settledByHand) return settledByHand.current ? undefined : { reason: "reopened", amountMinor: 0 };
+  if (settledByHand)
+    return settledByHand.current
+      ? undefined
+      : { reason: "reopened", amountMinor: newlyPayableAmount(states) };
   if (figures.missingOrders.length > 0) return { reason: "missing-order", amountMinor };
   if (amountMinor === 0) return undefined;
   if (figures.sharedWith.length > 0) return { reason: "shared", amountMinor };
@@ -89,13 +115,17 @@ function reportedNeed({ payout, payableMinor }: Figures): Need | undefined {
   return isEvident || amountMinor === 0 ? undefined : { reason, amountMinor };
 }
 
-function needOf(figures: Figures, owedMinor: number): Need | undefined {
+function needOf(figures: Figures, states: readonly OrderState[]): Need | undefined {
+  const owedMinor = sum(states.map(owedAmount));
   const { payout, payableMinor, settledByHand } = figures;
   if (owedMinor > 0 && !settledByHand) return { reason: "owed", amountMinor: owedMinor };
   if (payout?.current && payout.outcome === "settled") return undefined;
-  const [reported, evident] = [reportedNeed(figures), evidentNeed(figures)];
+  const [reported, evident] = [reportedNeed(figures), evidentNeed(figures, states)];
   const need = payout?.current ? (reported ?? evident) : (evident ?? reported);
-  return need ?? (payableMinor > 0 ? { reason: "unconfirmed", amountMinor: payableMinor } : undefined);
+  if (need !== undefined) return need;
+  // Programs that record no outcomes may report in the order's metadata.
+  if (payout === undefined && states.some(payoutNote)) return { reason: "noted", amountMinor: payableMinor };
+  return payableMinor > 0 ? { reason: "unconfirmed", amountMinor: payableMinor } : undefined;
 }
 
 /** A shop need not record outcomes, so an unconfirmed refund counts only on request, or after an outcome that needed staff. */
@@ -105,7 +135,7 @@ export function purchaseForApi(
   withUnconfirmed = false,
 ) {
   const figures = figuresOf(purchase, sharedWith);
-  const need = needOf(figures, sum(purchase.states.map(owedAmount)));
+  const need = needOf(figures, purchase.states);
   const wasOpen = figures.payout !== undefined && figures.payout.outcome !== "settled";
   return {
     ...figures,

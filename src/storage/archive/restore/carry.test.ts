@@ -18,8 +18,10 @@ const orderChangeArbitrary = fc.oneof(
     .filter(({ changes }) => changes.some(({ name }) => carriedKinds.includes(name)))
     .flatMap(({ name }) => generators[name]?.arbitrary ?? []),
 );
+/** An ownerless erasure would reach these orders. A restore repeats it in another step, which this test does not run. */
+const otherCommand = someCommand.filter((command) => !("ownerless" in command));
 const commandsArbitrary = (maxLength: number) =>
-  fc.array(fc.oneof(someCommand, orderChangeArbitrary), { maxLength, size: "max" });
+  fc.array(fc.oneof(otherCommand, orderChangeArbitrary), { maxLength, size: "max" });
 
 /**
  * Creates a market with three orders that require shipping, and then applies the randomly generated commands in
