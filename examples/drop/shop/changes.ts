@@ -21,10 +21,13 @@ const retryDelayMs = 2_000;
 const mail = (customer: string | undefined, text: string): void =>
   console.log(`mail to ${customer}: ${text}`);
 
-/** Refunds whatever the buyer has overpaid for an order. Logs an error if its payment is unknown. */
+/** Refunds whatever the buyer has overpaid for an order. Logs an error if it cannot tell what is due. */
 async function reconcileOrderPayment(market: BazaarClient, number: number, event: string): Promise<void> {
-  if ((await payOut(market, number, event)).outcome === "unknown")
-    console.error(`settle order ${number} by hand: it ${event}, but the shop cannot find its payment`);
+  const { outcome, reason } = await payOut(market, number, event);
+  if (outcome === "unknown")
+    console.error(
+      `settle order ${number} by hand: it ${event}, but the shop cannot tell what is due (${reason})`,
+    );
 }
 
 /** Returns the text that asks the buyer to pay, or `undefined` if nothing is due or the amount is too small to charge. */

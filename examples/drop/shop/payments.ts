@@ -7,7 +7,7 @@ import type { Adjustment, BazaarClient, Order, Payment } from "bazaar";
 import type Stripe from "stripe";
 import { expireSessions, forgetSession } from "./open-sessions.ts";
 import { payOut } from "./payouts.ts";
-import { exchangePaymentNotes, paymentState } from "./purchase.ts";
+import { exchangePaymentNotes, hasOrHadReference, paymentState } from "./purchase.ts";
 import {
   listRefunds,
   type RefundOutcome,
@@ -75,12 +75,13 @@ export async function handleStripeCallback(
   return true;
 }
 
-/** Compares the purchase of a payment that has changed at Stripe, if it has one. */
+/** Compares every purchase that names a payment that has changed at Stripe. */
 async function comparePayment(market: BazaarClient, payment: Stripe.Refund["payment_intent"]): Promise<void> {
   if (typeof payment !== "string") return;
   const { metadata } = await stripe.paymentIntents.retrieve(payment);
-  const first = await findOrderByPayment(market, metadata.differenceOf ?? payment);
-  if (first !== undefined) await payOut(market, first.number, "has changed at Stripe");
+  const reference = metadata.differenceOf ?? payment;
+  for (const order of (await market.orders({ reference })).orders)
+    if (hasOrHadReference(order, reference)) await payOut(market, order.number, "has changed at Stripe");
 }
 
 /**
@@ -153,7 +154,9 @@ function formatShippingAddress(session: Session): string {
  */
 async function findOrderByPayment(market: BazaarClient, reference: string): Promise<Order | undefined> {
   const { orders } = await market.orders({ reference });
-  return orders.find((order) => order.reference === reference && order.exchange === undefined);
+  const named = orders.filter((order) => hasOrHadReference(order, reference) && order.exchange === undefined);
+  // If staff have entered the payment on a second order, the oldest is the one that it bought.
+  return named.findLast((order) => order.reference === reference) ?? named.at(-1);
 }
 
 async function orderOrRefund(

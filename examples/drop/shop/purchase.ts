@@ -39,20 +39,30 @@ export async function loadOrders(market: BazaarClient, number: number): Promise<
   return results.flatMap((result) => (result.kind === "found" ? result.order : []));
 }
 
+/** Staff may have corrected the order's reference since a payment named it. */
+export const hasOrHadReference = (order: Order, id: string | undefined): boolean =>
+  id !== undefined && (id === order.reference || id === order.originalReference);
+
 /**
  * Loads a purchase's payments from Stripe: its orders' references, and the payments for exchanges, which are keys of
  * the first order's `metadata`. Returns `undefined` if they are unknown, as for a manual order or an erased customer.
  */
 export async function loadPayments(orders: readonly Order[]): Promise<Payment[] | undefined> {
-  const references = orders.map(({ reference = "" }) => reference);
-  if (!/^(pi|cs)_/.test(references[0] ?? "")) return undefined;
+  const [first] = orders;
+  // An order that staff have marked as paid elsewhere or unpaid has no reference, and needs none.
+  const isKnown =
+    first?.reference === undefined
+      ? first?.paid === "elsewhere" || first?.paid === "unpaid"
+      : /^(pi|cs)_/.test(first.reference);
+  if (first === undefined || !isKnown) return undefined;
+  const references = orders.flatMap(({ reference }) => reference ?? []);
   const payments: Payment[] = [];
   try {
-    for (const id of new Set([...references, ...Object.keys(orders[0]?.metadata ?? {})])) {
+    for (const id of new Set([...references, ...Object.keys(first.metadata ?? {})])) {
       if (!id.startsWith("pi_")) continue;
       const intent = await stripe.paymentIntents.retrieve(id);
       // Buyers can put any payment id into their hold's metadata, so check at Stripe that the payment is for this order.
-      if (!references.includes(id) && intent.metadata.differenceOf !== references[0]) continue;
+      if (!references.includes(id) && !hasOrHadReference(first, intent.metadata.differenceOf)) continue;
       const refunds = await listRefunds(id);
       payments.push({
         id,
@@ -61,6 +71,9 @@ export async function loadPayments(orders: readonly Order[]): Promise<Payment[] 
         pendingMinor: paymentState(intent) === "pending" ? intent.amount : 0,
       });
     }
+    // Stripe has received nothing under any other reference.
+    for (const id of new Set(references))
+      if (!id.startsWith("pi_")) payments.push({ id, receivedMinor: 0, refunds: [], pendingMinor: 0 });
     return payments;
   } catch (error) {
     if (!isPermanentError(error)) throw error;
@@ -75,13 +88,18 @@ export async function loadDifference(market: BazaarClient, number: number): Prom
   const orders = await loadOrders(market, number);
   const [first, payments, found] = [orders[0], await loadPayments(orders), await market.purchase(number)];
   const balance = found.kind === "found" ? found.purchase.providerBalanceMinor : undefined;
-  if (first === undefined || payments === undefined || balance === undefined) return undefined;
+  // A payment for the difference finds its purchase by the first reference. Without one, staff must collect it.
+  if (first?.reference === undefined || payments === undefined || balance === undefined) return undefined;
   const refunded = sum(
     payments.flatMap(({ refunds }) => refunds.map((one) => (one.failed ? 0 : one.amountMinor))),
   );
   const lacking = balance + refunded - sum(payments.map(({ receivedMinor }) => receivedMinor));
   // Stripe also lacks what was refunded by mistake, but the shop asks for no more than the exchanges cost.
-  const differences = sum(orders.map(({ exchange }) => Math.max(0, exchange?.differenceMinor ?? 0)));
+  const differences = sum(
+    orders.map(({ exchange, paid }) =>
+      paid === "elsewhere" ? 0 : Math.max(0, exchange?.differenceMinor ?? 0),
+    ),
+  );
   const paid = sum(payments.map((one) => (one.id === first.reference ? 0 : one.receivedMinor)));
   const unpaidMinor = Math.max(0, Math.min(lacking, differences - paid));
   return {
