@@ -1,22 +1,18 @@
-/** Staff refund and correct, while the example shop, its release 0.6 and the manual's program pay through a mock of Stripe. */
+/** Staff refund and correct, while the example shop, its releases 0.6 and 0.7, and the manual's program pay through a mock of Stripe. */
 import assert from "node:assert/strict";
-import { execFileSync, spawn, spawnSync } from "node:child_process";
-import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { spawn } from "node:child_process";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { pathToFileURL } from "node:url";
 import { netBalanceMinor } from "../../examples/drop/demo/stand-in-session.ts";
 import { collectOutput, hasExited } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { present } from "../../src/lib/assert.ts";
+import { checkOutRelease, needsRelease } from "../payouts/old-release.ts";
 import { startDropShop, waitTimeoutMs } from "./drop-shop.test-support.ts";
 import { registerCleanup, temporaryDirectory } from "./market.test-support.ts";
 
-const oldRelease = "e55185d0";
-const root = join(import.meta.dirname, "../..");
-const skip =
-  spawnSync("git", ["cat-file", "-e", oldRelease], { cwd: root }).status !== 0 &&
-  `git does not have the commit ${oldRelease}`;
+const root = new URL("../../", import.meta.url);
 
 test("refunds are paid out once", async (t) => {
   const drop = await startDropShop(t);
@@ -155,15 +151,85 @@ test("refunds are paid out once", async (t) => {
     },
   );
 
-  await t.test("the example shop of 0.6, with its own client", { skip }, async (old) => {
-    const directory = temporaryDirectory(t);
-    const archive = join(directory, "release.tar");
-    const paths = ["examples/drop", "src/client", "src/lib", "package.json", "tsconfig.json"];
-    execFileSync("git", ["archive", "--output", archive, oldRelease, ...paths], { cwd: root });
-    execFileSync("tar", ["-xf", archive, "-C", directory]);
-    symlinkSync(join(root, "node_modules"), join(directory, "node_modules"));
+  const needOf = async (number: number): Promise<string | undefined> =>
+    (await operator.purchasesInNeed()).purchases.find(({ orders }) => orders.includes(number))?.need?.reason;
+
+  await t.test("a payment that is larger than its order is listed, and nothing is paid from it", async () => {
+    const [order, larger] = [await buy(), await drop.buy("card", 20_000)];
+    await operator.setPayment(larger.number, { paid: "elsewhere" });
+    await operator.setPayment(order.number, { paid: "provider", reference: `${larger.session.payment}` });
+    await order.refund(100);
+    await order.shows([], /received more than was charged/);
+    assert.deepEqual([await needOf(order.number), larger.session.refunds], ["surplus", []]);
+    await operator.setPayment(order.number, { paid: "provider", reference: `${order.session.payment}` });
+    await order.shows([100]);
+    assert.equal(await needOf(order.number), undefined);
+  });
+
+  await t.test(
+    "a difference that was paid by link is refunded after the first order is marked as paid in cash",
+    async () => {
+      const order = await buy();
+      const dearer = await drop.exchange(order.number, 16_900);
+      const difference = await order.buyer.openDifference(dearer);
+      await drop.pay(difference);
+      await operator.setPayment(order.number, { paid: "elsewhere" });
+      await operator.setPayment(dearer, { paid: "provider", reference: `${difference.payment}` });
+      await operator.cancelOrder(dearer);
+      await order.shows([], /owed \$149, but Stripe holds nothing more/);
+      assert.deepEqual(await drop.refunded(difference), [2_000]);
+    },
+  );
+
+  /** Both today's shop and that of 0.7 must pass this. */
+  async function assertFollowsCorrections(): Promise<void> {
+    const order = await buy();
+    const copy = await operator.order({ name: "FishCo", quantity: 1, reference: `${order.session.payment}` });
+    assert.ok(copy.kind === "placed");
+    await operator.cancelOrder(copy.order.number);
+    await order.refund(490, { of: "shipping" });
+    await order.shows([], /may be unpaid/);
+    await operator.setPayment(copy.order.number, { paid: "unpaid" });
+    await order.shows([490]);
+    const cheaper = await operator.exchange(order.number, {
+      return: lines,
+      lines: [{ name: "FishCo", quantity: 1 }],
+      paidElsewhere: true,
+    });
+    assert.equal(cheaper.kind, "placed");
+    await drop.act(order.session, "repeat");
+    await order.shows([490]);
+  }
+
+  await t.test(
+    "a shared payment waits for its correction, and a difference in cash is not paid",
+    assertFollowsCorrections,
+  );
+
+  await t.test("the example shop of 0.7, with its own client", needsRelease("0.7"), async () => {
     await shop.stop("SIGKILL");
-    shop = await drop.startShop(pathToFileURL(`${directory}/`));
+    shop = await drop.startShop(checkOutRelease(t, "0.7"));
+    const order = await buy();
+    await order.refund(100, { of: "shipping", paidElsewhere: true });
+    await order.shows([]);
+    order.session.nextRefund = "failed";
+    await order.correct(1, { paidElsewhere: false });
+    await order.shows([100], /a transfer failed/);
+    order.session.nextRefund = "succeeded";
+    await refundInDashboard(order.session, 100);
+    await order.shows([100, 100]);
+    const dearer = await drop.exchange(order.number, 16_900);
+    const difference = await order.buyer.openDifference(dearer);
+    await drop.pay(difference);
+    await operator.returnUnits(dearer, { lines });
+    await order.shows([100, 100, 14_900]);
+    assert.deepEqual(await drop.refunded(difference), [2_000]);
+    await assertFollowsCorrections();
+  });
+
+  await t.test("the example shop of 0.6, with its own client", needsRelease("0.6"), async (old) => {
+    await shop.stop("SIGKILL");
+    shop = await drop.startShop(checkOutRelease(t, "0.6"));
 
     await old.test("pays corrected amounts, parts, returns and cancellations", async () => {
       const order = await buy();
@@ -216,41 +282,46 @@ test("refunds are paid out once", async (t) => {
   });
 
   await t.test(
-    "the program in docs/payouts.md pays once, although two of it read the whole feed",
+    "the program in docs/payouts.md pays once, although it and that of 0.7 both read the whole feed",
     async () => {
       const earlier = [...standIn.sessions.values()];
       const [plain, failing, disputed] = [await buy(), await buy(), await buy()];
       const balance = netBalanceMinor(earlier);
       await shop.stop("SIGKILL");
       standIn.refundRepliesByKey.clear();
-      const [, code] = /^```js\n(.*?)^```/ms.exec(readFileSync(join(root, "docs/payouts.md"), "utf8")) ?? [];
       const mock = JSON.stringify({ protocol: "http", host: "127.0.0.1", port: new URL(standIn.url).port });
-      const source = present(code, "the program")
-        .replace("bazaar-client", import.meta.resolve("../../src/client/index.ts"))
-        .replace('"stripe"', `"${import.meta.resolve("stripe")}"`)
-        .replace("STRIPE_SECRET_KEY)", `STRIPE_SECRET_KEY, ${mock})`);
-      assert.ok(source.includes(mock), "the program must call only the mock");
-      const key = await operator.addKey({ name: "payouts", scopes: ["read"] });
-      assert.ok(key.kind === "added");
-      const env = {
-        BAZAAR_URL: drop.market.url,
-        BAZAAR_KEY: key.secret,
-        STRIPE_SECRET_KEY: standIn.secretKey,
-      };
-      const programs = [temporaryDirectory(t), temporaryDirectory(t)].map((cwd) => {
+      const [recording, reading] = [
+        await operator.addKey({ name: "payouts", scopes: ["read", "checkout"] }),
+        await operator.addKey({ name: "old payouts", scopes: ["read"] }),
+      ];
+      assert.ok(recording.kind === "added" && reading.kind === "added");
+      const programs = [root, needsRelease("0.7").skip ? root : checkOutRelease(t, "0.7")].map((checkout) => {
+        const [, code] =
+          /^```js\n(.*?)^```/ms.exec(readFileSync(new URL("docs/payouts.md", checkout), "utf8")) ?? [];
+        const source = present(code, "the program")
+          .replace("bazaar-client", `${checkout}src/client/index.ts`)
+          .replace('"stripe"', `"${import.meta.resolve("stripe")}"`)
+          .replace("STRIPE_SECRET_KEY)", `STRIPE_SECRET_KEY, ${mock})`);
+        assert.ok(source.includes(mock), "the program must call only the mock");
+        const env = {
+          BAZAAR_URL: drop.market.url,
+          BAZAAR_KEY: (checkout === root ? recording : reading).secret,
+          STRIPE_SECRET_KEY: standIn.secretKey,
+        };
+        const cwd = temporaryDirectory(t);
         writeFileSync(join(cwd, "pay.mjs"), source);
         const child = spawn(process.execPath, ["pay.mjs"], { cwd, env });
         registerCleanup(t, () => void child.kill("SIGKILL"));
         return { child, output: collectOutput(child) };
       });
       const say = async (number: number, outcome: string, amount = 0): Promise<void> => {
-        const line = `\n${number} { outcome: '${outcome}', amountMinor: ${amount} }`;
+        const line = `\n${number} { outcome: '${outcome}', amountMinor: ${amount}`;
         for (const { child, output } of programs)
           await eventually(
             line,
             () => {
               assert.ok(!hasExited(child), output.stderr);
-              return output.stdout.includes(line);
+              return [" }", ", reason"].some((end) => output.stdout.includes(line + end));
             },
             waitTimeoutMs,
           );

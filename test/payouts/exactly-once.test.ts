@@ -5,18 +5,18 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import fc from "fast-check";
-import { testSeed } from "../scripts/test-seed.ts";
-import { TableReads } from "../src/api/http/exports/table-reads.ts";
-import { idempotencyKeyId } from "../src/app/fixture.test-support.ts";
-import { type Command, decodeCommand, latestRules } from "../src/app/schema.ts";
-import { ArchivedShop } from "../src/cli/restore/archived-shop.test-support.ts";
-import { BazaarClient, type Order, type PaymentProvider } from "../src/client/index.ts";
-import { present } from "../src/lib/assert.ts";
-import { byDepth, longTest } from "../src/lib/depth.test-support.ts";
-import { shopFor } from "../src/processes/frontend/testing/shop.test-support.ts";
+import { testSeed } from "../../scripts/test-seed.ts";
+import { TableReads } from "../../src/api/http/exports/table-reads.ts";
+import { idempotencyKeyId } from "../../src/app/fixture.test-support.ts";
+import { type Command, decodeCommand, latestRules } from "../../src/app/schema.ts";
+import { ArchivedShop } from "../../src/cli/restore/archived-shop.test-support.ts";
+import { BazaarClient, type Order } from "../../src/client/index.ts";
+import { present } from "../../src/lib/assert.ts";
+import { byDepth, longTest } from "../../src/lib/depth.test-support.ts";
+import { shopFor } from "../../src/processes/frontend/testing/shop.test-support.ts";
+import { Books, type Status, sum } from "./provider-books.ts";
 
 const lines = [{ line: 0, quantity: 1 }];
-const sum = (amounts: readonly number[]): number => amounts.reduce((a, b) => a + b, 0);
 
 async function start(t: TestContext) {
   const shop = await shopFor(t);
@@ -25,73 +25,6 @@ async function start(t: TestContext) {
   const market = new BazaarClient({ url: shop.world.url });
   t.after(() => market.close());
   return { ...shop, market };
-}
-
-type Status = "paid" | "pending" | "failed";
-
-class Books {
-  readonly received = new Map<string, number>();
-  readonly transfers: { payment: string; amountMinor: number; status: Status; acknowledged: boolean }[] = [];
-  readonly keys = new Set<string>();
-
-  /** What has reached the buyer, or is on its way. */
-  sent(payment?: string): number {
-    return sum(
-      this.transfers
-        .filter((one) => one.status !== "failed" && one.payment === (payment ?? one.payment))
-        .map((one) => one.amountMinor),
-    );
-  }
-
-  left(payment: string): number {
-    return present(this.received.get(payment), payment) - this.sent(payment);
-  }
-
-  send(payment: string, amountMinor: number, status: Status): void {
-    assert.ok(amountMinor > 0 && amountMinor <= this.left(payment), "a transfer fits its payment");
-    this.transfers.push({ payment, amountMinor, status, acknowledged: false });
-  }
-
-  sendInDashboard(amountMinor: number): void {
-    let rest = amountMinor;
-    for (const payment of this.received.keys()) {
-      const part = Math.min(rest, this.left(payment));
-      if (part > 0) this.send(payment, part, "paid");
-      rest -= part;
-    }
-  }
-
-  /** The provider's API. It awaits `pause` wherever a program can be overtaken or crash. */
-  api(
-    status: Status = "paid",
-    pause = async (): Promise<void> => {},
-    findsPayments = false,
-  ): PaymentProvider {
-    return {
-      payments: async ({ references }) => {
-        const payments = [];
-        // Like the example shop, a program may find payments that the purchase did not list.
-        for (const id of findsPayments ? this.received.keys() : references) {
-          const refunds = this.transfers
-            .map((one, i) => ({ ...one, id: `${i}`, failed: one.status === "failed" }))
-            .filter(({ payment }) => payment === id);
-          payments.push({ id, receivedMinor: present(this.received.get(id), id), refunds });
-          await pause();
-        }
-        return payments;
-      },
-      refund: async (payment, amountMinor, key) => {
-        await pause();
-        if (!this.keys.has(key)) this.send(payment, amountMinor, status);
-        this.keys.add(key);
-        await pause();
-      },
-      acknowledge: async (id) => {
-        await pause();
-        present(this.transfers[Number(id)], id).acknowledged = true;
-      },
-    };
-  }
 }
 
 const acts = fc.record({
@@ -137,12 +70,12 @@ class Staff {
       name: "Wine",
       quantity: 3,
       customer,
-      reference: "p0",
+      reference: `paid by ${customer}`,
       adjustments,
     });
     assert.ok(sold.kind === "placed");
     this.orders.push(sold.order.number);
-    this.books.received.set("p0", 27_390);
+    this.books.received.set(`paid by ${customer}`, 27_390);
   }
 
   #keep(
@@ -159,7 +92,7 @@ class Staff {
   }
 
   async #exchange(number: number, name: string): Promise<boolean> {
-    const reference = `p${this.orders.length}`;
+    const reference = `p${this.orders[0]}-${this.orders.length}`;
     const isDearer = name === "Hamper";
     const result = await this.#market.exchange(number, {
       return: lines,
@@ -312,6 +245,9 @@ async function assertSurvivesRestore(
     t.mock.method(TableReads, "open", async () => ({
       position: restored.position,
       order: store.order.bind(store),
+      hasRules: () => true,
+      // The market has one purchase, so no other order can share its payments.
+      newestOrders: () => [],
     }));
     if (nextOrder === staff.orders.length) return await assertSettles(market, staff).then(() => "restored");
     const transfers = staff.books.transfers.length;
@@ -401,13 +337,19 @@ test("a purchase shows one moment, although its orders change while they are rea
     await ok("POST /orders/1/cancel");
     return await this.order(number);
   }, 1);
+  const figuresOf = async (number: number): Promise<object> => {
+    const { orders, references, unreferencedOrders, missingOrders, providerBalanceMinor } = await ok(
+      `GET /orders/${number}/purchase`,
+    );
+    return { orders, references, unreferencedOrders, missingOrders, providerBalanceMinor };
+  };
   const same = { references: ["p0"], unreferencedOrders: [], missingOrders: [] };
-  assert.deepEqual(await ok("GET /orders/0/purchase"), {
+  assert.deepEqual(await figuresOf(0), {
     ...same,
     orders: [0, 1],
     providerBalanceMinor: 12_110,
   });
-  assert.deepEqual(await ok("GET /orders/2/purchase"), {
+  assert.deepEqual(await figuresOf(2), {
     ...same,
     orders: [0, 1, 2],
     providerBalanceMinor: 38_900,

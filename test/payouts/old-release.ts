@@ -1,0 +1,30 @@
+/** Takes the client, the example shop and the manual's payout program of an earlier release from git's history. */
+import { execFileSync, spawnSync } from "node:child_process";
+import { mkdtempSync, rmSync, symlinkSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { TestContext } from "node:test";
+import { pathToFileURL } from "node:url";
+
+const commits = { "0.6": "e55185d0", "0.7": "68319336" } as const;
+type Release = keyof typeof commits;
+const root = join(import.meta.dirname, "../..");
+
+/** The options of a test that needs this release. */
+export const needsRelease = (release: Release): { readonly skip: string | false } => ({
+  skip:
+    spawnSync("git", ["cat-file", "-e", commits[release]], { cwd: root }).status !== 0 &&
+    `git does not have the commit ${commits[release]}`,
+});
+
+/** Returns the root of the files, which are deleted after the test. */
+export function checkOutRelease(t: TestContext, release: Release): URL {
+  const directory = mkdtempSync(join(tmpdir(), "bazaar-release-"));
+  t.after(() => rmSync(directory, { recursive: true }));
+  const archive = join(directory, "release.tar");
+  const paths = ["examples/drop", "src/client", "src/lib", "docs/pay*.md", "package.json", "tsconfig.json"];
+  execFileSync("git", ["archive", "--output", archive, commits[release], ...paths], { cwd: root });
+  execFileSync("tar", ["-xf", archive, "-C", directory]);
+  symlinkSync(join(root, "node_modules"), join(directory, "node_modules"));
+  return pathToFileURL(`${directory}/`);
+}
