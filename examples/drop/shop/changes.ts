@@ -24,7 +24,8 @@ const mail = (customer: string | undefined, text: string): void =>
 /** Refunds whatever the buyer has overpaid for an order. Logs an error if it cannot tell what is due. */
 async function reconcileOrderPayment(market: BazaarClient, number: number, event: string): Promise<void> {
   const { outcome, reason } = await payOut(market, number, event);
-  if (outcome === "unknown")
+  // An unpaid or pending difference is ordinary. Like a shortfall it is listed for staff, but raises no alert.
+  if (outcome === "unknown" && reason !== "underpaid")
     console.error(
       `settle order ${number} by hand: it ${event}, but the shop cannot tell what is due (${reason})`,
     );

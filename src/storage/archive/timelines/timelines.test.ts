@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { present } from "../../../lib/assert.ts";
-import { byDepth, isFullDepth } from "../../../lib/depth.test-support.ts";
+import { byDepth } from "../../../lib/depth.test-support.ts";
 import { formatHash } from "../../../lib/hash128.ts";
 import { dayMs } from "../../../lib/iso-time.ts";
 import { integerBetween, seededRandom } from "../../../lib/random.ts";
@@ -129,7 +129,7 @@ for (let seed = firstSeed; seed < firstSeed + byDepth(1, 4, 200); seed++)
       t.mock.timers.tick(2 * dayMs);
     }
     await assertEachRestores(first.objects, shops);
-    while (shops.length > 1 && (seed === firstSeed || isFullDepth)) {
+    while (shops.length > 1 && seed < firstSeed + byDepth(1, 1, 40)) {
       await removeStepByStep(present(shops.splice(upTo(shops.length) - 1, 1)[0], "a shop"), shops);
       for (const shop of shops) await shop.sell(1).archive();
       await assertEachRestores(first.objects, shops);
