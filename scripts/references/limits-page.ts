@@ -136,6 +136,11 @@ const limitsByTopic: Readonly<Record<string, readonly Limit[]>> = {
       importRules.of(marketAtLatestRules).importRemovalsMax,
       422,
     ],
+    [
+      "named deliveries, of which none is ever forgotten",
+      importRules.of(marketAtLatestRules).deliveriesMax,
+      "422 for new names",
+    ],
     ["concurrent imports", "one", 409],
     ["rows in a table of parcels", parcelRowsMax, 422],
     [

@@ -7,6 +7,7 @@ import { access } from "../features/access/feature.ts";
 import { customers } from "../features/customers/feature.ts";
 import { holds } from "../features/holds/feature.ts";
 import { payments } from "../features/holds/payments.ts";
+import { stockDeliveries } from "../features/imports/deliveries.ts";
 import { imports } from "../features/imports/feature.ts";
 import { itemSources } from "../features/imports/sources.ts";
 import { items } from "../features/items/feature.ts";
@@ -48,4 +49,5 @@ export const features = [
   exchanges,
   itemDefaults,
   payouts,
+  stockDeliveries,
 ] as const;

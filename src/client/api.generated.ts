@@ -694,7 +694,7 @@ export interface components {
             readonly added: number;
             readonly changed: number;
             readonly unchanged: number;
-            /** @description Rows whose quantity was ignored. `setStock=true` uses them. */
+            /** @description Rows whose quantity was ignored. `setStock=true` reads them as a count, and `delivery` adds them. */
             readonly keptStocks: number;
             readonly problemCount: number;
             /** @description Rows that are not items, such as those with only a picture. Warnings say why. */
@@ -729,6 +729,17 @@ export interface components {
             readonly example?: string;
             /** @description The sheet of a workbook that was read. */
             readonly sheet?: string;
+            /** @description Set if the file was imported as a delivery. */
+            readonly delivery?: {
+                /** @description The name as it was first given. */
+                readonly name: string;
+                /** @description The units that the delivery adds, or has added earlier. */
+                readonly units: number;
+                /** @description The file's other units. Add them under another name. */
+                readonly skippedUnits: number;
+                /** @description Set if this request added nothing, because an earlier one did. */
+                readonly alreadyAddedAt?: string;
+            };
             /** @description How many rows `skipUnknown` has skipped. */
             readonly unknownCount?: number;
             /** @description The first 10000 of them. */

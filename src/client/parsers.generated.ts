@@ -522,6 +522,20 @@ export function parseFileProblem(value: unknown) {
   };
 }
 
+export const optionalOfImported_delivery = {
+  alreadyAddedAt: f.text,
+};
+
+export function parseImported_delivery(value: unknown) {
+  const from = f.fields(value, "Imported.delivery");
+  return {
+    name: f.text(from, "name"),
+    units: f.integer(from, "units"),
+    skippedUnits: f.integer(from, "skippedUnits"),
+    ...f.optionalFields(from, optionalOfImported_delivery),
+  };
+}
+
 export const optionalOfImported_unknownItems = {
   name: f.text,
   sku: f.text,
@@ -540,6 +554,7 @@ export const optionalOfImported = {
   addedLocations: f.each(f.nested(parseImported_addedLocations)),
   format: f.text,
   sheet: f.text,
+  delivery: f.nested(parseImported_delivery),
   unknownCount: f.integer,
   unknownItems: f.each(f.nested(parseImported_unknownItems)),
   doubtfulLocations: f.each(f.text),
@@ -1649,6 +1664,7 @@ export const refusalDetails = {
   "hold-cannot-grow": { parsers: {secondsLeft: f.number}, required: ["secondsLeft"] },
   "hold-too-large": { parsers: {requested: f.number, available: f.number}, required: ["requested","available"] },
   "too-many-holds": { parsers: {}, required: [] },
+  "delivery-name-taken": { parsers: {delivery: f.text, units: f.number}, required: ["delivery","units"] },
   "import-in-progress": { parsers: {}, required: [] },
   "import-dropped": { parsers: {}, required: [] },
   "change-not-failing": { parsers: {}, required: [] },

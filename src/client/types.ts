@@ -409,6 +409,11 @@ export interface ImportOptions {
   /** If set, the file's quantities replace the stock of existing items. */
   readonly setStock?: boolean;
   /**
+   * Makes the file a delivery with this name, such as the number of its delivery note. Its quantities are added to the
+   * stock. Repeating the name adds nothing.
+   */
+  readonly delivery?: string;
+  /**
    * What to do with a row whose title is almost the same as an existing item's, as after a corrected typo
    * (docs/files.md). The default is the market's `--import-similar` setting.
    */
@@ -439,7 +444,7 @@ export interface ImportOptions {
 /** The summary of an import: how many items were added, changed and left unchanged, or would be in a dry run. */
 export interface Imported
   extends Pick<Api["Imported"], "added" | "changed" | "unchanged" | "ignoredColumns">,
-    Pick<Api["Imported"], "unknownCount" | "unknownItems" | "doubtfulLocations">,
+    Pick<Api["Imported"], "unknownCount" | "unknownItems" | "doubtfulLocations" | "delivery">,
     Partial<Pick<Api["Imported"], "format" | "sheet" | "skipped" | "addedLocations">> {
   /** The problems that a dry run found. A real import refuses a file with problems. */
   readonly problems: readonly ParsedReply<Api["FileProblem"]>[];

@@ -109,5 +109,6 @@ export const allocationsSince = 12;
  * - An erasure keeps a digest of each order's reference.
  * - A change of an order can require that the order is still as its sender saw it.
  * - The texts of a purchase that names no customer can be erased.
+ * - An import can be a named delivery, which is accepted only once.
  */
 export const connectorsSince = 13;

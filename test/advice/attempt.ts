@@ -68,8 +68,9 @@ export class Attempt {
   }
 
   /** Sends the request with this lasting change, and expects the refusal. Returns the first group of `says`. */
-  async refused(says: RegExp, change: Body = {}): Promise<string> {
-    const { error } = await this.send(...this.#amended(change));
+  async refused(says: RegExp, change: Body = {}, query = ""): Promise<string> {
+    const [route, ...others] = this.#amended(change);
+    const { error } = await this.send(route + query, ...others);
     assert.ok(error?.reason === this.reason, `got ${JSON.stringify(error) ?? "no refusal"}`);
     assert.doesNotMatch(error.message, /undefined|NaN|\[object|\$\{/);
     const [, advised = ""] = says.exec(error.message) ?? assert.fail(`not ${says}: ${error.message}`);

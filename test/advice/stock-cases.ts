@@ -82,6 +82,13 @@ export const stockCases: Cases = {
   "import-in-progress": unblocked(abandonImport, /try again in a few seconds/, (a) =>
     a.world.market.tick(11),
   ),
+  "delivery-name-taken": async (a) => {
+    await a.ok(`${a.route}?delivery=first`, `name,received\n${a.name},1\n`);
+    const before = (await a.ok(`GET /stocks/${a.name}`)).quantity;
+    await a.refused(/give them another name/, `name,received\n${a.name},2\n`, "?delivery=first");
+    await a.ok(`${a.route}?delivery=second`, a.body);
+    assert.equal((await a.ok(`GET /stocks/${a.name}`)).quantity, Number(before) + 2);
+  },
   "import-dropped": async (a) => {
     const { market } = a.world;
     const stall = (): void => market.tick(11);

@@ -198,3 +198,25 @@ test("a shop from `init` refuses the count of a renamed store until the command 
   const added = await importFile("sku,on hand @ Pier\nB1,1", "--new-location", "Pier");
   assert.match(added.stdout, /new locations: "Pier"/);
 });
+
+test("a delivery that the command line and several clients send at once is added once, and serves the waiting list", async (t) => {
+  const { url } = sharedMarket();
+  await runSubcommand("import", writeTestFile("jug.csv", "name,sku,price,quantity\nJug,JUG-1,5,0\n"));
+  const clients = [new BazaarClient({ url }), new BazaarClient({ url })] as const;
+  for (const client of clients) t.after(() => client.close());
+  await clients[0].joinWaitingList({ name: "Jug", quantity: 2, customer: "ann" });
+  const text = "SKU,Qty Received\nJUG-1,12\n";
+  const words = [writeTestFile("delivery.csv", text), "--delivery", "DN 1"];
+  await Promise.all([
+    sharedMarket().run("import", ...words),
+    ...clients.map((client) => client.importItems(text, { delivery: "DN 1" })),
+  ]);
+  assert.match(await runSubcommand("import", ...words), /the delivery "DN 1" already added 12 units at 2/);
+  assert.partialDeepStrictEqual(await clients[0].importItems(text, { delivery: "DN 1" }), {
+    changed: 0,
+    delivery: { units: 12 },
+  });
+  assert.partialDeepStrictEqual(await (await fetch(`${url}/stocks/Jug`)).json(), {
+    data: { quantity: 10, held: 2 },
+  });
+});

@@ -292,5 +292,26 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
     assert.equal((await api("GET", "items/Nib")).quantity, 12);
   });
 
+  await t.test("a delivery needs a name, and is added once", async () => {
+    const preview = async (): Promise<void> => {
+      await open("/import");
+      const buffer = Buffer.from("name,Qty Received\nNib,5\n");
+      await page
+        .getByLabel("File of items")
+        .setInputFiles({ name: "note.csv", mimeType: "text/csv", buffer });
+      await main.getByText("choose “add a delivery” above").waitFor();
+      await box("Stock of existing items").selectOption("add a delivery");
+      await main.getByText("Name the delivery above").waitFor();
+      await page.getByLabel("Name of the delivery").pressSequentially("DN 7");
+      await box("Units without a location lie at").selectOption("north");
+    };
+    await preview();
+    await click("Import");
+    await told("The delivery “DN 7” added 5 units");
+    await preview();
+    await main.getByText("already added 5 units on").waitFor();
+    assert.equal((await api("GET", "items/Nib")).quantity, 17);
+  });
+
   assert.deepEqual(wrong, []);
 });

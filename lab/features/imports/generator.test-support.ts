@@ -81,9 +81,24 @@ const stageCommand: fc.Arbitrary<CommandOf<"stage-import">> = fc
     dryRunFields,
   )
   .map(([id, part, rows, mode]) => ({ ...stageImportCommand(id, part, rows), ...mode }));
+const deliveryFields = fc.constantFrom(
+  {},
+  {},
+  ...["DN 1", "dn 1"].map(
+    (name) =>
+      ({ delivery: { foldedName: name.toLowerCase(), name, contents: [5, 6, 7, 8], units: 3 } }) as const,
+  ),
+);
 const commitCommand: fc.Arbitrary<CommandOf<"commit-import">> = fc
-  .tuple(requestId, fc.integer({ min: 1, max: 2 }), dryRunFields)
-  .map(([id, parts, mode]) => ({ kind: "commit-import", id, import: [1, 2, 3, 4], parts, ...mode }));
+  .tuple(requestId, fc.integer({ min: 1, max: 2 }), dryRunFields, deliveryFields)
+  .map(([id, parts, mode, named]) => ({
+    kind: "commit-import",
+    id,
+    import: [1, 2, 3, 4],
+    parts,
+    ...mode,
+    ...named,
+  }));
 
 export const generator: CommandGenerator<typeof imports> = {
   "stage-import": { weight: 3, arbitrary: stageCommand },

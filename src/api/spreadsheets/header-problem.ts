@@ -7,8 +7,10 @@ import { requestLimits } from "../../market/values/request-limits.ts";
 import type { FileProblem } from "./cells/file-problem.ts";
 import { mayMeanCurrency } from "./cells/numbers.ts";
 import { isStocktakeHeading, listHeadings } from "./columns/column-choice.ts";
+import { isDeliveredHeading, isPlainAmountHeading } from "./columns/delivery-columns.ts";
 import { headingRemarks } from "./columns/heading-meaning.ts";
 import { itemColumns, numberColumns } from "./columns/item-columns.ts";
+import { inferQuantityMeaning } from "./columns/quantity-meaning.ts";
 import { columnFlag, type UserColumnMapping } from "./columns/user-column-mapping.ts";
 import type { TableHeader } from "./table-header.ts";
 
@@ -63,6 +65,22 @@ export function headerProblem(
     return { line, problem };
   }
   return undefined;
+}
+
+/** Refuses a delivery without quantities, and one whose quantities seem to be the stock, which adding would double. */
+export function deliveryHeaderProblem(
+  { line, columns, headings, stores, shop }: TableHeader,
+  namedColumns: UserColumnMapping,
+): FileProblem | undefined {
+  const read = [headings[columns.get("quantity") ?? -1] ?? [], stores.map(({ heading }) => heading)].flat();
+  const advice = `Name the column of the delivered units "received". You can also choose it with ${columnFlag("quantity")}.`;
+  if (read.length === 0)
+    return { line, problem: `None of ${listHeadings(headings)} was recognized as the quantity. ${advice}` };
+  if (namedColumns.has("quantity") || read.some(isDeliveredHeading)) return undefined;
+  const isExport = shop !== undefined || inferQuantityMeaning("quantity", headings) === "exported";
+  const stocks = read.filter((heading) => isExport || !isPlainAmountHeading(heading));
+  const problem = `The file seems to have the whole stock under ${listHeadings(stocks)}, and a delivery would add it again. ${advice}`;
+  return stocks.length > 0 ? { line, problem } : undefined;
 }
 
 /** Words in a heading's bracketed remark that do not change the meaning of the column's numbers. */

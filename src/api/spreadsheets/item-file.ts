@@ -14,6 +14,7 @@ import type { TableRecord } from "./cells/table-records.ts";
 import { findAccentedWord } from "./cells/text-encoding.ts";
 import { WarningCollector } from "./cells/warning-collector.ts";
 import { listHeadings } from "./columns/column-choice.ts";
+import { withOnlyDeliveryColumns } from "./columns/delivery-columns.ts";
 import { nameKey } from "./columns/exported-item.ts";
 import { normalizeHeading } from "./columns/heading-meaning.ts";
 import type { ItemColumn } from "./columns/item-columns.ts";
@@ -26,7 +27,7 @@ import { cellsByColumn, type FileRow, mergeLocationRows, readRows } from "./file
 import type { FileSources } from "./file-sources.ts";
 import { findTable, type TableOptions, unreadSheetWarnings } from "./found-table.ts";
 import { GenericRowConverter } from "./generic-rows.ts";
-import { headerProblem } from "./header-problem.ts";
+import { deliveryHeaderProblem, headerProblem } from "./header-problem.ts";
 import { toStoredName } from "./item-names.ts";
 import { rowLimitProblem } from "./row-limit.ts";
 import { ShopRowConverter } from "./shop-rows.ts";
@@ -51,6 +52,8 @@ export interface ItemFileOptions extends TableOptions {
   readonly decimalMark?: DecimalMark;
   readonly location?: string;
   readonly requireLocation?: boolean;
+  /** Set if the file lists delivered units. Each row then stands alone, and an item may have several. */
+  readonly isDelivery?: boolean;
   /** Yields rows with invalid values too, because only the market knows whether they are skipped. */
   readonly skipUnknown?: boolean;
   /**
@@ -118,8 +121,10 @@ export async function openItemFile(
   options: ItemFileOptions,
   pause: () => Promise<void>,
 ): Promise<ItemFile | FileProblem> {
-  const { currency, decimals, namedColumns = new Map(), hasLocations = false, skipUnknown = false } = options;
-  const table = await findTable(file, itemTables(currency, namedColumns), options, pause);
+  const { currency, decimals, hasLocations = false, skipUnknown = false, isDelivery = false } = options;
+  const chosen: UserColumnMapping = options.namedColumns ?? new Map();
+  const namedColumns = isDelivery ? withOnlyDeliveryColumns(chosen) : chosen;
+  const table = await findTable(file, itemTables(currency, namedColumns, isDelivery), options, pause);
   if ("problem" in table) return table;
   if (options.lacksShipping && table.header.shop && table.header.columns.has("requiresShipping")) {
     const others = new Map(namedColumns).set("requiresShipping", "");
@@ -138,10 +143,13 @@ export async function openItemFile(
     table.header.shop?.format.columns.location !== undefined || namedColumns.has("location");
   const mayBeShelves = table.header.columns.has("location") && !isLocationMeant && !hasLocations;
   const header =
-    mayBeShelves && !(await hasRepeatedItems(records(), table.header, pause))
+    mayBeShelves && (isDelivery || !(await hasRepeatedItems(records(), table.header, pause)))
       ? dropLocationColumn(table.header)
       : table.header;
-  const wrong = headerProblem(header, currency, namedColumns) ?? locationProblem(header, options);
+  const wrong =
+    headerProblem(header, currency, namedColumns) ??
+    (isDelivery ? deliveryHeaderProblem(header, namedColumns) : undefined) ??
+    locationProblem(header, options);
   if (wrong !== undefined) return { ...wrong, headings: headingsToOffer(header.headings) };
   const mark = options.decimalMark ?? (await findDecimalMark(records(), header, options, pause));
   if (typeof mark === "object") return mark;
@@ -154,7 +162,7 @@ export async function openItemFile(
   const yesNoColumns = new YesNoColumnDetector(headings, restrictions, header.shop !== undefined);
   const plainRows = new GenericRowConverter(header);
   if (header.shop === undefined) await survey(plainRows, yesNoColumns);
-  const shop = header.shop ?? plainRows.toShopFormat();
+  const shop = header.shop ?? (isDelivery ? undefined : plainRows.toShopFormat());
   const shopRows = shop && new ShopRowConverter(header, shop, namedColumns);
   if (shopRows !== undefined) await survey(shopRows, ...(header.shop ? [yesNoColumns] : []));
   if (shopRows !== undefined)
@@ -164,13 +172,14 @@ export async function openItemFile(
   const format = {
     ...{ currency, decimals, mark, location: options.location ?? defaultLocation },
     ...{
-      hasNegativeStocks: !header.columns.has("exported"),
+      hasNegativeStocks: !isDelivery && !header.columns.has("exported"),
+      requiresNumbers: isDelivery,
       roundsPrices: shop?.format.roundsPrices === true,
     },
   };
   const notes = new WarningCollector();
   const read = readRows(records(), { header, format, reader: shopRows ?? plainRows, notes, skipUnknown });
-  const rows = header.columns.has("location") ? await mergeLocationRows(read, pause) : read;
+  const rows = header.columns.has("location") && !isDelivery ? await mergeLocationRows(read, pause) : read;
   const columns = new Map(Array.from(header.columns, ([column, i]) => [column, headings[i] ?? ""]));
   const used = new Set([
     ...header.columns.values(),
@@ -199,7 +208,7 @@ export async function openItemFile(
           ),
     mayBeYesNo: header.mayBeYesNo && header.shop === undefined,
     get doubts() {
-      const unread = yesNoColumns.unread(isIgnored);
+      const unread = isDelivery ? [] : yesNoColumns.unread(isIgnored);
       const warning = `These yes/no columns were not read: ${listHeadings(unread)}. If one says which items are for sale, name it "active", and write yes or no in it.`;
       return [...unreadSheetWarnings(table), ...header.doubts, ...(unread.length > 0 ? [warning] : [])];
     },

@@ -8,6 +8,7 @@ import {
   findBareOptionColumn,
   listHeadings,
 } from "./columns/column-choice.ts";
+import { isDeliveredHeading, meaningsInDelivery } from "./columns/delivery-columns.ts";
 import { createHeadingRecognizer } from "./columns/heading-meaning.ts";
 import type { ItemColumn } from "./columns/item-columns.ts";
 import { findRestrictions, type RestrictionColumn } from "./columns/restrictions.ts";
@@ -41,12 +42,15 @@ function findHeader(
   currency: string,
   named: UserColumnMapping,
   isSheet: boolean,
+  isDelivery: boolean,
 ): TableHeader | FileProblem {
   const meaningOf = createHeadingRecognizer(currency);
+  const meaningsOf = (headings: readonly string[]) =>
+    isDelivery ? meaningsInDelivery(headings, headings.map(meaningOf)) : headings.map(meaningOf);
   let widest: readonly string[] = [];
   const best = findHeadingRow(start, isSheet, (headings) => {
     if (headings.length > widest.length) widest = headings;
-    const found = new Set(headings.flatMap((heading) => meaningOf(heading)?.column ?? []));
+    const found = new Set(meaningsOf(headings).flatMap((meaning) => meaning?.column ?? []));
     for (const [column, heading] of named)
       if (findHeadingIndexes(heading, headings).length > 0) found.add(column);
     const stores = headings.some((heading) => parseLocationHeading(heading) !== undefined) ? 1 : 0;
@@ -62,10 +66,12 @@ function findHeader(
   for (const row of readRecords([start], separator))
     if (row.line > line && !repeatsHeadings(row.cells, headings) && rows.push(row.cells) === sampleRowCount)
       break;
-  const shop = detectShopFormat(headings, named);
+  // A list of stocks becomes a delivery by a further column, such as `Received`. It is then a plain table.
+  const hasDelivered = isDelivery && (named.has("quantity") || headings.some(isDeliveredHeading));
+  const shop = hasDelivered ? undefined : detectShopFormat(headings, named);
   // If the user named a quantity column, the per-location quantity columns are ignored.
-  const stores = named.has("quantity") ? [] : findLocationColumns(headings, shop);
-  const meanings = headings.map(meaningOf);
+  const stores = named.has("quantity") || hasDelivered ? [] : findLocationColumns(headings, shop);
+  const meanings = meaningsOf(headings);
   for (const { place } of stores) meanings[place] = undefined;
   const optionPlace = shop ? undefined : findBareOptionColumn({ headings, meanings, rows }, named);
   const namedOption = named.get("options") === "" ? "" : headings[optionPlace ?? -1];
@@ -78,7 +84,7 @@ function findHeader(
   if (typeof choice === "string") return { line, problem: choice, headings: headingsToOffer(headings) };
   const applied = shop?.format.applies?.flatMap((heading) => shop.placeOf(heading) ?? []) ?? [];
   const used = [...applied, ...choice.columns.values(), ...stores.map(({ place }) => place)];
-  const restrictions = shop?.format.isInventory ? [] : findRestrictions(headings, used, named);
+  const restrictions = isDelivery || shop?.format.isInventory ? [] : findRestrictions(headings, used, named);
   return { ...best, ...choice, stores, shop, restrictions, namedOption };
 }
 
@@ -86,8 +92,12 @@ function findHeader(
  * Describes tables of items. A shop platform's export scores 3, and a table with several known columns 2. Category lists
  * and instructions score less.
  */
-export const itemTables = (currency: string, named: UserColumnMapping): TableKind<TableHeader> => ({
-  findHeader: (start, isSheet) => findHeader(start, currency, named, isSheet),
+export const itemTables = (
+  currency: string,
+  named: UserColumnMapping,
+  isDelivery = false,
+): TableKind<TableHeader> => ({
+  findHeader: (start, isSheet) => findHeader(start, currency, named, isSheet, isDelivery),
   score: ({ shop, columns, stores }) => (shop === undefined ? Math.min(2, columns.size + stores.length) : 3),
   severalSheetsProblem: (names) =>
     `Several sheets may have the items: ${listHeadings(names)}. Choose one, as in --sheet ${JSON.stringify(names[0])}.`,

@@ -1,14 +1,17 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import { stageImportCommand } from "../../../lab/features/imports/generator.test-support.ts";
 import { findItem, idempotencyKeyId, named, order, tick } from "../../app/fixture.test-support.ts";
 import { activeHolds } from "../../app/reserved-stock.ts";
 import { type Command, latestRules, type Reply } from "../../app/schema.ts";
+import { findDelivery } from "../../features/imports/deliveries.ts";
 import { importRow } from "../../features/imports/import-rows.ts";
 import { areOffersPaused } from "../../features/waiting-lists/pause.ts";
 import { waitingListTable } from "../../features/waiting-lists/tables.ts";
 import { present } from "../../lib/assert.ts";
 import { ByteWriter } from "../../lib/bytes.ts";
 import { longTest } from "../../lib/depth.test-support.ts";
+import { itemId } from "../../lib/units.ts";
 import { stockByLocation } from "../../market/items/item-stock.ts";
 import { rowsOf } from "../../market/state/market.ts";
 import { ArchivedShop } from "./archived-shop.test-support.ts";
@@ -89,6 +92,27 @@ function summarizeStock({ state: { market } }: ArchivedShop, name = "Lamp"): str
       .map(({ customer }) => `${customer} waits`),
   ].join(", ");
 }
+
+test("a point-in-time restore keeps or drops a delivery's name together with its units", async (t) => {
+  const delivery = (name: string, supplied: number): Command[] => [
+    stageImportCommand(idempotencyKeyId(nextIdempotencyKey++), 0, [
+      { kind: "edit-item", item: { kind: "id", id: itemId(1) }, delta: 5, supplied },
+    ]),
+    command("commit-import", {
+      import: [1, 2, 3, 4],
+      parts: 1,
+      delivery: { foldedName: name.toLowerCase(), name, contents: [1, 1, 1, 1], units: 5 },
+    }),
+  ];
+  const apply: Command = { kind: "apply-import" };
+  const restored = await restoreDroppingCommands(t, delivery("A", 10), [apply, ...delivery("B", 15), apply]);
+  await restored.run(apply);
+  assert.equal(summarizeStock(restored), "15 at default");
+  assert.deepEqual(
+    ["a", "b"].map((name) => findDelivery(restored.state.market, name)?.units),
+    [5, undefined],
+  );
+});
 
 test("a point-in-time restore releases a hold whose units were shipped later, even if there is enough stock to keep the hold", async (t) => {
   const oneUnit = { lines: [{ line: 0, quantity: 1 }] };

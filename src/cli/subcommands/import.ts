@@ -18,6 +18,13 @@ interface Problem {
   readonly problem: string;
 }
 
+interface DeliveryResult {
+  readonly name: string;
+  readonly units: number;
+  readonly skippedUnits: number;
+  readonly alreadyAddedAt?: string;
+}
+
 /** What `POST /<resource>/import` answers. */
 interface ImportResult {
   readonly added: number;
@@ -29,6 +36,7 @@ interface ImportResult {
   /** The optional fields, starting with this one, are absent if the market runs an older version of Bazaar. */
   readonly format?: string;
   readonly sheet?: string;
+  readonly delivery?: DeliveryResult;
   readonly skipped?: number;
   readonly addedLocations?: readonly { readonly name: string; readonly sells: boolean }[];
   readonly unknownCount?: number;
@@ -71,6 +79,17 @@ function formatFieldChange([field, value]: readonly [string, unknown]): string {
   return `${field} ${isTime ? new Date(value).toISOString() : (value ?? "removed")}`;
 }
 
+function formatDelivery(
+  { name, units, skippedUnits, alreadyAddedAt }: DeliveryResult,
+  dryRun: boolean,
+): string {
+  const effect = alreadyAddedAt
+    ? `already added ${units} units at ${alreadyAddedAt}, so nothing is added now`
+    : `${dryRun ? "would add" : "added"} ${units} units`;
+  const rest = `; to add the ${skippedUnits} skipped units, import only their rows under another name`;
+  return `the delivery ${JSON.stringify(name)} ${effect}${skippedUnits > 0 ? rest : ""}`;
+}
+
 function formatResult(outcome: ImportResult, dryRun: boolean): string {
   const { added, changed, unchanged, keptStocks, changes, encoding, example, ignoredColumns } = outcome;
   const { warnings = [], warningCount = 0, columns = {} } = outcome;
@@ -88,6 +107,7 @@ function formatResult(outcome: ImportResult, dryRun: boolean): string {
     ...formatProblems(unknown, outcome.unknownCount ?? 0).map((line) => `unknown item: ${line}`),
     `${added} added, ${changed} changed, ${unchanged} unchanged${skipped > 0 ? `, ${skipped} skipped` : ""}${dryRun ? ": a dry run, nothing was imported" : ""}`,
   );
+  if (outcome.delivery && outcome.problemCount === 0) shown.push(formatDelivery(outcome.delivery, dryRun));
   if (format !== "table" && format !== "bazaar") shown.push(`recognised as ${format}`);
   if (sheet !== undefined) shown.push(`read from the sheet ${JSON.stringify(sheet)}`);
   const locations = addedLocations.map(
@@ -96,7 +116,7 @@ function formatResult(outcome: ImportResult, dryRun: boolean): string {
   if (locations.length > 0) shown.push(`new locations: ${locations.join(", ")}`);
   if (keptStocks > 0)
     shown.push(
-      `the stock of ${keptStocks} items was kept, because orders may have changed it; --set-stock replaces it`,
+      `the stock of ${keptStocks} items was kept, because orders may have changed it; --delivery NAME adds a delivery to it, and --set-stock replaces it by a count`,
     );
   if (example !== undefined)
     shown.push(`read as ${encoding}, such as ${JSON.stringify(example)}; if that is wrong, set --encoding`);
@@ -122,6 +142,7 @@ export async function run(
   const query = new URLSearchParams({
     dryRun: String(flags["dry-run"]),
     setStock: String(flags["set-stock"]),
+    ...(flags.delivery !== undefined && { delivery: flags.delivery }),
     ...(flags["skip-unknown"] && { skipUnknown: "true" }),
     ...(flags.similar !== undefined && { similar: flags.similar }),
     ...(flags.decimal !== undefined && { decimal: flags.decimal }),

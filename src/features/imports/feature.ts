@@ -10,9 +10,10 @@ import { query } from "../../market/core/query.ts";
 import { tableIndexOf } from "../../market/state/market.ts";
 import { hash } from "../../market/values/field-codecs.ts";
 import { workPerTurn } from "../../market/values/work.ts";
-import { integritySince, journalSince } from "../../market/versions.ts";
+import { connectorsSince, integritySince, journalSince } from "../../market/versions.ts";
 import { locationAdded } from "../items/add-location.ts";
 import { itemAdded, itemChanged } from "../items/changes.ts";
+import { deliveryNameTaken, stockDelivery } from "./deliveries.ts";
 import { decodeImportRows, importRows, minRulesForRows } from "./import-rows.ts";
 import { importSettings, importSubcommands } from "./operation.ts";
 import {
@@ -65,15 +66,16 @@ const commitCommand = command({
   code: 24,
   from: "client",
   body: { import: hash, parts: varint() },
-  since: ({ isDryRun }) => (isDryRun ? integritySince : journalSince),
-  later: { code: 170, body: { isDryRun: optional(1, constant(true)) } },
+  since: ({ isDryRun, delivery }) => (delivery ? connectorsSince : isDryRun ? integritySince : journalSince),
+  later: { code: 170, body: { isDryRun: optional(1, constant(true)), delivery: optional(2, stockDelivery) } },
   affects: (request, writeSet) => (request.isDryRun ? undefined : affectsAllItems(request, writeSet)),
   work: workPerTurn,
-  refusals: importRefusals,
+  refusals: [...importRefusals, deliveryNameTaken],
   changes: [itemChanged],
   decide: (transaction, request) =>
-    commitImport(transaction, request.import, request.parts, request.isDryRun),
-  describe: ({ parts, isDryRun }) => `${isDryRun ? "check" : "accept"} an import of ${parts} parts`,
+    commitImport(transaction, request.import, request.parts, request.isDryRun, request.delivery),
+  describe: ({ parts, isDryRun, delivery }) =>
+    `${isDryRun ? "check" : "accept"} an import of ${parts} parts${delivery ? `: the delivery ${JSON.stringify(delivery.name)}` : ""}`,
 });
 
 /**

@@ -191,3 +191,43 @@ test("an import gives the same result if the state is encoded and restored after
     assert.deepEqual(marketState(copy.market), marketState(whole.market));
   }
 });
+
+/** Stages and commits a delivery of five lamps, as a front-end would that has not seen the name yet. */
+function deliverLamps(shop: Shop, name: string, sequence: number) {
+  const supplied = findItem(shop.market, lamp)?.supplied ?? 0;
+  shop.runOne(
+    stageImportCommand(requestIdInSession(sequence), 0, [
+      { kind: "edit-item", item: lamp, delta: 5, supplied },
+    ]),
+  );
+  const delivery = { foldedName: name.toLowerCase(), name, contents: [1, 1, 1, 1], units: 5 } as const;
+  return shop.runOne({
+    kind: "commit-import",
+    id: requestIdInSession(sequence + 1),
+    import: [1, 2, 3, 4],
+    parts: 1,
+    delivery,
+  });
+}
+
+test("a delivery's name is accepted once, also if the state is restored before its units are added", () => {
+  const shop = openShop();
+  deliverLamps(shop, "DN 1", 1);
+  const parts = [...encodeState(schema, marketState(shop.market), 100)];
+  const copy = new Shop(restoreMarket(readState(schema, new ByteReader(Buffer.concat(parts)))), shop);
+  copy.run([order(requestIdInSession(3), "buy", named("Lamp", 2)), applyPart]);
+  assert.partialDeepStrictEqual(deliverLamps(copy, "dn 1", 4), {
+    refusal: { reason: "delivery-name-taken" },
+  });
+  copy.run([applyPart]);
+  assert.deepEqual([findItem(copy.market, lamp)?.quantity, copy.rowsOf(stagedPartsTable).size], [13, 0]);
+});
+
+test("at the limit of deliveries, a new name is refused and no old one is forgotten", () => {
+  const shop = openShop();
+  Object.assign(shop.market, { rules: { ...shop.market.rules, deliveriesMax: 1 } });
+  deliverLamps(shop, "A", 1);
+  shop.run([applyPart]);
+  assert.partialDeepStrictEqual(deliverLamps(shop, "B", 3), { refusal: { what: "deliveries" } });
+  assert.partialDeepStrictEqual(deliverLamps(shop, "A", 5), { refusal: { reason: "delivery-name-taken" } });
+});

@@ -19,7 +19,10 @@ export const importSettings = {
   },
   importLocations: {
     flag: "import-locations",
-    ...choice(["warn", "ask"], "what an import does if a new location may be a renamed one (default: warn)"),
+    ...choice(
+      ["warn", "ask"],
+      "what an import does if a new location may be a renamed one, or a count leaves more units than it counted (default: warn)",
+    ),
   },
 } satisfies Settings;
 
@@ -29,7 +32,8 @@ export const importSubcommands = {
     operands: ["FILE"],
     flags: {
       "dry-run": toggle("only show what would change, and every problem with its line"),
-      "set-stock": toggle("replace the stock of existing items by the file's quantities"),
+      "set-stock": toggle("the file is a count: replace the stock of existing items by its quantities"),
+      delivery: text("NAME", "the file is a delivery: add its quantities to the stock, once for this name"),
       "skip-unknown": toggle("add no items: skip and list the rows that match none"),
       similar: choice(
         similarRowModes,

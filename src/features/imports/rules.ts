@@ -24,6 +24,14 @@ import { putRow, removeRows } from "../../market/state/transaction.ts";
 import { journalSince } from "../../market/versions.ts";
 import { addLocation } from "../items/add-location.ts";
 import { addItem, applyEdit, checkItemEdit, checkNewItem } from "../items/rules.ts";
+import {
+  deliveriesTable,
+  type deliveryNameTaken,
+  findDelivery,
+  nameTakenBy,
+  recordDelivery,
+  type StockDelivery,
+} from "./deliveries.ts";
 import { dropDryRun, dropImport } from "./drop-import.ts";
 import { decodeImportRows, editWithoutStockReductions, type ImportRow, importRow } from "./import-rows.ts";
 import { withMovedUnits } from "./moved-units.ts";
@@ -51,6 +59,8 @@ export const importRules = defineRuleSet(
      */
     importRemovalCharactersMax: 2_000_000,
     importCharactersPerCommand: 100_000,
+    /** The maximum number of named deliveries. Further ones are refused. */
+    deliveriesMax: 250_000,
   },
   { [journalSince]: { importBytesMax: 64 * 1024 * 1024 } },
 );
@@ -74,6 +84,7 @@ export const importRefusals = [
 ] as const;
 
 type Refusal = OneOf<typeof importRefusals>;
+type DeliveryRefusal = Refusal | ValueOf<typeof deliveryNameTaken>;
 type Result = Omit<ValueOf<typeof importReply>, "position"> | Refusal;
 
 const tooManyRemovals = {
@@ -135,11 +146,24 @@ function checkAndReserveRows(market: Market, rows: Uint8Array): Refusal | undefi
   return importing.reserved.removalCount > rules.importRemovalsMax ? tooManyRemovals : undefined;
 }
 
+function checkDelivery(market: Market, { foldedName }: StockDelivery): DeliveryRefusal | undefined {
+  const earlier = findDelivery(market, foldedName);
+  if (earlier !== undefined) return nameTakenBy(earlier);
+  const isFull = rowsOf(market, deliveriesTable).size >= importRules.of(market).deliveriesMax;
+  return isFull ? { reason: "out-of-range", what: "deliveries" } : undefined;
+}
+
 /**
  * Accepts an import whose chunks are all stored, and makes all its stock reductions. A dry run makes the same checks,
  * and then discards the import.
  */
-export function commitImport(transaction: Transaction, id: Hash128, parts: number, isDryRun = false): Result {
+export function commitImport(
+  transaction: Transaction,
+  id: Hash128,
+  parts: number,
+  isDryRun = false,
+  delivery?: StockDelivery,
+): Result | DeliveryRefusal {
   const { market } = transaction;
   if (!isStagedWithParts(market, id, parts)) return { reason: "import-dropped" };
   const removals = Array.from(tableIndexOf(market, stagedPartsTable).reserved.removals, ([item, units]) => {
@@ -151,20 +175,18 @@ export function commitImport(transaction: Transaction, id: Hash128, parts: numbe
       { delta: first?.delta ?? 0, ...(others.length > 0 && { stocks: others }) },
     ] as const;
   });
+  let refused = delivery && checkDelivery(market, delivery);
   let characters = 0;
   for (const [item, edit] of removals) {
     characters += locationAndComponentCharacters(market, item);
     const isTooLarge = characters > importRules.of(market).importRemovalCharactersMax;
-    const refused = isTooLarge ? tooManyRemovals : checkItemEdit(market, item, edit);
-    if (refused !== undefined) {
-      dropImport(transaction);
-      return refused;
-    }
+    refused ??= isTooLarge ? tooManyRemovals : checkItemEdit(market, item, edit);
   }
-  if (isDryRun) {
+  if (refused !== undefined || isDryRun) {
     dropImport(transaction);
-    return { kind: "import", parts: 0 };
+    return refused ?? { kind: "import", parts: 0 };
   }
+  if (delivery !== undefined) recordDelivery(transaction, delivery);
   for (const [item, edit] of removals) applyEdit(transaction, item, edit);
   stageImportPart(transaction, id, new Uint8Array());
   if (transaction.actor !== undefined) putRow(transaction, importerTable, { id: 1, by: transaction.actor });

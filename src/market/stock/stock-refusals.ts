@@ -114,6 +114,7 @@ export type OutOfRangeValue =
   | "parts"
   | "lines"
   | "returns"
+  | "deliveries"
   | "the number of customers"
   | "the size of the import"
   | "the number of items whose stock one import lowers";

@@ -43,6 +43,8 @@ const withFormLabels = (message: string): string =>
     .replace("say --similar same", "choose “are the same item” above")
     .replace("say --similar new", "choose “are new items” above")
     .replace("say --skip-unknown", "choose “skip them” above")
+    .replace(/say --delivery NAME( instead of --set-stock)?/, "choose “add a delivery” above")
+    .replace("import without --set-stock", "choose “keep it” above")
     .replace(/say --new-location .*/, "say above which location it is.")
     .replace(/, as in --location default.*/, " under “Units without a location lie at” above.")
     .replace(/"restock": false and "missingAt": "(.*?)"\./, "the choice “no: they are missing at $1”.")

@@ -25,6 +25,8 @@ const columnLabels: StringsByName = {
   currency: "Currency",
   asExported: "Values at the export",
 };
+/** The columns that a delivery reads. */
+const deliveryColumns = ["name", "sku", "product", "options", "quantity", "location"];
 const columnLabel = (name: string): string =>
   columnLabels[name]?.split(":")[0] ?? name.replace("quantity @", "Units at");
 const camelCase = (name: string): string =>
@@ -69,6 +71,17 @@ function nonPriceChangesText({ kind, values }: PlannedChange): string {
     .join("; ");
 }
 
+function deliveryText(
+  { name, units, skippedUnits, alreadyAddedAt }: NonNullable<ImportPlan["delivery"]>,
+  verb: string,
+): string {
+  const effect = alreadyAddedAt
+    ? `already added ${plural(units, "unit")} on ${formatDateTime(alreadyAddedAt)}. Nothing is added again.`
+    : `${verb} ${plural(units, "unit")} to the stock.`;
+  const rest = ` To add the ${plural(skippedUnits, "skipped unit")}, import only their rows under another name.`;
+  return `The delivery “${name}” ${effect}${skippedUnits > 0 ? rest : ""}`;
+}
+
 /** `lacksLocation` is set while the user has yet to say where the file's units lie. */
 function ImportPreview(props: {
   plan: ImportPlan;
@@ -111,12 +124,13 @@ function ImportPreview(props: {
           Nothing can be imported until the problems are fixed, in the file or by the choices above.
         </p>
       )}
+      {plan.delivery && problemCount === 0 && <p>{deliveryText(plan.delivery, "will add")}</p>}
       {lacksLocation && <p role="alert">Choose above at which location the file's units lie.</p>}
       {plan.doubtfulLocations && <p role="alert">Choose above what each location is.</p>}
       {keptStocks > 0 && (
         <p>
           The quantities of {plural(keptStocks, "row")} are ignored, because their items exist. To import a
-          count, change “Stock of existing items” above.
+          delivery or a count, change “Stock of existing items” above.
         </p>
       )}
       <ImportProblemList plan={plan} />
@@ -157,6 +171,8 @@ function ImportPreview(props: {
 function FileImport({ file }: { readonly file: File }): JSX.Element {
   const { request, done, go } = useOffice();
   const [settings, setSettings] = useState<StringsByName>({ similar: "ask", requireLocation: "true" });
+  // The name is `undefined` unless the file is a delivery.
+  const [delivery, setDelivery] = useState<string>();
   const [assigned, setAssigned] = useState<StringsByName>({});
   const [columns, setColumns] = useState<StringsByName>();
   const [headings, setHeadings] = useState<readonly string[]>([]);
@@ -171,9 +187,13 @@ function FileImport({ file }: { readonly file: File }): JSX.Element {
     ...Object.entries(settings).filter(([, value]) => value !== ""),
     ...Object.entries(assigned).map(([name, title]) => ["column", `${name}=${title}`]),
   ]);
+  if (delivery !== undefined) query.set("delivery", delivery.trim());
+  const lacksName = query.get("delivery") === "";
   for (const [name, answer] of answers)
     if (answer === "new") query.append("newLocation", name);
     else if (answer !== "") query.append("sameLocation", name + answer);
+  const latestQuery = useRef("");
+  latestQuery.current = `${query}`;
   const send = async (dryRun: boolean): Promise<ImportPlan> => {
     const path = `items/import?dryRun=${dryRun}${query.size > 0 ? "&" : ""}${query}`;
     // Wait for the previous upload, because a front-end processes only one import file at a time.
@@ -182,6 +202,9 @@ function FileImport({ file }: { readonly file: File }): JSX.Element {
     return (await reply).data;
   };
   const preview = useAsyncData(`${query}`, async () => {
+    // Each preview uploads the file, so skip those that further typing has outdated.
+    await sending.current;
+    if (lacksName || latestQuery.current !== `${query}`) return undefined;
     try {
       const plan = await send(true);
       const read = Object.entries(plan.columns).toSorted(([a], [b]) => columnRank(a) - columnRank(b));
@@ -198,8 +221,12 @@ function FileImport({ file }: { readonly file: File }): JSX.Element {
     }
   });
   const carryOut = async (): Promise<void> => {
-    const { added, changed } = await send(false);
-    done(`${plural(added, "item")} added, ${formatInteger(changed)} changed.`);
+    const { added, changed, delivery: received } = await send(false);
+    done(
+      received
+        ? deliveryText(received, "added")
+        : `${plural(added, "item")} added, ${formatInteger(changed)} changed.`,
+    );
     go("/items");
   };
   const setting = (label: string, name: string, options: Parameters<typeof Select>[0]["options"]) => (
@@ -211,16 +238,19 @@ function FileImport({ file }: { readonly file: File }): JSX.Element {
     />
   );
   const same = (texts: readonly string[]) => texts.map((text) => [text, text] as const);
+  const readable = delivery === undefined ? Object.keys(columnLabels) : deliveryColumns;
+  const labelOf = (name: string): string =>
+    name === "quantity" && delivery !== undefined ? "Units delivered" : columnLabel(name);
   const menus = headings.map((heading) => {
     const [now = ""] = Object.entries({ ...columns, ...assigned }).find(([, each]) => each === heading) ?? [];
     // The column of a location is recognized only by its heading.
-    const names = now.includes("@") ? [now] : ["", ...Object.keys(columnLabels)];
+    const names = now.includes("@") ? [now] : ["", ...readable];
     return (
       <Select
         key={heading}
         label={heading}
-        value={now}
-        options={names.map((name) => [name, columnLabel(name) || (columns ? "not read" : "Choose …")])}
+        value={names.includes(now) ? now : ""}
+        options={names.map((name) => [name, labelOf(name) || (columns ? "not read" : "Choose …")])}
         choose={(name) =>
           setAssigned({ ...assigned, ...(now && { [now]: "" }), ...(name && { [name]: heading }) })
         }
@@ -233,7 +263,7 @@ function FileImport({ file }: { readonly file: File }): JSX.Element {
     format !== "bazaar" &&
     "quantity" in read &&
     !("location" in read) &&
-    (added > 0 || Boolean(settings.setStock));
+    (added > 0 || Boolean(settings.setStock) || delivery !== undefined);
   const existing = (locations ?? []).map(({ name }) => [`=${name}`, `the same as ${name}`] as const);
   const meanings = (name: string): readonly (readonly [string, string])[] =>
     name === "default" ? [["=default", "the existing default"]] : [["new", "a new location"], ...existing];
@@ -250,12 +280,27 @@ function FileImport({ file }: { readonly file: File }): JSX.Element {
           <div class="choices">{menus.slice(shownColumnsMax)}</div>
         </details>
         <div class="choices">
-          {setting("Stock of existing items", "setStock", [
-            ["", "keep it"],
-            ["true", "replace it by the file's"],
-          ])}
+          <Select
+            label="Stock of existing items"
+            value={delivery === undefined ? (settings.setStock ?? "") : "delivery"}
+            options={[
+              ["", "keep it"],
+              ["delivery", "add a delivery"],
+              ["true", "replace it by a count"],
+            ]}
+            choose={(value) => {
+              setSettings({ ...settings, setStock: value === "true" ? value : "" });
+              setDelivery(value === "delivery" ? "" : undefined);
+            }}
+          />
+          {delivery !== undefined && (
+            <label>
+              Name of the delivery
+              <input value={delivery} onInput={(event) => setDelivery(event.currentTarget.value)} />
+            </label>
+          )}
           {setting("Unknown items", "skipUnknown", [
-            ["", "add them"],
+            ["", delivery === undefined ? "add them" : "refuse the file"],
             ["true", "skip them"],
           ])}
           {Array.from(answers, ([name, answer]) => (
@@ -267,11 +312,12 @@ function FileImport({ file }: { readonly file: File }): JSX.Element {
               choose={(value) => setAnswers(new Map(answers).set(name, value))}
             />
           ))}
-          {setting("Rows that resemble an item", "similar", [
-            ["ask", "ask"],
-            ["same", "are the same item"],
-            ["new", "are new items"],
-          ])}
+          {delivery === undefined &&
+            setting("Rows that resemble an item", "similar", [
+              ["ask", "ask"],
+              ["same", "are the same item"],
+              ["new", "are new items"],
+            ])}
           {locations &&
             locations.length > 1 &&
             setting("Units without a location lie at", "location", [
@@ -293,9 +339,18 @@ function FileImport({ file }: { readonly file: File }): JSX.Element {
           )}
         </div>
       </Section>
-      <WhenLoaded loaded={preview}>
-        {(plan) => <ImportPreview plan={plan} lacksLocation={lacksLocation(plan)} carryOut={carryOut} />}
-      </WhenLoaded>
+      {lacksName ? (
+        <p role="alert">
+          Name the delivery above, for example by its supplier and the number of its delivery note. Each name
+          is added only once.
+        </p>
+      ) : (
+        <WhenLoaded loaded={preview}>
+          {(plan) =>
+            plan && <ImportPreview plan={plan} lacksLocation={lacksLocation(plan)} carryOut={carryOut} />
+          }
+        </WhenLoaded>
+      )}
     </div>
   );
 }
@@ -321,8 +376,8 @@ export function ImportScreen(): JSX.Element {
           <input type="file" accept=".csv,.tsv,.txt,.xlsx" onChange={onChange} />
         </label>
         <p class="muted">
-          A spreadsheet, or an export of Shopify, WooCommerce, Magento, Square, Etsy or another shop. You see
-          what would change before anything does.
+          A spreadsheet of items, a delivery, a count, or an export of Shopify, WooCommerce, Magento, Square,
+          Etsy or another shop. You see what would change before anything does.
         </p>
       </div>
       {chosen && <FileImport file={chosen.file} key={chosen.key} />}

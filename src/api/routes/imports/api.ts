@@ -28,7 +28,10 @@ const importSummarySchema = namedSchema(
       added: integer,
       changed: integer,
       unchanged: integer,
-      keptStocks: describe("Rows whose quantity was ignored. `setStock=true` uses them.", integer),
+      keptStocks: describe(
+        "Rows whose quantity was ignored. `setStock=true` reads them as a count, and `delivery` adds them.",
+        integer,
+      ),
       problemCount: integer,
       skipped: describe(
         "Rows that are not items, such as those with only a picture. Warnings say why.",
@@ -61,6 +64,22 @@ const importSummarySchema = namedSchema(
     {
       example: string,
       sheet: sheetSchema,
+      delivery: describe(
+        "Set if the file was imported as a delivery.",
+        reply(
+          {
+            name: describe("The name as it was first given.", string),
+            units: describe("The units that the delivery adds, or has added earlier.", integer),
+            skippedUnits: describe("The file's other units. Add them under another name.", integer),
+          },
+          {
+            alreadyAddedAt: describe(
+              "Set if this request added nothing, because an earlier one did.",
+              string,
+            ),
+          },
+        ),
+      ),
       unknownCount: describe("How many rows `skipUnknown` has skipped.", integer),
       unknownItems: describe(
         `The first ${importLimits.listedUnknown} of them.`,
@@ -88,6 +107,13 @@ export const api = featureApi({
     }),
   ],
   refusals: {
+    "delivery-name-taken": {
+      status: 409,
+      meaning: "A delivery with this name and other contents was already added.",
+      facts: { delivery: string, units: integer },
+      message: ({ delivery, units, addedAt }) =>
+        `The delivery ${JSON.stringify(delivery)} already added ${units} units at ${new Date(addedAt).toISOString()}, and this file has other items, quantities or locations. If these goods arrived separately, give them another name. If the file corrects that delivery, change the stock only by the difference: another name would add all its units again.`,
+    },
     "import-in-progress": {
       status: 409,
       meaning: "Items are being imported. Try again in a few seconds.",

@@ -5,6 +5,7 @@
 
 import { setImmediate } from "node:timers/promises";
 import { latestRules, rulesOf } from "../../../app/schema.ts";
+import { type AddedDelivery, deliveriesTable, nameTakenBy } from "../../../features/imports/deliveries.ts";
 import { importSettings, similarRowModes } from "../../../features/imports/operation.ts";
 import { foundSource } from "../../../features/imports/sources.ts";
 import type { Codec } from "../../../lib/codec.ts";
@@ -12,7 +13,13 @@ import { readSettingValues } from "../../../lib/command-line/setting.ts";
 import type { Position } from "../../../lib/units.ts";
 import { defaultLocation } from "../../../market/items/item-stock.ts";
 import { itemsTable } from "../../../market/tables/rows.ts";
-import { accessSince, correctionsSince, integritySince, stockSince } from "../../../market/versions.ts";
+import {
+  accessSince,
+  connectorsSince,
+  correctionsSince,
+  integritySince,
+  stockSince,
+} from "../../../market/versions.ts";
 import type { Query } from "../../../protocol/reads/read-request.ts";
 import { TableReads, TableUnavailable } from "../../http/exports/table-reads.ts";
 import { respondHandlerFailure } from "../../http/handler-failure.ts";
@@ -28,19 +35,26 @@ import type { ErrorKind } from "../../http/request/problem.ts";
 import { type Problem, problem, rulesVersionProblem } from "../../http/request/problem.ts";
 import { actorForCommands, type Call } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
-import { anyText, oneOfWords, text } from "../../http/schemas/fields.ts";
+import { anyText, newText, oneOfWords, text } from "../../http/schemas/fields.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";
 import { describe, field, Invalid } from "../../http/schemas/reader.ts";
 import { array, integer, namedSchema, reply, string } from "../../http/schemas/replies.ts";
 import { parameter, queryBoolean, repeatedParameter } from "../../http/schemas/url.ts";
 import type { FileProblem } from "../../spreadsheets/cells/file-problem.ts";
+import { shortenText } from "../../spreadsheets/cells/fitted-text.ts";
 import { parseUserColumnMapping } from "../../spreadsheets/columns/user-column-mapping.ts";
 import { openItemFile } from "../../spreadsheets/item-file.ts";
 import type { TitleCorrections } from "./corrected-titles.ts";
+import { DeliveryTally, foldDeliveryName } from "./delivery-tally.ts";
 import { ImportLocations, renamingAdvice } from "./import-locations.ts";
 import { ImportPlan } from "./import-plan.ts";
 import { ImportSlot } from "./import-slot.ts";
-import { notImportedProblem, submitImport } from "./import-submission.ts";
+import {
+  applyCommittedImport,
+  importRefusalProblem,
+  notImportedProblem,
+  submitImport,
+} from "./import-submission.ts";
 import { buildImportSummary } from "./import-summary.ts";
 import { importLimits } from "./limits.ts";
 import type { FindItems, FindRelatives, FindSources } from "./source-lookup.ts";
@@ -50,7 +64,14 @@ const textList = field({ type: "array", items: { type: "string" } }, (values) =>
 
 export const importOptions = {
   dryRun: parameter("Only say what would happen, and list every problem.", queryBoolean),
-  setStock: parameter("Quantities replace the stock of existing items.", queryBoolean),
+  setStock: parameter(
+    "The file is a count: its quantities replace the stock of existing items.",
+    queryBoolean,
+  ),
+  delivery: parameter(
+    "The file is a delivery with this name: its quantities are added to the stock. Repeating the name adds nothing.",
+    newText,
+  ),
   skipUnknown: parameter("Add no items: skip and list the rows that match none.", queryBoolean),
   similar: parameter(
     "For rows that look like existing items with corrected titles: `warn` adds them with a warning, `ask` refuses the file, and `same` or `new` says what they are. Default: `warn`, unless the market runs with `--import-similar ask`.",
@@ -70,7 +91,10 @@ export const importOptions = {
   location: parameter("The location for rows that do not name one. Default: `default`.", text),
   newLocation: repeatedParameter("Confirms that this location is new.", textList),
   sameLocation: repeatedParameter("`NAME=EXISTING`: the file's name for an existing location.", textList),
-  requireLocation: parameter("Refuse a count whose units may not lie at `default`.", queryBoolean),
+  requireLocation: parameter(
+    "Refuse a count whose units may not lie at `default`, or that leaves more units than it counted.",
+    queryBoolean,
+  ),
   sheet: parameter("Which sheet of a workbook has the items, if several may.", anyText),
   note: parameter("Why the stock changes. The feed shows it.", text),
   encoding: parameter("The file's encoding, such as `windows-1250`, if it cannot be recognised.", anyText),
@@ -97,6 +121,15 @@ export const fileRefusedError: ErrorKind = {
 
 const adviceAfterFailure = "Import the file again with dryRun=true to see what is still to be changed.";
 
+const countAndDeliveryProblem: FileProblem = {
+  problem: "A file either adds to the stock or replaces it. For a delivery, leave out --set-stock.",
+};
+
+async function readDelivery(reads: TableReads, name: string): Promise<AddedDelivery | undefined> {
+  const query = { kind: "stock-delivery", foldedName: foldDeliveryName(name) } as const;
+  return (await reads.readFeatureRows(query, deliveriesTable.row, connectorsSince))[0];
+}
+
 export class ItemImporter {
   readonly #context: RouteContext;
   readonly #importSlot = new ImportSlot();
@@ -107,11 +140,12 @@ export class ItemImporter {
 
   import(call: Call<undefined, ImportOptions>): void {
     const { http, query: options } = call;
+    const { rules } = this.#context.replicas;
     const early =
-      options.note === undefined
-        ? undefined
-        : rulesVersionProblem(this.#context.replicas.rules, accessSince, "notes");
-    if (early !== undefined) return respondProblem(http, early);
+      (options.delivery && rulesVersionProblem(rules, connectorsSince, "deliveries")) ||
+      (options.delivery && options.setStock && fileRefusedProblem([countAndDeliveryProblem], 1)) ||
+      (options.note && rulesVersionProblem(rules, accessSince, "notes"));
+    if (early) return respondProblem(http, early);
     return this.#importSlot.run(http, (bytes) =>
       this.#importFile(http, bytes, options).catch((error: unknown) =>
         error instanceof TableUnavailable
@@ -134,7 +168,8 @@ export class ItemImporter {
       setStock = false,
       decimal,
       similar = settings.importSimilar,
-      note,
+      delivery: name,
+      note = name && shortenText(`Delivery ${name}`),
       column: namedColumns = new Map(),
       ...others
     } = options;
@@ -156,6 +191,7 @@ export class ItemImporter {
       currency,
       decimals,
       namedColumns,
+      isDelivery: name !== undefined,
       formerTitles: new Map(earlier.flatMap(({ titles }) => [...titles])),
       hasLocations: locations.hasNonDefaultLocations || options.newLocation !== undefined,
       ...mark,
@@ -165,11 +201,16 @@ export class ItemImporter {
     if ("problem" in file) return respondProblem(http, fileRefusedProblem([file], 1));
     const wrong = setStock ? setStockProblem(file) : undefined;
     if (wrong !== undefined) return respondProblem(http, fileRefusedProblem([wrong], 1));
+    const hasLocation = options.location !== undefined || !file.columns.has("quantity");
+    const delivery =
+      name === undefined ? undefined : new DeliveryTally(name, await readDelivery(reads, name), hasLocation);
     const comparison = {
+      delivery,
       setStock,
       similar,
       skipUnknown: options.skipUnknown === true,
       asksAboutLocations: settings.importLocations === "ask",
+      asksAboutSurplus: settings.importLocations === "ask" || options.requireLocation === true,
       requiresLocation: options.requireLocation === true && options.location === undefined,
       recognized: new Map(earlier.flatMap(({ items }) => [...items])),
       market: this.#context.config.cluster,
@@ -199,22 +240,37 @@ export class ItemImporter {
     let isInterrupted = false;
     if (!dryRun && plan.problemCount > 0)
       return respondProblem(http, fileRefusedProblem(plan.problems, plan.problemCount));
-    if (plan.problemCount === 0 && plan.encodedParts.length > 0 && (hasIntegrityRules || !dryRun)) {
+    if (delivery?.earlier !== undefined) {
+      if (plan.problemCount === 0 && delivery.differs)
+        return respondProblem(http, importRefusalProblem(this.#context, nameTakenBy(delivery.earlier)));
+      // The earlier request may still be running, or its front-end may have died half-way.
+      const result = dryRun ? undefined : await applyCommittedImport(this.#context);
+      if (typeof result === "object") return respondProblem(http, result);
+      position = result;
+    } else if (plan.problemCount === 0 && plan.encodedParts.length > 0 && (hasIntegrityRules || !dryRun)) {
       const result = await submitImport(
         this.#context,
         plan.encodedParts,
         actorForCommands(this.#context, http, note),
         dryRun,
+        delivery?.record,
       );
       if (typeof result !== "object") position = result;
+      // Another request has added this delivery meanwhile, so answer as for a repetition.
+      else if (
+        name &&
+        result.status < 500 &&
+        (await readDelivery(await TableReads.open(this.#context), name))
+      )
+        return this.#importFile(http, bytes, options);
       else if (dryRun && result.reason.startsWith("import-")) isInterrupted = true;
       else if (dryRun && isCausedByFile(result)) plan.addMarketProblem(result.message);
       else return respondProblem(http, result);
     }
     const summary = {
       dryRun,
-      ...buildImportSummary(file, plan, setStock, isInterrupted),
-      addedLocations: locations.added,
+      ...buildImportSummary(file, plan, setStock, isInterrupted, delivery),
+      addedLocations: delivery?.earlier ? [] : locations.added,
     };
     return respondData(
       http,
@@ -262,7 +318,7 @@ function takeHalfOfKeys(keys: LookupKeys, half: number): LookupKeys {
 const parametersByFlag = {
   ...{ column: "column=NAME=HEADING", sheet: "sheet", location: "location", similar: "similar" },
   ...{ "skip-unknown": "skipUnknown=true", "new-location": "newLocation", "same-location": "sameLocation" },
-  decimal: "decimal",
+  ...{ decimal: "decimal", delivery: "delivery", "set-stock": "setStock=true" },
 };
 
 export function fileRefusedProblem(problems: readonly FileProblem[], problemCount: number): Problem {

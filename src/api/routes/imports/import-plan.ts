@@ -7,7 +7,7 @@ import type { SimilarRowMode } from "../../../features/imports/operation.ts";
 import type { ItemSource } from "../../../features/imports/sources.ts";
 import { ByteWriter } from "../../../lib/bytes.ts";
 import type { ItemId } from "../../../lib/units.ts";
-import { stockAt } from "../../../market/items/item-stock.ts";
+import { defaultLocation, stockAt } from "../../../market/items/item-stock.ts";
 import { isRetired } from "../../../market/items/item-table.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { foldName } from "../../../market/values/names.ts";
@@ -18,6 +18,8 @@ import { columnFlag } from "../../spreadsheets/columns/user-column-mapping.ts";
 import { yieldPoint } from "../../spreadsheets/data-records.ts";
 import type { ItemFile } from "../../spreadsheets/item-file.ts";
 import { TitleCorrectionDetector, type TitleCorrections } from "./corrected-titles.ts";
+import { countSurplusQuestion } from "./count-surplus.ts";
+import type { DeliveryTally } from "./delivery-tally.ts";
 import { ImportLinks } from "./import-links.ts";
 import { ImportLocations } from "./import-locations.ts";
 import {
@@ -57,6 +59,10 @@ interface PlanOptions
   readonly asksAboutLocations?: boolean;
   readonly similar?: SimilarRowMode | undefined;
   readonly requiresLocation?: boolean;
+  /** Whether a count that leaves more units than it counted is a problem, instead of a warning. */
+  readonly asksAboutSurplus?: boolean;
+  /** Set if the file is a delivery. */
+  readonly delivery?: DeliveryTally | undefined;
   readonly recognized?: TitleCorrections["items"] | undefined;
 }
 
@@ -114,6 +120,7 @@ export class ImportPlan {
   readonly #sourceMatcher: SourceMatcher;
   readonly #tableMatcher = new TableMatcher();
   readonly #renamedLocations: RenamedLocationDetector;
+  readonly #surpluses: { readonly line: number; readonly problem: string }[] = [];
   readonly #titleCorrectionDetector: TitleCorrectionDetector;
   #rowsPerComparison: number = importLimits.rowsPerComparison;
   #findSources: FindSources | undefined;
@@ -142,6 +149,7 @@ export class ImportPlan {
         ...options,
         columns: new Set(columns.keys()),
         hasMereIds,
+        isDelivery: options.delivery !== undefined,
         mayHaveTotals,
         requiresLocation: options.requiresLocation === true && file.stores.length === 0,
         aside: locations.notForSaleNames,
@@ -165,6 +173,7 @@ export class ImportPlan {
   async compare(find: FindItems, findSources?: FindSources, findRelatives?: FindRelatives): Promise<boolean> {
     this.#findSources = findSources;
     this.#findRelatives = findRelatives;
+    const { delivery } = this.#options;
     for (const store of this.#file.stores) {
       const location = this.#locations.findOrAdd(store);
       if (typeof location === "string") this.#reportProblem({ problem: location });
@@ -179,7 +188,10 @@ export class ImportPlan {
       if (row === yieldPoint) continue;
       if ("problem" in row) this.#reportProblem(row);
       else if ("isSkipped" in row) this.skipped++;
-      else rows.push(row);
+      else if (delivery?.list(row) === false && !row.invalid)
+        this.#recordOutcome(row, { kind: "skipped", note: "The row is skipped, because it has no units." });
+      // A repeated delivery is not matched again, because its items may have been renamed since.
+      else if (delivery?.earlier === undefined) rows.push(row);
       if (rows.length < this.#rowsPerComparison) continue;
       if (!(await this.#compareRows(rows, find))) return false;
       rows = [];
@@ -200,7 +212,8 @@ export class ImportPlan {
     for (const [id, question] of this.#possibleDuplicates)
       if (!this.#linesByItem.has(id)) this.#reportProblem(question);
     if (this.problemCount === 0 && !(await this.#detectCorrectedTitles(find))) return false;
-    this.#detectRenamedLocations();
+    this.#reportDoubleCounts();
+    if (delivery !== undefined && delivery.earlier === undefined) this.#planDelivery(delivery);
     for (const planned of this.#postponedRows) {
       if (++read % importLimits.rowsPerComparison === 0) await setImmediate();
       this.#writeChange(planned);
@@ -232,11 +245,26 @@ export class ImportPlan {
     return true;
   }
 
-  #detectRenamedLocations(): void {
+  #reportDoubleCounts(): void {
     const [names, questions] = this.#renamedLocations.doubts((at) => this.#locations.isAnswered(at));
     this.doubtfulLocations = names;
     const asWarning = ({ problem, ...where }: FileProblem): FileWarning => ({ ...where, warning: problem });
     this.#reportDoubts(this.#options.asksAboutLocations ? questions : questions.map(asWarning));
+    for (const surplus of this.#surpluses)
+      if (this.#options.asksAboutSurplus) this.#reportProblem(surplus);
+      else this.#addWarning(surplus.line, surplus.problem);
+  }
+
+  #planDelivery(delivery: DeliveryTally): void {
+    for (const planned of delivery.changes()) {
+      if (++this.changed <= importLimits.listed)
+        this.changes.push(toListedChange(planned.line, planned.change));
+      this.#postponedRows.push(planned);
+    }
+    if (this.changed + this.problemCount === 0)
+      this.#reportProblem({
+        problem: "The delivery has no units of a known item. Check its skus and quantities.",
+      });
   }
 
   #reportDoubts(doubts: readonly (FileProblem | FileWarning)[]): void {
@@ -370,6 +398,17 @@ export class ImportPlan {
     if (compared.kind === "unknown" && ++this.unknownCount <= importLimits.listedUnknown)
       this.unknownItems.push({ line, ...(name && { name }), ...(sku && { sku }) });
     if (compared.kind === "skipped" || compared.kind === "unknown") return void this.skipped++;
+    if (this.#options.delivery !== undefined && compared.kind !== "added") {
+      const problem = this.#options.delivery.receive(row, compared.item);
+      this.#addWarning(line, compared.warning);
+      if (problem !== undefined) this.#reportProblem({ line, problem });
+      else if (compared.item.links?.uses)
+        this.#file.notes.add(
+          line,
+          "Only the bundle's own stock rises, and not that of the items that it uses.",
+        );
+      return undefined;
+    }
     const earlier = this.#findDuplicateLine(line, compared);
     if (earlier !== undefined) {
       const store = this.#file.possibleOptions.find((heading) =>
@@ -395,6 +434,10 @@ export class ImportPlan {
     } else {
       this.#titleCorrectionDetector.recordMatchedRow(row, compared.item);
       this.#renamedLocations.recordItem(row, compared.item, compared.edit);
+      const hasLocation = this.#file.stores.length > 0 || this.#locations.isAnswered(defaultLocation);
+      const surplus =
+        this.#options.setStock && countSurplusQuestion(row, compared.item, compared.edit, hasLocation);
+      if (surplus) this.#surpluses.push({ line, problem: surplus });
       const unread = ignoredOptionColumnsWarning(row, compared, this.#file.possibleOptions);
       if (unread !== undefined) this.#file.notes.add(line, unread);
       this.#addWarning(line, compared.warning);

@@ -6,6 +6,7 @@
 
 import { randomFillSync } from "node:crypto";
 import type { Command, Refusal, Reply } from "../../../app/schema.ts";
+import type { StockDelivery } from "../../../features/imports/deliveries.ts";
 import type { Hash128 } from "../../../lib/hash128.ts";
 import type { Position } from "../../../lib/units.ts";
 import type { Actor } from "../../../market/changes/actor.ts";
@@ -23,14 +24,14 @@ export const notImportedProblem = problem(
 );
 const importOutcomeUnknownProblem = problem(
   "outcome-unknown",
-  "No answer came in time, so the file may have been imported. It is safe to import it again: rows that were already imported change nothing.",
+  "No answer came in time, so the file may have been imported. It is safe to import it again, a delivery under the same name: rows that were already imported change nothing.",
 );
 
 /**
  * Converts the market's refusal of an import to an HTTP error. The market can refuse a file that the front-end
  * accepted, because it runs its own checks, and its items may have changed in between.
  */
-function importRefusalProblem(context: ChangeContext, refusal: Refusal): Problem {
+export function importRefusalProblem(context: ChangeContext, refusal: Refusal): Problem {
   const found = refusalToProblem(context, refusal);
   if (refusal.reason === "stock-changed") {
     const message = `Nothing was imported. Somebody else has just changed the stock of ${JSON.stringify(refusal.name)}. Import the file again.`;
@@ -72,6 +73,7 @@ export async function submitImport(
   parts: readonly Uint8Array[],
   by: Actor | undefined,
   isDryRun = false,
+  delivery?: StockDelivery,
 ): Promise<Position | Problem> {
   if (context.replicas.admission(context.now(), 1) !== "open") return noLeader.withoutKey;
   if (context.sessionKeeper.session === undefined) return stillStartingProblem;
@@ -88,14 +90,15 @@ export async function submitImport(
     if (reply?.kind !== "import") return notImportedProblem;
   }
   const reply = await submitWithRequestId(context, (id) => {
-    return { kind: "commit-import", id, ...about, parts: parts.length };
+    return { kind: "commit-import", id, ...about, parts: parts.length, ...(delivery && { delivery }) };
   });
   if (reply?.kind === "refused") return importRefusalProblem(context, reply.refusal);
   if (isDryRun) return reply?.kind === "import" ? reply.position : notImportedProblem;
   return reply?.kind === "import" ? applyCommittedImport(context) : importOutcomeUnknownProblem;
 }
 
-async function applyCommittedImport(context: ChangeContext): Promise<Position | Problem> {
+/** Resolves when no accepted import remains to be applied. */
+export async function applyCommittedImport(context: ChangeContext): Promise<Position | Problem> {
   for (const deadlineMs = context.now() + importLimits.carryOutMs; context.now() < deadlineMs; ) {
     const replies = await Promise.all(
       Array.from({ length: importLimits.partsInFlight }, () =>

@@ -2,6 +2,7 @@
 
 import { columnOptionName } from "../../spreadsheets/columns/user-column-mapping.ts";
 import type { ItemFile } from "../../spreadsheets/item-file.ts";
+import type { DeliveryTally } from "./delivery-tally.ts";
 import type { ImportPlan } from "./import-plan.ts";
 import { importLimits } from "./limits.ts";
 import { stockWarnings } from "./stock-warnings.ts";
@@ -11,11 +12,18 @@ const dryRunInterruptedWarning = {
     "Items were edited or imported during this dry run, so it could not check the market's limits and sales. Repeat it for those checks.",
 };
 
+function deliverySummary({ earlier, record, listedUnits }: DeliveryTally): object {
+  const { name, units } = earlier ?? record;
+  const repeated = earlier && { alreadyAddedAt: new Date(earlier.addedAt).toISOString() };
+  return { name, units, skippedUnits: listedUnits - units, ...repeated };
+}
+
 export function buildImportSummary(
   file: ItemFile,
   plan: ImportPlan,
   setStock: boolean,
   isInterrupted: boolean,
+  tally?: DeliveryTally,
 ): object {
   const { added, changed, unchanged, skipped, keptStocks, changes, problemCount, problems } = plan;
   const { encoding, example, sheet } = file;
@@ -25,7 +33,7 @@ export function buildImportSummary(
   ]);
   const general = [
     ...(isInterrupted ? [dryRunInterruptedWarning] : []),
-    ...stockWarnings(file, plan, setStock).map((warning) => ({ warning })),
+    ...stockWarnings(file, plan, setStock, tally !== undefined).map((warning) => ({ warning })),
     ...file.notes.warnings(),
   ];
   const warnings = [...general, ...plan.warnings].slice(0, importLimits.listed);
@@ -34,6 +42,7 @@ export function buildImportSummary(
     ...{ warningCount: general.length + plan.warningCount, warnings },
     ...(plan.unknownCount > 0 && { unknownCount: plan.unknownCount, unknownItems: plan.unknownItems }),
     ...(plan.doubtfulLocations.length > 0 && { doubtfulLocations: plan.doubtfulLocations }),
+    ...(tally && { delivery: deliverySummary(tally) }),
     format: file.shop?.name ?? (file.columns.has("exported") ? "bazaar" : "table"),
     ...{ sheet, encoding, example, columns, ignoredColumns: file.ignoredColumns() },
   };

@@ -46,6 +46,7 @@ export interface ComparisonOptions extends StockOptions {
   readonly shopFile?: "catalog" | "inventory";
   /** Whether a row that matches no item is skipped, instead of adding one. */
   readonly skipUnknown?: boolean;
+  readonly isDelivery?: boolean;
 }
 
 type ItemEdit = Omit<
@@ -212,6 +213,10 @@ function planNewItem(row: ItemFileRow, options: ComparisonOptions): RowCompariso
   if (sku !== undefined && isCorruptedCode(sku)) return refuseRow(corruptedSkuProblem(sku));
   if (options.skipUnknown) return { kind: "unknown" };
   const orSkip = "To skip such rows, say --skip-unknown.";
+  if (options.isDelivery)
+    return refuseRow(
+      `There is no item ${sku === undefined ? quoteCellText(name ?? "") : `with the sku ${quoteCellText(sku)}`}, and a delivery adds no items. Correct the row, or first add the item with a stock of 0. ${orSkip}`,
+    );
   if (shopFile === "inventory")
     return refuseRow(
       `There is no item ${name === undefined ? `with the sku ${quoteCellText(sku ?? "")}` : quoteCellText(name)}, and this file lists only stock levels, so it cannot add items. Import the shop's products first. ${orSkip}`,

@@ -155,13 +155,14 @@ export function compareStocks(
       "The quantity of an export is what can be bought. It must leave out the committed units on the shelf.";
   const stock = ownQuantity(item) + added;
   if (added > 0 && stock + (item.held ?? 0) > maxStock) return stockLimitMessage(stock, maxStock);
+  return { change: toStockChange(changes), keptStock, ...(note && { note }) };
+}
+
+/** Separates the change at `default` from those at other locations, as an import's row has them. */
+export function toStockChange(changes: NonNullable<StockChange["stocks"]>): StockChange {
   const delta = changes.find(({ location }) => location === defaultLocation)?.delta;
   const others = changes.filter(({ location }) => location !== defaultLocation);
-  return {
-    change: { ...(delta !== undefined && { delta }), ...(others.length > 0 && { stocks: others }) },
-    keptStock,
-    ...(note && { note }),
-  };
+  return { ...(delta !== undefined && { delta }), ...(others.length > 0 && { stocks: others }) };
 }
 
 /**

@@ -5,9 +5,12 @@
 
 import type { FileProblem } from "../../spreadsheets/cells/file-problem.ts";
 import { listHeadings } from "../../spreadsheets/columns/column-choice.ts";
+import { isDeliveredHeading } from "../../spreadsheets/columns/delivery-columns.ts";
 import { columnFlag } from "../../spreadsheets/columns/user-column-mapping.ts";
 import type { ItemFile } from "../../spreadsheets/item-file.ts";
 import type { ImportPlan } from "./import-plan.ts";
+
+const deliveryAdvice = "To add a delivery to the stock, say --delivery NAME";
 
 function yesNoColumnWarning({ columns }: ItemFile): string {
   const heading = columns.get("quantity");
@@ -23,14 +26,29 @@ export function setStockProblem(file: ItemFile): FileProblem | undefined {
   const ignoredColumns = file.ignoredColumns();
   if (mayBeYesNo) return { problem: yesNoColumnWarning(file) };
   if (columns.has("quantity") || stores.length > 0 || ignoredColumns.length === 0) return undefined;
+  const delivered = ignoredColumns.filter(isDeliveredHeading);
+  if (delivered.length > 0)
+    return {
+      problem: `The units under ${listHeadings(delivered)} were delivered, so they are not a count of the stock. ${deliveryAdvice} instead of --set-stock.`,
+    };
   return {
-    problem: `Replacing the stock needs a quantity column, but none was recognised. These columns were ignored: ${listHeadings(ignoredColumns)}. If one counts units, and does not just say yes or no, name it with ${columnFlag("quantity")}. Otherwise import without --set-stock.`,
+    problem: `Replacing the stock needs a quantity column, but none was recognised. These columns were ignored: ${listHeadings(ignoredColumns)}. ${deliveryAdvice} instead of --set-stock. If a column counts all units in stock, and does not just say yes or no, name it with ${columnFlag("quantity")}. Otherwise import without --set-stock.`,
   };
 }
 
 /** Returns the stock warnings that concern the whole file. */
-export function stockWarnings(file: ItemFile, plan: ImportPlan, setStock: boolean): readonly string[] {
+export function stockWarnings(
+  file: ItemFile,
+  plan: ImportPlan,
+  setStock: boolean,
+  isDelivery: boolean,
+): readonly string[] {
   const warnings = [...file.doubts, ...(file.mayBeYesNo ? [yesNoColumnWarning(file)] : [])];
+  const delivered = [file.columns.get("quantity") ?? "", ...file.ignoredColumns()].find(isDeliveredHeading);
+  if (delivered !== undefined && !isDelivery && plan.changed + plan.unchanged > 0)
+    warnings.unshift(
+      `The column ${JSON.stringify(delivered)} suggests a delivery, but this import ${setStock ? "replaces the stock" : "does not add its units"}. ${deliveryAdvice}${setStock ? " instead of --set-stock" : ""}.`,
+    );
   if (setStock && !plan.hasQuantities) warnings.push("No stock is replaced, because no row has a quantity.");
   if (plan.hasForeignRows && plan.changed > 0)
     warnings.push(

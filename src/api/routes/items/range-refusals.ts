@@ -9,7 +9,7 @@ import { requestLimits } from "../../../market/values/request-limits.ts";
 const marketWithLatestRules = { rules: rulesOf(latestRules) };
 const { itemsMax, stockMax } = marketWithLatestRules.rules;
 const { purchaseCountsMax } = customerRules.of(marketWithLatestRules);
-const { importBytesMax, importRemovalsMax } = importRules.of(marketWithLatestRules);
+const { importBytesMax, importRemovalsMax, deliveriesMax } = importRules.of(marketWithLatestRules);
 const { locationsMax, variantsPerProduct, partsPerOrder, linesPerOrder } = requestLimits;
 const formatCount = (limit: number): string => limit.toLocaleString("en-US");
 const safeIntegerText = formatCount(Number.MAX_SAFE_INTEGER);
@@ -25,6 +25,7 @@ const outOfRangeMessages: Readonly<Record<OutOfRangeValue, string>> = {
   parts: `An order or hold has at most ${formatCount(partsPerOrder)} parts, counting one for each combination of line, bundle component and location. Split it into smaller ones.`,
   lines: `A hold has at most ${linesPerOrder} lines, and units at another price take a line of their own. Make a second hold.`,
   returns: `The returns of one order have at most ${formatCount(requestLimits.returnedPartsPerOrder)} parts, counting one for each combination of line, bundle component and location. You can still return all remaining units at once.`,
+  deliveries: `A market remembers at most ${formatCount(deliveriesMax)} deliveries, and forgets none. Add the units by raising the quantities in an export of the items.`,
   "the number of customers":
     `The market counts purchases for at most ${formatCount(purchaseCountsMax)} pairs of a customer and an item with maxPerCustomer. ` +
     "Its operator can retire the items of past sales, or remove their maxPerCustomer; new customers can buy a second later.",

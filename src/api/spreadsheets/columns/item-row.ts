@@ -143,6 +143,8 @@ export interface RowFormat {
   readonly location: string;
   /** Whether quantities may be negative, which is how shops record oversold items. */
   readonly hasNegativeStocks: boolean;
+  /** Whether a quantity such as `In stock` is an error. */
+  readonly requiresNumbers?: boolean;
   readonly roundsPrices: boolean;
 }
 
@@ -327,7 +329,7 @@ function readStocks(
   const notStockedAt = cells.filter(({ cell }) => notStockedPattern.test(cell)).map((at) => at.location);
   for (const { location, cell } of cells) {
     if (cell === "" || notStockedPattern.test(cell)) continue;
-    if (untrackedPattern.test(cell)) {
+    if (!format.requiresNumbers && untrackedPattern.test(cell)) {
       note(untrackedStockWarning);
       continue;
     }
