@@ -1,6 +1,8 @@
 /** What `doctor` says about a webhook. It never shows the URL, whose path may be a secret. */
+import { isInMarketSequence } from "../../api/routes/webhooks/event-types.ts";
 import type { components } from "../../client/api.generated.ts";
 import { pendingChangesMax } from "../../features/webhooks/progress.ts";
+import { stoppedByRestoreError } from "../../features/webhooks/tables.ts";
 import type { Problem } from "../../ui/model/problems.ts";
 
 export type WebhookFacts = Omit<components["schemas"]["Webhook"], "url" | "delivered" | "addedAt">;
@@ -8,10 +10,6 @@ export type WebhookFacts = Omit<components["schemas"]["Webhook"], "url" | "deliv
 /** The threshold of the alert in docs/alerts.yml. */
 const lagSecondsMax = 600;
 const listedFailuresMax = 5;
-
-/** Matches the id of a change in the sequence of a hold or an order. All other changes share one with the erasures. */
-const holdOrOrderChange =
-  /^\d+-(hold|order|refund|payment|fulfillment|tracking|units-returned|change-carried)-/;
 
 const warning = (title: string, meaning: string, advice: string): Problem => ({
   topic: "webhooks",
@@ -28,11 +26,12 @@ function checkFailures({ id, status, error, concurrency, failing = [] }: Webhook
   if (status === "active") return undefined;
   const listed = failing.slice(0, listedFailuresMax).map((one) => `${one.change} (${one.error})`);
   if (failing.length > listed.length) listed.push(`and ${failing.length - listed.length} more`);
-  const [first] = failing;
+  // A restore's pause is worded as in the cluster's status, so that it is reported once.
+  const [first] = error === stoppedByRestoreError ? [] : failing;
   const changes = first
     ? ` Failing: ${listed.join(", ")}.${concurrency ? "" : " All later changes wait."}`
     : "";
-  const resume = `\`bazaar webhook resume ${id}\`. If the webhook is not needed: \`bazaar webhook remove ${id}\`.`;
+  const resume = `\`bazaar webhook resume ${id}\`.\nIf the receiver has moved: \`bazaar webhook move ${id} URL\`. To drop the webhook with its undelivered changes: \`bazaar webhook remove ${id}\`.`;
   return warning(
     status === "failed" ? `Nothing is delivered to webhook ${id}` : `Deliveries to webhook ${id} fail`,
     `The reason: ${error}.${changes}`,
@@ -50,7 +49,7 @@ function checkErasures({
   failing = [],
 }: WebhookFacts): Problem | undefined {
   if (status === "failed" || excludeTypes?.includes("customer.erased")) return undefined;
-  const blocker = failing.find(({ change }) => concurrency === undefined || !holdOrOrderChange.test(change));
+  const blocker = failing.find(({ change }) => concurrency === undefined || isInMarketSequence(change));
   return (
     blocker &&
     warning(

@@ -53,6 +53,10 @@ const subjects: Readonly<
   "cancellation-refunded": "hidden",
 };
 
+/** Whether the change with this id belongs to no hold and no order. An id is a kind between numbers. */
+export const isInMarketSequence = (id: string): boolean =>
+  Reflect.get(subjects, id.replace(/^\d+-|(-\d+)+$/g, "")) === "market";
+
 /** An event's type is its change's kind, with a full stop for the last hyphen. */
 export const eventType = (kind: string): string => kind.replace(/-(?=[^-]*$)/, ".");
 

@@ -73,7 +73,7 @@ const failingChange = namedSchema(
   reply({
     change: describe("The change's id.", string),
     error: describe("The receiver's last status, such as `status 500`, or why it gave none.", string),
-    since: describe("When the first attempt failed.", timestamp),
+    since: describe("When the first attempt failed. Resuming or moving the webhook resets it.", timestamp),
   }),
 );
 export const failureFields = {
