@@ -46,6 +46,7 @@ test("erasing a customer removes their name from orders, holds and purchase coun
   assert.match(texts, /Bob/);
   const told = rows.journal.flatMap(({ entries }) => entries);
   assert.deepEqual(told, [
+    { kind: "payment-erased", order: 0, digest: 8_796_645_943_119_578 },
     { kind: "customer-erased", orders: [0], holds: [position(5)], changes: [position(5)] },
   ]);
   assert.doesNotMatch(JSON.stringify([shop.orders, shop.journal]), /Ann/);
