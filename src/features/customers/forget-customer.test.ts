@@ -55,7 +55,7 @@ test("erasing a customer removes their name from orders, holds and purchase coun
   assert.equal(shop.runOne(bought(6, "Ann")).kind, "placed", "the customer's limit begins anew");
   assert.equal(
     shop.runOne({ kind: "cancel", id: requestIdInSession(7), order: orderNumber(0) }).kind,
-    "cancelled",
+    "order-state",
   );
   assert.equal(formatHash(counters(shop.market).hash), shop.recomputedHash());
 });
