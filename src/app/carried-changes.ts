@@ -35,7 +35,7 @@ import type { OneOf } from "../market/state/reply.ts";
 import { findLocation, withCanonicalLocations } from "../market/stock/locations.ts";
 import { eventsOfKind, type RecordedEvent } from "../market/tables/order-events.ts";
 import type { OrderState } from "../market/tables/rows.ts";
-import { allocationsSince, balancesSince } from "../market/versions.ts";
+import { allocationsSince, balancesSince, connectorsSince } from "../market/versions.ts";
 
 /** The groups of changes that `restore --undo` accepts. */
 export const changeGroups = ["cancellations", "returns", "refunds", "fulfillments"] as const;
@@ -233,9 +233,10 @@ function copyCorrection(change: RecordedEvent<"refund-corrected">, context: Carr
       freedPaidElsewhere: freed?.paidElsewhere === true,
       ...(reference !== undefined && { reference }),
       ...((of !== old.of || line !== old.line) && part),
+      ...(change.reallocate && { reallocate: true }),
     },
     isExact: refundMinor === replacement.refundMinor && freedMinor === (freed?.refundMinor ?? 0),
-    rules: allocationsSince,
+    rules: change.reallocate ? connectorsSince : allocationsSince,
   };
 }
 

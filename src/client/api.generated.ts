@@ -302,8 +302,17 @@ export interface components {
             readonly cancelledAt?: string;
             /** @description The order stays `filled`. Cancelling it later returns only the rest. */
             readonly returns?: readonly components["schemas"]["OrderReturn"][];
-            /** @description Only in the reply to a refund or return that closed more debt than it paid. */
+            /** @description Only in the reply to a refund or return that closed more debt than it paid, or to a correction that has `misallocated`. */
             readonly warnings?: readonly string[];
+            /** @description Only in the reply to a correction: refunds that have taken from other parts than they were for. */
+            readonly misallocated?: readonly {
+                /** @description The refund to correct with `reallocate`. */
+                readonly refundId: number;
+                /** @description What its own parts could bear now. */
+                readonly amountMinor: number;
+                /** @description Set if it is an exchange's credit, which cannot be corrected. */
+                readonly exchangedFor?: number;
+            }[];
             /** @description In the feed's `order-placed`: the hold that became this order. */
             readonly hold?: string;
         };
@@ -1403,6 +1412,8 @@ export interface components {
             readonly reference?: string;
             /** @description Whether the buyer got the money without your payment provider: as cash, a bank transfer or a chargeback. */
             readonly paidElsewhere?: boolean;
+            /** @description Takes the refund from the parts as they are now, even if its amount stays. Default: false. */
+            readonly reallocate?: boolean;
             /** @description Marks the refund of what the correction frees as paid elsewhere. Default: false. */
             readonly freedPaidElsewhere?: boolean;
             /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, nothing happens. */

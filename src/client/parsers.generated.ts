@@ -274,6 +274,19 @@ export function parseOrderReturn(value: unknown) {
   };
 }
 
+export const optionalOfOrder_misallocated = {
+  exchangedFor: f.integer,
+};
+
+export function parseOrder_misallocated(value: unknown) {
+  const from = f.fields(value, "Order.misallocated");
+  return {
+    refundId: f.integer(from, "refundId"),
+    amountMinor: f.integer(from, "amountMinor"),
+    ...f.optionalFields(from, optionalOfOrder_misallocated),
+  };
+}
+
 export const optionalOfOrder = {
   adjustments: f.each(f.nested(parseAdjustment)),
   refundMinor: f.integer,
@@ -298,6 +311,7 @@ export const optionalOfOrder = {
   fulfillment: f.word<"unfulfilled" | "partial" | "fulfilled">,
   fulfillments: f.each(f.nested(parseFulfillment)),
   warnings: f.each(f.text),
+  misallocated: f.each(f.nested(parseOrder_misallocated)),
   hold: f.text,
 };
 

@@ -110,5 +110,6 @@ export const allocationsSince = 12;
  * - A change of an order can require that the order is still as its sender saw it.
  * - The texts of a purchase that names no customer can be erased.
  * - An import can be a named delivery, which is accepted only once.
+ * - A correction can allocate a refund anew without changing its amount.
  */
 export const connectorsSince = 13;

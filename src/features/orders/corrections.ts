@@ -2,7 +2,7 @@
  * A correction names a refund, and says what is right. It withdraws that refund and records its replacement in one step.
  * Later refunds stand: what they would have had more is a further refund of the same command.
  */
-import { choice, flag, optional, type RecordOf, varint } from "../../lib/codec.ts";
+import { choice, constant, flag, optional, type RecordOf, varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
 import type { BalanceStep } from "../../market/changes/balances/order-balances.ts";
 import { refundCorrected } from "../../market/changes/event-changes.ts";
@@ -21,7 +21,7 @@ import { type RefundTarget, refundableParts, refundTarget } from "../../market/t
 import { paidElsewhereField } from "../../market/tables/refund-allocation.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { orderFields } from "../../market/values/field-codecs.ts";
-import { allocationsSince } from "../../market/versions.ts";
+import { allocationsSince, connectorsSince } from "../../market/versions.ts";
 import {
   afterCancellationField,
   checkEventLimit,
@@ -44,6 +44,7 @@ const correctionBody = {
   of: optional(16, choice([...refundableParts, "order"])),
   line: refundTarget.line,
   ...paidElsewhereField(64),
+  reallocate: optional(256, constant(true)),
   ...ifRevisionField,
 };
 type CorrectionRequest = RecordOf<typeof correctionBody>;
@@ -93,10 +94,11 @@ function decideCorrection(transaction: Transaction, state: OrderState, request: 
     allocation: allocator.allocate({ ...step, isExplicit: true }),
   });
   const [id, target] = [nextRefundId(steps), correctedTarget(old, request)];
+  const anew = request.reallocate && { reallocate: request.reallocate };
   const withdrawn =
     !reversal && allocate({ kind: "reversal", refundId, refundMinor: -old.refundMinor }, wasPaidElsewhere);
   const replacement = allocate(
-    { kind: "refund", refundId: id, refundMinor, ...target, corrects: refundId },
+    { kind: "refund", refundId: id, refundMinor, ...target, ...anew, corrects: refundId },
     paidElsewhere,
   );
   const { freedMinor } = allocator;
@@ -117,6 +119,7 @@ function decideCorrection(transaction: Transaction, state: OrderState, request: 
       replacement,
       ...(reference !== undefined && { texts: { ...erasureFieldsFor(transaction, customer), reference } }),
       ...target,
+      ...anew,
       ...(freed && { freed }),
       ...afterCancellationField(state),
     }),
@@ -127,7 +130,7 @@ const correctRefund = command({
   ...eventCommandDefaults,
   kind: "correct-refund",
   code: 243,
-  since: allocationsSince,
+  since: ({ reallocate }) => (reallocate ? connectorsSince : allocationsSince),
   body: correctionBody,
   affects: affectsNoItems,
   refusals: [

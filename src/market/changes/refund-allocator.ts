@@ -37,6 +37,11 @@ export class RefundAllocator {
     return this.#debts?.owedByRefund ?? new Map();
   }
 
+  /** See `OrderBalances`. It is 0 while a debt is open, because what the parts have left may be reserved for that. */
+  misallocatedAmount(refundId: number): number {
+    return this.#debts?.owed ? 0 : this.#balances.misallocatedAmount(refundId);
+  }
+
   /** What the last correction has freed for units that were returned or cancelled since. */
   get freedMinor(): number {
     return totalOf(this.#balances.freed);

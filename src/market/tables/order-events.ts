@@ -150,6 +150,8 @@ export const eventFields = {
     ...refundTarget,
     /** What the correction frees for units that were returned or cancelled after the wrong refund. */
     freed: optional(4, allocatedRefund),
+    /** Set if the replacement was allocated anew, even with the same amount and part. */
+    reallocate: optional(8, constant(true)),
     afterCancellation: afterCancellationFlag,
   },
   /** Recorded with a cancellation, unless that simply refunds the whole payment through the provider. */

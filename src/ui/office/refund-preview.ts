@@ -139,7 +139,8 @@ export async function previewRefund(
       defaultMinor: recordedRefund(order, byDefault).refundMinor,
       remainingMinor: order.type === "buy" ? netPayment(after) : 0,
       owedMinor: after.owedMinor,
-      dropsDebt: after.warnings !== undefined,
+      dropsDebt: kind !== "correction" && after.warnings !== undefined,
+      misallocated: after.misallocated ?? [],
       beyond: otherPartsTaken(order, after, asked),
       isReferenceUsed:
         refundRows(after).filter(

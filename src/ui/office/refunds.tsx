@@ -5,7 +5,7 @@ import { Section } from "../shared/parts.tsx";
 import { formatDateTime } from "./days.ts";
 import { type FormValues, markFromForm, noteFromForm, parseAmountField } from "./form-values.ts";
 import { DialogButton, Field, NoteField } from "./forms.tsx";
-import { type Api, type Office, type OrderProps, useOffice } from "./office.ts";
+import { type Api, hasConnectorRules, type Office, type OrderProps, useOffice } from "./office.ts";
 import { DataTable } from "./pieces.tsx";
 import { breakdownRows } from "./receipt.ts";
 import { netPayment, type RefundRequest, type RefundRow, refundRows } from "./refund-preview.ts";
@@ -97,6 +97,7 @@ function CorrectDialog({
     const body = {
       refundId,
       ...(values.part === "" && { of: "order" }),
+      ...(values.reallocate && { reallocate: true }),
       ...(values.freed && { freedPaidElsewhere: true }),
       ...refundFromForm(values, caller.decimals),
     };
@@ -117,6 +118,13 @@ function CorrectDialog({
         hint={reversedAt ? "What is still to be paid of this reversed refund" : "0 withdraws the refund"}
       />
       {original.kind === "refund" && !original.freedBy && <PartField order={order} row={row} />}
+      {hasConnectorRules(office) && rows.some(({ corrects }) => corrects) && (
+        <Field
+          label="Allocate it anew: a wrong refund made it take from other parts"
+          name="reallocate"
+          type="checkbox"
+        />
+      )}
       <PaidElsewhereField isSet={row.paidElsewhere} />
       {rows.some((later) => later.kind !== "refund" && later.refundId > original.refundId) && (
         <Field

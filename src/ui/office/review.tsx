@@ -88,16 +88,24 @@ export async function reviewRefund(
   const { order, shown, path, body } = await previewRefund(office, number, kind, asked);
   const instruction = (refund: RecordedRefund): string =>
     type === "buy" ? payoutInstruction(office, refund) : `Reclaim ${office.money(refund.refundMinor)}.`;
+  const advice = shown.misallocated.map(({ refundId, amountMinor, exchangedFor }) => {
+    const remedy =
+      exchangedFor === undefined
+        ? `Next, press “Correct” on refund ${refundId}, keep its amount, and choose “Allocate it anew”.`
+        : "It is an exchange's credit and cannot be corrected, so type the amount when you refund those parts.";
+    return `Refund ${refundId} has taken ${office.money(amountMinor)} from other parts of the order, which therefore refund too little. ${remedy}`;
+  });
   return {
     summary: [
       <RefundSummary shown={shown} result={type === "buy" ? "Refund" : "To reclaim"} />,
       (kind === "correction" || shown.paidElsewhere) && <p>{instruction(shown)}</p>,
+      advice.map((text) => <p class="failure">{text}</p>),
     ],
     async run() {
       // Until the market has adopted rules 13, the request has no precondition.
       const recorded = recordedRefund(order, (await office.request<Order>("POST", path, body)).data);
       const differs = !isSame({ ...shown, ...recorded }, shown);
-      return `${message} ${instruction(recorded)}${differs ? " The recorded amounts differ from the review: see Refunds." : ""}`;
+      return `${[message, instruction(recorded), ...advice].join(" ")}${differs ? " The recorded amounts differ from the review: see Refunds." : ""}`;
     },
   };
 }

@@ -1,17 +1,20 @@
 /** Makes every action on an order apply to the order as the page showed it. The market refuses it otherwise. */
 import type { ComponentChildren, JSX } from "preact";
 import { useRef } from "preact/hooks";
-import { connectorsSince } from "../../market/versions.ts";
-import { type Office, OfficeContext, type Order, type SendRequest, useOffice } from "./office.ts";
+import {
+  hasConnectorRules,
+  type Office,
+  OfficeContext,
+  type Order,
+  type SendRequest,
+  useOffice,
+} from "./office.ts";
 
 type Shown = Pick<Order, "number" | "revision">;
 
 /** Adds the precondition to each change of this order, and to its dry run. */
-export function requestAsShown(
-  { request, caller: { rules = 0 } }: Office,
-  { number, revision = 0 }: Shown,
-): SendRequest {
-  if (rules < connectorsSince) return request;
+export function requestAsShown({ request, caller }: Office, { number, revision = 0 }: Shown): SendRequest {
+  if (!hasConnectorRules({ caller })) return request;
   const ownPath = new RegExp(`^(orders|to-ship)/${number}\\b`);
   return (method, path, body) =>
     request(method, path, body && ownPath.test(path) ? { ...body, ifRevision: revision } : body);

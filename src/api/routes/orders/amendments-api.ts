@@ -77,6 +77,12 @@ const correctionBody = convert(
       describe("The right reference. The old one stays, unless `paidElsewhere` changes.", text),
     ),
     ...paidElsewhereFields,
+    reallocate: optional(
+      describe(
+        "Takes the refund from the parts as they are now, even if its amount stays. Default: false.",
+        flag,
+      ),
+    ),
     freedPaidElsewhere: optional(
       describe("Marks the refund of what the correction frees as paid elsewhere. Default: false.", flag),
     ),
@@ -130,12 +136,13 @@ export const api = featureApi({
       }),
       changes: { commands: ["correct-refund"], counter: orderChangeCounter },
       handle(call) {
-        const { note: _, ...correction } = call.body;
+        const { note: _, reallocate, ...correction } = call.body;
         submitOrDryRun(call, {
           kind: "correct-refund",
           order: call.parameter,
           freedPaidElsewhere: false,
           ...correction,
+          ...(reallocate && { reallocate }),
         });
       },
     }),

@@ -20,6 +20,7 @@ import { dryRunQuery, submitOrDryRun } from "./dry-run.ts";
 import { exportOrders, orderExportParameters, orderExportProblem } from "./export-orders.ts";
 import { createFailedOrderReporter } from "./failed-order-events.ts";
 import { orderChangeFields, preconditionOf, preconditionRefusals } from "./if-revision.ts";
+import { misallocationWarnings } from "./misallocation-warnings.ts";
 import { batchBody, orderBody } from "./order-body.ts";
 import { OrderLists, orderFilters } from "./order-lists.ts";
 import { lookUpOrder } from "./order-reads.ts";
@@ -78,7 +79,8 @@ function renderChangedOrder(
   const cancellation = at === undefined ? undefined : { order: history.order.number, position, at };
   const state = { ...history, cancellation };
   const [shown, warning] = [renderer.order(state), debtWarning(state, position)];
-  return warning === undefined ? shown : `${shown.slice(0, -1)},"warnings":${JSON.stringify([warning])}}`;
+  const more = warning === undefined ? misallocationWarnings(state, position) : { warnings: [warning] };
+  return more === undefined ? shown : `${shown.slice(0, -1)},${JSON.stringify(more).slice(1)}`;
 }
 
 export const api = featureApi({

@@ -331,8 +331,22 @@ export const orderReply = namedSchema(
       array(orderReturnSchema),
     ),
     warnings: describe(
-      "Only in the reply to a refund or return that closed more debt than it paid.",
+      "Only in the reply to a refund or return that closed more debt than it paid, or to a correction that has `misallocated`.",
       array(string),
+    ),
+    misallocated: describe(
+      "Only in the reply to a correction: refunds that have taken from other parts than they were for.",
+      array(
+        reply(
+          {
+            refundId: describe("The refund to correct with `reallocate`.", integer),
+            amountMinor: describe("What its own parts could bear now.", integer),
+          },
+          {
+            exchangedFor: describe("Set if it is an exchange's credit, which cannot be corrected.", integer),
+          },
+        ),
+      ),
     ),
     hold: describe("In the feed's `order-placed`: the hold that became this order.", secret),
   }),

@@ -47,6 +47,8 @@ export interface BalanceStep extends RefundTarget {
   readonly isExplicit?: boolean;
   /** For the refund that a correction records: the id of the refund that it replaces. */
   readonly corrects?: number;
+  /** Without this, a correction that keeps the amount and the part also keeps the allocation. */
+  readonly reallocate?: true;
   /** For the refund of what a correction has freed: the id of that correction's refund. */
   readonly freedBy?: number;
 }
@@ -119,7 +121,7 @@ export class OrderBalances {
     const isSame =
       old?.step.refundMinor === step.refundMinor && old.step.of === step.of && old.step.line === step.line;
     const portions =
-      isSame && isWithdrawn
+      isSame && isWithdrawn && !step.reallocate
         ? repeatPortions(old.portions, 1)
         : (returned?.take(step.refundMinor, undefined, { available, reserved }) ??
           this.#takeRefund(step, { available, reserved }));
@@ -130,6 +132,17 @@ export class OrderBalances {
     const more = old && without(paidByPart(portions), paidByPart(old.portions));
     for (const units of this.keptUnits) units.charge(root, reserved.get(units.part), more?.get(units.part));
     return portions;
+  }
+
+  /** How much a refund has taken from parts that it was not for, although its own have that much for it by now. */
+  misallocatedAmount(id: number): number {
+    const { step, returned, portions } = this.refund(id);
+    const taken = paidByPart(portions);
+    const own = returned ? [...returned.prices.keys()] : this.partsNamedBy(step);
+    const outside = sum(Array.from(taken, ([part, amount]) => (own.includes(part) ? 0 : amount)));
+    // A return may exceed its units' price on purpose, to refund the shipping too.
+    const limits = returned ? without(returned.prices, taken) : remainingAmountsByPart(own);
+    return Math.min(outside, sum(Array.from(limits, ([part, limit]) => Math.min(part.paid, limit))));
   }
 
   #describeNewRefund(step: BalanceStep, reserved: AmountsByPart): Omit<AppliedRefund, "step" | "portions"> {

@@ -61,7 +61,7 @@ const oneOfEachKind = [
   { kind: "change-tracking", fulfillment: 1, tracking: "DHL 1" },
   { kind: "cancel-fulfillment", fulfillment: 1 },
   { kind: "refund", refundMinor: 2 },
-  { kind: "correct-refund", refundId: 1, refundMinor: 1, freedPaidElsewhere: false },
+  { kind: "correct-refund", refundId: 1, refundMinor: 1, freedPaidElsewhere: false, reallocate: true },
   { kind: "reverse-refund", refundId: 2 },
   { kind: "return-units", lines, restock: true },
   { kind: "cancel" },
