@@ -34,7 +34,7 @@ async function shop(number) {
   if (hold?.customer !== customer || hold.totalMinor !== quantity * before.priceMinor) return "refused";
   const { id, totalMinor, version } = hold;
   const settled = await client.settlePayment(id, { reference: `payment-${number}`, totalMinor, version });
-  if (settled.outcome === "refund") return "refused";
+  if (settled.outcome === "refund" || settled.order.status === "cancelled") return "refused";
   sold += quantity;
   return "bought";
 }

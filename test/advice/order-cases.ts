@@ -34,8 +34,8 @@ export const orderCases: Cases = {
   "order-not-found": wrongParameter(999_999, /There is no order 999999/),
   "already-cancelled on refunds": async (a) => {
     await a.order("cancel");
-    await a.refused(/a refund only after one was reversed/);
-    await a.order("refunds/reverse", { refundId: 1 });
+    await a.refused(/To change what it refunds, use `refunds\/correct`/);
+    await a.order("refunds/correct", { refundId: 1, refundMinor: 0 });
     await a.order("refunds", a.body);
   },
   "already-cancelled": async (a) => {

@@ -1,6 +1,7 @@
 /** Imports a spreadsheet of order numbers and tracking numbers, and marks those orders as shipped after a preview. */
 import type { JSX, TargetedEvent } from "preact";
 import { useState } from "preact/hooks";
+import { userFacingErrorMessage } from "../model/error-message.ts";
 import { plural } from "../shared/format.ts";
 import { ActionButton } from "../shared/parts.tsx";
 import { type Api, useOffice } from "./office.ts";
@@ -83,7 +84,7 @@ export function TrackingImport(): JSX.Element {
           columns={[
             ["Line", ({ line }) => line, "number"],
             ["Order", ({ order }) => `#${order}`],
-            ["Problem", ({ problem }) => problem],
+            ["Problem", ({ problem }) => userFacingErrorMessage({ message: problem })],
           ]}
         />
       )}

@@ -92,6 +92,6 @@ export const orderRefusals: Views["refusals"] = {
     isFinal: true,
     facts: { order: integer },
     message: ({ order }) =>
-      `Order ${order} was cancelled before, so nothing of it is to be shipped or returned. It takes a refund only after one was reversed.`,
+      `Order ${order} was cancelled before, so nothing of it is to be shipped or returned. To change what it refunds, use \`refunds/correct\`.`,
   },
 };

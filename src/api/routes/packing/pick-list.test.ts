@@ -356,16 +356,16 @@ test("only a loss of committed units gets the advice to write them off", async (
     assert.match((await refused("insufficient-stock", request, body)).message, expected);
 });
 
-test("cancelling again after a reversed refund advises a new refund", async (t) => {
+test("cancelling again after a reversed refund advises a correction", async (t) => {
   const { ok, refused } = await teaShop(t);
   await ok("POST /orders", { name: "Tea", quantity: 1 });
   await ok("POST /orders/0/cancel");
   await ok("POST /orders/0/refunds/reverse", { refundId: 1 });
   assert.match(
     (await refused("already-cancelled", "POST /orders/0/cancel")).message,
-    /a refund only after one was reversed/,
+    /use `refunds\/correct`/,
   );
-  await ok("POST /orders/0/refunds", { refundMinor: 100 });
+  assert.equal((await ok("POST /orders/0/refunds/correct", { refundId: 1 })).refundedMinor, 100);
 });
 
 test("the row of a location that only supplies parts is refused, unless it names its lines", async (t) => {
