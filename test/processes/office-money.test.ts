@@ -326,7 +326,7 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
     );
     await assertAccessible(page, "an open debt");
     await page.goto(`${market.url}/office#/orders`);
-    await page.getByLabel("Refund owed").selectOption("still owed");
+    await page.getByLabel("Reversed refund").selectOption("still owed");
     await page.getByRole("main").getByRole("button", { name: "Search" }).click();
     await page.getByRole("row").nth(2).waitFor({ state: "detached" });
     await page.getByRole("row", { name: /€89\.00 owed/ }).waitFor();
@@ -402,6 +402,83 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
     await press("Mark as fulfilled");
     await dialog.getByText("a parcel was recorded.").waitFor();
   });
+
+  for (const [name, priceMinor] of Object.entries({ Teapot: 6_400, Cup: 1_800 }))
+    await api("POST", "items", { name, priceMinor, quantity: 50 });
+  const teapot = { name: "Teapot", quantity: 1 };
+  const unsettled = page.getByRole("region", { name: "Unsettled money" });
+
+  await t.test("following a correction's advice makes three cups refund 54.00", async () => {
+    const order = `orders/${(await api("POST", "orders", { lines: [teapot, { name: "Cup", quantity: 3 }] })).number}`;
+    await api("POST", `${order}/refunds`, { line: 0, refundMinor: 5_000 });
+    await api("POST", `${order}/return`, { lines: [{ line: 0, quantity: 1 }], refundMinor: 5_900 });
+    await page.goto(`${market.url}/office#/${order}`);
+    await page.getByTitle("Correct refund 1 ").click();
+    await field("Right amount").fill("5");
+    assert.match(
+      await review("a misallocation"),
+      /taken €45\.00 .* “Correct” on refund 2.*“Allocate it anew”/,
+    );
+    await save("Correct");
+    await page.getByText("replaced by 3").waitFor();
+    await page.getByTitle("Correct refund 2 ").click();
+    await dialog.getByLabel("Allocate it anew").check();
+    assert.match(await review(), /Nothing is to be refunded/);
+    assert.equal((await save("Correct")).returnableMinor?.[1] ?? 5_400, 5_400);
+  });
+
+  await t.test("a telephone order's copy is warned of, listed, and resolved as not paid", async () => {
+    const first = await api("POST", "orders", { ...teapot, reference: "pi_phone" });
+    await enter("orders", "Create order", { Reference: "pi_phone" });
+    await pick("Items", "Teapot");
+    await field("Tax on Teapot").selectOption("VAT 19%, included");
+    const warning = new RegExp(`Order #${first.number} already has this payment's id`);
+    assert.match(await review(), warning);
+    const { number } = await save("Create order");
+    await api("POST", `orders/${number}/cancel`);
+    await page.getByRole("link", { name: "Unsettled" }).click();
+    await page
+      .getByRole("row", { name: new RegExp(`#${number} Another order has the same payment`) })
+      .waitFor();
+    await assertAccessible(page, "unsettled money");
+    await enter(`orders/${number}`, "Edit payment", {});
+    assert.match(await review("a payment"), warning);
+    await field("Paid").selectOption("not paid");
+    await review();
+    await save("Save");
+    await unsettled.waitFor({ state: "detached" });
+    assert.deepEqual((await api("GET", `orders/${first.number}/purchase`)).sharedWith, []);
+  });
+
+  await t.test(
+    "a difference in cash can be unmarked, and its failed transfer is named until it is settled",
+    async () => {
+      const first = await api("POST", "orders", { ...teapot, reference: "pi_tea", customer: "uma" });
+      await enter(`orders/${first.number}`, "Exchange", { Teapot: "1" });
+      await pick("New items", "Cup");
+      await field("Tax on Cup").selectOption("VAT 19%, included");
+      await dialog.getByLabel("The difference is paid elsewhere").check();
+      await review("a difference in cash");
+      const order = `orders/${(await save("Exchange")).number}`;
+      assert.equal((await api("GET", `${order}/purchase`)).providerBalanceMinor, 6_400);
+      await enter(order, "Edit payment", {});
+      await field("Paid").selectOption("provider");
+      assert.match(await review(), /pay out up to €46\.00/);
+      await save("Save");
+      await enter(order, "Erase the customer", {});
+      await dialog.getByText("No payout program has confirmed refunds of €46.00").waitFor();
+      await assertAccessible(page, "an erasure");
+      const { version } = await api("GET", `${order}/purchase`);
+      await api("POST", `${order}/purchase/outcome`, { version, outcome: "failed", amountMinor: 4_600 });
+      await page.reload();
+      await unsettled.getByText("A transfer failed, and the buyer is owed €46.00").waitFor();
+      await assertAccessible(page, "a failed transfer");
+      await unsettled.getByRole("button", { name: "Settle by hand" }).click();
+      await save("Nothing is owed");
+      await unsettled.waitFor({ state: "detached" });
+      await page.getByText(/^settled by hand, /).waitFor();
+    },
+  );
 
   await t.test("drawn returns and refunds record the rows that they showed", async () => {
     const random = seededRandom(testSeed);

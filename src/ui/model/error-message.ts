@@ -22,6 +22,8 @@ const messagesByReason: Readonly<Record<string, string>> = {
   unauthorized: apiKeyRefusedMessage,
   "invalid-token": apiKeyRefusedMessage,
   "difference-changed": "The amounts have changed meanwhile, so nothing was exchanged. Review them again.",
+  "purchase-changed":
+    "This purchase has had a refund, an exchange, a correction or a payout meanwhile, so this was not saved. Close the dialog, and check its figures.",
   "stock-changed": "The stock has changed since you opened this dialog. Close it, and count again.",
 };
 

@@ -1,11 +1,13 @@
 /**
- * The dialog that erases a customer's personal data. It warns about unshipped orders, which would lose their address.
+ * The dialog that erases a customer's personal data. It warns about unshipped orders, which would lose their address,
+ * and about refunds that could no longer be paid out.
  */
 import type { JSX } from "preact";
 import { plural } from "../shared/format.ts";
 import { DialogButton } from "./forms.tsx";
 import { type Api, useApiList, useOffice, withQuery } from "./office.ts";
 import { WhenLoaded } from "./pieces.tsx";
+import { UnsettledWarning } from "./unsettled.tsx";
 
 const listedOrdersMax = 20;
 
@@ -67,6 +69,7 @@ export function EraseCustomer({ order }: { readonly order: Api["Order"] }): JSX.
         This cannot be undone.
       </p>
       <UnshippedWarning customer={customer} />
+      <UnsettledWarning customer={customer} />
     </DialogButton>
   );
 }

@@ -190,7 +190,13 @@ export async function previewExchange(
   });
   return {
     path: `orders/${number}/exchange`,
-    body: { ...body, return: asked.lines, ...newOrder, differenceMinor },
+    body: {
+      ...body,
+      return: asked.lines,
+      ...newOrder,
+      differenceMinor,
+      ...(values.differenceElsewhere && { paidElsewhere: true }),
+    },
     order,
     shown: { credit, purchase },
     warnings: offer ? [] : await stockWarnings(request, [...lines, ...back], values.from),

@@ -4,7 +4,8 @@ import { useAsyncData } from "../shared/market-data.ts";
 import { previewExchange, proposeTaxes, readBoughtLines, returnedAmounts } from "./exchange-quote.ts";
 import type { FormValues } from "./form-values.ts";
 import { DialogButton, Field, NoteField, type PreparedChange } from "./forms.tsx";
-import { type Api, type OrderProps, useApiGet, useOffice } from "./office.ts";
+import { type Api, hasConnectorRules, type OrderProps, useApiGet, useOffice } from "./office.ts";
+import { sharedPaymentWarning } from "./payment.tsx";
 import { PurchaseFields, PurchaseSummary, useFormValues } from "./purchase-form.tsx";
 import { originsOf, toPricedLines } from "./refund-preview.ts";
 import { ReturnFields, returnedLines, returnRequestBody } from "./returns.tsx";
@@ -40,7 +41,20 @@ function NewUnitsFields({ order }: OrderProps): JSX.Element {
           options={[["", "any location"], ...options]}
         />
       )}
-      <Field label="Reference" name="reference" hint="The payment's id, if the customer pays a difference" />
+      {hasConnectorRules({ caller }) && (
+        <Field
+          label="The difference is paid elsewhere: as cash or a bank transfer"
+          name="differenceElsewhere"
+          type="checkbox"
+        />
+      )}
+      {!values.differenceElsewhere && (
+        <Field
+          label="Reference"
+          name="reference"
+          hint="The payment's id, if the customer pays a difference"
+        />
+      )}
       <Field label="Another customer" name="customer" hint="Only to hand the units on" />
       {values.customer && values.customer !== order.customer && (
         <Field label="Address" name="address" type="lines" />
@@ -67,6 +81,10 @@ export function ExchangeDialog({ order }: OrderProps): JSX.Element {
         <>
           <RefundSummary shown={shown.credit} result="Credit" />
           <PurchaseSummary {...shown.purchase} ending={ending} />
+          {body.paidElsewhere && (
+            <p>The difference is paid elsewhere, and not through your payment provider.</p>
+          )}
+          {await sharedPaymentWarning(office, values.reference, order.number)}
           {offer && <p>This uses the customer's offer from the waiting list.</p>}
           {warnings.length > 0 && <p class="failure">{warnings.join(" ")}</p>}
           {from && warnings.length === 0 && <p>New units that lie on a shelf come from {from}.</p>}
@@ -74,8 +92,10 @@ export function ExchangeDialog({ order }: OrderProps): JSX.Element {
       ),
       async run() {
         const { number } = await save();
-        const settlement =
-          difference < 0 ? refundInstruction(office, -difference) : `Collect ${money(difference)}.`;
+        const refund = body.paidElsewhere
+          ? `Pay the customer ${money(-difference)} yourself.`
+          : refundInstruction(office, -difference);
+        const settlement = difference < 0 ? refund : `Collect ${money(difference)}.`;
         go(`/orders/${number}`);
         return `Exchanged for order #${number}. ${difference === 0 ? "Nothing is owed." : settlement}`;
       },

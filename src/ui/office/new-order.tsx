@@ -3,6 +3,7 @@ import type { JSX } from "preact";
 import type { FormValues } from "./form-values.ts";
 import { DialogButton, Field, type PreparedChange } from "./forms.tsx";
 import { useOffice } from "./office.ts";
+import { sharedPaymentWarning } from "./payment.tsx";
 import { PurchaseFields, PurchaseSummary } from "./purchase-form.tsx";
 import { computeAdjustments, lookUpEnteredLines, purchaseRequestBody, stockWarnings } from "./quote.ts";
 import { prepare } from "./review.tsx";
@@ -18,7 +19,11 @@ export function NewOrderDialog(): JSX.Element {
     });
     const warnings = await stockWarnings(request, shown.lines);
     return {
-      summary: [<PurchaseSummary {...shown} />, warnings.map((text) => <p class="failure">{text}</p>)],
+      summary: [
+        <PurchaseSummary {...shown} />,
+        warnings.map((text) => <p class="failure">{text}</p>),
+        await sharedPaymentWarning(office, values.reference),
+      ],
       async run() {
         const data = await save();
         go(`/orders/${data.number}`);
@@ -30,7 +35,11 @@ export function NewOrderDialog(): JSX.Element {
     <DialogButton label="Create order" kind="primary" review={review}>
       <PurchaseFields label="Items" />
       <Field label="Customer" name="customer" hint="Without one, the address cannot be erased" />
-      <Field label="Reference" name="reference" />
+      <Field
+        label="Reference"
+        name="reference"
+        hint="The payment's id. Enter cash or a later payment on the order's page."
+      />
       <Field label="Address" name="address" type="lines" />
     </DialogButton>
   );

@@ -30,7 +30,7 @@ const filterFields: readonly FieldProps[] = [
   { label: "From", name: "from", type: "date" },
   { label: "To", name: "to", type: "date" },
   { label: "Status", name: "status", options: statusOptions },
-  { label: "Refund owed", name: "debt", options: Object.entries({ "": "any", owed: "still owed" }) },
+  { label: "Reversed refund", name: "debt", options: Object.entries({ "": "any", owed: "still owed" }) },
 ];
 
 export function orderStatusLabel(order: Order): string {

@@ -11,8 +11,9 @@ import { ExchangeDialog } from "./exchange.tsx";
 import type { FormValues } from "./form-values.ts";
 import { DialogButton, Field } from "./forms.tsx";
 import { type FeedChange, withOriginalChangeFields } from "./item-history.ts";
-import { type Api, type Office, type Order, useApiGet, useOffice } from "./office.ts";
+import { type Api, type Office, type Order, useApiGet, useOffice, useReloadedOnChange } from "./office.ts";
 import { fulfillmentBadge, orderStatusLabel } from "./order-list.tsx";
+import { PaymentSection, type PurchaseProps } from "./payment.tsx";
 import {
   actorText,
   Badge,
@@ -22,15 +23,15 @@ import {
   Heading,
   itemLink,
   orderLink,
-  Receipt,
   WhenLoaded,
 } from "./pieces.tsx";
-import { adjustmentText, orderReceipt } from "./receipt.ts";
+import { adjustmentText } from "./receipt.ts";
 import { netPayment, returnedUnitsOfLine } from "./refund-preview.ts";
-import { RefundDialog, RefundList, UnsettledMoney } from "./refunds.tsx";
+import { RefundDialog, RefundList } from "./refunds.tsx";
 import { CancelDialog, ReturnUnitsDialog } from "./returns.tsx";
 import { Fulfillments, unitsText } from "./shipping.tsx";
 import { ShownOrder, useFrozenUnderDialog } from "./shown-order.tsx";
+import { UnsettledMoney } from "./unsettled.tsx";
 
 const refreshMs = 5_000;
 
@@ -151,6 +152,8 @@ const historyLabelsByKind: Readonly<Record<string, string>> = {
   "order-refunded": "Refund without a return",
   "refund-reversed": "Refund reversed",
   "order-changed": "Notes changed",
+  "payment-changed": "Payment edited",
+  "purchase-settled": "Settled by hand",
 };
 
 function historyEventText(
@@ -166,22 +169,27 @@ function historyEventText(
 }
 
 export function OrderPage({ id }: { readonly id: string }): JSX.Element {
-  const { money, trace } = useOffice();
-  const loaded = useFrozenUnderDialog(useApiGet<Order>(`orders/${id}`, refreshMs));
+  const { money, trace, request } = useOffice();
+  // The order is read first, so that an action is refused if the purchase's figures belong to a later revision.
+  const load = async (): Promise<PurchaseProps> => ({
+    order: (await request<Order>("GET", `orders/${id}`)).data,
+    purchase: (await request<Api["Purchase"]>("GET", `orders/${id}/purchase`)).data,
+  });
+  const loaded = useFrozenUnderDialog(useReloadedOnChange(id, load, refreshMs));
   const history = useApiGet<readonly FeedChange[]>(`orders/${id}/history`, refreshMs);
   return (
     <div class="stack">
       {loaded.data === undefined ? (
         <Heading title={`Order #${id}`} />
       ) : (
-        <ShownOrder order={loaded.data}>
-          <OrderActions order={loaded.data} />
+        <ShownOrder order={loaded.data.order}>
+          <OrderActions order={loaded.data.order} />
         </ShownOrder>
       )}
       <WhenLoaded loaded={loaded}>
-        {(order) => (
+        {({ order, purchase }) => (
           <ShownOrder order={order}>
-            <UnsettledMoney order={order} />
+            {order.type === "buy" && <UnsettledMoney order={order} purchase={purchase} />}
             <div class="card">
               <DescriptionList
                 kind="figures"
@@ -210,9 +218,7 @@ export function OrderPage({ id }: { readonly id: string }): JSX.Element {
             </div>
             <div class="columns">
               <OrderLines order={order} />
-              <Section title="Payment">
-                <Receipt rows={orderReceipt(order)} />
-              </Section>
+              <PaymentSection order={order} purchase={purchase} />
             </div>
             <RefundList order={order} />
             {(order.fulfillment ?? order.fulfillments) && <Fulfillments order={order} />}

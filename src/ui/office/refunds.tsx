@@ -1,4 +1,4 @@
-/** The dialogs that record and correct a refund, the list of an order's refunds, and its unsettled money. */
+/** The dialogs that record and correct a refund, and the list of an order's refunds. */
 import type { JSX } from "preact";
 import { allocationsSince } from "../../market/versions.ts";
 import { Section } from "../shared/parts.tsx";
@@ -81,7 +81,7 @@ function originalOf(rows: readonly RefundRow[], row: RefundRow): RefundRow {
   return earlier ? originalOf(rows, earlier) : row;
 }
 
-function CorrectDialog({
+export function CorrectDialog({
   order,
   row,
   label,
@@ -140,37 +140,6 @@ function CorrectDialog({
       />
       <NoteField />
     </DialogButton>
-  );
-}
-
-/** Shows an open debt, and what the shop's program has noted in the metadata key `payout`. */
-export function UnsettledMoney({ order }: OrderProps): JSX.Element | false {
-  const { money } = useOffice();
-  const { owedMinor, payoutNote: payout } = order;
-  const reversed = refundRows(order).filter((row) => row.owedMinor);
-  return (
-    !!(owedMinor || payout) && (
-      <section class="card stack unsettled" aria-label="Unsettled money">
-        {payout && (
-          <p>
-            <strong>Check the payout.</strong> {payout}
-          </p>
-        )}
-        {owedMinor && (
-          <div class="row">
-            <strong>The buyer is still owed {money(owedMinor)}, because a refund was reversed.</strong>
-            {reversed.map((row) => (
-              <CorrectDialog
-                key={row.refundId}
-                order={order}
-                row={row}
-                label={`Settle refund ${row.refundId}`}
-              />
-            ))}
-          </div>
-        )}
-      </section>
-    )
   );
 }
 

@@ -26,6 +26,7 @@ import { Heading } from "./pieces.tsx";
 import { SalesScreen } from "./sales.tsx";
 import { SearchBox, SearchResultsScreen } from "./search.tsx";
 import { ToShipScreen } from "./to-ship.tsx";
+import { UnsettledScreen } from "./unsettled.tsx";
 import { WaitingListsScreen } from "./waiting-lists.tsx";
 import { WebhooksScreen } from "./webhooks.tsx";
 
@@ -47,6 +48,7 @@ const screens: readonly OfficeScreen[] = [
   { path: "/", title: "Overview", scopes: ["read"], Page: OverviewScreen },
   { path: "/orders", title: "Orders", scopes: ["read", "checkout"], Page: OrderList, DetailPage: OrderPage },
   { path: "/ship", title: "To ship", scopes: ["read", "fulfill"], Page: ToShipScreen },
+  { path: "/unsettled", title: "Unsettled", scopes: ["read"], Page: UnsettledScreen },
   { path: "/items", title: "Items", scopes: generalScopes, Page: ItemList, DetailPage: ItemPage },
   { path: "/holds", title: "Holds", scopes: ["read", "checkout"], Page: HoldsScreen },
   { path: "/sales", title: "Sales", scopes: generalScopes, Page: SalesScreen },

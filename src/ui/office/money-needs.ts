@@ -1,0 +1,57 @@
+/** Says why a purchase's money needs staff, and what they can do about it. */
+import type { Api, Office } from "./office.ts";
+
+export type Need = NonNullable<Api["Purchase"]["need"]>;
+
+const markIt =
+  "mark it as paid elsewhere: a refund with “Correct”, an exchange's difference with “Edit payment”. If you paid only a part of one, settle by hand.";
+const payAgain = `Refund it in your provider's dashboard. Or pay it in another way, and ${markIt}`;
+const payByHand =
+  "Compare the refunds with what the buyer has got, pay the rest yourself, and settle by hand.";
+
+const textsFor = (amount: string): Readonly<Record<Need["reason"], readonly [string, string]>> => ({
+  failed: [`A transfer failed, and the buyer is owed ${amount}.`, payAgain],
+  refused: [
+    `The provider refused to refund ${amount}.`,
+    `${payAgain} If a chargeback has paid it, only mark it.`,
+  ],
+  "exceeds-payments": [
+    `The buyer is owed ${amount} more than the provider has received.`,
+    `Pay it in another way, and ${markIt}`,
+  ],
+  shortfall: [
+    `The provider holds ${amount} too little.`,
+    "Record a missing payment with “Edit payment”, record a refund that was made in the dashboard, or correct one that is wrongly marked as paid elsewhere. If the buyer may keep the money, settle by hand.",
+  ],
+  surplus: [
+    `The provider holds ${amount} too much, from a payment that exceeds the charge. Payouts wait.`,
+    "If the id is wrong, or also paid an exchange's difference, use “Edit payment”. If the buyer overpaid, refund this amount in the dashboard. If the payment covers something else too, pay the refunds yourself, and settle by hand.",
+  ],
+  underpaid: [
+    `The provider has received ${amount} less than was charged.`,
+    "Say with “Edit payment” how the rest was paid, or that it was not. If the buyer paid a wrong amount, even that out yourself, and settle by hand.",
+  ],
+  shared: [
+    `Another order has the same payment, so refunds of up to ${amount} wait.`,
+    "Use “Edit payment” on the order that has the wrong id; a copy was “not paid”. If one payment covers both, pay the refunds yourself, and settle by hand.",
+  ],
+  "no-payment": [
+    `The payment is unknown, so refunds of up to ${amount} wait.`,
+    "Say with “Edit payment” how the order was paid. If its customer is erased, pay what is owed yourself, and settle by hand.",
+  ],
+  "missing-order": [`An order of an exchange is missing, so refunds of up to ${amount} wait.`, payByHand],
+  reopened: ["The amounts have changed since they were settled by hand.", payByHand],
+  owed: [
+    `The buyer is still owed ${amount}, because a refund was reversed.`,
+    "Press “Settle refund” on the order that has the reversed refund.",
+  ],
+  unconfirmed: [
+    `No payout program has confirmed refunds of ${amount}.`,
+    "Let your shop's program run, or check in your provider's dashboard that they are paid.",
+  ],
+});
+
+export function describeNeed({ reason, amountMinor }: Need, money: Office["money"]) {
+  const [problem, remedy] = textsFor(money(amountMinor))[reason];
+  return { problem, remedy };
+}
