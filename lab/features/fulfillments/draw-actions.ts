@@ -76,7 +76,10 @@ export function drawRound(schedule: Schedule, shop: ShopModel): readonly Action[
         drawOrderChange(schedule, "refund", number, order),
       );
   }
-  return actions;
+  // Every third change names the revision that the round began with. Others of the round may overtake it.
+  return actions.map((action, i) =>
+    "number" in action && i % 3 === 2 ? { ...action, ifRevision: shop.revisionOf(action.number) } : action,
+  );
 }
 
 /**

@@ -96,7 +96,7 @@ export interface ParcelRow {
   readonly line: number;
 }
 
-export type OrderAction = { readonly number: number } & Readonly<
+export type OrderAction = { readonly number: number; readonly ifRevision?: number } & Readonly<
   | ({ kind: "ship" } & Shipment)
   | { kind: "track"; id: number; tracking: string | null }
   | { kind: "undo"; id: number }
@@ -177,6 +177,7 @@ export interface ReplyData {
   readonly fulfillment?: string;
   readonly fulfillments?: readonly { readonly tracking?: string }[];
   readonly metadata?: object;
+  readonly revision?: number;
 }
 
 export const sum = (values: readonly number[]): number => values.reduce((all, value) => all + value, 0);

@@ -84,12 +84,24 @@ export class ShopModel {
   readonly waitingCustomers = new Map<string, string>();
   readonly offers = new Map<string, { readonly customer: string; readonly piece: Piece }>();
   readonly importedParcels: ParcelRow[] = [];
+  readonly #revisions = new Map<number, number>();
+
+  revisionOf(number: number): number {
+    return this.#revisions.get(number) ?? 0;
+  }
+
+  #countChange(number: number): void {
+    this.#revisions.set(number, this.revisionOf(number) + 1);
+  }
 
   /**
    * Checks the market's answer to an action, and applies it to the model. `answer` is the reply's data, or the reason
    * of a refusal.
    */
   applyAnswer(action: Action, answer: ReplyData | string): void {
+    const isStale = "ifRevision" in action && action.ifRevision !== this.revisionOf(action.number);
+    assertMatchesModel(`the precondition of ${JSON.stringify(action)}`, answer === "order-changed", isStale);
+    if (isStale) return;
     const effect = "number" in action ? this.#planOrderAction(action) : this.#planShopAction(action);
     if (typeof answer === "string") {
       // The model does not know the market's maximum quantities, which vary between runs. Other checkers verify that
@@ -105,6 +117,12 @@ export class ShopModel {
     }
     assert(effect !== undefined, () => `accepted, though impossible: ${JSON.stringify(action)}`);
     effect(answer);
+    // A patch that changes nothing need not count.
+    if (
+      "number" in action &&
+      (action.kind !== "edit" || (answer.revision ?? 0) > this.revisionOf(action.number))
+    )
+      this.#countChange(action.number);
     this.shelf.reconcileLocations();
     this.#makeOffers();
     if (!["hold", "count", "wait", "deliver"].includes(action.kind)) this.checkOrder(answer);
@@ -128,6 +146,7 @@ export class ShopModel {
     );
     assert(shipped <= added.length, () => `an import shipped a parcel again: ${JSON.stringify(rows)}`);
     for (const row of added) present(this.#planImportRow(row), "a parcel that can leave")();
+    for (const { number } of added) this.#countChange(number);
     this.importedParcels.push(...added);
     this.shelf.reconcileLocations();
   }

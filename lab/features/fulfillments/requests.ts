@@ -17,6 +17,15 @@ export function parcelImportRequest(rows: readonly ParcelRow[]): Request {
 }
 
 export function requestForAction(clients: Clients, action: Action): Request {
+  const request = unconditionalRequest(clients, action);
+  if (!("ifRevision" in action)) return request;
+  return {
+    ...request,
+    body: JSON.stringify({ ...JSON.parse(request.body ?? "{}"), ifRevision: action.ifRevision }),
+  };
+}
+
+function unconditionalRequest(clients: Clients, action: Action): Request {
   switch (action.kind) {
     case "order":
       return jsonRequest("POST", "/orders", action.basket);

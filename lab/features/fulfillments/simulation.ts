@@ -45,6 +45,7 @@ const situations: Readonly<Record<string, string>> = {
   "offer-mismatch": "an exchange was refused another customer's offer",
   "order-fulfilled": "a shipped order could not be cancelled",
   "fulfillment-returned": "a returned parcel could not be undone",
+  "order-changed": "an overtaken change of an order was refused",
   "already-corrected": "a refund could not be corrected twice",
   "refund-too-large": "a refund would have exceeded the payment",
 };
