@@ -4,7 +4,7 @@ import type { Api, Office } from "./office.ts";
 export type Need = NonNullable<Api["Purchase"]["need"]>;
 
 const markIt =
-  "mark it as paid elsewhere: a refund with “Correct”, an exchange's difference with “Edit payment”. If you paid only a part of one, settle by hand.";
+  "mark it as paid elsewhere: a refund with “Correct”, an exchange's difference with “Edit payment” on the new order. If you paid only a part of one, settle by hand.";
 const payAgain = `Refund it in your provider's dashboard. Or pay it in another way, and ${markIt}`;
 const payByHand =
   "Compare the refunds with what the buyer has got, pay the rest yourself, and settle by hand.";

@@ -107,13 +107,13 @@ function PaymentDialog({
             ],
           ]}
         />,
-        await sharedPaymentWarning(office, reference, order.number),
-        mayPayOut && (
-          <p class="failure">
-            Your shop may then pay out up to {money(payableMinor)}, less what the provider has refunded. If
-            the buyer got that money in another way, first mark it as paid elsewhere, or settle by hand.
-          </p>
-        ),
+        (await sharedPaymentWarning(office, reference, order.number)) ||
+          (mayPayOut && (
+            <p class="failure">
+              Your shop may then pay out up to {money(payableMinor)}, less what the provider has refunded. If
+              the buyer got that money in another way, first mark it as paid elsewhere, or settle by hand.
+            </p>
+          )),
       ],
       async run() {
         await request("POST", `orders/${order.number}/payment`, {
@@ -176,22 +176,17 @@ export function PaymentSection({ order, purchase }: PurchaseProps): JSX.Element 
   const edit = own && office.may("checkout") && hasConnectorRules(office) && (
     <PaymentDialog order={order} purchase={purchase} payment={own} />
   );
-  const describe = ({ order: number, amountMinor, paid }: Payment): JSX.Element => (
-    <div>
-      {payments.length > 1 && [orderLink(number), `: ${office.money(amountMinor)}, `]}
-      {wayLabels[paid === "unstated" && amountMinor < 0 ? "provider" : paid]}
-    </div>
-  );
+  const ways = payments.map(({ order: number, amountMinor, paid }) => {
+    const way = wayLabels[paid === "unstated" && amountMinor < 0 ? "provider" : paid];
+    return [
+      "Paid",
+      payments.length === 1 ? way : [orderLink(number), `: ${office.money(amountMinor)}, ${way}`],
+    ] as const;
+  });
   return (
     <Section title="Payment" aside={edit}>
       <Receipt rows={orderReceipt(order)} />
-      <DescriptionList
-        kind="facts"
-        pairs={[
-          ["Paid", own && payments.map(describe)],
-          ["Last payout", payout && payoutText(payout)],
-        ]}
-      />
+      <DescriptionList kind="facts" pairs={[...ways, ["Last payout", payout && payoutText(payout)]]} />
     </Section>
   );
 }
