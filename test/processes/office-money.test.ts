@@ -420,7 +420,6 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
       /taken €45\.00 .* “Correct” on refund 2.*“Allocate it anew”/,
     );
     await save("Correct");
-    await page.getByText("replaced by 3").waitFor();
     await page.getByTitle("Correct refund 2 ").click();
     await dialog.getByLabel("Allocate it anew").check();
     assert.match(await review(), /Nothing is to be refunded/);

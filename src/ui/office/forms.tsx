@@ -137,6 +137,7 @@ type DialogProps = DialogAction & {
 export function DialogButton(props: DialogProps): JSX.Element {
   const [opened, setOpened] = useState<DialogProps>();
   const { label, title, kind } = props;
+  const { isReloading } = useOffice();
   return (
     <div class="action">
       <button
@@ -144,7 +145,8 @@ export function DialogButton(props: DialogProps): JSX.Element {
         class={props.isQuiet ? "quiet" : kind}
         aria-haspopup="dialog"
         title={title}
-        onClick={() => setOpened(props)}
+        aria-disabled={isReloading}
+        onClick={() => isReloading || setOpened(props)}
       >
         {label}
       </button>

@@ -68,6 +68,8 @@ export interface Office extends OfficeNavigation, MarketApi {
   readonly query: URLSearchParams;
   /** The number of changes made from this page. Data hooks reload whenever it increases. */
   readonly changes: number;
+  /** Set until an order's page shows the user's last change. A dialog opened before that would be refused. */
+  readonly isReloading?: boolean;
   may(...scopes: readonly Scope[]): boolean;
   /** Shows a success message, and reloads all displayed data. */
   done(message: string): void;

@@ -11,7 +11,7 @@ import { ExchangeDialog } from "./exchange.tsx";
 import type { FormValues } from "./form-values.ts";
 import { DialogButton, Field } from "./forms.tsx";
 import { type FeedChange, withOriginalChangeFields } from "./item-history.ts";
-import { type Api, type Office, type Order, useApiGet, useOffice, useReloadedOnChange } from "./office.ts";
+import { type Api, type Office, type Order, useApiGet, useOffice } from "./office.ts";
 import { fulfillmentBadge, orderStatusLabel } from "./order-list.tsx";
 import { PaymentSection, type PurchaseProps } from "./payment.tsx";
 import {
@@ -30,7 +30,7 @@ import { netPayment, returnedUnitsOfLine } from "./refund-preview.ts";
 import { RefundDialog, RefundList } from "./refunds.tsx";
 import { CancelDialog, ReturnUnitsDialog } from "./returns.tsx";
 import { Fulfillments, unitsText } from "./shipping.tsx";
-import { ShownOrder, useFrozenUnderDialog } from "./shown-order.tsx";
+import { ShownOrder, useShownOrder } from "./shown-order.tsx";
 import { UnsettledMoney } from "./unsettled.tsx";
 
 const refreshMs = 5_000;
@@ -175,20 +175,20 @@ export function OrderPage({ id }: { readonly id: string }): JSX.Element {
     order: (await request<Order>("GET", `orders/${id}`)).data,
     purchase: (await request<Api["Purchase"]>("GET", `orders/${id}/purchase`)).data,
   });
-  const loaded = useFrozenUnderDialog(useReloadedOnChange(id, load, refreshMs));
+  const loaded = useShownOrder(id, load, refreshMs);
   const history = useApiGet<readonly FeedChange[]>(`orders/${id}/history`, refreshMs);
   return (
     <div class="stack">
       {loaded.data === undefined ? (
         <Heading title={`Order #${id}`} />
       ) : (
-        <ShownOrder order={loaded.data.order}>
+        <ShownOrder isReloading={loaded.isReloading} order={loaded.data.order}>
           <OrderActions order={loaded.data.order} />
         </ShownOrder>
       )}
       <WhenLoaded loaded={loaded}>
         {({ order, purchase }) => (
-          <ShownOrder order={order}>
+          <ShownOrder isReloading={loaded.isReloading} order={order}>
             {order.type === "buy" && <UnsettledMoney order={order} purchase={purchase} />}
             <div class="card">
               <DescriptionList

@@ -8,6 +8,7 @@ import {
   type Order,
   type SendRequest,
   useOffice,
+  useReloadedOnChange,
 } from "./office.ts";
 
 type Shown = Pick<Order, "number" | "revision">;
@@ -23,19 +24,28 @@ export function requestAsShown({ request, caller }: Office, { number, revision =
 /** The requests of all `children` carry the precondition, so that no dialog can forget it. */
 export function ShownOrder(props: {
   readonly order: Shown;
+  readonly isReloading: boolean;
   readonly children: ComponentChildren;
 }): JSX.Element {
   const office = useOffice();
   return (
-    <OfficeContext.Provider value={{ ...office, request: requestAsShown(office, props.order) }}>
+    <OfficeContext.Provider
+      value={{ ...office, isReloading: props.isReloading, request: requestAsShown(office, props.order) }}
+    >
       {props.children}
     </OfficeContext.Provider>
   );
 }
 
-/** Holds back refreshes while a dialog is open. One that removed the dialog's button would close it without a word. */
-export function useFrozenUnderDialog<Data>(data: Data): Data {
-  const shown = useRef(data);
-  if (!document.querySelector("dialog[open]")) shown.current = data;
-  return shown.current;
+/**
+ * Loads an order's page. It holds back refreshes while a dialog is open, because one that removed the dialog's button
+ * would close the dialog without a word.
+ */
+export function useShownOrder<Data extends object>(key: string, load: () => Promise<Data>, everyMs?: number) {
+  const { changes } = useOffice();
+  const loaded = useReloadedOnChange(key, async () => ({ ...(await load()), changes }), everyMs);
+  const shown = useRef(loaded);
+  if (!document.querySelector("dialog[open]")) shown.current = loaded;
+  const { data, failure } = shown.current;
+  return { ...shown.current, isReloading: data?.changes !== changes && failure === "" };
 }

@@ -10,7 +10,7 @@ import { splitAddress } from "./address.ts";
 import { formatDateTime } from "./days.ts";
 import type { FormValues } from "./form-values.ts";
 import { DialogButton, FilterForm } from "./forms.tsx";
-import { type Api, type RequestRefusedError, useApiGet, useApiList, useOffice, withQuery } from "./office.ts";
+import { type Api, type RequestRefusedError, useApiList, useOffice, withQuery } from "./office.ts";
 import { DataTable, DescriptionList, ExportButton, Heading, Link, Pager, WhenLoaded } from "./pieces.tsx";
 import {
   Fulfillments,
@@ -21,7 +21,7 @@ import {
   unshippedLines,
   useLocationOptions,
 } from "./shipping.tsx";
-import { requestAsShown, ShownOrder } from "./shown-order.tsx";
+import { requestAsShown, ShownOrder, useShownOrder } from "./shown-order.tsx";
 import { TrackingImport } from "./tracking-import.tsx";
 
 type Order = Api["PackingOrder"];
@@ -86,12 +86,13 @@ function PickList({ orders }: { readonly orders: readonly Order[] }): JSX.Elemen
 }
 
 function OrderParcels({ number }: { readonly number: string }): JSX.Element {
-  const loaded = useApiGet<Order>(`to-ship/${encodeURIComponent(number)}`);
+  const { request } = useOffice();
+  const loaded = useShownOrder(number, () => request<Order>("GET", `to-ship/${encodeURIComponent(number)}`));
   return (
     <div class="stack">
       <Heading title={`Parcels of order #${number}`} />
       <WhenLoaded loaded={loaded}>
-        {(order) => (
+        {({ data: order }) => (
           <>
             <div class="card">
               <DescriptionList
@@ -102,7 +103,7 @@ function OrderParcels({ number }: { readonly number: string }): JSX.Element {
                 ]}
               />
             </div>
-            <ShownOrder order={order}>
+            <ShownOrder isReloading={loaded.isReloading} order={order}>
               <Fulfillments order={order} />
             </ShownOrder>
             <PickList orders={[order]} />
@@ -258,5 +259,5 @@ function UnshippedOrders(): JSX.Element {
 
 export function ToShipScreen(): JSX.Element {
   const number = useOffice().query.get("order");
-  return number === null ? <UnshippedOrders /> : <OrderParcels number={number} />;
+  return number === null ? <UnshippedOrders /> : <OrderParcels key={number} number={number} />;
 }
