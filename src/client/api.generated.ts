@@ -1840,7 +1840,7 @@ export interface components {
             readonly error: string;
             /**
              * Format: date-time
-             * @description When the first attempt failed.
+             * @description When the first attempt failed. Resuming or moving the webhook resets it.
              */
             readonly since: string;
         };

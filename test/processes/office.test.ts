@@ -504,7 +504,7 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
       await click("Create order", dialog);
       await told("Collect €44.89");
       await show("To ship");
-      await row(/^Hoodie M default 2/).waitFor();
+      await row(/^Hoodie M \S+ default 2/).waitFor();
       await click("Select all");
       await looksRight("to ship");
       await submit("Mark as fulfilled", {});

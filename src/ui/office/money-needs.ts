@@ -40,10 +40,14 @@ const textsFor = (amount: string): Readonly<Record<Need["reason"], readonly [str
     "Say with “Edit payment” how the order was paid. If its customer is erased, pay what is owed yourself, and settle by hand.",
   ],
   "missing-order": [`An order of an exchange is missing, so refunds of up to ${amount} wait.`, payByHand],
-  reopened: ["The amounts have changed since they were settled by hand.", payByHand],
+  reopened: [`It has changed since it was settled by hand, and ${amount} has become payable.`, payByHand],
   owed: [
     `The buyer is still owed ${amount}, because a refund was reversed.`,
     "Press “Settle refund” on the order that has the reversed refund.",
+  ],
+  noted: [
+    "Your shop's program has left a note about the payout.",
+    "Follow the note on the order's page. If it stays afterwards, remove it with “Edit notes”.",
   ],
   unconfirmed: [
     `No payout program has confirmed refunds of ${amount}.`,

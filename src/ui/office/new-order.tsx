@@ -34,7 +34,7 @@ export function NewOrderDialog(): JSX.Element {
   return (
     <DialogButton label="Create order" kind="primary" review={review}>
       <PurchaseFields label="Items" />
-      <Field label="Customer" name="customer" hint="Without one, the address cannot be erased" />
+      <Field label="Customer" name="customer" hint="Without one, the office cannot erase the address" />
       <Field
         label="Reference"
         name="reference"

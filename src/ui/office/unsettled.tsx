@@ -49,7 +49,7 @@ export function UnsettledScreen(): JSX.Element {
                 )}
                 empty={
                   next === undefined
-                    ? "No problem is known. A failed transfer appears here if your payout program records its outcomes."
+                    ? "No problem is known. A failed transfer appears here if your payout program reports it."
                     : "None was found so far. The next page searches older orders."
                 }
                 columns={[
