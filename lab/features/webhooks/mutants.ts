@@ -71,8 +71,8 @@ const deliveryMutants: MutantTable = {
   "webhook-keeps-personal-bodies": {
     rule: "a change with a customer is read again for each attempt",
     file: "api/routes/webhooks/messages.ts",
-    from: "hasPersonalData(change) ? undefined : toMessage(change)",
-    to: "toMessage(change)",
+    from: "hasPersonalData(change) ||",
+    to: "",
   },
   "webhook-erasure-overtakes": {
     rule: "an erasure waits for the requests in flight",

@@ -13,6 +13,7 @@ import { askStatus, NotRunning } from "../../processes/supervisor/control/contro
 import type { ArchiveStatus } from "../../protocol/archive.ts";
 import { isBackupSourceFailure } from "../../protocol/recovery-advice.ts";
 import { ownArchiveFolder } from "../../storage/archive/comparison/compare-archive.ts";
+import { planRemoval, removeTimeline } from "../../storage/archive/maintenance/remove-timeline.ts";
 import { openArchive, restoreRetries } from "../../storage/archive/objects/location.ts";
 import { ArchiveFailure } from "../../storage/archive/objects/objects.ts";
 import { formatMarketList, summarizeMarket } from "../../storage/archive/restore/market-summary.ts";
@@ -23,7 +24,6 @@ import {
   openArchiveNotes,
   withdrawWarning,
 } from "../../storage/archive/shipping/local-notes.ts";
-import { planRemoval, removeTimeline } from "../../storage/archive/timelines/remove-timeline.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { readMarketOrigin } from "../restore/backup-origin.ts";
 

@@ -8,6 +8,7 @@ import { dayMs } from "../../../lib/iso-time.ts";
 import { integerBetween, seededRandom } from "../../../lib/random.ts";
 import { openMemoryStore } from "../../store/memory-store.ts";
 import { listArchiveInventory } from "../maintenance/inventory.ts";
+import { planRemoval, removeTimeline } from "../maintenance/remove-timeline.ts";
 import { openArchive } from "../objects/location.ts";
 import { MockS3 } from "../objects/mock-s3.test-support.ts";
 import { MemoryObjects } from "../objects/objects.test-support.ts";
@@ -18,7 +19,6 @@ import { findIntactCopy, replayArchive } from "../restore/replay.ts";
 import { acknowledgeWarnings, readUnacknowledgedWarnings } from "../shipping/local-notes.ts";
 import { ForkingShop } from "./forking-shop.test-support.ts";
 import { markOf } from "./marks.ts";
-import { planRemoval, removeTimeline } from "./remove-timeline.ts";
 import { listTimelines } from "./timelines.ts";
 
 const firstSeed = Number(process.env.BAZAAR_TEST_SEED ?? 1);

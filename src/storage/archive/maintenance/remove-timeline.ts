@@ -1,15 +1,11 @@
 /** Removes an abandoned timeline from a market's folder, without touching anything that another timeline has. */
 import { dayMs, isoTime } from "../../../lib/iso-time.ts";
-import {
-  lastArchivedTimeMs,
-  listArchiveInventory,
-  summarizeRestorability,
-} from "../maintenance/inventory.ts";
 import { currentMetadataKey } from "../objects/current-metadata.ts";
 import { findCopyDamage } from "../objects/full-copy.ts";
 import { getIfPresent, listKeys, type MarketObjects } from "../objects/objects.ts";
 import { segmentsFolder } from "../objects/segment.ts";
-import { listTimelines, type Timeline, timelineWithMark } from "./timelines.ts";
+import { listTimelines, type Timeline, timelineWithMark } from "../timelines/timelines.ts";
+import { lastArchivedTimeMs, listArchiveInventory, summarizeRestorability } from "./inventory.ts";
 
 export interface RemovalRequest {
   /** Any mark that only the abandoned timeline has, such as its id. */
