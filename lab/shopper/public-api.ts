@@ -26,6 +26,7 @@ function toReportedOrder(order: Order): ReportedOrder {
     refundBreakdown,
     refundPaidElsewhere,
     warnings,
+    misallocated: _misallocated,
     returnableMinor,
     metadata,
     exchange,
