@@ -228,6 +228,11 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
     await told("erased from 1 order");
     const { status, customer } = await api("GET", "orders/2");
     assert.deepEqual([status, customer], ["cancelled", undefined]);
+    await api("PATCH", "orders/2", { metadata: { address: "1 Elm Street" } });
+    await click("Erase personal data");
+    await click("Erase for good", dialog);
+    await told("Personal data is erased from 1 order");
+    assert.equal((await api("GET", "orders/2")).metadata, undefined);
   });
 
   await t.test("the shopkeeper can release all holds of one customer at once", async () => {

@@ -59,6 +59,7 @@ export function EraseCustomer({ order }: { readonly order: Api["Order"] }): JSX.
             metadata is erased too.
           </p>
         )}
+        <UnsettledWarning order={`${number}`} />
       </DialogButton>
     );
   return (

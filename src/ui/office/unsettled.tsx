@@ -109,10 +109,12 @@ export function UnsettledMoney({ order, purchase }: PurchaseProps): JSX.Element 
   );
 }
 
-export function UnsettledWarning({ customer }: { readonly customer: string }): JSX.Element {
+export function UnsettledWarning(
+  filter: { readonly customer: string } | { readonly order: string },
+): JSX.Element {
   const { money } = useOffice();
   return (
-    <WhenLoaded loaded={usePurchasesInNeed({ customer, unconfirmed: "true" })}>
+    <WhenLoaded loaded={usePurchasesInNeed({ ...filter, unconfirmed: "true" })}>
       {({ rows, next }) =>
         (rows.length > 0 || next !== undefined) && (
           <div class="card stack unsettled" role="alert">
