@@ -366,7 +366,7 @@ function copyCancellation(
 
 /** The command passes the reference on to the order's heirs again. */
 function copyPayment(
-  { order, paid, texts, digest }: RecordedEvent<"payment-changed">,
+  { order, paid, texts, digest, droppedSharer }: RecordedEvent<"payment-changed">,
   { state, purchase }: CarryOverContext,
 ): CopiedCommand {
   const reference = textsUnlessErased(texts, state)?.reference;
@@ -379,6 +379,7 @@ function copyPayment(
       sharers: [],
       paid: paid ?? "provider",
       ...(paid === "provider" && id),
+      ...(droppedSharer !== undefined && { droppedSharer }),
     },
     isExact: true,
   };

@@ -1342,7 +1342,9 @@ export interface components {
                 readonly paid: "provider" | "elsewhere" | "unpaid" | "unstated";
                 readonly reference?: string;
             }[];
-            /** @description Up to 20 orders of other purchases that name one of its payments. */
+            /** @description What `references` was before each correction that may have overtaken a transfer, oldest first. Lists of purchases omit it. */
+            readonly formerReferences?: readonly (readonly string[])[];
+            /** @description Up to 20 orders of other purchases that name one of its payments, or did when a restore dropped them. */
             readonly sharedWith?: readonly number[];
             /** @description All refunds and negative differences that are not marked as paid elsewhere, whether paid yet or not. */
             readonly payableMinor?: number;

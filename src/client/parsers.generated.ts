@@ -813,6 +813,7 @@ export const optionalOfPurchase = {
   providerBalanceMinor: f.integer,
   version: f.integer,
   payments: f.each(f.nested(parsePurchase_payments)),
+  formerReferences: f.each(f.each(f.text)),
   sharedWith: f.each(f.integer),
   payableMinor: f.integer,
   settledByHand: f.nested(parsePurchase_settledByHand),

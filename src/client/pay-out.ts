@@ -23,7 +23,10 @@ export interface ProviderPayment {
 }
 
 export interface PaymentProvider {
-  /** Reads the purchase's payments, the first order's first. Returns `undefined` if the provider does not know them. */
+  /**
+   * Reads the purchase's payments, the first order's first. Returns `undefined` if the provider does not know them.
+   * After a correction, it is also called with the former `references`.
+   */
   payments(purchase: Purchase): Promise<readonly ProviderPayment[] | undefined>;
   /** Requests a refund. Must resolve if the provider refuses it or its key, and reject if the outcome is unknown. */
   refund(payment: string, amountMinor: number, idempotencyKey: string): Promise<unknown>;
@@ -43,7 +46,7 @@ export interface Payout {
 /** The result of one comparison. `payout` is the outcome unless the `transfer` is made. */
 interface Plan {
   readonly payout: Payout;
-  readonly transfer?: { readonly payment: string; readonly amountMinor: number; readonly key: string };
+  readonly transfer?: { readonly payment: string; readonly amountMinor: number };
   readonly toAcknowledge?: readonly ProviderRefund[];
 }
 
@@ -110,11 +113,9 @@ function compare(purchase: Purchase, balanceMinor: number, payments: Payments): 
   const payment = payments.findLast((one) => held([one]) > 0);
   const refused: Payout = { outcome: "refused", amountMinor: excess };
   if (due > 0 && isCovered && payment !== undefined) {
-    // Programs that have seen the same refunds use the same key, whatever they pay, so only one of them succeeds.
-    const key = `payout-${payments[0]?.id}-${refundsOf(payments).length}`;
     return {
       payout: refused,
-      transfer: { payment: payment.id, amountMinor: Math.min(due, held([payment])), key },
+      transfer: { payment: payment.id, amountMinor: Math.min(due, held([payment])) },
     };
   }
   if (payment === undefined) return { payout: { ...refused, reason: "exceeds-payments" } };
@@ -136,6 +137,15 @@ function planPayout(purchase: Purchase, payments: Payments | undefined, recordsO
   if (providerBalanceMinor === undefined)
     return { payout: unknown(missingOrders.length > 0 ? "missing-order" : "shared") };
   return payments ? compare(purchase, providerBalanceMinor, payments) : { payout: unknown("no-payment") };
+}
+
+/**
+ * Programs that have seen the same refunds use the same key, whatever they pay, so only one of them succeeds. The
+ * payments from before a correction come first and still count, so that the correction does not change the key.
+ */
+function transferKey(former: Payments, payments: Payments = []): string {
+  const all = [...new Map([...former, ...payments].map((payment) => [payment.id, payment])).values()];
+  return `payout-${all[0]?.id}-${refundsOf(all).length}`;
 }
 
 type RecordOutcome = (outcome: PayoutOutcome) => Promise<OrderChangeResult>;
@@ -167,6 +177,9 @@ export async function payOut(
   for (let round = 0; round < roundsMax; round++) {
     if (found.kind === "missing") return unknown("missing-order");
     const before = found.purchase;
+    const former: ProviderPayment[] = [];
+    for (const references of before.formerReferences ?? [])
+      former.push(...((await provider.payments({ ...before, references })) ?? []));
     const payments = before.unreferencedOrders.length > 0 ? undefined : await provider.payments(before);
     // Read the market last. Against an older figure, the payment for a new exchange would look like an excess.
     found = await read();
@@ -177,9 +190,10 @@ export async function payOut(
       transfer,
       toAcknowledge = [],
     } = planPayout(found.purchase, payments, record !== undefined);
-    if (transfer !== undefined && transfer.key !== lastKey) {
-      lastKey = transfer.key;
-      await provider.refund(transfer.payment, transfer.amountMinor, transfer.key);
+    const key = transferKey(former, payments);
+    if (transfer !== undefined && key !== lastKey) {
+      lastKey = key;
+      await provider.refund(transfer.payment, transfer.amountMinor, key);
       continue;
     }
     for (const { id } of toAcknowledge) await provider.acknowledge(id);

@@ -106,7 +106,8 @@ export const allocationsSince = 12;
  * - An order's lines and their components store the skus that they had at the sale.
  * - How an order was paid can be said later, and an exchange's difference can be paid elsewhere.
  * - A purchase has a latest outcome: a payout program's, or a settlement by hand.
- * - An erasure keeps a digest of each order's reference.
+ * - An erasure keeps a digest of each order's reference, and a restore records that a dropped order shared a payment.
+ * - Settling a hold accepts the corrected id of its order's payment.
  * - A change of an order can require that the order is still as its sender saw it.
  * - The texts of a purchase that names no customer can be erased.
  * - An import can be a named delivery, which is accepted only once.

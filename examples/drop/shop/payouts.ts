@@ -39,7 +39,7 @@ function noteFor({ outcome, reason, amountMinor }: Payout, order: Order): string
 
 async function payAndNote(market: BazaarClient, number: number, event: string): Promise<Payout> {
   const provider: PaymentProvider = {
-    payments: async () => await loadPayments(await loadOrders(market, number)),
+    payments: async ({ references }) => await loadPayments(await loadOrders(market, number), references),
     async refund(payment, amountMinor, key) {
       if (!(await isDisputed(payment))) await refund(payment, amountMinor, key, `order ${number} ${event}`);
     },

@@ -47,7 +47,10 @@ export const hasOrHadReference = (order: Order, id: string | undefined): boolean
  * Loads a purchase's payments from Stripe: its orders' references, and the payments for exchanges, which are keys of
  * the first order's `metadata`. Returns `undefined` if they are unknown, as for a manual order or an erased customer.
  */
-export async function loadPayments(orders: readonly Order[]): Promise<Payment[] | undefined> {
+export async function loadPayments(
+  orders: readonly Order[],
+  references: readonly string[] = orders.flatMap(({ reference }) => reference ?? []),
+): Promise<Payment[] | undefined> {
   const [first] = orders;
   // An order that staff have marked as paid elsewhere or unpaid has no reference, and needs none.
   const isKnown =
@@ -55,7 +58,6 @@ export async function loadPayments(orders: readonly Order[]): Promise<Payment[] 
       ? first?.paid === "elsewhere" || first?.paid === "unpaid"
       : /^(pi|cs)_/.test(first.reference);
   if (first === undefined || !isKnown) return undefined;
-  const references = orders.flatMap(({ reference }) => reference ?? []);
   const payments: Payment[] = [];
   try {
     for (const id of new Set([...references, ...Object.keys(first.metadata ?? {})])) {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { truncateSync } from "node:fs";
 import { test } from "node:test";
+import { purchaseForApi } from "../../api/routes/purchases/shown-purchase.ts";
 import { sales } from "../../app/features.ts";
 import { findItem, idempotencyKeyId, named, order, tick } from "../../app/fixture.test-support.ts";
 import { type Command, latestRules } from "../../app/schema.ts";
@@ -262,4 +263,34 @@ test("a point-in-time restore repeats the erasure of a purchase that names no cu
     orders.map((state) => state?.order.reference),
     ["kept", undefined],
   );
+});
+
+test("a payment stays shared with an order that a restore drops, until staff name it again", async (t) => {
+  const shop = await ArchivedShop.create(t, latestRules);
+  const paidWith = (reference: string) => ({ ...buy(), reference, customer: reference });
+  const correct = (number: number, reference: string): Command => ({
+    ...{ kind: "set-payment", id: newRequestId(), order: orderNumber(number), paid: "provider", reference },
+    ...{ purchase: [], sharers: [] },
+  });
+  await shop.run(
+    ...Array.from({ length: 7 }, () => deliver("Rope")),
+    ...["plain", "erased", "own"].map(paidWith),
+  );
+  const moment = Date.now();
+  await shop.run(...["plain", "erased", "own"].map(paidWith), cancel(0), correct(5, "other"));
+  await shop.run({
+    kind: "forget-customer",
+    customer: "erased",
+    orders: [1, 4].map(orderNumber),
+    changes: [],
+  });
+  const restored = await shop.restore(moment);
+  const sharing = async (): Promise<readonly string[]> =>
+    (await restored.state.store.ordersNumbered([0, 1, 2].map(orderNumber))).map((state) => {
+      const shown = purchaseForApi({ states: state ? [state] : [], missingOrders: [] }, []);
+      return shown.providerBalanceMinor === undefined ? `shared with ${shown.sharedWith}` : "payable";
+    });
+  assert.deepEqual(await sharing(), ["shared with 3", "shared with 4", "payable"]);
+  await restored.run(correct(0, "plain"));
+  assert.deepEqual(await sharing(), ["payable", "shared with 4", "payable"]);
 });

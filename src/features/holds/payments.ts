@@ -5,20 +5,21 @@
  * The market keeps ended holds in memory only for a while. For an older hold, the front-end looks up the hold's latest
  * state in the journal (the stored history of changes), and names that journal row in the command.
  */
-import { type RecordOf, varint } from "../../lib/codec.ts";
+import { optional, type RecordOf, varint } from "../../lib/codec.ts";
 import type { OrderNumber, Position } from "../../lib/units.ts";
 import { orderPlaced } from "../../market/changes/order-changes.ts";
+import { currentDigest, referenceDigest } from "../../market/changes/order-payment.ts";
 import { type AnyCommand, command, excludeFromRetryHash } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import type { Policy } from "../../market/core/policy.ts";
 import { changeHasKey } from "../../market/state/changes-page.ts";
 import { type Market, tableIndexOf } from "../../market/state/market.ts";
 import { type AnyRefusal, asTransient, refusal, reply } from "../../market/state/reply.ts";
-import { loadJournalRow, type Transaction } from "../../market/state/transaction.ts";
+import { loadJournalRow, loadOrderState, type Transaction } from "../../market/state/transaction.ts";
 import { moveLineAndAddVolume } from "../../market/stock/ledger.ts";
 import type { OrderLine } from "../../market/tables/order-line.ts";
 import { unknownLinesWork } from "../../market/values/work.ts";
-import { salesSince } from "../../market/versions.ts";
+import { connectorsSince, salesSince } from "../../market/versions.ts";
 import { countPurchases } from "../customers/purchases.ts";
 import { checkAndAllocateLines } from "../orders/place-order.ts";
 import { invalidAdjustments, placedReply, shippedBeforeRestore } from "../orders/replies.ts";
@@ -73,6 +74,8 @@ const settleHoldCommandFields = {
    * the position of the newest row that it found for the hold, or 0 if it found none.
    */
   recorded: excludeFromRetryHash(varint<Position>()),
+  /** The order that another payment has made of the hold. Staff may since have corrected its payment to this one. */
+  order: excludeFromRetryHash(optional(128, varint<OrderNumber>())),
 };
 export type Settlement = RecordOf<typeof settleHoldCommandFields>;
 
@@ -228,7 +231,7 @@ function answerForRefusedPayment(hold: HoldRow, cause: string) {
  * it gets the same outcome, even if the retry states another amount or hold version.
  */
 function settlePayment(transaction: Transaction, hold: HoldRow, request: CheckedSettlement) {
-  const { reference } = request;
+  const { reference, order } = request;
   const earlier = paymentRefusalCause(hold, reference);
   if (earlier !== undefined) return answerForRefusedPayment(hold, earlier);
   const changed = checkConfirmation(hold, request);
@@ -238,7 +241,9 @@ function settlePayment(transaction: Transaction, hold: HoldRow, request: Checked
   // `first` is the digest of the payment that decided the hold's outcome. If none was recorded, assume that it was this
   // payment. The client can still detect a different payment by comparing the order's reference.
   const { payment: first = payment, refundCause, refused = [] } = hold.marks ?? {};
-  if (hasFinalOutcome(hold) ? first === payment : changed === undefined)
+  const state = order !== undefined && order === hold.end?.order && loadOrderState(transaction, order);
+  const isCorrectedId = state && currentDigest(state) === referenceDigest(reference);
+  if (hasFinalOutcome(hold) ? first === payment || isCorrectedId : changed === undefined)
     return settleHold(transaction, hold, request, payment);
   // Invalid amounts indicate a bug in the shop's program. Record no outcome for the payment, so that the shop can send
   // it again with correct amounts.
@@ -252,10 +257,14 @@ function settlePayment(transaction: Transaction, hold: HoldRow, request: Checked
 const settleCommand = command({
   kind: "settle-hold",
   code: 120,
-  since: (request) => minRulesForConfirmation(request, salesSince),
+  since: (request) =>
+    request.order === undefined ? minRulesForConfirmation(request, salesSince) : connectorsSince,
   from: "client",
   body: settleHoldCommandFields,
-  loads: ({ recorded }) => (recorded === 0 ? {} : { journal: [recorded] }),
+  loads: ({ recorded, order }) => ({
+    ...(recorded !== 0 && { journal: [recorded] }),
+    ...(order !== undefined && { orders: [order] }),
+  }),
   affects(request, writeSet) {
     affectsHeldItems(request, writeSet);
     const hold = tableIndexOf(writeSet.market, holdsTable).find(request.hold);

@@ -15,6 +15,7 @@ import {
   chargedAmount,
   currentDigest,
   currentReference,
+  droppedSharerOf,
   isErased,
   paymentWay,
   referenceDigest,
@@ -102,6 +103,7 @@ const replyWith = (transaction: Transaction, { order }: PurchaseRequest) =>
 interface PaymentId {
   readonly reference?: string | undefined;
   readonly digest?: number | undefined;
+  readonly droppedSharer?: OrderNumber | undefined;
 }
 
 /** An exchange's order without a payment of its own has its parent's reference, unless that is another customer's. */
@@ -118,7 +120,7 @@ function recordPayment(
   transaction: Transaction,
   state: OrderState,
   paid: PaymentWay | undefined,
-  { reference, digest }: PaymentId,
+  { reference, digest, droppedSharer }: PaymentId,
 ): OrderState {
   const { number: order, customer } = state.order;
   return recordEvent(transaction, state, {
@@ -130,6 +132,7 @@ function recordPayment(
     },
     ...(paid && { paid }),
     ...(digest !== undefined && { digest }),
+    ...(droppedSharer !== undefined && { droppedSharer }),
   });
 }
 
@@ -160,6 +163,8 @@ const setPayment = command({
     reference: orderFields.reference,
     /** Stands for an erased reference when a restore carries the change. */
     digest: optional(32, varint()),
+    /** Only a restore sends this. */
+    droppedSharer: optional(8, varint<OrderNumber>()),
     /** Orders of other purchases that name a payment of this one. The change may unblock their payouts. */
     sharers: foundOrders(sharersMax),
     ...ifRevisionField,
@@ -175,7 +180,7 @@ const setPayment = command({
   decide(transaction, request) {
     const found = loadPurchase(transaction, request);
     if (found.reason !== undefined) return found;
-    const [{ named, states }, { order, paid, reference, sharers }] = [found, request];
+    const [{ named, states }, { order, paid, reference, sharers, droppedSharer }] = [found, request];
     const digest = reference === undefined ? request.digest : referenceDigest(reference);
     const way = paid === "provider" && digest === undefined ? undefined : paid;
     const obstacle = paymentObstacle(named, way);
@@ -183,10 +188,13 @@ const setPayment = command({
     // A payment's id would link the order to its erased customer again.
     if (reference !== undefined && isErased(named)) return { reason: "order-erased" } as const;
     const tooMany = checkEventLimit(named, "payment-changed");
-    if (tooMany !== undefined) return tooMany;
+    if (tooMany !== undefined && droppedSharer === undefined) return tooMany;
     const parent = parentOf(states, named);
-    const id = way === "provider" ? { reference, digest } : inheritedId(named, parent);
-    const isRedundant = way === paymentWay(named, parent) && id.digest === currentDigest(named);
+    const id = way === "provider" ? { reference, digest, droppedSharer } : inheritedId(named, parent);
+    const isRedundant =
+      way === paymentWay(named, parent) &&
+      id.digest === currentDigest(named) &&
+      droppedSharer === droppedSharerOf(named);
     if (!isRedundant || transaction.actor?.note !== undefined) {
       correctHeirs(transaction, states, recordPayment(transaction, named, way, id));
       recordChange(transaction, payoutPrompted, { orders: [order, ...sharers] });

@@ -1,5 +1,6 @@
 /** How an order was paid: what it was placed with, unless staff have said otherwise since. */
 import { hash128 } from "../../lib/hash128.ts";
+import type { OrderNumber } from "../../lib/units.ts";
 import { eventsOfKind, type PaymentWay } from "../tables/order-events.ts";
 import type { OrderHistory } from "../tables/rows.ts";
 import { grandTotal } from "./order-amounts.ts";
@@ -27,6 +28,10 @@ export function currentDigest(history: OrderHistory, before?: number): number | 
     ? eventsOfKind(history, "payment-erased")[0]?.digest
     : referenceDigest(reference);
 }
+
+/** Nobody can correct a dropped order, so it shares the payment until staff say again how this order was paid. */
+export const droppedSharerOf = (history: OrderHistory): OrderNumber | undefined =>
+  lastStatement(history)?.droppedSharer;
 
 /** Erasures under rules before version 13 left no trace, and do not count. */
 export const isErased = (history: OrderHistory): boolean =>

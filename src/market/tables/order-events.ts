@@ -164,6 +164,8 @@ export const eventFields = {
     texts: personalEventFields,
     paid: optional(1, choice(paymentWays)),
     digest: optional(2, varint()),
+    /** An order that named the same payment when a restore dropped it. */
+    droppedSharer: optional(4, orderNumberField),
   },
   /** `digest` stands for the reference with which the order was placed. */
   erased: { order: orderNumberField, digest: optional(1, varint()) },

@@ -328,7 +328,7 @@ export class SqliteStore implements Store {
       filter.fulfillment ||
       filter.owed ||
       filter.unsettled ||
-      (filter.reference !== undefined && this.#buffer.hasPaymentChanges) ||
+      ((filter.reference ?? filter.isPayment) !== undefined && this.#buffer.hasPaymentChanges) ||
       (filter.search !== undefined && this.#buffer.hasOrderEvents)
     ) {
       // Flush the write buffer first. A buffered change may have made an old order match this filter, and the

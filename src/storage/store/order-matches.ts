@@ -54,7 +54,7 @@ const referencesOf = (history: OrderHistory): readonly (string | undefined)[] =>
 
 /** Pass the whole history, also beyond `asOf`: an erasure there has already replaced the reference by its digest. */
 export function matchesReference(history: OrderHistory, { reference, isPayment }: OrderFilter): boolean {
-  if (reference === undefined) return true;
+  if (reference === undefined) return !isPayment || currentDigest(history) !== undefined;
   if (!isPayment) return referencesOf(history).includes(reference);
   const current = currentReference(history);
   return current === undefined
@@ -108,6 +108,7 @@ export function needsNoOrderContent(filter: OrderFilter): boolean {
     fulfillment,
     owed,
     filter.unsettled,
+    filter.isPayment,
   ];
   return conditions.every((value) => value === undefined);
 }

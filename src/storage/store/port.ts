@@ -113,7 +113,7 @@ export interface OrderFilter {
   readonly fulfillment?: readonly FulfillmentState[];
   /** Selects the orders in which a reversed refund has left a debt. */
   readonly owed?: true;
-  /** With `reference`: selects only the orders whose current reference it is, or was until an erasure. */
+  /** Selects the orders that have a current reference, or had one until an erasure. It must be `reference`, if given. */
   readonly isPayment?: true;
   /** Selects the orders for which `isUnsettled` holds. */
   readonly unsettled?: true;

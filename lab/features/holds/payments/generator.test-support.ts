@@ -13,7 +13,7 @@ const settleHoldCommand: fc.Arbitrary<CommandOf<"settle-hold">> = fc
     fc.option(fc.constantFrom("paid", "paid again")),
     fc.constantFrom(0, 1_000),
     fc.constantFrom(0, 0, 5),
-    fc.constantFrom({}, {}, { totalMinor: 1 }),
+    fc.constantFrom({}, {}, { totalMinor: 1 }, { order: orderNumber(0) }),
   )
   .map(([id, hold, reference, searched, recorded, amount]) => ({
     ...amount,

@@ -12,6 +12,7 @@ const target = fc.tuple(requestId, earlyOrderNumber).map(([id, order]) => ({ id,
 const payments = [
   { paid: "provider", reference: "pi-1" },
   { paid: "provider", reference: "pi-2" },
+  { paid: "provider", reference: "pi-2", droppedSharer: orderNumber(900) },
   { paid: "provider" },
   { paid: "elsewhere" },
   { paid: "unpaid" },

@@ -3,11 +3,13 @@
  * first looks it up in the on-disk journal.
  */
 
+import { paymentDigest } from "../../../features/holds/payment-outcomes.ts";
 import type { Settlement } from "../../../features/holds/payments.ts";
-import { holdRow } from "../../../features/holds/tables.ts";
+import { type HoldRow, holdRow } from "../../../features/holds/tables.ts";
 import { position } from "../../../lib/units.ts";
-import { salesSince } from "../../../market/versions.ts";
+import { connectorsSince, salesSince } from "../../../market/versions.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
+import { hasRulesVersion } from "../../http/request/has-rules.ts";
 import {
   readDeadlineMs,
   rejectRequest,
@@ -23,19 +25,30 @@ const holdLookupTimedOut = problem(
   "No replica could look the hold up in time. This request has changed nothing; send it again.",
 );
 
+/** Names the hold's order only if another payment made it, so that a repeated callback loads nothing. */
+function orderOfOtherPayment(
+  hold: HoldRow | undefined,
+  reference: string | undefined,
+): Pick<Settlement, "order"> {
+  if (hold?.end?.order === undefined || reference === undefined) return {};
+  return hold.marks?.payment === paymentDigest(hold, reference) ? {} : { order: hold.end.order };
+}
+
 export function settleHold(call: AnyCall, request: Omit<Settlement, "searched" | "recorded">): void {
   const { context, http } = call;
   const { replicas } = context;
   const early = rulesVersionProblem(replicas.rules, salesSince, "ifExpired");
   if (early !== undefined) return rejectRequest(http, early);
   const deadlineMs = readDeadlineMs(http);
-  const send = (searched: number, recorded: number): void =>
+  const send = (searched: number, recorded: number, hold: HoldRow | undefined): void =>
     runRequestStep(http, () =>
       submit(
         call,
         {
           kind: "settle-hold",
           ...request,
+          ...(hasRulesVersion(replicas.rules, connectorsSince) &&
+            orderOfOtherPayment(hold, request.reference)),
           searched: position(searched),
           recorded: position(recorded),
         },
@@ -50,11 +63,11 @@ export function settleHold(call: AnyCall, request: Omit<Settlement, "searched" |
     (found) => {
       const rows = found.kind === "rows" ? tryReadRows(found.rows, holdRow) : undefined;
       if (found.kind !== "rows" || rows === undefined) return respondProblem(http, holdLookupTimedOut);
-      if (rows.length > 0) return send(0, 0);
+      if (rows.length > 0) return send(0, 0, rows[0]);
       return findHoldInJournal(context, deadlineMs, request.hold, found.position, (search) =>
         search === undefined
           ? respondProblem(http, holdLookupTimedOut)
-          : send(search.searched, search.recorded),
+          : send(search.searched, search.recorded, search.hold),
       );
     },
   );

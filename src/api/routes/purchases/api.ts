@@ -17,7 +17,7 @@ import { orderPathParameter } from "../orders/schemas.ts";
 import { listPurchases, purchaseFilters } from "./list-purchases.ts";
 import { readPurchase, readSharers } from "./read-purchase.ts";
 import { outcomeBody, paidField, paymentBody, purchaseReply, settlementBody } from "./schemas.ts";
-import { purchaseForApi } from "./shown-purchase.ts";
+import { purchaseForApi, referencesBeforeCorrections } from "./shown-purchase.ts";
 
 /** Reads the purchase of the order in the path. It has no orders if that order does not exist. */
 function withPurchase(
@@ -52,7 +52,12 @@ export const api = featureApi({
           const headers = addPositionHeader(uncachedHeaders(context, http, false), reads.position);
           if (purchase.states.length === 0) return respondProblem(http, orderNotFound(parameter), headers);
           const shown = purchaseForApi(purchase, await readSharers(reads, purchase));
-          return respondData(http, JSON.stringify(shown), headers);
+          const former: (readonly string[])[] = [];
+          // The idempotency keys of a payment that another purchase names belong to that purchase.
+          for (const list of referencesBeforeCorrections(purchase.states))
+            if (list.length > 0 && (await readSharers(reads, purchase, list)).length === 0) former.push(list);
+          const formerReferences = former.length > 0 ? former : undefined;
+          return respondData(http, JSON.stringify({ ...shown, formerReferences }), headers);
         }),
     }),
     route("GET /purchases", {

@@ -33,7 +33,7 @@ async function listedPurchase(
   reads: TableReads,
   state: OrderState,
   { customer, order, unconfirmed }: Filter,
-): Promise<object | undefined> {
+): Promise<ReturnType<typeof purchaseForApi> | undefined> {
   const isCandidate = (each: OrderState): boolean => {
     if (order !== undefined) return each.order.number === order && each.order.side === "buy";
     if (customer === undefined) return isUnsettled(each);
@@ -49,6 +49,12 @@ async function listedPurchase(
   return shown.need && shown;
 }
 
+async function hasAnyReference(reads: TableReads): Promise<boolean> {
+  for await (const { orders } of reads.newestOrders({ isPayment: true }, 1))
+    if (orders.length > 0) return true;
+  return false;
+}
+
 async function readPage(reads: TableReads, filter: Filter, isLate: () => boolean): Promise<object> {
   const { customer, order, before, limit = requestLimits.pageDefault } = filter;
   const selection = {
@@ -60,10 +66,15 @@ async function readPage(reads: TableReads, filter: Filter, isLate: () => boolean
     }),
   };
   const data: object[] = [];
+  let usesReferences: boolean | undefined;
   for await (const { orders, next } of reads.newestOrders(selection, requestLimits.pageDefault)) {
     for (const state of orders) {
       const shown = await listedPurchase(reads, state, filter);
-      if (shown !== undefined) data.push(shown);
+      // A shop whose orders name no payments pays its refunds without a program, so a missing reference is no fault.
+      const mayBeNormal =
+        selection.unsettled && !filter.unconfirmed && shown?.need?.reason === "no-payment" && !shown.payout;
+      if (mayBeNormal) usesReferences ??= await hasAnyReference(reads);
+      if (shown !== undefined && (!mayBeNormal || usesReferences)) data.push(shown);
       if (data.length === limit || isLate()) return { data, next: `${state.order.number}` };
     }
     if (next !== undefined && isLate()) return { data, next: `${next}` };

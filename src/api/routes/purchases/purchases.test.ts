@@ -18,6 +18,7 @@ async function openShop(t: TestContext, received: Record<string, number>) {
     acknowledged: boolean;
   }[] = [];
   const transfer = (i: number) => transfers[i] ?? assert.fail(`transfer ${i} was not made`);
+  const keys = new Set<string>();
   const provider: PaymentProvider = {
     payments: async ({ references }) =>
       references.map((id) => ({
@@ -25,13 +26,16 @@ async function openShop(t: TestContext, received: Record<string, number>) {
         receivedMinor: received[id] ?? 0,
         refunds: structuredClone(transfers.filter(({ payment }) => payment === id)),
       })),
-    refund: async (payment, amountMinor) =>
+    refund: async (payment, amountMinor, key) =>
+      !keys.has(key) &&
+      keys.add(key) &&
       transfers.push({ id: `${transfers.length}`, payment, amountMinor, failed: false, acknowledged: false }),
     acknowledge: async (id) => Object.assign(transfer(Number(id)), { acknowledged: true }),
   };
   return {
     ...shop,
     provider,
+    keys,
     transfer,
     buy: (name: string, reference?: string, customer = "ann") =>
       shop.ok("POST /orders", { name, quantity: 1, reference, customer }),
@@ -130,6 +134,73 @@ describe("purchases", { concurrency: true }, () => {
       JSON.stringify([await ok("GET /orders"), await ok("GET /changes?after=0")]),
       /"(p|q|typo)"/,
     );
+  });
+
+  for (const [from, to] of [
+    ["typo", "p"],
+    [undefined, "p"],
+    ["typo", undefined],
+  ])
+    test(`correcting a payment from ${from ?? "cash"} to ${to ?? "cash"} during a transfer pays once`, async (t) => {
+      const { ok, buy, exchange, state, pays, provider, keys } = await openShop(t, {
+        typo: 64,
+        p: 64,
+        d: 20,
+      });
+      await buy("Teapot", from);
+      if (!from) await state(0, "elsewhere");
+      await exchange(0, "Vase", { reference: "d" });
+      await ok("POST /orders/1/refunds", { refundMinor: 5 });
+      await pays(1, "settled 0", [5], {
+        ...provider,
+        async refund(...transfer) {
+          await state(0, to ? "provider" : "elsewhere", to);
+          await pays(1, "settled 0", [5]);
+          await provider.refund(...transfer);
+        },
+      });
+      await ok("POST /orders/1/refunds", { refundMinor: 6 });
+      await pays(1, "settled 0", [5, 6]);
+      assert.deepEqual(
+        [...keys],
+        [0, 1].map((count) => `payout-${from ?? "d"}-${count}`),
+      );
+    });
+
+  test("a corrected purchase does not use up the keys of the purchase that owns its former payment", async (t) => {
+    const { buy, exchange, cancel, state, pays } = await openShop(t, { p: 64, q: 64 });
+    await cancel((await buy("Teapot", "p")).number);
+    await exchange((await buy("Teapot", "p")).number, "Cup");
+    await state(1, "provider", "q");
+    await pays(1, "settled 0", [46]);
+    await pays(0, "settled 0", [46, 64]);
+  });
+
+  test("settling a hold refuses neither its order's original payment nor the corrected one", async (t) => {
+    const { ok, state } = await openShop(t, {});
+    const { id } = await ok("POST /holds", { name: "Teapot", quantity: 1, customer: "ann" });
+    const settle = (reference: string) =>
+      ok(`POST /holds/${id}/confirm`, { ifExpired: "retake", reference }, { "idempotency-key": reference });
+    await settle("typo");
+    await state(0, "provider", "p");
+    for (const reference of ["p", "typo", "second"]) assert.equal((await settle(reference)).reference, "p");
+    const feed: { kind: string; reference?: string }[] = await ok("GET /changes?after=0");
+    assert.deepEqual(
+      feed.flatMap(({ kind, reference }) => (kind === "payment-refused" ? reference : [])),
+      ["second"],
+    );
+  });
+
+  test("a missing reference needs staff only if the shop uses references, or its program says so", async (t) => {
+    const { buy, cancel, pays, lists } = await openShop(t, {});
+    for (const name of ["Teapot", "Cup"]) await cancel((await buy(name)).number);
+    const both = ["1: no-payment 18", "0: no-payment 64"];
+    await lists([]);
+    await lists(both, { unconfirmed: true });
+    await pays(1, "no-payment 0", []);
+    await lists(["1: no-payment 18"]);
+    await buy("Vase", "p");
+    await lists(both);
   });
 
   test("a difference that nobody has explained is reported until its payment is named", async (t) => {

@@ -28,10 +28,11 @@ export const readPurchase = (reads: TableReads, named: OrderNumber): Promise<Pur
 export async function readSharers(
   reads: TableReads,
   { states }: PurchaseOrders,
+  references = referencesOf(states),
 ): Promise<readonly OrderNumber[]> {
   const [own, sharers] = [numbersOf(states), new Set<OrderNumber>()];
   const isPayment = reads.hasRules(connectorsSince);
-  for (const reference of referencesOf(states)) {
+  for (const reference of references) {
     const selection = { reference, ...(isPayment && { isPayment }) };
     for await (const { orders } of reads.newestOrders(selection, own.length + sharersMax)) {
       for (const state of orders) {

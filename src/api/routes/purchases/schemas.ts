@@ -72,8 +72,12 @@ export const purchaseReply = namedSchema(
       ),
       version: describe("The position of its last change of money, or of its last outcome.", integer),
       payments: describe("How each order was paid.", array(payment)),
+      formerReferences: describe(
+        "What `references` was before each correction that may have overtaken a transfer, oldest first. Lists of purchases omit it.",
+        array(array(string)),
+      ),
       sharedWith: describe(
-        `Up to ${sharersMax} orders of other purchases that name one of its payments.`,
+        `Up to ${sharersMax} orders of other purchases that name one of its payments, or did when a restore dropped them.`,
         array(integer),
       ),
       payableMinor: describe(

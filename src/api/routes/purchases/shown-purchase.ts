@@ -1,12 +1,14 @@
 /** Works out a purchase's figures for the API, and whether it needs staff. Undefined fields are not serialized. */
 
 import { present } from "../../../lib/assert.ts";
+import type { Position } from "../../../lib/units.ts";
 import { sum } from "../../../market/changes/balances/line-shares.ts";
 import { paidElsewhereTotal, refundableAmount, refundSteps } from "../../../market/changes/order-amounts.ts";
 import { changesAsOf } from "../../../market/changes/order-changes.ts";
 import {
   chargedAmount,
   currentReference,
+  droppedSharerOf,
   paymentWay,
   statedWay,
 } from "../../../market/changes/order-payment.ts";
@@ -19,8 +21,10 @@ import {
   type PurchaseOrders,
   parentOf,
   purchaseVersion,
+  sharersMax,
 } from "../../../market/changes/purchase.ts";
 import { payoutNote } from "../../../market/changes/shown-order.ts";
+import { eventsOfKind } from "../../../market/tables/order-events.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { referencesOf } from "./read-purchase.ts";
 import type { needReasons } from "./schemas.ts";
@@ -34,16 +38,34 @@ function payableAmount(states: readonly OrderState[]): number {
   return sum(refunds.map(({ refundMinor }) => refundMinor)) - sum(charges.filter((amount) => amount < 0));
 }
 
+const statesBefore = (states: readonly OrderState[], position: Position): readonly OrderState[] =>
+  states
+    .filter(({ order }) => order.position < position)
+    .map((state) => ({ order: state.order, ...changesAsOf(state, (position - 1) as Position) }));
+
 /** What has become payable since the last settlement by hand. */
 function newlyPayableAmount(states: readonly OrderState[]): number {
   const { position } = present(lastSettlementByHand(states), "a settlement");
-  const then = states
-    .filter(({ order }) => order.position < position)
-    .map((state) => ({ order: state.order, ...changesAsOf(state, position) }));
-  return Math.max(0, payableAmount(states) - payableAmount(then));
+  return Math.max(0, payableAmount(states) - payableAmount(statesBefore(states, position)));
 }
 
-function figuresOf({ states, missingOrders }: PurchaseOrders, sharedWith: readonly number[]) {
+/**
+ * The references before each correction during which a program may have been refunding a payment that the purchase
+ * still has. That takes a second payment, and so an exchange.
+ */
+export function referencesBeforeCorrections(states: readonly OrderState[]): readonly (readonly string[])[] {
+  const corrections = states.flatMap((state) => eventsOfKind(state, "payment-changed"));
+  const lists = [...new Set(corrections.map(({ position }) => position))]
+    .sort((a, b) => a - b)
+    .map((position) => statesBefore(states, position))
+    .filter((then) => then.length > 1 && payableAmount(then) > 0)
+    .map(referencesOf);
+  return [...new Map(lists.map((list) => [JSON.stringify(list), list])).values()];
+}
+
+function figuresOf({ states, missingOrders }: PurchaseOrders, sharers: readonly number[]) {
+  const dropped = states.flatMap((state) => droppedSharerOf(state) ?? []);
+  const sharedWith = [...new Set([...dropped, ...sharers])].slice(0, sharersMax);
   const payments = states.map((state) => ({
     order: state.order.number,
     amountMinor: chargedAmount(state),

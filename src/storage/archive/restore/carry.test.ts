@@ -5,23 +5,32 @@ import { generators, someCommand } from "../../../../lab/features/commands.test-
 import { carriedKinds, isCarried } from "../../../app/carried-changes.ts";
 import { at, goods, idempotencyKeyId, named, order } from "../../../app/fixture.test-support.ts";
 import { type Command, emptyMarket, latestRules, schema } from "../../../app/schema.ts";
+import { customers } from "../../../features/customers/feature.ts";
 import { isImporting } from "../../../features/imports/tables.ts";
 import { byDepth } from "../../../lib/depth.test-support.ts";
-import { logIndex, orderNumber, term } from "../../../lib/units.ts";
+import { logIndex, orderNumber, position, term } from "../../../lib/units.ts";
+import { erasedReference } from "../../../market/changes/shown-order.ts";
+import type { OrderEvent } from "../../../market/tables/order-events.ts";
 import { openMemoryStore } from "../../store/memory-store.ts";
 import { carryOverChanges, summarizeCarryOver } from "./carry.ts";
 import { findLaterChanges } from "./later-changes.ts";
 import { appendEntry, type ReplayedMarket } from "./replay.ts";
+import { applyProtectingCommands } from "./rewind.ts";
 
 const orderChangeArbitrary = fc.oneof(
   ...schema.commands
     .filter(({ changes }) => changes.some(({ name }) => carriedKinds.includes(name)))
     .flatMap(({ name }) => generators[name]?.arbitrary ?? []),
 );
-/** An ownerless erasure would reach these orders. A restore repeats it in another step, which this test does not run. */
-const otherCommand = someCommand.filter((command) => !("ownerless" in command));
+/** Like a front-end's erasure, an ownerless one here is authorized, and lists every row of its orders. */
+const positions = Array.from({ length: 60 }, (_, i) => position(i + 1));
+const anyCommand = someCommand.map((command) =>
+  "ownerless" in command
+    ? { ...command, changes: positions, ownerless: positions, by: { key: { id: 0, name: "operator" } } }
+    : command,
+);
 const commandsArbitrary = (maxLength: number) =>
-  fc.array(fc.oneof(otherCommand, orderChangeArbitrary), { maxLength, size: "max" });
+  fc.array(fc.oneof(anyCommand, orderChangeArbitrary), { maxLength, size: "max" });
 
 /**
  * Creates a market with three orders that require shipping, and then applies the randomly generated commands in
@@ -45,14 +54,28 @@ async function marketAfter(drawn: readonly Command[]): Promise<ReplayedMarket> {
   return replayed;
 }
 
+/** An erasure leaves empty texts, which a copy may lack. Only in a refund do they mean something: paid elsewhere. */
+function withoutEmptyTexts(event: OrderEvent): object {
+  const isEmpty =
+    "texts" in event && Object.values(event.texts).filter((text) => text !== erasedReference).length === 1;
+  return isEmpty && event.kind !== "order-refunded" ? { ...event, texts: undefined } : event;
+}
+
 /**
  * Returns the first three orders with their histories, for comparing two markets. It omits log positions and metadata
- * edits, which a restore does not reproduce.
+ * edits, which a restore does not reproduce. The copy of an erased refund stores the text that the original only shows.
  */
 async function orderHistories({ store }: ReplayedMarket): Promise<unknown> {
   const states = await store.ordersNumbered([0, 1, 2].map(orderNumber));
-  const shown = states.map((state) => ({ ...state, events: state?.events?.filter(isCarried) ?? [] }));
-  return JSON.parse(JSON.stringify(shown, (key, value) => (key === "position" ? undefined : value)));
+  const shown = states.map((state) => ({
+    ...state,
+    events: state?.events?.filter(isCarried).map(withoutEmptyTexts) ?? [],
+  }));
+  return JSON.parse(
+    JSON.stringify(shown, (key, value) =>
+      key === "position" || value === erasedReference ? undefined : value,
+    ),
+  );
 }
 
 const lines = [{ line: 0, quantity: 1 }];
@@ -69,6 +92,14 @@ const oneOfEachKind = [
   { kind: "settle-by-hand", purchase: [] },
 ].map((fields) => ({ ...fields, id: idempotencyKeyId(0), order: 0 }) as unknown as Command);
 
+const ownerlessErasure: Command = {
+  kind: "forget-customer",
+  customer: "",
+  orders: [orderNumber(0)],
+  changes: positions,
+  ownerless: positions,
+};
+
 test("restoring to an earlier time keeps the shipments, refunds and returns that were later recorded for the restored orders", async () => {
   const seen = new Set<string>();
   const property = fc.asyncProperty(commandsArbitrary(10), commandsArbitrary(40), async (before, after) => {
@@ -77,6 +108,10 @@ test("restoring to an earlier time keeps the shipments, refunds and returns that
     // Skip generated cases in which the restore would add a stock location while an import is unfinished. The market
     // forbids that, and a real restore avoids it by ending the import first.
     fc.pre(!isImporting(moment.market) || changes.every(({ location }) => location === undefined));
+    // A restore continues at unused positions, and repeats erasures before it carries changes.
+    const erasures = after.flatMap((command) => customers.rewind.repeat(moment.market, command) ?? []);
+    if (erasures.length > 0) moment.market.position = newest.market.position;
+    await applyProtectingCommands(moment, erasures);
     const { uncarried } = summarizeCarryOver(await carryOverChanges(moment, changes, new Set()));
     assert.deepEqual(
       uncarried.filter(({ order }) => order < 3),
@@ -86,7 +121,13 @@ test("restoring to an earlier time keeps the shipments, refunds and returns that
     assert.deepEqual((await moment.store.digest()).problems, []);
     for (const { change } of changes) seen.add(change.kind);
   });
-  await fc.assert(property, { numRuns: byDepth(40, 100, 3_000), examples: [[[], oneOfEachKind]] });
+  await fc.assert(property, {
+    numRuns: byDepth(40, 100, 3_000),
+    examples: [
+      [[], oneOfEachKind],
+      [[], [...oneOfEachKind, ownerlessErasure]],
+    ],
+  });
   assert.deepEqual(seen, new Set(carriedKinds));
 });
 

@@ -10,6 +10,7 @@ import {
   textsUnlessErased,
 } from "../../../app/carried-changes.ts";
 import { present } from "../../../lib/assert.ts";
+import type { OrderNumber } from "../../../lib/units.ts";
 import { collectPurchase, numbersOf } from "../../../market/changes/purchase.ts";
 import { hasOrder } from "../../../market/state/order-numbers.ts";
 import { findLocation } from "../../../market/stock/locations.ts";
@@ -93,6 +94,16 @@ function mayBeDuplicate({ change: { kind }, row, source }: LaterChange, state: O
   return ofKind(state).length > ofKind(source).filter(({ position }) => position < row.position).length;
 }
 
+export async function readPurchase(
+  { market, store }: ReplayedMarket,
+  order: OrderNumber,
+): Promise<readonly OrderState[]> {
+  const { states } = await collectPurchase(order, async (number) =>
+    hasOrder(market, number) ? (await store.ordersNumbered([number]))[0] : undefined,
+  );
+  return states;
+}
+
 /**
  * Applies one change from after the restore point to the restored market. The outcome is `conflict` unless the change
  * takes full effect.
@@ -115,9 +126,7 @@ export async function applyCarriedChange(
   const state = present((await store.ordersNumbered([order]))[0], "a surviving order");
   const origins = later.target === undefined ? [] : await readChangeOrigins(restored, order);
   const target = [...origins].find(([, origin]) => origin === later.target)?.[0];
-  const { states } = await collectPurchase(order, async (number) =>
-    hasOrder(market, number) ? (await store.ordersNumbered([number]))[0] : undefined,
-  );
+  const states = await readPurchase(restored, order);
   const context = { market, state, purchase: numbersOf(states), source: later.source, changes, target };
   const { command, isExact, rules } = carryOverHandlerFor(change).copy(change, context);
   // The copy of an exchange lacks the new order. If that was another customer's, erasing them would miss the note.

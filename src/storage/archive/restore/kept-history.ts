@@ -10,6 +10,7 @@ import { countWithNoun } from "../../../protocol/process-events.ts";
 import type { HistoryBranches, Restoration } from "../../../protocol/restoration.ts";
 import { accountedForPositionRanges } from "./branches.ts";
 import { type DroppedShipping, findDroppedParcels } from "./dropped-parcels.ts";
+import { type DroppedPayment, findDroppedPayments } from "./dropped-payments.ts";
 import {
   findLaterChanges,
   findRequestsBeyondDamage,
@@ -54,6 +55,7 @@ export interface KeptHistory extends DroppedShipping {
    */
   readonly commands: readonly AnyCommand[];
   readonly changes: readonly LaterChange[];
+  readonly payments: readonly DroppedPayment[];
   /**
    * The original log positions of the changes that the operator chose not to carry over. They are left out even if an
    * earlier restore has already carried them over.
@@ -79,6 +81,7 @@ async function readKeptHistory(
   return {
     used: await findUsedNumbers(history, end),
     changes: await findLaterChanges(moment, end, shared),
+    payments: await findDroppedPayments(end, shared),
     ...(await findDroppedParcels(moment, end, shared)),
     branches: accountedForPositionRanges(history.restorations, end.market.position),
     ...(end.problem !== undefined && {
@@ -123,7 +126,8 @@ export function readRelatedMarketHistory(
     reading.warn(
       `${location} shares this market's history up to position ${shared}. The restored market skips the order numbers and item ids of that market, and keeps its refused payments${readable}. It has ${countWithNoun(orders, "later order")}. The orders that only it has are neither restored nor listed. If it served your customers, repeat its erasures, and its changes of keys, access and webhooks.${carried}`,
     );
-    return { ...read, dismissed, commands: await collectIrreversibleCommands(moment, end, shared) };
+    const payments = read.payments.filter(({ origin }) => origin <= begunAfter || !reading.undo?.has(id));
+    return { ...read, payments, dismissed, commands: await collectIrreversibleCommands(moment, end, shared) };
   }).catch((error: Error) => {
     reading.warn(
       `${location} shares a part of this market's history, but cannot be read (${error.message}). Its order numbers may be used again, and its shipments and refunds are unknown.`,

@@ -15,6 +15,7 @@ import type { Segment } from "../objects/segment.ts";
 import { accountedForPositionRanges, branchesContain, maxPerKey } from "./branches.ts";
 import { type CarryOverSummary, carryOverChanges, summarizeCarryOver } from "./carry.ts";
 import { clockStepMsMin } from "./clock-errors.ts";
+import { keepPaymentsShared } from "./dropped-payments.ts";
 import {
   type HistoryReadOptions,
   type KeptHistory,
@@ -179,6 +180,7 @@ async function reconcileDroppedHistories(
   const writtenOff = await writeOffParcels(restored, { parcels, abandonedHolds }, outcomes);
   if (pausesOffers) await applyRestoreCommand(restored, { kind: "set-offers", isPaused: false });
   await refuseShippedRequests(restored, parcels);
+  await keepPaymentsShared(restored, histories.flatMap(({ payments }) => payments).filter(isDue));
   const { counts, uncarried } = summarizeCarryOver(outcomes);
   return {
     carried: { counts, uncarried: [...uncarried, ...writtenOff.uncarried, ...beyondDamage] },

@@ -54,6 +54,7 @@ const later = [
 
 const expected: readonly (readonly [Omit<OrderFilter, "limit">, readonly number[]])[] = [
   [{ reference: "pi_1", isPayment: true }, [6, 1, 0]],
+  [{ isPayment: true }, [6, 5, 4, 3, 1, 0]],
   [{ reference: "pi_1" }, [6, 2, 0]],
   [{ reference: "typo", isPayment: true }, []],
   [{ search: { text: "pi_1", items: new Set() } }, [6, 2, 0]],
