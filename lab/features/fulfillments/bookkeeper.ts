@@ -51,6 +51,15 @@ export class Bookkeeper {
     this.#stated.set(number, statement);
   }
 
+  /** Reads the revisions of a purchase's orders, which the bookkeeper's work can raise. */
+  async readRevisions(number: number): Promise<readonly (readonly [order: number, revision: number])[]> {
+    const read = async (order: number): Promise<readonly [number, number]> => {
+      const { body } = await this.#send({ method: "GET", url: `/orders/${order}` });
+      return [order, JSON.parse(body).data.revision ?? 0];
+    };
+    return await Promise.all((await this.#readChecked(number)).orders.map(read));
+  }
+
   async checkEverything(): Promise<void> {
     await Promise.all(
       [...this.#stated.keys(), ...this.#settledByHand].map((number) => this.#readChecked(number)),

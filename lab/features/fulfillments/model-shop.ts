@@ -84,14 +84,14 @@ export class ShopModel {
   readonly waitingCustomers = new Map<string, string>();
   readonly offers = new Map<string, { readonly customer: string; readonly piece: Piece }>();
   readonly importedParcels: ParcelRow[] = [];
-  readonly #revisions = new Map<number, number>();
+  readonly revisions = new Map<number, number>();
 
   revisionOf(number: number): number {
-    return this.#revisions.get(number) ?? 0;
+    return this.revisions.get(number) ?? 0;
   }
 
   #countChange(number: number): void {
-    this.#revisions.set(number, this.revisionOf(number) + 1);
+    this.revisions.set(number, this.revisionOf(number) + 1);
   }
 
   /**

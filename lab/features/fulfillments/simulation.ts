@@ -180,7 +180,10 @@ class MailOrderParticipant implements Participant {
     const { clients, reached } = this.#context;
     const numbers = [...this.#shopModel.orders.keys()];
     if (numbers.length === 0 || !clients.schedule.chance(bookkeepingChance)) return;
-    await this.#bookkeeper.workOn(clients.schedule.pick(numbers));
+    const number = clients.schedule.pick(numbers);
+    await this.#bookkeeper.workOn(number);
+    for (const [order, revision] of await this.#bookkeeper.readRevisions(number))
+      this.#shopModel.revisions.set(order, revision);
     reached(bookkeepingSituation);
   }
 
